@@ -62,6 +62,14 @@ struct TestFaults {
     bool commit_old_generation = false;
     /// A partition takes the records of a transaction that its coordinator does not know about.
     bool admit_unasked = false;
+    /// A follower fetches from its log end, which acknowledges records that it has not synced.
+    bool fetch_before_sync = false;
+    /// A leader does not compare the epoch of a follower's last record with its own.
+    bool ignore_divergence = false;
+    /// A follower joins the ISR before it has reached the high watermark.
+    bool join_isr_early = false;
+    /// A leader acts on a smaller ISR before the controller has committed it.
+    bool shrink_isr_unconfirmed = false;
 };
 
 }  // namespace ottla

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Witness: hears what a node takes for settled about the whole cluster, as it happens, so that the simulator
-// can hold it against what the other nodes say (DESIGN 5, invariant 1). In production there is none. pure
+// Witness: hears who leads and what a node takes for committed, as it happens, so that the simulator can
+// compare it with what the other nodes say (DESIGN 5, invariants 1 and 2). In production there is none. pure
 #pragma once
 
 #include <span>
@@ -10,6 +10,14 @@
 
 namespace ottla {
 
+/// One replica of a partition, and the leader epoch that it is in.
+struct WitnessedReplica {
+    BrokerId node;
+    const Uuid& topic_id;
+    const TopicPartition& name;
+    LeaderEpoch epoch;
+};
+
 class Witness {
 public:
     /// `node` leads the metadata quorum in `epoch`.
@@ -17,6 +25,12 @@ public:
     /// `node` applies these batches of the metadata log: they are committed. In the order of the log,
     /// and again from its snapshot on after each start.
     virtual void metadata_committed(BrokerId node, std::span<const Buffer> batches) = 0;
+    /// The replica begins to lead its epoch with a log that ends at `log_end`.
+    virtual void leads_partition(const WitnessedReplica& replica, Offset log_end) = 0;
+    /// The replica's high watermark moved to `end`; the record before it was written in `last_epoch`.
+    virtual void records_committed(const WitnessedReplica& replica,
+                                   Offset end,
+                                   LeaderEpoch last_epoch) = 0;
 
 protected:
     ~Witness() = default;

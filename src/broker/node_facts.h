@@ -11,6 +11,7 @@
 #include "ottla/settings.h"
 #include "ottla/test_faults.h"
 #include "ottla/types.h"
+#include "ottla/witness.h"
 
 namespace ottla::broker {
 
@@ -53,6 +54,7 @@ struct NodeFacts {
     std::string host_name;
     uint32_t shard_count = 1;
     TestFaults faults;
+    Witness* witness = nullptr;  ///< of the simulator
     /// Of each shard.
     MemoryPlan memory = plan_memory(0, 0, 1);
 };

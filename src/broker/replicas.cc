@@ -62,7 +62,10 @@ IsrAnswer answer_of(const AlterPartitionResponse::PartitionData& data) {
 
 Replicas::Replicas(Shard& shard)
     : shard_(shard), feeds_(shard), changed_(shard.runtime()), inside_(shard.runtime()) {
-    shard_.hosted().surroundings().link = this;
+    replication::ReplicaSurroundings& surroundings = shard_.hosted().surroundings();
+    surroundings.link = this;
+    surroundings.witness = shard_.facts().witness;
+    surroundings.terms.faults = shard_.facts().faults;
 }
 
 Replicas::~Replicas() = default;

@@ -48,6 +48,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     TRY(facts.id, unite_ids(facts.settings));
     facts.shard_count = static_cast<uint32_t>(parts.shards.size());
     facts.faults = parts.faults;
+    facts.witness = parts.witness;
     facts.memory = broker::plan_memory(facts.settings.number("ottla.memory.bytes"),
                                        parts.memory_limit, facts.shard_count);
     TRY_STATUS(check_tiering(facts.settings));
@@ -78,8 +79,7 @@ public:
                 ports, facts_, log_, broker::storage_settings(facts_.settings, facts_)));
             pointers_.push_back(shards_.back().get());
         }
-        node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, ports_[0], log_,
-                                             parts.witness);
+        node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, ports_[0], log_);
         server_ = std::make_unique<server::Server>(pointers_);
         const admin::NodeView& view = *this;
         admin_ = std::make_unique<admin::Admin>(pointers_, view);

@@ -55,13 +55,11 @@ Node::Node(broker::NodeFacts& facts,
            QuorumSetup setup,
            std::span<broker::Shard* const> shards,
            Ports ports,
-           Logger& log,
-           Witness* witness)
+           Logger& log)
     : facts_(facts),
       shards_(shards.begin(), shards.end()),
       ports_(ports),
       log_(log),
-      witness_(witness),
       partitions_(facts, shards, log),
       setup_(std::move(setup)),
       link_(ports, options_for(facts.to_controllers)),
@@ -215,7 +213,7 @@ Task<> Node::take_offline(std::string log_dir, Error why) {
 
 Task<Status> Node::open_quorum() {
     controller::ControllerOptions options = quorum_options(facts_, setup_);
-    options.witness = witness_;
+    options.witness = facts_.witness;
     options.bootstrap = directories_->identity().bootstrap;
     options.raft.directory = directories_->identity().metadata_log;
     options.raft.last_writer = directories_->last_writer();

@@ -50,8 +50,7 @@ public:
          QuorumSetup setup,
          std::span<broker::Shard* const> shards,
          Ports ports,
-         Logger& log,
-         Witness* witness = nullptr);
+         Logger& log);
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;
 
@@ -128,7 +127,6 @@ private:
     std::vector<broker::Shard*> shards_;
     Ports ports_;
     Logger& log_;
-    Witness* const witness_;
     PartitionManager partitions_;
     std::unique_ptr<LogDirectories> directories_;
     const QuorumSetup setup_;

@@ -43,6 +43,9 @@ void Partition::lead() {
     const bool begins = is_new || replicas_.epoch() != leadership_.epoch;
     if (is_new) led_since_ = leadership_.epoch;
     if (begins) log_.begin_epoch(leadership_.epoch);
+    if (begins && surroundings_.witness != nullptr) {
+        surroundings_.witness->leads_partition(witnessed(), log_.log_end());
+    }
     (void)replicas_.set_min_in_sync(config_.min_in_sync);
     const ReplicaSet::OwnLog log{log_.log_end(), log_.durable_end(), high_watermark()};
     act(replicas_.lead(leadership_, log, runtime_.now()));
@@ -226,12 +229,18 @@ void Partition::act(const ReplicaSet::Effects& effects) {
     if (effects.proposes) tell_link(&ReplicaLink::isr_proposed);
     if (!effects.high_watermark) return;
     const Offset high_watermark = *effects.high_watermark;
-    log_.note_high_watermark(high_watermark);
+    note_high_watermark(high_watermark);
     committed_waiters_.release(high_watermark);
     watches_.high_watermark_moved();
     tell_readers(FetchIsolation::high_watermark);
     // It moves with the high watermark only: a transaction has ended once its marker is below that.
     tell_readers(FetchIsolation::last_stable_offset);
+}
+
+void Partition::note_high_watermark(Offset end) {
+    log_.note_high_watermark(end);
+    if (surroundings_.witness == nullptr || end <= log_.log_start()) return;
+    surroundings_.witness->records_committed(witnessed(), end, log_.epoch_at(end - 1));
 }
 
 void Partition::durable_end_moved(storage::Log&, Offset durable_end) {

@@ -25,6 +25,7 @@
 
 #include "ottla/buffer.h"
 #include "ottla/sync.h"
+#include "ottla/witness.h"
 #include "records/control.h"
 #include "records/validate.h"
 #include "replication/admissions.h"
@@ -66,6 +67,7 @@ protected:
 struct ReplicaSurroundings {
     ReplicaTerms terms;
     ReplicaLink* link = nullptr;  ///< null: every partition is alone (tests)
+    Witness* witness = nullptr;   ///< of the simulator
 };
 
 struct AppendAsk {
@@ -262,6 +264,10 @@ private:
     void begin_reshaping() { is_reshaping_ = true; }
     void end_reshaping();
     void follow_high_watermark();
+    void note_high_watermark(Offset end);
+    [[nodiscard]] WitnessedReplica witnessed() const {
+        return {self_, topic_id(), log_name(), leadership_.epoch};
+    }
     /// Clients may have seen a higher watermark from the leader before (KIP-207).
     [[nodiscard]] bool is_behind() const {
         return replicas_.high_watermark() < replicas_.epoch_start();

@@ -10,8 +10,10 @@
 namespace ottla::replication {
 
 bool Partition::may_fetch() const {
+    const bool is_synced =
+        log_.durable_end() == log_.log_end() || surroundings_.terms.faults.fetch_before_sync;
     return is_following() && !is_reshaping_ && !gate_.is_closed() && !log_.is_offline() &&
-           log_.durable_end() == log_.log_end();
+           is_synced;
 }
 
 FollowerPosition Partition::position() const {
@@ -60,7 +62,7 @@ void Partition::learn_ends(LeaderEpoch epoch, Offset high_watermark, Offset log_
 void Partition::follow_high_watermark() {
     const Offset known = std::min(leaders_high_watermark_, log_.durable_end());
     if (known <= log_.noted_high_watermark()) return;
-    log_.note_high_watermark(known);
+    note_high_watermark(known);
     tell_readers(FetchIsolation::high_watermark);
     tell_readers(FetchIsolation::last_stable_offset);
 }

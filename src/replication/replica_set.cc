@@ -203,7 +203,8 @@ bool ReplicaSet::propose_joining(Instant now) {
     if (refused_at_ && now - *refused_at_ < kAfterRefusal) return false;
     std::vector<BrokerId> members = isr_;
     for (const auto& [id, follower] : followers_) {
-        const bool has_all = follower.end >= std::max(high_watermark_, epoch_start_);
+        const bool has_all =
+            follower.end >= std::max(high_watermark_, epoch_start_) || terms_.faults.join_isr_early;
         const bool joins = has_all && !follower.is_silent && may_join(id, follower);
         if (joins && !is_in_sync(id)) members.push_back(id);
     }
@@ -237,6 +238,7 @@ void ReplicaSet::propose(const std::vector<BrokerId>& members) {
     for (const BrokerId id : members) {
         proposal.members.push_back({id, epoch_of(id)});
     }
+    if (terms_.faults.shrink_isr_unconfirmed && members.size() < isr_.size()) isr_ = members;
 }
 
 /// A follower's is the one that it fetched with, not the metadata's: it may have registered again since.

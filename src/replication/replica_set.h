@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "ottla/result.h"
+#include "ottla/test_faults.h"
 #include "ottla/types.h"
 
 namespace ottla::replication {
@@ -50,6 +51,7 @@ struct ReplicaTerms {
     std::map<BrokerId, ActiveBroker> active;
     /// replica.lag.time.max.ms
     Duration max_lag = std::chrono::seconds(30);
+    TestFaults faults;
 };
 
 /// What a follower tells with each fetch.

@@ -6,7 +6,7 @@ add_library(ottla_machines OBJECT
 add_library(ottla_simulator OBJECT
     broker_node.cc chain_history.cc cluster_faults.cc cluster_mood.cc cluster_scenario.cc cluster_world.cc echo.cc
     echo_world.cc group_client.cc group_history.cc groups_scenario.cc history.cc log_model.cc metadata_history.cc
-    quorum_scenario.cc scenarios.cc
+    quorum_scenario.cc replica_history.cc scenarios.cc
     storage_checks.cc storage_damage.cc storage_driver.cc storage_hurt.cc
     storage_points.cc storage_program.cc storage_scenario.cc storage_world.cc transaction_model.cc
     transactions_scenario.cc workload_admin.cc workload_calm.cc workload_chain.cc workload_consumer.cc
@@ -26,7 +26,7 @@ target_link_libraries(ottla_sim PRIVATE ottla_simulator ottla_machines)
 ottla_link_all(ottla_sim)
 
 ottla_tests(chain_history_test.cc crash_contract_test.cc determinism_test.cc group_history_test.cc history_test.cc
-    log_model_test.cc metadata_history_test.cc
+    log_model_test.cc metadata_history_test.cc replica_history_test.cc
     sim_file_test.cc)
 
 # Every scenario holds, and each planted bug (ottla/test_faults.h) is found where it can show: the

@@ -152,6 +152,18 @@ void ClusterWorld::metadata_committed(BrokerId node, std::span<const Buffer> bat
     }
 }
 
+void ClusterWorld::leads_partition(const WitnessedReplica& replica, Offset log_end) {
+    const std::string wrong = replication.led(replica, log_end);
+    if (!wrong.empty()) history.fail(wrong);
+}
+
+void ClusterWorld::records_committed(const WitnessedReplica& replica,
+                                     Offset end,
+                                     LeaderEpoch last_epoch) {
+    const std::string wrong = replication.committed(replica, end, last_epoch);
+    if (!wrong.empty()) history.fail(wrong);
+}
+
 void ClusterWorld::start_brokers() {
     for (const auto& node : nodes) node->start();
 }

@@ -17,6 +17,7 @@
 #include "tests/sim/machine.h"
 #include "tests/sim/metadata_history.h"
 #include "tests/sim/network.h"
+#include "tests/sim/replica_history.h"
 
 namespace ottla::sim {
 
@@ -64,12 +65,17 @@ public:
     // Witness
     void leads_quorum(BrokerId node, LeaderEpoch epoch) override;
     void metadata_committed(BrokerId node, std::span<const Buffer> batches) override;
+    void leads_partition(const WitnessedReplica& replica, Offset log_end) override;
+    void records_committed(const WitnessedReplica& replica,
+                           Offset end,
+                           LeaderEpoch last_epoch) override;
 
     World world;
     std::vector<std::unique_ptr<BrokerNode>> nodes;
     Random random;
     History history;
     MetadataHistory metadata;
+    ReplicaHistory replication;
     const ClusterOptions options;
     const ClusterMood mood;
     uint32_t clients_running = 0;
