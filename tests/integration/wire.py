@@ -194,6 +194,18 @@ class Wire:
         assert error == 0, f"ListOffsets answered {error}"
         return offset
 
+    def committed_offsets(self, group, topic, partitions):
+        """A group's offset in each partition (OffsetFetch v1); -1 where it has none, or after an error."""
+        asked = struct.pack(f">i{len(partitions)}i", len(partitions), *partitions)
+        self.send(9, 1, text(group) + struct.pack(">i", 1) + text(topic) + asked)
+        _, body = self.receive()
+        found, at = {}, 4 + 2 + len(topic) + 4
+        for _ in partitions:
+            partition, offset, metadata_bytes = struct.unpack_from(">iqh", body, at)
+            found[partition] = offset
+            at += 14 + max(metadata_bytes, 0) + 2
+        return [found[partition] for partition in partitions]
+
     def create_topic(self, topic, partitions, configs=(), replicas=1):
         """CreateTopics v2."""
         body = struct.pack(">i", 1) + text(topic) + struct.pack(">ihii", partitions, replicas, 0, len(configs))
