@@ -28,7 +28,9 @@ ShardIndex ClientQuotas::meter_of(const QuotaShare& share, uint32_t shards) {
 Duration ClientQuotas::record(QuotaType type, const QuotaShare& share, double amount, Instant now) {
     RateMeter& meter = meters_[{type, share.user, share.client_id}];
     meter.record(amount, now, windows_);
-    return meter.time_to_reach(share.limit, now, windows_);
+    const Duration pause = meter.time_to_reach(share.limit, now, windows_);
+    // One slow request must not cost a client its group session (KIP-124).
+    return type == QuotaType::request_time ? std::min(pause, windows_.span) : pause;
 }
 
 }  // namespace ottla::broker

@@ -69,7 +69,7 @@ void RuntimeLoop::expect_wake() {
 
 RuntimeLoop::~RuntimeLoop() = default;
 
-void RuntimeLoop::read_clock() { now_ = {Clock::now() - origin_}; }
+void RuntimeLoop::read_clock() { now_ = precise_now(); }
 
 WallTime RuntimeLoop::wall_time() const {
     const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();

@@ -17,6 +17,7 @@
 #include "io/asio.h"
 #include "io/mailbox.h"
 #include "io/timer_wheel.h"
+#include "ottla/precise_clock.h"
 #include "ottla/runtime.h"
 
 namespace ottla::io {
@@ -25,7 +26,7 @@ class RuntimeLoop;
 /// Every shard of the process, by index; complete before the first `step`.
 using Shards = std::vector<RuntimeLoop*>;
 
-class RuntimeLoop final : public Runtime, public OpOwner {
+class RuntimeLoop final : public Runtime, public PreciseClock, public OpOwner {
 public:
     using Clock = std::chrono::steady_clock;
     /// `origin` is common to the process, so that Instants of its shards compare.
@@ -33,6 +34,7 @@ public:
     ~RuntimeLoop() override;
 
     Instant now() const override { return now_; }
+    Instant precise_now() const override { return {Clock::now() - origin_}; }
     WallTime wall_time() const override;
     uint64_t random() override;
     ShardIndex shard() const override { return shard_; }

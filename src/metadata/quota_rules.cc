@@ -9,8 +9,8 @@ constexpr std::string_view kUser = "user";
 constexpr std::string_view kClientId = "client-id";
 
 /// In the order of QuotaType.
-constexpr std::array<std::string_view, 3> kKeys = {"producer_byte_rate", "consumer_byte_rate",
-                                                   "controller_mutation_rate"};
+constexpr std::array<std::string_view, 4> kKeys = {
+    "producer_byte_rate", "consumer_byte_rate", "controller_mutation_rate", "request_percentage"};
 
 }  // namespace
 

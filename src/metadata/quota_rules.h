@@ -21,13 +21,13 @@
 
 namespace ottla::metadata {
 
-enum class QuotaType : uint8_t { produced_bytes, consumed_bytes, mutations };
+enum class QuotaType : uint8_t { produced_bytes, consumed_bytes, mutations, request_time };
 
 struct QuotaShare {
     /// Empty: whoever it is.
     std::string user;
     std::string client_id;
-    /// A second: bytes, or partitions.
+    /// A second: bytes, partitions, or hundredths of a second.
     double limit = 0;
 };
 
@@ -52,7 +52,7 @@ private:
     using Limits = std::map<std::pair<Side, Side>, double>;
     static Side side_of(const QuotaEntity& entity, std::string_view type);
 
-    std::array<Limits, 3> limits_;  // by type
+    std::array<Limits, 4> limits_;  // by type
 };
 
 /// New connections a second that an address may make (KIP-612); nothing: there is no limit.

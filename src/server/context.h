@@ -9,6 +9,7 @@
 #include "broker/shard.h"
 #include "server/controller_office.h"
 #include "server/request.h"
+#include "server/request_timer.h"
 
 namespace ottla::broker {
 struct MarkerItem;
@@ -100,6 +101,13 @@ public:
     void log(LogLevel level, const std::string& line) const { shard_->log().write(level, line); }
     [[nodiscard]] Logger& logger() const { return shard_->log(); }
 
+    // The request quota.
+    void count_time_in(RequestTimer& timer) { timer_ = &timer; }
+    /// For requests of other brokers, once they are authorized.
+    void exempt_from_request_quota() const {
+        if (timer_ != nullptr) timer_->exempt();
+    }
+
     // Whom it asks.
     /// The active controller, on behalf of whoever asks; the answer comes when this node shows what it says.
     template <protocol::RequestMessage M>
@@ -113,6 +121,7 @@ public:
     /// Runs `work(Shard& there) -> Task<T>`, a plain callable, on shard `target`.
     template <class Work>
     auto on(ShardIndex target, Work work) const {
+        if (timer_ != nullptr) return timer_->on(*shard_, target, std::move(work));
         return shard_->on(target, std::move(work));
     }
     /// Names a question to other shards; unique in the process.
@@ -129,6 +138,7 @@ public:
 
 private:
     broker::Shard* shard_;
+    RequestTimer* timer_ = nullptr;
 };
 
 }  // namespace ottla::server

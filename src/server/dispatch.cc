@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "server/handlers/api_table.h"
+#include "server/request_quota.h"
 
 namespace ottla::server {
 
@@ -44,7 +45,10 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
     const Context context(shard_, session, request.header, request.api->needs, office_);
     const Instant began = shard_.runtime().now();
     const size_t asked = request.body.size();
-    auto answering = request.api->serve(context, std::move(request.body));
+    auto quota = request_quota_of(context);
+    auto answering = quota ? serve_within_quota(context, *request.api, std::move(request.body),
+                                                *std::move(quota))
+                           : request.api->serve(context, std::move(request.body));
     Answer answer = co_await std::move(answering);
     traffic_.answered(*request.api, shard_.runtime().now() - began, asked, answer.frame.size());
     co_return answer;

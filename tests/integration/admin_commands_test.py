@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """What an administrator changes while the broker runs: partitions, settings and quotas.
 
-It covers app/config_changes, app/quota_command, client/configs and client/quotas.
+It covers app/config_changes, app/quota_command, client/configs, client/quotas and server/request_quota.
 """
 import json
 import os
 import subprocess
+import time
 import unittest
 
 from harness import OTTLA, Broker, cli
+from messages import Connection
+from wire import batch
 
 
 def ask(broker, *words):
@@ -73,6 +76,32 @@ class AdminCommands(unittest.TestCase):
             for words in [("set", "producer_byte_rate=1"), ("set", "producer_byte_rate", *whose),
                           ("set", "x=1", "--ip", "::1", "--user", "a"), ("frobnicate",)]:
                 self.assertEqual(cli(broker, "quota", *words, check=False).returncode, 2, words)
+
+    def test_a_client_above_its_request_percentage_is_told_and_paused(self):
+        with Broker() as broker:
+            cli(broker, "topic", "create", "t")
+            cli(broker, "quota", "set", "request_percentage=0.000001", "--client-id", "wire")
+            records = batch([b"value"])
+            produce = {"acks": 1, "timeout_ms": 30_000,
+                       "topic_data": [{"name": "t", "partition_data": [{"records": records}]}]}
+            fetch = {"topics": [{"topic": "t", "partitions": [{"partition_max_bytes": 1000}]}]}
+            for request in (("ApiVersions", 2, {}), ("Metadata", 3, {}), ("Produce", 12, produce), ("Fetch", 12, fetch)):
+                began, connection = time.monotonic(), Connection(broker.port)
+                answer = connection.succeed(*request)
+                self.assertEqual(answer["throttle_time_ms"], 1000, "one quota window at most")
+            self.assertEqual(answer["responses"][0]["partitions"][0]["records"][16:], records[16:])
+            connection.client_id = "other"
+            self.assertEqual(connection.call("Metadata", 3, {})["throttle_time_ms"], 0)
+            self.assertGreaterEqual(time.monotonic() - began, 0.99, "the connection was not read meanwhile")
+            follower = Connection(broker.port).call("Fetch", 12, fetch | {"replica_id": 2})
+            self.assertEqual(follower["throttle_time_ms"], 0)
+
+    def test_waiting_does_not_count_against_the_request_percentage(self):
+        with Broker() as broker:
+            cli(broker, "topic", "create", "t")
+            cli(broker, "quota", "set", "request_percentage=5", "--client-id", "wire")  # 0.5 s in the 10 s looked at
+            poll = {"max_wait_ms": 1000, "min_bytes": 1, "topics": [{"topic": "t", "partitions": [{}]}]}
+            self.assertEqual(Connection(broker.port).succeed("Fetch", 12, poll)["throttle_time_ms"], 0)
 
 
 if __name__ == "__main__":

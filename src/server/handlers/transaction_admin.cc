@@ -190,6 +190,7 @@ Task<WriteTxnMarkersResponse> handle_write_txn_markers(Context context,
         co_return controller::refuse(request,
                                      controller::not_authorized(security::ResourceType::cluster));
     }
+    context.exempt_from_request_quota();
     WriteTxnMarkersResponse response;
     std::vector<broker::MarkerItem> items;
     for (const auto& asked : request.markers) {

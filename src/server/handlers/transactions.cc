@@ -129,6 +129,7 @@ Task<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(Context context,
         response.error_code = to_wire(ErrorCode::cluster_authorization_failed);
         co_return response;
     }
+    context.exempt_from_request_quota();
     std::vector<Task<TransactionResult>> asked;
     for (Transaction& one : request.transactions) {
         asked.push_back(add_partitions(context, std::move(one)));

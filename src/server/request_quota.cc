@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/request_quota.h"
+
+#include "protocol/field_access.h"
+#include "protocol/message.h"
+#include "server/handlers/api_table.h"
+#include "server/handlers/charge.h"
+
+namespace ottla::server {
+
+namespace {
+
+using metadata::QuotaType;
+
+/// The same response with another throttle time. Its place differs by API and version, so the body is decoded and
+/// encoded again; only throttled requests pay for that.
+Chain with_throttle_time(const Chain& frame,
+                         protocol::ApiKey key,
+                         int16_t version,
+                         Duration pause) {
+    protocol::Writer header;
+    protocol::encode_response_header(header, key, version, 0);
+    const size_t body_start = sizeof(int32_t) + header.size();
+    const auto* row =
+        protocol::find_message(protocol::MessageKind::response, static_cast<int16_t>(key));
+    const auto fields = row->layout().fields;
+    const auto field = std::ranges::find(fields, "throttleTimeMs", &protocol::FieldLayout::name);
+    if (field == fields.end() || !field->versions.contains(version)) return frame;
+    const Buffer whole = frame.flatten();
+    auto body = protocol::AnyMessage::decode(*row, version,
+                                             whole.slice(body_start, whole.size() - body_start));
+    if (!body) return frame;  // Beyond the decoder's limits; the connection is paused all the same.
+    protocol::member<int32_t>(protocol::place(*field, body->get())) = to_milliseconds(pause);
+    Chain changed;
+    changed.append(whole.slice(0, body_start));
+    changed.append(body->encode(version));
+    return changed;
+}
+
+}  // namespace
+
+std::optional<metadata::QuotaShare> request_quota_of(const Context& context) {
+    if (context.office != nullptr || context.session.is_stranger()) return std::nullopt;
+    return quota_of(context, QuotaType::request_time);
+}
+
+Task<Answer> serve_within_quota(Context context,
+                                const ApiHandler& api,
+                                Buffer body,
+                                metadata::QuotaShare share) {
+    RequestTimer timer;
+    context.count_time_in(timer);
+    auto answering = timer.run(context.runtime(), api.serve(context, std::move(body)));
+    Answer answer = co_await std::move(answering);
+    const bool authenticates = api.key == protocol::ApiKey::sasl_handshake ||
+                               api.key == protocol::ApiKey::sasl_authenticate;
+    if (timer.is_exempt() || authenticates) co_return answer;
+    const double percent_seconds = 100 * std::chrono::duration<double>(timer.spent()).count();
+    auto charging = charge(context, QuotaType::request_time, std::move(share), percent_seconds);
+    const Duration pause = co_await std::move(charging);
+    // With acks=0 there is no answer to carry the time, and Kafka does not pause such a producer.
+    if (pause <= answer.pause || answer.frame.empty()) co_return answer;
+    answer.pause = pause;
+    answer.frame = with_throttle_time(answer.frame, api.key, context.version(), pause);
+    co_return answer;
+}
+
+}  // namespace ottla::server
