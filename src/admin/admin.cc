@@ -56,6 +56,14 @@ void add_replica_lag(const std::vector<ShardView>& views, Exposition& out) {
     }
 }
 
+void add_rebalances(const ShardView& shard, Exposition& out) {
+    for (const GroupRebalances& one : shard.rebalances) {
+        out.counter("ottla_group_rebalances_total", "Rebalances of a group, by cause.",
+                    static_cast<double>(one.count),
+                    label("group", one.group) + "," + label("cause", one.cause));
+    }
+}
+
 void add_group_lag(const Lags& lags, Exposition& out) {
     for (const auto& [whose, lag] : lags) {
         const std::string labels = label("group", whose.first) + "," + label("topic", whose.second);
@@ -237,6 +245,7 @@ Task<HttpResponse> Admin::metrics() {
     }
     std::vector<GroupPosition> positions;
     for (ShardView& shard : shards) {
+        add_rebalances(shard, out);
         positions.insert(positions.end(), std::make_move_iterator(shard.positions.begin()),
                          std::make_move_iterator(shard.positions.end()));
     }

@@ -31,8 +31,13 @@ void count(const replication::Partition& partition, const storage::Log& log, Sha
     }
 }
 
-void note_groups(const broker::GroupCoordinators& groups, ShardView& view) {
-    groups.for_each_group([&view](const std::string& group, const auto& topics) {
+void note_groups(const coordinator::Groups& groups, ShardView& view) {
+    groups.for_each_causes([&view](const std::string& group, const auto& causes) {
+        for (const auto& [kind, count] : causes.counts()) {
+            view.rebalances.push_back({group, name_of(kind), count});
+        }
+    });
+    groups.offsets().for_each_group([&view](const std::string& group, const auto& topics) {
         for (const auto& [topic, partitions] : topics) {
             for (const auto& [index, committed] : partitions) {
                 view.positions.push_back(
@@ -54,7 +59,7 @@ Task<ShardView> look_at(broker::Shard& shard) {
         if (++looked_at % kPartitionsInTurn == 0) co_await shard.runtime().yield();
         at = all.upper_bound(key);  // They come and go meanwhile.
     }
-    note_groups(shard.groups(), view);
+    shard.groups().for_each_loaded([&view](const auto& groups) { note_groups(groups, view); });
     co_return view;
 }
 

@@ -20,6 +20,12 @@ struct GroupPosition {
     Offset committed;
 };
 
+struct GroupRebalances {
+    std::string group;
+    std::string_view cause;
+    int64_t count = 0;
+};
+
 struct ShardView {
     int64_t leaders = 0;
     int64_t followers = 0;
@@ -31,6 +37,7 @@ struct ShardView {
     /// By log directory.
     std::map<std::string, uint64_t> bytes;
     std::vector<GroupPosition> positions;
+    std::vector<GroupRebalances> rebalances;
 };
 Task<ShardView> look_at(broker::Shard& shard);
 

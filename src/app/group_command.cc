@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla group list|describe|reset-offsets|delete
+// ottla group list|describe|rebalances|reset-offsets|delete
 #include <fmt/format.h>
 
 #include "app/cli.h"
 #include "app/group_view.h"
 #include "app/usage.h"
+#include "base/printable.h"
 
 namespace ottla::app {
 
@@ -58,6 +59,33 @@ public:
                      cell_of(row.committed), cell_of(row.log_end), cell_of(row.lag()),
                      cell_of(waited), cell_of(row.client_id), cell_of(row.host),
                      cell_of(row.member_id)});
+            }
+        }
+        print(render(rows, session.format));
+        co_return Status{};
+    }
+};
+
+/// Removes the first word and the blank behind it.
+std::string take_word(std::string_view& line) {
+    std::string word(line.substr(0, line.find(' ')));
+    line.remove_prefix(std::min(word.size() + 1, line.size()));
+    return word;
+}
+
+class Rebalances final : public Command {
+public:
+    std::vector<std::string> names;
+
+    Task<Status> run(Session session) override {
+        client::Groups groups(session.client);
+        Rows rows{.columns = {"group", "time", "cause", "detail"}, .rows = {}};
+        for (const std::string& name : names) {
+            CO_TRY(const auto group, co_await groups.describe(name, session.deadline()));
+            for (std::string_view line : group.rebalance_causes) {
+                const std::string when = take_word(line);
+                const std::string kind = take_word(line);
+                rows.rows.push_back({name, when, kind, Shown{printable(line), json_string(line)}});
             }
         }
         print(render(rows, session.format));
@@ -136,6 +164,11 @@ Result<std::unique_ptr<Command>> read_group_command(Arguments& arguments) {
         auto describe = std::make_unique<Describe>();
         TRY(describe->names, take_names(arguments, verb));
         return describe;
+    }
+    if (verb == "rebalances") {
+        auto rebalances = std::make_unique<Rebalances>();
+        TRY(rebalances->names, take_names(arguments, verb));
+        return rebalances;
     }
     if (verb == "delete") {
         auto remove = std::make_unique<Remove>();

@@ -25,7 +25,7 @@ constexpr std::array kVerbs = {
     Verb{"start", start_command, "[FILE] [--override key=value]...: run a broker", kStartUsage},
     Verb{"topic", topic_command,
          "create|list|describe|alter|delete, reassign|balance|elect-leaders", kTopicUsage},
-    Verb{"group", group_command, "list|describe|reset-offsets|delete", kGroupUsage},
+    Verb{"group", group_command, "list|describe|rebalances|reset-offsets|delete", kGroupUsage},
     Verb{"produce", produce_command, "TOPIC: records from lines of standard input", kProduceUsage},
     Verb{"consume", consume_command, "TOPIC [--group GROUP] [--from-beginning] [--max-messages N]",
          kConsumeUsage},

@@ -27,13 +27,12 @@ public:
     void topics_deleted(const std::set<std::string>& names);
     [[nodiscard]] const coordinator::GroupSettings& settings() const { return settings_; }
 
-    /// f(const std::string& group, const coordinator::GroupOffsets::ByTopic&) for the groups that are coordinated
-    /// here and have committed offsets; for who watches, not for clients.
+    /// f(const coordinator::Groups&) for each partition that is loaded; for metrics, not for clients.
     template <class F>
-    void for_each_group(F f) const {
+    void for_each_loaded(F f) const {
         for (const auto& [key, one] : all()) {
             if (!one->state.is_serving()) continue;
-            static_cast<const coordinator::Groups&>(*one->machine).offsets().for_each_group(f);
+            f(static_cast<const coordinator::Groups&>(*one->machine));
         }
     }
 

@@ -114,7 +114,8 @@ Task<Result<std::optional<DescribedGroup>>> Groups::describe_new_kind(std::strin
                              .endpoint = coordinator.endpoint,
                              .epoch = told.group_epoch,
                              .target_epoch = told.assignment_epoch,
-                             .members = {}};
+                             .members = {},
+                             .rebalance_causes = told.rebalance_causes};
     for (const auto& member : told.members) {
         described.members.push_back(
             {.id = member.member_id,
@@ -152,7 +153,8 @@ Task<Result<DescribedGroup>> Groups::describe_classic(std::string group, Instant
                              .endpoint = coordinator.endpoint,
                              .epoch = {},
                              .target_epoch = {},
-                             .members = {}};
+                             .members = {},
+                             .rebalance_causes = told.rebalance_causes};
     for (const auto& member : told.members) {
         described.members.push_back({.id = member.member_id,
                                      .instance_id = member.group_instance_id,

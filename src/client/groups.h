@@ -44,6 +44,8 @@ struct DescribedGroup {
     std::optional<int32_t> epoch;         ///< new protocol only
     std::optional<int32_t> target_epoch;  ///< new protocol only
     std::vector<Member> members;
+    /// Oldest first, each as "time kind text". Apache Kafka sends none.
+    std::vector<std::string> rebalance_causes;
     /// Nobody reads in its name, so its offsets may be set.
     [[nodiscard]] bool is_inactive() const { return state == "Empty" || state == "Dead"; }
 };

@@ -46,8 +46,9 @@ Result<ConsumerMember> ConsumerChange::advance(const ConsumerMember& before,
     if (says_more) records_.push_back(member_record(group_.id(), after));
     if (subscribes_anew) {
         const bool is_new = group_.find(after.id) == nullptr && !replaced_;
-        note(fmt::format("member {} {}", after.id,
-                         is_new ? "joined" : "subscribes to other topics"));
+        note({is_new ? RebalanceKind::member_joined : RebalanceKind::subscription_changed,
+              fmt::format("member {} {}", after.id,
+                          is_new ? "joined" : "subscribes to other topics")});
     }
     if (says_more || group_.topics_seen != cluster_.topics_version()) {
         topic_subscribers_ = group_.subscribers();
@@ -67,7 +68,7 @@ Result<ConsumerMember> ConsumerChange::advance(const ConsumerMember& before,
 }
 
 void ConsumerChange::remove(std::span<const ConsumerMember* const> members,
-                            const std::string& why) {
+                            const RebalanceCause& why) {
     topic_subscribers_ = group_.subscribers();
     expression_subscribers_ = group_.expression_subscribers();
     for (const ConsumerMember* member : members) {
@@ -113,7 +114,7 @@ Status ConsumerChange::resolve_expressions(const ConsumerMember& after) {
                                            terms_.now};
         records_.push_back(expression_record(group_.id(), expression, resolved));
         expressions().insert_or_assign(expression, std::move(resolved));
-        note(fmt::format("`{}` matches other topics", expression));
+        note({RebalanceKind::topics_changed, fmt::format("`{}` matches other topics", expression)});
     }
     return {};
 }
@@ -125,7 +126,8 @@ void ConsumerChange::compare_topics() {
         topics.insert(resolved.topics.begin(), resolved.topics.end());
     }
     const int64_t hash = cluster_.hash_of(topics);
-    if (hash != group_.metadata_hash()) note("its topics have changed");
+    if (hash != group_.metadata_hash())
+        note({RebalanceKind::topics_changed, "its topics have changed"});
     if (cause_.empty()) return;
     ++epoch_;
     records_.push_back(group_epoch_record(group_.id(), epoch_, hash));

@@ -42,17 +42,17 @@ public:
                                    const ConsumerMember& after,
                                    const std::optional<Assignment>& reads);
     /// They are out; the others learn from the next assignment.
-    void remove(std::span<const ConsumerMember* const> members, const std::string& why);
+    void remove(std::span<const ConsumerMember* const> members, const RebalanceCause& why);
 
     [[nodiscard]] int32_t group_epoch() const { return epoch_; }
     /// Why there is a new group epoch; empty without one.
-    [[nodiscard]] const std::string& cause() const { return cause_; }
+    [[nodiscard]] const RebalanceCause& cause() const { return cause_; }
     [[nodiscard]] std::vector<StateRecord>& records() { return records_; }
     /// The group goes with the newest topics: no need to look before they change.
     [[nodiscard]] bool has_seen_topics() const { return has_seen_topics_; }
 
 private:
-    void note(std::string cause) {
+    void note(RebalanceCause cause) {
         if (cause_.empty()) cause_ = std::move(cause);
     }
     /// For a change: the group's own are large, and rarely change.
@@ -72,7 +72,7 @@ private:
     ClusterFacts& cluster_;
     AssignmentTerms terms_;
     int32_t epoch_;
-    std::string cause_;
+    RebalanceCause cause_;
     std::vector<StateRecord> records_;
     bool has_seen_topics_ = true;
     // The group's as this change leaves them.

@@ -235,7 +235,8 @@ Result<HeartbeatResponse> ConsumerGroups::leave(const HeartbeatRequest& request,
                                                  group.id(), *request.instance_id));
         return response;
     }
-    change.remove(std::array{member}, fmt::format("member {} left", member->id));
+    change.remove(std::array{member},
+                  {RebalanceKind::member_left, fmt::format("member {} left", member->id)});
     forget_member(group.id(), member->id);
     return response;
 }
@@ -310,11 +311,11 @@ bool ConsumerGroups::heartbeat(Ticket ticket,
     return true;
 }
 
-void ConsumerGroups::changed(const std::string& id, const std::string& why, Turn turn) {
+void ConsumerGroups::changed(const std::string& id, const RebalanceCause& why, Turn turn) {
     const auto group = groups_.find(id);
     if (group == groups_.end()) return;
-    if (!why.empty()) group->second.causes.add(why);
-    if (settings_.consumer.migration.downgrade) downgrade_if_classic(group->second, why, turn);
+    if (!why.empty()) group->second.causes.add(why, turn.moment.wall);
+    if (settings_.consumer.migration.downgrade) downgrade_if_classic(group->second, why.text, turn);
 }
 
 void ConsumerGroups::finish(const ConsumerGroup& group,
@@ -323,7 +324,7 @@ void ConsumerGroups::finish(const ConsumerGroup& group,
                             Turn turn) {
     if (!change.cause().empty()) {
         turn.effects.notes.push_back(fmt::format("group {}: epoch {} begins because {}", group.id(),
-                                                 change.group_epoch(), change.cause()));
+                                                 change.group_epoch(), change.cause().text));
     }
     std::ranges::move(change.records(), std::back_inserter(write.records));
     write.next =

@@ -160,12 +160,12 @@ private:
     void finish(const ConsumerGroup& group, ConsumerChange& change, Write write, Turn turn);
     void remove(const ConsumerGroup& group,
                 std::span<const ConsumerMember* const> members,
-                const std::string& why,
+                const RebalanceCause& why,
                 Write write,
                 Turn turn);
     [[nodiscard]] std::string reason_of(const DueKey& due, const ConsumerMember& member) const;
     /// Records of a change are replayed.
-    void changed(const std::string& group, const std::string& why, Turn turn);
+    void changed(const std::string& group, const RebalanceCause& why, Turn turn);
     [[nodiscard]] std::string names_of(const Ownership& owned) const;
 
     // consumer_groups_classic.cc

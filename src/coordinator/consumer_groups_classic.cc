@@ -253,7 +253,8 @@ void ConsumerGroups::leave(Ticket ticket, const protocol::LeaveGroupRequest& req
     }
     Write write;
     write.replies.push_back({ticket, Answer::of(std::move(response))});
-    remove(group, gone, fmt::format("{}", fmt::join(reasons, ", ")), std::move(write), turn);
+    remove(group, gone, {RebalanceKind::member_left, fmt::format("{}", fmt::join(reasons, ", "))},
+           std::move(write), turn);
 }
 
 void ConsumerGroups::downgrade_if_classic(const ConsumerGroup& group,

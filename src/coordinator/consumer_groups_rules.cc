@@ -228,6 +228,7 @@ void ConsumerGroups::expire(Turn turn) {
     struct Leaving {
         std::vector<const ConsumerMember*> members;
         std::vector<std::string> reasons;
+        RebalanceKind kind = RebalanceKind::rebalance_timeout;
     };
     std::map<std::string, Leaving> by_group;
     while (const auto due = deadlines_.take_due(turn.moment.now)) {
@@ -242,18 +243,19 @@ void ConsumerGroups::expire(Turn turn) {
         }
         Leaving& leaving = by_group[due->group];
         if (std::ranges::find(leaving.members, member) != leaving.members.end()) continue;
+        if (due->what == Due::session) leaving.kind = RebalanceKind::session_timeout;
         leaving.members.push_back(member);
         leaving.reasons.push_back(reason_of(*due, *member));
     }
     for (const auto& [id, leaving] : by_group) {
-        remove(*find(id), leaving.members, fmt::format("{}", fmt::join(leaving.reasons, ", ")), {},
-               turn);
+        remove(*find(id), leaving.members,
+               {leaving.kind, fmt::format("{}", fmt::join(leaving.reasons, ", "))}, {}, turn);
     }
 }
 
 void ConsumerGroups::remove(const ConsumerGroup& group,
                             std::span<const ConsumerMember* const> members,
-                            const std::string& why,
+                            const RebalanceCause& why,
                             Write write,
                             Turn turn) {
     ConsumerChange change(group, cluster_, terms(group.id(), turn));

@@ -125,6 +125,12 @@ public:
     void expire(Turn turn) override;
 
     [[nodiscard]] const ClassicGroup* find(const std::string& group) const;
+    /// f(const std::string& group, const RebalanceCauses&) for the groups of both protocols.
+    template <class F>
+    void for_each_causes(F f) const {
+        for (const auto& [id, group] : groups_) f(id, group.causes);
+        for (const auto& [id, group] : consumers_.all()) f(id, group.causes);
+    }
     [[nodiscard]] const GroupOffsets& offsets() const { return offsets_; }
     [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const {
         return consumers_.find(group);
@@ -194,8 +200,8 @@ private:
     [[nodiscard]] bool has_room(const ClassicGroup& group, const std::string& member) const;
 
     // groups_rebalance.cc
-    void rebalance(ClassicGroup& group, std::string cause, Turn turn);
-    void rebalance_or_complete(ClassicGroup& group, std::string cause, Turn turn);
+    void rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn);
+    void rebalance_or_complete(ClassicGroup& group, RebalanceCause cause, Turn turn);
     void complete_join_if_all(ClassicGroup& group, Turn turn);
     void complete_join(ClassicGroup& group, Turn turn);
     void tell_generation(ClassicGroup& group, Turn turn);
@@ -207,7 +213,7 @@ private:
     /// The same for one that fell silent, and whoever is left finds out.
     void remove_member(ClassicGroup& group,
                        const std::string& member,
-                       std::string cause,
+                       RebalanceCause cause,
                        Turn turn);
     void send_assignments(ClassicGroup& group, ErrorCode error, Turn turn);
     void keep_alive(const ClassicGroup& group, const ClassicMember& member, Turn turn);

@@ -184,10 +184,11 @@ void Groups::join_again(Ticket ticket,
     if (overtaken) {
         turn.effects.reply(*overtaken, refuse(member.id, ErrorCode::rebalance_in_progress));
     }
-    std::string cause =
+    RebalanceCause cause = {
+        says_the_same ? RebalanceKind::member_rejoined : RebalanceKind::subscription_changed,
         fmt::format("member {} {}{}", member.id,
                     says_the_same ? "joined again" : "changed what it subscribes to or owns",
-                    reason_of(request));
+                    reason_of(request))};
     rebalance_or_complete(group, std::move(cause), turn);
 }
 
@@ -208,7 +209,9 @@ void Groups::add_member(Ticket ticket,
                                             .is_new = true},
                                            request.protocol_type, ticket);
     set_deadline(group, Due::member, added.id, kNewMemberTimeoutMs, turn);
-    rebalance_or_complete(group, fmt::format("member {} joined{}", member, reason_of(request)),
+    rebalance_or_complete(group,
+                          {RebalanceKind::member_joined,
+                           fmt::format("member {} joined{}", member, reason_of(request))},
                           turn);
 }
 
@@ -249,8 +252,9 @@ void Groups::replace_static(Ticket ticket,
     }
     rebalance_or_complete(
         group,
-        fmt::format("static member {} came back as {}{}", request.group_instance_id.value_or(""),
-                    new_id, reason_of(request)),
+        {RebalanceKind::member_rejoined,
+         fmt::format("static member {} came back as {}{}", request.group_instance_id.value_or(""),
+                     new_id, reason_of(request))},
         turn);
 }
 

@@ -93,7 +93,8 @@ void Groups::assignment_written(const AssignmentWrite& write, const Status& outc
         const ErrorCode code = coordinator_error(outcome.error().code);
         send_assignments(*group, code, turn);
         rebalance(*group,
-                  fmt::format("its assignment could not be written ({})", outcome.error().detail),
+                  {RebalanceKind::coordinator,
+                   fmt::format("its assignment could not be written ({})", outcome.error().detail)},
                   turn);
         return;
     }
@@ -167,7 +168,8 @@ void Groups::leave(Ticket ticket, const protocol::LeaveGroupRequest& request, Tu
     }
     turn.effects.reply(ticket, std::move(response));
     if (gone.empty() || group->is(State::empty)) return;
-    rebalance_or_complete(*group, fmt::format("{} left", fmt::join(gone, ", ")), turn);
+    rebalance_or_complete(
+        *group, {RebalanceKind::member_left, fmt::format("{} left", fmt::join(gone, ", "))}, turn);
 }
 
 }  // namespace ottla::coordinator

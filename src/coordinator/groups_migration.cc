@@ -93,7 +93,10 @@ void Groups::join_after_consumers(Ticket ticket,
 void Groups::begin_as_classic(const std::string& id, std::string why, Turn turn) {
     ClassicGroup& group = *find(id);
     for (const auto& [name, member] : group.members()) keep_alive(group, member, turn);
-    rebalance(group, fmt::format("all its members speak the classic protocol now ({})", why), turn);
+    rebalance(group,
+              {RebalanceKind::coordinator,
+               fmt::format("all its members speak the classic protocol now ({})", why)},
+              turn);
 }
 
 }  // namespace ottla::coordinator

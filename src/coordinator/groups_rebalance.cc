@@ -24,7 +24,7 @@ void Groups::keep_alive(const ClassicGroup& group, const ClassicMember& member, 
     set_deadline(group, Due::member, member.id, member.session_timeout_ms, turn);
 }
 
-void Groups::rebalance_or_complete(ClassicGroup& group, std::string cause, Turn turn) {
+void Groups::rebalance_or_complete(ClassicGroup& group, RebalanceCause cause, Turn turn) {
     if (group.is(State::preparing_rebalance)) {
         complete_join_if_all(group, turn);
     } else {
@@ -32,10 +32,10 @@ void Groups::rebalance_or_complete(ClassicGroup& group, std::string cause, Turn 
     }
 }
 
-void Groups::rebalance(ClassicGroup& group, std::string cause, Turn turn) {
+void Groups::rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn) {
     turn.effects.notes.push_back(fmt::format("group {}: generation {} ends because {}", group.id(),
-                                             group.generation(), cause));
-    group.causes.add(std::move(cause));
+                                             group.generation(), cause.text));
+    group.causes.add(cause, turn.moment.wall);
     if (group.is(State::completing_rebalance)) {
         send_assignments(group, ErrorCode::rebalance_in_progress, turn);
     }
@@ -152,7 +152,7 @@ void Groups::drop_member(ClassicGroup& group, const std::string& member, Turn tu
 
 void Groups::remove_member(ClassicGroup& group,
                            const std::string& member,
-                           std::string cause,
+                           RebalanceCause cause,
                            Turn turn) {
     drop_member(group, member, turn);
     if (group.is(State::preparing_rebalance)) {
@@ -172,9 +172,10 @@ void Groups::expire_member(ClassicGroup& group, const std::string& member, Turn 
     if (found == nullptr) return;
     // Who waits for an answer of ours cannot send heartbeats.
     if (!found->is_new && (found->is_joining() || found->syncing)) return;
-    remove_member(
-        group, member,
-        fmt::format("member {} sent nothing for {} ms", member, found->session_timeout_ms), turn);
+    remove_member(group, member,
+                  {RebalanceKind::session_timeout, fmt::format("member {} sent nothing for {} ms",
+                                                               member, found->session_timeout_ms)},
+                  turn);
 }
 
 void Groups::expire_sync(ClassicGroup& group, Turn turn) {
@@ -183,7 +184,10 @@ void Groups::expire_sync(ClassicGroup& group, Turn turn) {
     const std::vector<std::string> silent(group.awaiting_sync().begin(),
                                           group.awaiting_sync().end());
     for (const std::string& member : silent) drop_member(group, member, turn);
-    rebalance(group, fmt::format("no SyncGroup came from {}", join_names(silent)), turn);
+    rebalance(group,
+              {RebalanceKind::rebalance_timeout,
+               fmt::format("no SyncGroup came from {}", join_names(silent))},
+              turn);
 }
 
 void Groups::expire(Turn turn) {

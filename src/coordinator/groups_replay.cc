@@ -119,10 +119,11 @@ void Groups::loaded(Turn turn) {
     }
     for (const std::string& id : crowded) {
         ClassicGroup& group = *find(id);
-        rebalance(group,
-                  fmt::format("it has {} members and group.max.size is {}", group.members().size(),
-                              settings_.max_size),
-                  turn);
+        rebalance(
+            group,
+            {RebalanceKind::coordinator, fmt::format("it has {} members and group.max.size is {}",
+                                                     group.members().size(), settings_.max_size)},
+            turn);
     }
     cleanup_at_ = turn.moment.now + std::chrono::milliseconds(settings_.offsets_check_interval_ms);
 }

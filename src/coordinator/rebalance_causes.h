@@ -1,27 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
-// Why did this group rebalance? The last reasons, oldest first, as the log had them; DescribeGroups and
-// ConsumerGroupDescribe tell them in a tagged field of ours, which clients that do not know it pass over.
-// Not in the log of records: a coordinator that has just begun knows none.
+// Why did this group rebalance? The log has every cause as a sentence. A group counts its causes by kind for
+// /metrics and keeps the last few for `ottla group rebalances`: DescribeGroups and ConsumerGroupDescribe carry them
+// in a tagged field of ours, which other clients skip. Nothing here is stored: a new coordinator starts with none.
 // pure
 #pragma once
 
-#include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "ottla/types.h"
+
 namespace ottla::coordinator {
+
+enum class RebalanceKind : uint8_t {
+    member_joined,
+    member_rejoined,
+    member_left,
+    session_timeout,
+    rebalance_timeout,
+    subscription_changed,
+    topics_changed,
+    coordinator,  ///< a failed write, a lower size limit, a change of protocol
+};
+std::string_view name_of(RebalanceKind kind);
+
+struct RebalanceCause {
+    RebalanceKind kind = RebalanceKind::coordinator;
+    std::string text;
+    [[nodiscard]] bool empty() const { return text.empty(); }
+};
 
 class RebalanceCauses {
 public:
-    void add(std::string cause) {
-        causes_.push_back(std::move(cause));
-        if (causes_.size() > kKept) causes_.pop_front();
-    }
-    [[nodiscard]] std::vector<std::string> list() const { return {causes_.begin(), causes_.end()}; }
+    using Counts = std::map<RebalanceKind, int64_t>;
+
+    void add(const RebalanceCause& cause, WallTime when);
+    /// Oldest first, each as "2026-12-17T12:30:00Z kind text".
+    [[nodiscard]] const std::vector<std::string>& list() const { return last_; }
+    [[nodiscard]] const Counts& counts() const { return counts_; }
 
 private:
-    static constexpr size_t kKept = 8;
-    std::deque<std::string> causes_;
+    std::vector<std::string> last_;
+    Counts counts_;
 };
 
 }  // namespace ottla::coordinator

@@ -8,8 +8,10 @@ import signal
 import subprocess
 import time
 import unittest
+import urllib.request
 
-from harness import OTTLA, Broker, cli
+from harness import OTTLA, Broker, cli, free_port
+from messages import Connection
 
 SETTINGS = ("group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3")
 
@@ -46,6 +48,29 @@ class GroupCommands(unittest.TestCase):
             self.assertEqual(consume(broker, 1), ["d"])
             broker.restart("kill")
             self.assertEqual(consume(broker, 1), ["e"])
+
+    def test_why_groups_of_both_protocols_rebalanced_is_in_the_command_the_metrics_and_the_log(self):
+        port = free_port()
+        with Broker(*SETTINGS, f"admin.listener=127.0.0.1:{port}") as broker:
+            cli(broker, "topic", "create", "t")
+            produce(broker, "a")
+            consume(broker, 1)
+            connection, member = Connection(broker.port), {"group_id": "new", "member_id": "ü" * 16_000}
+            join = member | {"rebalance_timeout_ms": 60_000, "subscribed_topic_names": ["t"], "topic_partitions": []}
+            for _ in range(5):
+                connection.succeed("ConsumerGroupHeartbeat", 1, join)
+                connection.succeed("ConsumerGroupHeartbeat", 1, member | {"member_epoch": -1})
+            classic, consumer = rows(broker, "rebalances", "g"), rows(broker, "rebalances", "new")
+            self.assertEqual([row["cause"] for row in classic], ["member_joined", "member_left"])
+            self.assertRegex(classic[0]["time"], r"^20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ$")
+            self.assertEqual([row["cause"] for row in consumer], ["member_joined", "member_left"] * 4)
+            self.assertRegex(consumer[0]["detail"], "^member ü{200,250}$")
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=60) as page:
+                metrics = page.read().decode()
+            self.assertIn('ottla_group_rebalances_total{group="g",cause="member_left"} 1\n', metrics)
+            self.assertIn('ottla_group_rebalances_total{group="new",cause="member_joined"} 5\n', metrics)
+            broker.stop()
+            self.assertIn(f"group g: generation 0 ends because {classic[0]['detail']}", "".join(broker.lines))
 
     def test_a_member_that_is_asked_to_end_leaves_its_group(self):
         with Broker(*SETTINGS) as broker:

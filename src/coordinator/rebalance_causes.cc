@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "coordinator/rebalance_causes.h"
+
+#include <fmt/chrono.h>
+
+namespace ottla::coordinator {
+
+namespace {
+
+constexpr size_t kKept = 8;
+/// Clients choose member ids and reasons, and one cause can name many members.
+constexpr size_t kMaxTextBytes = 500;
+
+/// Cuts between two UTF-8 characters.
+std::string_view shortened(std::string_view text) {
+    if (text.size() <= kMaxTextBytes) return text;
+    size_t end = kMaxTextBytes;
+    while (end > 0 && (static_cast<uint8_t>(text[end]) & 0xC0U) == 0x80U) --end;
+    return text.substr(0, end);
+}
+
+}  // namespace
+
+std::string_view name_of(RebalanceKind kind) {
+    switch (kind) {
+        case RebalanceKind::member_joined: return "member_joined";
+        case RebalanceKind::member_rejoined: return "member_rejoined";
+        case RebalanceKind::member_left: return "member_left";
+        case RebalanceKind::session_timeout: return "session_timeout";
+        case RebalanceKind::rebalance_timeout: return "rebalance_timeout";
+        case RebalanceKind::subscription_changed: return "subscription_changed";
+        case RebalanceKind::topics_changed: return "topics_changed";
+        case RebalanceKind::coordinator: break;
+    }
+    return "coordinator";
+}
+
+void RebalanceCauses::add(const RebalanceCause& cause, WallTime when) {
+    ++counts_[cause.kind];
+    if (last_.size() == kKept) last_.erase(last_.begin());
+    last_.push_back(fmt::format("{:%FT%TZ} {} {}", fmt::gmtime(when.value() / 1000),
+                                name_of(cause.kind), shortened(cause.text)));
+}
+
+}  // namespace ottla::coordinator
