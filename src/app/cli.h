@@ -57,6 +57,7 @@ int run_read(const SessionOptions& options, Arguments arguments, ReadCommand rea
 int start_command(Arguments arguments);
 int topic_command(Arguments arguments);
 int group_command(Arguments arguments);
+int txn_command(Arguments arguments);
 int produce_command(Arguments arguments);
 int consume_command(Arguments arguments);
 int storage_command(Arguments arguments);

@@ -26,6 +26,7 @@ constexpr std::array kVerbs = {
     Verb{"topic", topic_command,
          "create|list|describe|alter|delete, reassign|balance|elect-leaders", kTopicUsage},
     Verb{"group", group_command, "list|describe|rebalances|reset-offsets|delete", kGroupUsage},
+    Verb{"txn", txn_command, "list|describe|find-hanging|abort: transactions", kTxnUsage},
     Verb{"produce", produce_command, "TOPIC: records from lines of standard input", kProduceUsage},
     Verb{"consume", consume_command, "TOPIC [--group GROUP] [--from-beginning] [--max-messages N]",
          kConsumeUsage},

@@ -39,6 +39,10 @@ inline constexpr std::string_view kGroupUsage =
     "       ottla group reset-offsets GROUP --all-topics | --topic TOPIC[:0,1,2]...\n"
     "             --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |\n"
     "             --to-datetime TIME | --by-duration SPAN  [--execute]";
+inline constexpr std::string_view kTxnUsage =
+    "usage: ottla txn list | describe ID... | find-hanging [TOPIC]...\n"
+    "       ottla txn abort ID    (in all its partitions; the producer is fenced)\n"
+    "       ottla txn abort --topic TOPIC --partition N --start-offset N    (one that hangs)";
 inline constexpr std::string_view kProduceUsage =
     "usage: ottla produce TOPIC [--partition N] [--key-separator TEXT] [--compression CODEC]";
 inline constexpr std::string_view kConsumeUsage =

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/transactions.h"
+
+#include <fmt/format.h>
+#include <set>
+
+#include "protocol/init_producer_id.h"
+#include "protocol/list_transactions.h"
+#include "protocol/write_txn_markers.h"
+
+namespace ottla::client {
+
+namespace {
+
+using protocol::DescribeProducersRequest;
+
+constexpr Duration kRetryPause = std::chrono::milliseconds(50);
+
+Status check(std::string_view subject, int16_t wire) {
+    const auto code = static_cast<ErrorCode>(wire);
+    if (code == ErrorCode::none) return {};
+    return fail(code, fmt::format("{}: {}", subject, name_of(code)));
+}
+
+/// The first error among the partitions of an answer.
+Status check_partitions(const auto& topics) {
+    for (const auto& topic : topics) {
+        for (const auto& one : topic.partitions) {
+            TRY_STATUS(
+                check(fmt::format("{}-{}", topic.name, one.partition_index), one.error_code));
+        }
+    }
+    return {};
+}
+
+Task<Result<std::map<BrokerId, DescribeProducersRequest>>> by_leader(
+    Client& client, std::vector<TopicPartition> partitions, Instant deadline) {
+    std::map<BrokerId, DescribeProducersRequest> requests;
+    Topic topic;
+    for (const TopicPartition& one : partitions) {
+        if (topic.name != one.topic) {
+            CO_TRY(topic, co_await client.topic(one.topic, false, deadline));
+        }
+        const auto leader = topic.leaders.find(one.partition.value());
+        if (leader == topic.leaders.end() || leader->second == kNoBroker) {
+            co_return fail(ErrorCode::leader_not_available,
+                           fmt::format("{}-{} does not exist or has no leader", one.topic,
+                                       one.partition.value()));
+        }
+        auto& topics = requests[leader->second].topics;
+        if (topics.empty() || topics.back().name != one.topic) topics.push_back({one.topic, {}});
+        topics.back().partition_indexes.push_back(one.partition.value());
+    }
+    co_return requests;
+}
+
+void add_open(const protocol::DescribeProducersResponse& answer,
+              std::vector<OpenTransaction>& open) {
+    for (const auto& topic : answer.topics) {
+        for (const auto& partition : topic.partitions) {
+            for (const auto& producer : partition.active_producers) {
+                if (producer.current_txn_start_offset < 0) continue;
+                open.push_back({{topic.name, PartitionIndex{partition.partition_index}}, producer});
+            }
+        }
+    }
+}
+
+bool includes(const DescribedTransaction& transaction, const TopicPartition& partition) {
+    return std::ranges::any_of(transaction.topics, [&partition](const auto& topic) {
+        return topic.topic == partition.topic &&
+               std::ranges::count(topic.partitions, partition.partition.value()) != 0;
+    });
+}
+
+std::pair<TopicPartition, int64_t> start_of(const OpenTransaction& open) {
+    return {open.partition, open.producer.current_txn_start_offset};
+}
+
+}  // namespace
+
+Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int64_t> producer_ids,
+                                                                Instant deadline) {
+    CO_TRY(const auto brokers, co_await client_.brokers(deadline));
+    protocol::ListTransactionsRequest request;
+    request.producer_id_filters = std::move(producer_ids);
+    std::vector<ListedTransaction> listed;
+    for (const BrokerId broker : brokers) {
+        CO_TRY(Connection * connection, co_await client_.broker(broker, deadline));
+        CO_TRY(const auto answer, co_await connection->call(request, deadline));
+        CO_TRY_STATUS(
+            check(fmt::format("transactions of broker {}", broker.value()), answer.error_code));
+        for (const auto& one : answer.transaction_states) {
+            listed.push_back(
+                {one.transactional_id, one.producer_id, one.transaction_state, broker});
+        }
+    }
+    std::ranges::sort(listed, {}, &ListedTransaction::id);
+    co_return listed;
+}
+
+Task<Result<DescribedTransaction>> Transactions::describe(std::string id, Instant deadline) {
+    CO_TRY(const Coordinator coordinator,
+           co_await client_.coordinator(Coordinated::transaction, id, deadline));
+    protocol::DescribeTransactionsRequest request;
+    request.transactional_ids = {id};
+    CO_TRY(auto answer, co_await coordinator.connection->call(std::move(request), deadline));
+    if (answer.transaction_states.size() != 1) {
+        co_return fail(ErrorCode::malformed, "DescribeTransactions answered for other ids");
+    }
+    CO_TRY_STATUS(check("transactional id " + id, answer.transaction_states.front().error_code));
+    co_return std::move(answer.transaction_states.front());
+}
+
+Task<Result<std::vector<OpenTransaction>>> Transactions::open_in(
+    std::vector<TopicPartition> partitions, Instant deadline) {
+    CO_TRY(auto requests, co_await by_leader(client_, std::move(partitions), deadline));
+    std::vector<OpenTransaction> open;
+    for (auto& [leader, request] : requests) {
+        CO_TRY(Connection * connection, co_await client_.broker(leader, deadline));
+        CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
+        CO_TRY_STATUS(check_partitions(answer.topics));
+        add_open(answer, open);
+    }
+    std::ranges::sort(open, {}, start_of);
+    co_return open;
+}
+
+Task<Result<std::optional<std::string>>> Transactions::owner_of(OpenTransaction open,
+                                                                Instant deadline) {
+    const std::vector<int64_t> producer{open.producer.producer_id};
+    CO_TRY(const auto listed, co_await list(producer, deadline));
+    for (const ListedTransaction& one : listed) {
+        CO_TRY(const auto described, co_await describe(one.id, deadline));
+        if (includes(described, open.partition)) co_return one.id;
+    }
+    if (!listed.empty()) co_return std::nullopt;
+    // A coordinator without a leader lists nothing, and may still have the transaction.
+    const auto log = co_await client_.topic("__transaction_state", false, deadline);
+    const auto is_offline = [](const auto& partition) { return partition.second == kNoBroker; };
+    if (log && std::ranges::any_of(log->leaders, is_offline)) {
+        co_return fail(ErrorCode::coordinator_not_available,
+                       "a partition of __transaction_state has no leader: bring it back first");
+    }
+    co_return std::nullopt;
+}
+
+Task<Result<std::vector<OpenTransaction>>> Transactions::hanging_in(
+    std::vector<TopicPartition> partitions, Instant deadline) {
+    CO_TRY(auto open, co_await open_in(partitions, deadline));
+    std::set<std::pair<TopicPartition, int64_t>> unowned;
+    for (const OpenTransaction& one : open) {
+        CO_TRY(const auto owner, co_await owner_of(one, deadline));
+        if (!owner) unowned.insert(start_of(one));
+    }
+    // A coordinator forgets a partition only after its marker is written: what is still open hangs.
+    CO_TRY(open, co_await open_in(std::move(partitions), deadline));
+    std::erase_if(open, [&unowned](const auto& one) { return !unowned.contains(start_of(one)); });
+    co_return open;
+}
+
+Task<Status> Transactions::fence(DescribedTransaction transaction, Instant deadline) {
+    const std::string& id = transaction.transactional_id;
+    protocol::InitProducerIdRequest request;
+    request.transactional_id = id;
+    request.transaction_timeout_ms = transaction.transaction_timeout_ms;
+    while (true) {
+        CO_TRY(const Coordinator coordinator,
+               co_await client_.coordinator(Coordinated::transaction, id, deadline));
+        CO_TRY(const auto answer, co_await coordinator.connection->call(request, deadline));
+        const bool is_aborting = answer.error_code == wire_code(ErrorCode::concurrent_transactions);
+        if (!is_aborting || client_.runtime().now() + kRetryPause >= deadline) {
+            co_return check("transactional id " + id, answer.error_code);
+        }
+        co_await client_.runtime().sleep_for(kRetryPause);
+    }
+}
+
+Task<Status> Transactions::write_abort_marker(OpenTransaction open, Instant deadline) {
+    const int32_t index = open.partition.partition.value();
+    protocol::WriteTxnMarkersRequest request;
+    auto& marker = request.markers.emplace_back();
+    marker.producer_id = open.producer.producer_id;
+    marker.producer_epoch = static_cast<int16_t>(open.producer.producer_epoch);
+    marker.transaction_result = false;
+    marker.coordinator_epoch = std::max(open.producer.coordinator_epoch, 0);
+    marker.topics.push_back({open.partition.topic, {index}});
+    CO_TRY(Connection * leader, co_await client_.leader(open.partition.topic, index, deadline));
+    CO_TRY(const auto answer, co_await leader->call(std::move(request), deadline));
+    if (answer.markers.size() != 1) {
+        co_return fail(ErrorCode::malformed, "WriteTxnMarkers answered for other producers");
+    }
+    co_return check_partitions(answer.markers.front().topics);
+}
+
+}  // namespace ottla::client
