@@ -6,7 +6,8 @@ add_executable(ottla_bench access.cc coordinator.cc micro.cc storage.cc)
 target_link_libraries(ottla_bench PRIVATE benchmark::benchmark)
 ottla_link_all(ottla_bench)
 
-add_executable(ottla_load load/main.cc load/load.cc load/loops.cc load/sequences.cc load/latency.cc load/first.cc)
+add_executable(ottla_load load/main.cc load/load.cc load/loops.cc load/sequences.cc load/latency.cc load/first.cc
+    load/transactions.cc)
 target_include_directories(ottla_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(ottla_load PRIVATE ottla_app)
 ottla_link_all(ottla_load)

@@ -15,8 +15,8 @@ namespace ottla::bench {
 namespace {
 
 constexpr std::string_view kUsage =
-    "usage: ottla_load produce|fetch|latency|first|reread|topic TOPIC [--bootstrap-server "
-    "HOST:PORT]"
+    "usage: ottla_load produce|transact|fetch|latency|first|reread|topic TOPIC"
+    " [--bootstrap-server HOST:PORT]"
     " [--partitions N] [--request-partitions N] [--batch-bytes N] [--record-bytes N] "
     "[--connections N]"
     " [--in-flight N] [--rate N] [--warmup N] [--seconds N] [--patience N] [--acks -1|0|1]"
@@ -31,7 +31,7 @@ int64_t percentile(const std::vector<int64_t>& sorted, double p) {
 
 bool is_mode(std::string_view word) {
     for (const std::string_view mode :
-         {"produce", "fetch", "latency", "first", "reread", "topic"}) {
+         {"produce", "transact", "fetch", "latency", "first", "reread", "topic"}) {
         if (word == mode) return true;
     }
     return false;

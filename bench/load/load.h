@@ -90,6 +90,8 @@ Task<Status> write_to_all(client::Connection& connection,
 
 /// Closed loops: one request of each loop is in flight at any time.
 Task<int> produce_loop(Bench& bench, client::Connection& connection, int32_t first_partition);
+/// Counts a whole transaction as one request.
+Task<int> transact_loop(Bench& bench, client::Connection& connection, int32_t number);
 Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t partition);
 /// Open loop of single records at a fixed rate, and the reader that sees them come out.
 Task<int> send_at_rate(Bench& bench, client::Connection& connection);

@@ -37,12 +37,13 @@ std::vector<Task<int>> tasks_of(Bench& bench, const Connections& connections) {
         tasks.push_back(send_at_rate(bench, *connections[1]));
         return tasks;
     }
+    const auto loop = bench.load.mode == "produce"    ? produce_loop
+                      : bench.load.mode == "transact" ? transact_loop
+                                                      : fetch_loop;
     int32_t partition = 0;
     for (const auto& connection : connections) {
         for (int64_t i = 0; i < bench.load.in_flight; ++i) {
-            tasks.push_back(bench.load.mode == "produce"
-                                ? produce_loop(bench, *connection, partition)
-                                : fetch_loop(bench, *connection, partition));
+            tasks.push_back(loop(bench, *connection, partition));
             partition += bench.load.request_partitions;
         }
     }
@@ -62,7 +63,7 @@ Task<int> run_load(Ports ports, const Load& load) {
                     load.connections * load.in_flight};
         std::vector<Task<int>> tasks = tasks_of(bench, connections);
         const std::vector<int> codes = co_await when_all(ports.runtime, std::move(tasks));
-        code = codes[0];
+        code = std::ranges::max(codes);
         for (auto& connection : connections) co_await connection->close();
         co_return code;
     }

@@ -22,8 +22,13 @@ BatchFields fields_of(const BatchView& batch) {
 
 }  // namespace
 
-Task<Status> Sequences::open(client::Connection& connection, int32_t partitions, Instant deadline) {
+Task<Status> Sequences::open(client::Connection& connection,
+                             int32_t partitions,
+                             Instant deadline,
+                             std::optional<std::string> transactional_id) {
     protocol::InitProducerIdRequest request;
+    is_transactional_ = transactional_id.has_value();
+    request.transactional_id = std::move(transactional_id);
     request.transaction_timeout_ms = 60'000;
     CO_TRY(const auto answer, co_await connection.call_version<protocol::InitProducerIdRequest>(
                                   std::move(request), kInitProducerVersion, deadline));
@@ -35,11 +40,18 @@ Task<Status> Sequences::open(client::Connection& connection, int32_t partitions,
     co_return Status{};
 }
 
+void Sequences::restart(ProducerId id, ProducerEpoch epoch) {
+    id_ = id;
+    epoch_ = epoch;
+    std::ranges::fill(next_, 0);
+}
+
 Buffer Sequences::stamped(const Buffer& batch, int32_t partition) const {
     if (next_.empty()) return batch;
     BlockRef block = make_block(batch.size());
     std::memcpy(block->data(), batch.data(), batch.size());
     BatchFields fields = fields_of(BatchView(batch.span()));
+    fields.transactional = is_transactional_;
     fields.producer_id = id_;
     fields.producer_epoch = epoch_;
     fields.base_sequence = next_[static_cast<size_t>(partition)];

@@ -14,7 +14,14 @@ namespace ottla::bench {
 class Sequences {
 public:
     /// Asks for a producer id of its own.
-    Task<Status> open(client::Connection& connection, int32_t partitions, Instant deadline);
+    Task<Status> open(client::Connection& connection,
+                      int32_t partitions,
+                      Instant deadline,
+                      std::optional<std::string> transactional_id = {});
+    /// Sequences begin at 0 under the new identity.
+    void restart(ProducerId id, ProducerEpoch epoch);
+    [[nodiscard]] ProducerId id() const { return id_; }
+    [[nodiscard]] ProducerEpoch epoch() const { return epoch_; }
 
     /// A copy of `batch` with this producer and the partition's next sequence; `batch` itself if
     /// there is no producer.
@@ -25,6 +32,7 @@ public:
 private:
     ProducerId id_ = kNoProducer;
     ProducerEpoch epoch_ = kNoProducerEpoch;
+    bool is_transactional_ = false;
     std::vector<int32_t> next_;
 };
 

@@ -131,6 +131,17 @@ def small(bench, system):
             "cpu_us": found["cpu_us_per_record"]}
 
 
+def transactions(bench, system):
+    """Transactions of ten records of 100 bytes, 8 partitions: 256 producers with a connection each, then one alone."""
+    broker, topic = bench.broker(system), bench.fresh_topic()
+    shape = ("--batch-bytes", 1000, "--record-bytes", 100, "--in-flight", 1)
+    many = closed_loop(bench, broker, "transact", topic, "--connections", 256, *shape)
+    one = bench.load(broker, "transact", topic, "--connections", 1, "--seconds", bench.seconds, *shape)
+    bench.delete(broker, topic)
+    return {"per_s": many["requests"] / many["seconds"], "cpu_us": 10 * many["cpu_us_per_record"],
+            "p99_ms": many["p99_us"] / 1000, "alone_per_s": one["requests"] / one["seconds"]}
+
+
 def latency(bench, system):
     """Open loop: 5,000 requests a second of one record each, 8 partitions, from due to read by a consumer."""
     broker, topic = bench.broker(system), bench.fresh_topic()
@@ -226,6 +237,7 @@ MEASURES = {
     "bytes": (bytes_in_and_out, ["kafka", "ottla"]),
     "durable": (durable, ["kafka", "kafka+flush", "ottla"]),
     "small": (small, ["kafka", "ottla"]),
+    "transactions": (transactions, ["kafka", "ottla"]),
     "latency": (latency, ["kafka", "ottla"]),
     "start": (start, ["kafka", "ottla"]),
     "kill": (kill, ["kafka", "ottla"]),
