@@ -3,6 +3,8 @@
 
 #include <fmt/chrono.h>
 
+#include "base/printable.h"
+
 namespace ottla::coordinator {
 
 namespace {
@@ -10,14 +12,6 @@ namespace {
 constexpr size_t kKept = 8;
 /// Clients choose member ids and reasons, and one cause can name many members.
 constexpr size_t kMaxTextBytes = 500;
-
-/// Cuts between two UTF-8 characters.
-std::string_view shortened(std::string_view text) {
-    if (text.size() <= kMaxTextBytes) return text;
-    size_t end = kMaxTextBytes;
-    while (end > 0 && (static_cast<uint8_t>(text[end]) & 0xC0U) == 0x80U) --end;
-    return text.substr(0, end);
-}
 
 }  // namespace
 
@@ -39,7 +33,7 @@ void RebalanceCauses::add(const RebalanceCause& cause, WallTime when) {
     ++counts_[cause.kind];
     if (last_.size() == kKept) last_.erase(last_.begin());
     last_.push_back(fmt::format("{:%FT%TZ} {} {}", fmt::gmtime(when.value() / 1000),
-                                name_of(cause.kind), shortened(cause.text)));
+                                name_of(cause.kind), printable(cause.text, kMaxTextBytes)));
 }
 
 }  // namespace ottla::coordinator

@@ -64,7 +64,7 @@ class GroupCommands(unittest.TestCase):
             self.assertEqual([row["cause"] for row in classic], ["member_joined", "member_left"])
             self.assertRegex(classic[0]["time"], r"^20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ$")
             self.assertEqual([row["cause"] for row in consumer], ["member_joined", "member_left"] * 4)
-            self.assertRegex(consumer[0]["detail"], "^member ü{200,250}$")
+            self.assertRegex(consumer[0]["detail"], "^member ü{200,250}[^ü]")
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=60) as page:
                 metrics = page.read().decode()
             self.assertIn('ottla_group_rebalances_total{group="g",cause="member_left"} 1\n', metrics)
