@@ -105,6 +105,21 @@ void refuse_entry(Shard& shard, const EnteringItem& entering, ErrorCode code) {
     entering.outcome = std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
 }
 
+/// In transaction version 2 sequences restart with each transaction. A first batch with another sequence has overtaken
+/// one that failed elsewhere, which could never be written behind it (trap 35).
+Status check_first_sequence(Shard& shard, const AppendItem& item, TransactionEntry entry) {
+    const BatchView batch(item.records->span());
+    replication::Partition* partition = shard.find(item.key);
+    if (entry != TransactionEntry::add || batch.base_sequence() <= 0 || partition == nullptr)
+        return {};
+    const auto known = partition->log().producers().find(batch.producer_id());
+    if (known && (known->last_sequence >= 0 || known->transaction_start ||
+                  known->epoch > batch.producer_epoch()))
+        return {};
+    return fail(ErrorCode::out_of_order_sequence_number,
+                "the first batch of a transaction must have sequence 0");
+}
+
 /// At once, or behind those that wait for room.
 Task<Status> append_in_order(Shard& shard,
                              AppendItem& item,
@@ -143,6 +158,12 @@ Task<Status> append_entering(Shard& shard,
         if (batch.producer_id() != producer.id) code = ErrorCode::invalid_producer_id_mapping;
         if (code != ErrorCode::none) {
             refuse_entry(shard, one, for_producer(code, terms.transaction->entry));
+        } else if (Status in_order =
+                       check_first_sequence(shard, one.item, terms.transaction->entry);
+                   !in_order) {
+            const Offset log_start = shard.find(one.item.key)->log().log_start();
+            one.outcome = std::unexpected(
+                replication::AppendRefusal{std::move(in_order).error(), {}, log_start});
         } else {
             auto appending = append_in_order(shard, one.item, terms, one.outcome);
             (void)co_await std::move(appending);

@@ -261,6 +261,19 @@ void TransactionRequestsTest::live(int version) {
     EXPECT_EQ(committed(0).size(), before + 1) << "aborted";
 }
 
+TEST_F(TransactionRequestsTest, ABatchThatOvertookTheFirstOfItsTransactionIsRefused) {
+    Producer producer{"tx"};
+    ASSERT_EQ(init(5, producer), 0);
+    for (int round = 0; round < 2; ++round) {  // Unknown to the partition, then known by a marker.
+        producer.sequences[0] = 1;
+        EXPECT_EQ(write(12, producer, 0, "second"), 45);
+        producer.sequences[0] = 0;
+        EXPECT_EQ(write(12, producer, 0, "first"), 0);
+        EXPECT_EQ(write(12, producer, 0, "second"), 0);
+        ASSERT_EQ(end(5, producer, true), 0);
+    }
+}
+
 TEST_F(TransactionRequestsTest, ATransactionLivesInEveryVersionOfItsApis) {
     int16_t last = 0;
     for (const ApiKey key : test::kTransactionApis) {
