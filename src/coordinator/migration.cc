@@ -95,7 +95,9 @@ Result<std::vector<StateRecord>> downgraded(const ConsumerGroup& group,
     }
     const std::string protocol = classic.select_protocol();
     protocol::GroupMetadataValue value = classic.to_record(nullptr);
-    value.generation = group.epoch();
+    // The epoch that members were told. With the group's, which the last departure raised, their next heartbeat would
+    // get ILLEGAL_GENERATION and they would lose their partitions without committing.
+    value.generation = group.assignment_epoch();
     value.protocol = protocol;
     for (auto& member : value.members) {
         member.subscription = classic.find(member.member_id)->metadata_of(protocol);
