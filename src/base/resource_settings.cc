@@ -150,8 +150,12 @@ Status check_client_metrics(const TopicOverrides& own) {
                         fmt::format("Unknown client metrics configuration: {}", name));
         }
         if (const Status fits = check_value(*row, value); !fits) {
-            return fail(row->type == SettingType::int32 ? ErrorCode::invalid_request
-                                                        : ErrorCode::invalid_config,
+            // As in Kafka, a number out of range has another code than what is no number.
+            Setting unbounded = *row;
+            unbounded.bounds = {};
+            const bool is_out_of_range =
+                row->type == SettingType::int32 && check_value(unbounded, value);
+            return fail(is_out_of_range ? ErrorCode::invalid_request : ErrorCode::invalid_config,
                         fits.error().detail);
         }
         if (name != kMatch) continue;

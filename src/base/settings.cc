@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <set>
 
 #include "base/listener_settings.h"
 #include "base/resource_settings.h"
@@ -185,20 +186,14 @@ bool is_replica(std::string_view text) {
 
 /// What is asked of values that are given now and not of those that are found.
 Status check_topic_list(const Setting& setting, std::string_view value) {
-    std::vector<std::string> items = split_list(value);
-    if (setting.name.ends_with(".throttled.replicas")) {
-        const bool all = items.size() == 1 && items.front() == "*";
-        if (all || std::ranges::all_of(items, is_replica)) return {};
-        return fail(
-            ErrorCode::invalid_config,
-            fmt::format(
-                "{}={}: must be '*' or a list of replicas, partition:broker,partition:broker",
-                setting.name, value));
-    }
-    std::ranges::sort(items);
-    if (std::ranges::adjacent_find(items) == items.end()) return {};
-    return fail(ErrorCode::invalid_config,
-                fmt::format("{}={}: values must not be duplicated", setting.name, value));
+    if (!setting.name.ends_with(".throttled.replicas")) return {};
+    const std::vector<std::string> items = split_list(value);
+    const bool all = items.size() == 1 && items.front() == "*";
+    if (all || std::ranges::all_of(items, is_replica)) return {};
+    return fail(
+        ErrorCode::invalid_config,
+        fmt::format("{}={}: must be '*' or a list of replicas, partition:broker,partition:broker",
+                    setting.name, value));
 }
 
 }  // namespace
@@ -345,7 +340,14 @@ std::optional<std::string> topic_override(const TopicOverrides& overrides, std::
     const Setting* setting = find_topic_setting(name);
     CHECK(setting != nullptr, "only settings of the table are read");
     if (!check_value(*setting, found->second)) return std::nullopt;
-    return plain_value(*setting, found->second);
+    if (setting->type != SettingType::list) return plain_value(*setting, found->second);
+    // As Kafka reports a list: without blanks, each item once.
+    std::set<std::string> seen;
+    std::string list;
+    for (const std::string& item : split_list(found->second)) {
+        if (seen.insert(item).second) list += (list.empty() ? "" : ",") + item;
+    }
+    return list;
 }
 
 std::string topic_text(const Settings& settings,

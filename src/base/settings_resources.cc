@@ -12,15 +12,18 @@ using setting_tables::kUnset;
 
 namespace {
 constexpr GroupSetting kGroups[] = {
-    {{"consumer.assignment.interval.ms", int32, "1000", "0..", kDynamic, {}},
+    {{"consumer.assignment.interval.ms", int32, "1000", "0..", kDynamic,
+      "Least time between two assignments of this group."},
      "group.consumer.assignment.interval.ms",
      "group.consumer.min.assignment.interval.ms",
      "group.consumer.max.assignment.interval.ms"},
-    {{"consumer.heartbeat.interval.ms", int32, "5000", "1..", kDynamic, {}},
+    {{"consumer.heartbeat.interval.ms", int32, "5000", "1..", kDynamic,
+      "How often members of this group send a heartbeat."},
      "group.consumer.heartbeat.interval.ms",
      "group.consumer.min.heartbeat.interval.ms",
      "group.consumer.max.heartbeat.interval.ms"},
-    {{"consumer.session.timeout.ms", int32, "45000", "1..", kDynamic, {}},
+    {{"consumer.session.timeout.ms", int32, "45000", "1..", kDynamic,
+      "A member of this group that is silent for so long is removed."},
      "group.consumer.session.timeout.ms",
      "group.consumer.min.session.timeout.ms",
      "group.consumer.max.session.timeout.ms"},

@@ -70,7 +70,7 @@ constexpr Setting kRows[] = {
     {"remote.log.delete.on.disable", boolean, "false", "", kDynamic, {}},
     {"remote.storage.enable", boolean, "false", "", kDynamic,
      "true is refused: there is no tiered storage yet."},
-    {"retention.bytes", int64, "-1", "-1..", kDynamic,
+    {"retention.bytes", int64, "-1", "", kDynamic,
      "Size of a partition above which its oldest segments go; -1: none."},
     {"retention.ms", int64, "604800000", "-1..", kDynamic,
      "Age, by their largest timestamp, at which segments go; -1: none."},

@@ -114,7 +114,7 @@ Decision<protocol::RenewDelegationTokenResponse> decide(const RenewDelegationTok
                                                         const Circumstances& at) {
     const int64_t usual = at.settings.number("delegation.token.expiry.time.ms");
     const int64_t span =
-        request.renew_period_ms < 0 ? usual : std::min(usual, request.renew_period_ms);
+        request.renew_period_ms <= 0 ? usual : std::min(usual, request.renew_period_ms);
     return move_end(request, find(request.hmac, at), span, at);
 }
 

@@ -111,7 +111,9 @@ Status check_update(const metadata::MetadataImage& image,
     if (update.level < 0) {
         return refused(name, update.level, "A feature version cannot be less than 0.");
     }
-    if (metadata::find_feature(name) != nullptr && update.level == now) return {};
+    if (metadata::find_feature(name) != nullptr && update.level == now) {
+        return check_direction(name, now, update);
+    }
     // What Kafka finalized can be taken back, served or not.
     const bool takes_back = update.level == 0 && now > 0 && name != metadata::kMetadataVersion;
     if (!takes_back) TRY_STATUS(check_served(name, update.level));

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "controller/placement.h"
+#include "controller/refusal.h"
 #include "metadata/delta.h"
 
 namespace ottla::controller {
@@ -181,9 +182,7 @@ void elect_everywhere(const ElectionView& view,
             if (!elected && elected.error().code == ErrorCode::election_not_needed) continue;
             of_topic.partition_result.push_back(result_of(index.value(), elected));
         }
-        if (!of_topic.partition_result.empty()) {
-            decision.response.replica_election_results.push_back(std::move(of_topic));
-        }
+        decision.response.replica_election_results.push_back(std::move(of_topic));
     }
 }
 
@@ -193,7 +192,8 @@ Decision<ElectLeadersResponse> elect_leaders(const ElectionView& view,
                                              const ElectLeadersRequest& request) {
     Decision<ElectLeadersResponse> decision;
     if (request.election_type != kPreferred && request.election_type != kUnclean) {
-        decision.response.error_code = wire_code(ErrorCode::invalid_request);
+        decision.response = refuse(request, {ErrorCode::invalid_request,
+                                             "The election type is 0 (preferred) or 1 (unclean)."});
         return decision;
     }
     const auto election =

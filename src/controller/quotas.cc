@@ -117,7 +117,10 @@ Result<Records> alter_one(const metadata::MetadataImage& image,
 Decision<AlterClientQuotasResponse> alter_client_quotas(const metadata::MetadataImage& image,
                                                         const AlterClientQuotasRequest& request) {
     Decision<AlterClientQuotasResponse> decision;
-    std::set<QuotaEntity> seen;
+    std::map<QuotaEntity, size_t> times;
+    for (const auto& entry : request.entries) {
+        if (const auto entity = entity_of(entry)) ++times[*entity];
+    }
     for (const auto& entry : request.entries) {
         auto& told = decision.response.entries.emplace_back();
         for (const auto& part : entry.entity)
@@ -126,7 +129,7 @@ Decision<AlterClientQuotasResponse> alter_client_quotas(const metadata::Metadata
         Result<Records> made = bad("The entity is named twice.");
         if (!entity) {
             made = std::unexpected(entity.error());
-        } else if (seen.insert(*entity).second) {
+        } else if (times[*entity] == 1) {
             made = alter_one(image, *entity, entry);
         }
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest) {

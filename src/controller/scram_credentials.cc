@@ -60,6 +60,7 @@ Result<MetadataRecord> change(const metadata::MetadataImage&,
     TRY_STATUS(check(asked.name, asked.mechanism));
     if (asked.iterations < security::kLeastIterations) return unacceptable("Too few iterations");
     if (asked.iterations > security::kMostIterations) return unacceptable("Too many iterations");
+    if (asked.salted_password.empty()) return unacceptable("The salted password must not be empty");
     const auto mechanism = static_cast<ScramMechanism>(asked.mechanism);
     return record_of(asked.name, mechanism,
                      security::credential_of(mechanism, text_of(asked.salted_password),

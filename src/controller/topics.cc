@@ -39,7 +39,7 @@ void set_error(Result& result, const Error& error) {
 
 Status Controller::check_topic_name(const std::string& name, const Collisions& in_request) const {
     if (name == kMetadataTopic) {
-        return fail(ErrorCode::topic_authorization_failed, "the metadata log is not a topic");
+        return fail(ErrorCode::invalid_request, "the metadata log is not a topic");
     }
     if (image_.topics.contains(name)) {
         return fail(ErrorCode::topic_already_exists,
@@ -236,8 +236,18 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
     const bool enabled = settings().flag("delete.topic.enable");
 
     Decision<DeleteTopicsResponse> decision;
-    std::set<Uuid> deleted;
+    // A topic that is named more than once, in whichever way, is not deleted and has one answer.
+    const auto key_of = [this](const DeleteTopicsRequest::DeleteTopicState& one) {
+        const metadata::TopicPtr named =
+            one.name && one.topic_id.is_zero() ? image_.topic(*one.name) : nullptr;
+        return named ? std::pair(std::optional<std::string>(), named->id)
+                     : std::pair(one.name, one.topic_id);
+    };
+    std::map<std::pair<std::optional<std::string>, Uuid>, size_t> times;
+    for (const auto& one : wanted) ++times[key_of(one)];
     for (const auto& one : wanted) {
+        const size_t count = std::exchange(times[key_of(one)], 0);
+        if (count == 0) continue;
         const metadata::TopicPtr topic =
             one.name ? image_.topic(*one.name) : image_.topic(one.topic_id);
         DeleteTopicsResponse::DeletableTopicResult result;
@@ -254,7 +264,7 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
             set_error(result, {one.name ? ErrorCode::unknown_topic_or_partition
                                         : ErrorCode::unknown_topic_id,
                                "There is no such topic."});
-        } else if (!deleted.insert(topic->id).second) {
+        } else if (count > 1) {
             set_error(result, {ErrorCode::invalid_request, "The topic is named twice."});
         } else {
             result.name = topic->name;

@@ -27,7 +27,10 @@ std::set<std::string> plain(const std::vector<std::string>& words) {
     std::set<std::string> result;
     for (const std::string& word : words) {
         const size_t first = word.find_first_not_of(" \t");
-        if (first == std::string::npos) continue;
+        if (first == std::string::npos) {
+            result.emplace();  // Still a filter, which matches nothing.
+            continue;
+        }
         std::string text = word.substr(first, word.find_last_not_of(" \t") - first + 1);
         std::ranges::transform(text, text.begin(), [](char c) {
             return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;

@@ -150,7 +150,8 @@ void Groups::commit(Ticket ticket,
     const WallTime now = turn.moment.wall;
     std::optional<WallTime> expires_at;
     if (request.retention_time_ms != -1) {
-        expires_at = WallTime{now.value() + request.retention_time_ms};
+        const int64_t most = std::numeric_limits<int64_t>::max() - now.value();
+        expires_at = WallTime{now.value() + std::min(request.retention_time_ms, most)};
     }
     Write write;
     auto response = record<protocol::OffsetCommitResponse>(request, rule, now, expires_at, write);

@@ -197,7 +197,15 @@ Task<Result<Reply>> RaftDriver::change_voters(VoterRequest request) {
     const Instant deadline = now + std::max(request.timeout, options_.timeouts.request);
     const WallTime wall = ports_.runtime.wall_time();
     Result<Offset> end;
-    if (request.kind == VoterRequest::Kind::add) {
+    const auto& own = options_.own_endpoints;
+    const bool shares_listener =
+        own.empty() || std::ranges::count(request.voter.endpoints, own.front().listener,
+                                          &VoterEndpoint::listener) != 0;
+    if (request.kind == VoterRequest::Kind::add && !shares_listener) {
+        end = fail(
+            ErrorCode::invalid_request,
+            fmt::format("a voter needs an endpoint for the listener {}", own.front().listener));
+    } else if (request.kind == VoterRequest::Kind::add) {
         Result<Voter> voter = request.voter;
         const bool is_newcomer = raft_.voters().find(request.voter.key.id) == nullptr;
         if (is_newcomer) {

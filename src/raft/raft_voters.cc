@@ -98,6 +98,9 @@ Result<Offset> Raft::add_voter(Instant now, WallTime wall, const Voter& voter, b
 Result<Offset> Raft::remove_voter(Instant now, WallTime wall, const VoterKey& key) {
     pass(now);
     TRY_STATUS(may_change_voters());
+    if (key.id < BrokerId{0} || key.directory.is_zero()) {
+        return fail(ErrorCode::invalid_request, "a voter has an id and a directory");
+    }
     const Voter* const voter = voters().find(key.id);
     if (voter == nullptr || voter->key != key) {
         return fail(ErrorCode::voter_not_found,

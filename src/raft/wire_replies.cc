@@ -252,6 +252,7 @@ template <class Wire>
 Buffer refusal(int16_t version, ErrorCode why) {
     Wire response;
     response.error_code = wire_code(why);
+    if constexpr (requires { response.error_message; }) response.error_message = name_of(why);
     return protocol::encode(version, response).flatten();
 }
 

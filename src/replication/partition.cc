@@ -194,7 +194,8 @@ std::expected<Appended, AppendRefusal> Partition::store(std::span<const std::byt
     if (!stored) return std::unexpected(refusal(std::move(stored.error())));
     const Offset end = stored->last_offset + 1;
     tell_readers(FetchIsolation::log_end);
-    const bool stamped = config_.rules.timestamp_type == TimestampType::log_append_time;
+    const bool stamped = config_.rules.timestamp_type == TimestampType::log_append_time ||
+                         stored->verdict == storage::AppendResult::Verdict::duplicate;  // Trap 33.
     return Appended{stored->base_offset, end, leadership_.epoch,
                     stamped ? stored->timestamp : kNoTimestamp, log_.log_start()};
 }

@@ -151,7 +151,9 @@ Task<Result<storage::TimestampedOffset>> Partition::list_offsets(ListOffsetsAsk 
         case kEarliestLocal: {
             const Offset start =
                 ask.timestamp == kEarliest ? log_.log_start() : log_.local_log_start();
-            const LeaderEpoch epoch = log_.epoch_at(start);
+            // In an empty log the next record will be the first.
+            const LeaderEpoch epoch =
+                start == log_.log_end() ? leadership_.epoch : log_.epoch_at(start);
             co_return storage::TimestampedOffset{kNoTimestamp, start, epoch};
         }
         case kLatestTiered:

@@ -95,7 +95,7 @@ TEST_F(ConfigsTest, RefusesWhatATopicCannotHave) {
     EXPECT_EQ(code("no.such.setting", "1"), ErrorCode::invalid_config);
     EXPECT_EQ(code("retention.ms", "soon"), ErrorCode::invalid_config);
     EXPECT_EQ(code("remote.storage.enable", "true"), ErrorCode::invalid_config);
-    EXPECT_EQ(code("cleanup.policy", "delete,delete"), ErrorCode::invalid_config);
+    EXPECT_EQ(code("cleanup.policy", "delete,delete"), ErrorCode::none) << "as Kafka 4.3";
     EXPECT_EQ(code("leader.replication.throttled.replicas", "all"), ErrorCode::invalid_config);
     EXPECT_EQ(code("leader.replication.throttled.replicas", "0:1,1:1"), ErrorCode::none);
     EXPECT_EQ(code("follower.replication.throttled.replicas", "*"), ErrorCode::none);

@@ -12,7 +12,8 @@ _ROW = re.compile(r"\{\s*" + _NAME + r",\s*(?:boolean|string|int16|int32|int64|f
 _SYNONYMS = re.compile(r"\{\s*" + _NAME + r",\s*\{((?:\s*\"[a-z0-9.]+\",?)+)\}\s*\}")
 # A typed read, a constant that one is made with, or a pair of one list or the other.
 _READ = re.compile(r"(?:\b(?:number|text|flag|find|list|is_set|level|topic_number|topic_text|topic_flag"
-                   r"|listener_text|mechanism_text|has_own_text|is_named|share|milliseconds)\(\s*(?:[\w.]+,\s*){0,3}|[=?:]\s*)" + _NAME)
+                   r"|listener_text|mechanism_text|has_own_text|is_named|share|milliseconds|group_time)"
+                   r"\(\s*(?:[\w.]+,\s*){0,3}|[=?:]\s*)" + _NAME)
 # What a topic itself says; the broker's setting behind it is not asked.
 _READ_OF_TOPIC = re.compile(r"\btopic_override\(\s*[\w.]+,\s*" + _NAME)
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"')

@@ -55,7 +55,6 @@ void log_voter_change(const Context& context,
 Task<protocol::DescribeClusterResponse> handle_describe_cluster(
     Context context, protocol::DescribeClusterRequest request) {
     protocol::DescribeClusterResponse response;
-    response.endpoint_type = request.endpoint_type;
     const int8_t described = context.office != nullptr ? kControllers : kBrokers;
     if (request.endpoint_type != described) {
         const bool known =
@@ -68,6 +67,7 @@ Task<protocol::DescribeClusterResponse> handle_describe_cluster(
                         request.endpoint_type);
         co_return response;
     }
+    response.endpoint_type = described;
     response.cluster_id = context.node().cluster_id;
     if (context.office != nullptr) {
         list_controllers(context, response);

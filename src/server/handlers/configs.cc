@@ -91,7 +91,7 @@ std::vector<Synonym> broker_setting_synonyms(const Context& context, std::string
 }
 
 bool is_wanted(const Resource& resource, std::string_view name) {
-    if (!resource.configuration_keys) return true;
+    if (!resource.configuration_keys || resource.configuration_keys->empty()) return true;
     return std::ranges::find(*resource.configuration_keys, name) !=
            resource.configuration_keys->end();
 }

@@ -44,6 +44,11 @@ Task<DescribedGroup> describe_one(Context context, std::string group) {
     const bool allowed =
         context.may(security::Operation::describe, security::ResourceType::group, group);
     if (!allowed) co_return refused;
+    if (group.empty()) {
+        refused.error_code = to_wire(ErrorCode::invalid_group_id);
+        refused.error_message = "The group id is empty.";
+        co_return refused;
+    }
     auto decide = [group](Groups& groups, Ticket ticket, Turn turn) {
         groups.describe_consumer(ticket, group, turn);
     };

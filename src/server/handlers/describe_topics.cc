@@ -81,6 +81,8 @@ public:
     bool add_missing(const std::string& name) {
         if (is_full(name)) return false;
         response_.topics.push_back(missing(name));
+        response_.topics.back().topic_authorized_operations =
+            context_.operations(security::ResourceType::topic, name);
         return true;
     }
     /// Whether it exists is not told.

@@ -80,14 +80,14 @@ FetchSessions::Request session_request(const Context& context, const FetchReques
     for (const auto& topic : request.topics) {
         const auto name = std::make_shared<const FetchTopic>(topic.topic, topic.topic_id);
         for (const auto& wanted : topic.partitions) {
-            asked.wishes.push_back(
-                {.topic = name,
-                 .index = PartitionIndex{wanted.partition},
-                 .max_bytes = wanted.partition_max_bytes,
-                 .from = Offset{wanted.fetch_offset},
-                 .current_leader_epoch = LeaderEpoch{wanted.current_leader_epoch},
-                 .last_fetched_epoch = LeaderEpoch{wanted.last_fetched_epoch},
-                 .log_start_there = Offset{wanted.log_start_offset}});
+            asked.wishes.push_back({.topic = name,
+                                    .index = PartitionIndex{wanted.partition},
+                                    .max_bytes = wanted.partition_max_bytes,
+                                    .from = Offset{wanted.fetch_offset},
+                                    .current_leader_epoch = std::max(
+                                        LeaderEpoch{wanted.current_leader_epoch}, kNoLeaderEpoch),
+                                    .last_fetched_epoch = LeaderEpoch{wanted.last_fetched_epoch},
+                                    .log_start_there = Offset{wanted.log_start_offset}});
         }
     }
     for (const auto& topic : request.forgotten_topics_data) {
@@ -353,6 +353,7 @@ Task<bool> park(Context context, Plan& plan) {
 void fill(const Context& context, PartitionAnswer& answer, Item& item) {
     answer.partition_index = item.wish.index.value();
     put_answer(answer, item.answer, context.version());
+    if (!item.readable) answer.aborted_transactions.emplace();  // As Kafka does.
     if (!item.ask.committed || answer.error_code != 0) return;
     auto& aborted = answer.aborted_transactions.emplace();  // Trap 50: else it stays null.
     for (const storage::AbortedTransaction& one : item.answer.aborted) {

@@ -36,13 +36,14 @@ Result<LogLevel> level_in(const Config& config) {
             ErrorCode::invalid_config,
             fmt::format("Logger {} does not exist! There is one, {}", config.name, kRootLogger));
     }
-    const auto* const found = std::ranges::find(kLevels, config.value.value_or(""), &Level::name);
+    if (!config.value) return fail(ErrorCode::invalid_request, "A log level must not be null");
+    const auto* const found = std::ranges::find(kLevels, *config.value, &Level::name);
     if (found != std::end(kLevels)) return found->level;
     return fail(
         ErrorCode::invalid_config,
         fmt::format("Cannot set the log level of {} to {} as it is not a supported log level. "
                     "Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN",
-                    config.name, config.value.value_or("null")));
+                    config.name, *config.value));
 }
 
 }  // namespace

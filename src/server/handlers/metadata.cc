@@ -163,7 +163,11 @@ Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request)
                 describe(context, *topic, request.include_topic_authorized_operations));
         }
     } else {
+        // Once each: else a small request could ask for an answer of any size.
+        std::set<std::pair<Uuid, std::string>> seen;
         for (const auto& wanted : *request.topics) {
+            const std::string name = wanted.topic_id.is_zero() ? wanted.name.value_or("") : "";
+            if (!seen.emplace(wanted.topic_id, name).second) continue;
             response.topics.push_back(find_topic(context, request, wanted));
         }
     }

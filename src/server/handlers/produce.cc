@@ -39,7 +39,9 @@ void set_error(PartitionAnswer& answer, ErrorCode code, std::string_view why) {
 bool has_transactional_records(const ProduceRequest& request) {
     return std::ranges::any_of(request.topic_data, [](const auto& topic) {
         return std::ranges::any_of(topic.partition_data, [](const auto& partition) {
-            return broker::is_transactional(partition.records);
+            const auto& records = partition.records;
+            return records && records->size() >= kBatchHeaderBytes &&
+                   BatchView(records->span()).is_transactional();
         });
     });
 }

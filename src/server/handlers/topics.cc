@@ -56,11 +56,12 @@ void hide_details(const Context& context, protocol::CreateTopicsResponse& respon
     for (auto& result : response.topics) {
         const bool may_see = context.may(security::Operation::describe_configs,
                                          security::ResourceType::topic, result.name);
+        if (!result.configs) result.configs.emplace();
         if (result.error_code != 0 || may_see) continue;
         result.topic_config_error_code = to_wire(ErrorCode::topic_authorization_failed);
         result.num_partitions = -1;
         result.replication_factor = -1;
-        result.configs.reset();
+        result.configs->clear();
     }
 }
 

@@ -121,6 +121,9 @@ Result<std::optional<DuplicateBatch>> ProducerState::check_sequence(
 }
 
 Status ProducerState::check_marker(const TransactionMarker& marker) const {
+    if (marker.producer.value() < 0 || marker.epoch.value() < 0) {
+        return fail(ErrorCode::invalid_producer_epoch, "a marker needs a producer id and an epoch");
+    }
     const auto found = producers_.find(marker.producer);
     if (found == producers_.end()) return {};
     const Producer& producer = found->second;
