@@ -6,13 +6,20 @@ import pathlib
 import re
 
 import classic
+import live
 import suite
+from fixtures import TIMESTAMP, ClassicMember, ConsumerMember, Producer, Topic
+from groups import ALL_GROUPS, GROUPS
+from session import Session
+from transactions import COMMAND as TRANSACTIONS
 
 FEATURES = "org.apache.kafka.tools.FeatureCommand"
 QUORUM = "org.apache.kafka.tools.MetadataQuorumCommand"
 ELECTION = "org.apache.kafka.tools.LeaderElectionCommand"
 REASSIGN = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 CLIENT_METRICS = "org.apache.kafka.tools.ClientMetricsCommand"
+DELETE_RECORDS = "org.apache.kafka.tools.DeleteRecordsCommand"
+LOG_DIRS = "org.apache.kafka.tools.LogDirsCommand"
 ACLS = "org.apache.kafka.tools.AclCommand"
 
 # name -> (tool, its words); {plan} is a file that moves orders-0 and orders-1 to broker 1, where they are.
@@ -62,9 +69,38 @@ COMMANDS = {
     "kafka-metadata-quorum describe --status": (QUORUM, "describe --status"),
     "kafka-metadata-quorum describe --replication": (QUORUM, "describe --replication"),
 }
+# About what `populate` makes: the topic t-0, the groups classic, consumer and idle, and the transactional id t-1.
+MUST_SUCCEED = {f"{name} {words}": (tool, words) for name, tool, lines in (
+    # A cluster with eligible leader replicas has this from its start, and kafka-topics shows it.
+    ("kafka-configs", classic.CONFIGS, ["--alter --broker-defaults --add-config min.insync.replicas=1"]),
+    ("kafka-topics", classic.TOPICS,
+     ["--create --topic brief --config retention.ms=5", "--list", "--describe --topic brief", "--delete --topic brief",
+      "--describe --topic orders --partition-size-limit-per-response 2", "--describe --topic __.*"]),
+    ("kafka-groups", ALL_GROUPS, ["--list", "--list --group-type consumer", "--list --protocol consumer"]),
+    ("kafka-consumer-groups", GROUPS,
+     ["--list --state --type", "--describe --all-groups --verbose", "--describe --all-groups --members --verbose",
+      "--describe --all-groups --state --verbose", "--reset-offsets --group idle --all-topics --shift-by -2 --execute",
+      "--reset-offsets --group classic --all-topics --to-earliest --execute", "--describe --group idle",
+      "--delete-offsets --group idle --topic t-0:0", "--delete-offsets --group consumer --topic t-0:0",
+      "--delete --group idle", "--delete --group classic"]),
+    ("kafka-delete-records", DELETE_RECORDS, ["--offset-json-file {deletion}"]),
+    ("kafka-get-offsets", classic.OFFSETS,
+     [f"--topic t-0 --time {time}" for time in ("latest", "earliest", "max-timestamp", TIMESTAMP + 1500)]),
+    ("kafka-log-dirs", LOG_DIRS, ["--describe --topic-list t-0"]),
+    ("kafka-transactions", TRANSACTIONS,
+     ["list", "describe --transactional-id t-1", "describe-producers --topic t-0 --partition 0",
+      "find-hanging --broker-id 1", "forceTerminateTransaction --transactionalId t-1",
+      "list --transactional-id-pattern t-.*"]),
+    ("kafka-features", FEATURES,
+     ["downgrade --feature transaction.version=1", "upgrade --feature transaction.version=2",
+      "disable --feature group.version --dry-run"]),
+) for words in lines}
+COMMANDS |= MUST_SUCCEED
+DELETION = {"version": 1, "partitions": [{"topic": "t-0", "partition": 0, "offset": 4}]}
 PLAN = {"version": 1, "partitions": [{"topic": "orders", "partition": p, "replicas": [1]} for p in (0, 1)]}
 # What differs from cluster to cluster and from moment to moment.
-VARIABLE = ((r"[\w-]{22}", "ID"), (r"127\.0\.0\.1:\d+|localhost:\d+", "ADDRESS"), (r"\b\d{13}\b", "TIME"),
+VARIABLE = ((r"wire-[-0-9a-f]{36}", "MEMBER"), (r"\b\d{13}\s+\d+(?=\s+t-0)", "TIME DURATION"),
+            (r"[\w-]{22}", "ID"), (r"127\.0\.0\.1:\d+|localhost:\d+", "ADDRESS"), (r"\b\d{13}\b", "TIME"),
             (r"/tmp/ottla-test-\w+", "FOLDER"), (r"(HighWatermark|LeaderEpoch|LogEndOffset):\s+\d+", r"\1 N"),
             (r"\bID\s+\d+\s+(\d+\s+TIME)", r"ID N \1"), (r"\s+", " "))
 
@@ -76,20 +112,32 @@ def plain(output):
         for pattern, word in VARIABLE:
             line = re.sub(pattern, word, line)
         if line.strip():
-            lines.append(" ".join(sorted(re.split(r"[ ,]+", line.strip()))))
+            lines.append(" ".join(sorted(re.split(r"[][ ,{}]+", line.strip()))))
     return sorted(lines)
+
+
+def populate(session):
+    topic = Topic(session, batches=3)
+    for member in (ClassicMember(session, topic, "classic"), ConsumerMember(session, topic, "consumer")):
+        session.prepare("OffsetCommit", member.stable().commit())
+    session.prepare("OffsetCommit", topic.commit("idle"))
+    session.prepare("Produce", Producer(session, topic).produce())
 
 
 def transcript(broker):
     """What each command says to that broker."""
     classic.topics(broker, "--create", "--topic", "orders", "--partitions", "3")
-    plan = pathlib.Path(broker.directory, "plan.json")
+    session = Session(broker, "t").wait_for_coordinators()
+    populate(session)
+    plan, deletion = (pathlib.Path(broker.directory, name) for name in ("plan.json", "deletion.json"))
     plan.write_text(json.dumps(PLAN), encoding="utf-8")
+    deletion.write_text(json.dumps(DELETION), encoding="utf-8")
     said = {}
     for name, (tool, words) in COMMANDS.items():
         address = ["--bootstrap-server", broker.address]
-        words = words.replace("{plan}", str(plan)).split()
-        said[name] = suite.tool(tool, *address, *words, check=False)
+        words = words.format(plan=plan, deletion=deletion).split()
+        said[name] = suite.tool(tool, *address, *words, check=name in MUST_SUCCEED)
+        session.settle()
     return said
 
 
@@ -117,13 +165,13 @@ def change_features(broker):
 
 
 def run(checks):
-    with suite.target() as broker:
+    with suite.target(*live.SETTINGS) as broker:
         ours = transcript(broker)
         if suite.TARGET == "ottla":
             with checks.check("kafka-features raises and lowers levels, and is refused those that are not served"):
                 change_features(broker)
         broker.stop()
-    with suite.ApacheKafka() as kafka:
+    with suite.ApacheKafka(*live.SETTINGS) as kafka:
         theirs = transcript(kafka)
         kafka.stop()
     for name, expected in theirs.items():
