@@ -271,6 +271,10 @@ Task<> ReplicaFetcher::begin_anew(std::vector<Anew> ones) {
 Task<Status> ReplicaFetcher::begin_one(Anew& one) {
     replication::Partition* const partition = find(one.key);
     if (partition != nullptr) {
+        shard_.log().write(
+            LogLevel::info,
+            fmt::format("{} starts over at offset {}: its leader has deleted what is before",
+                        partition->log().path(), one.start.value()));
         auto beginning = partition->begin_anew(one.epoch, one.start, std::move(one.records));
         const Status begun = co_await std::move(beginning);
         if (!begun && followed_.contains(one.key)) rest(one.key, 1s);

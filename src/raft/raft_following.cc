@@ -295,6 +295,8 @@ void Raft::install(const SnapshotId& id, Buffer bytes) {
     epochs_ = {};
     log_end_ = id.end;
     leaders_high_watermark_ = std::max(leaders_high_watermark_, id.end);
+    note(fmt::format("the leader's snapshot at offset {} replaces this node's metadata log",
+                     id.end.value()));
     output_.install = FetchedSnapshot{id, std::move(bytes), *std::move(content)};
 }
 

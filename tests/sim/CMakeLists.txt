@@ -10,7 +10,7 @@ add_library(ottla_simulator OBJECT
     storage_checks.cc storage_damage.cc storage_driver.cc storage_hurt.cc
     storage_points.cc storage_program.cc storage_scenario.cc storage_world.cc transaction_model.cc
     transactions_scenario.cc workload_admin.cc workload_calm.cc workload_chain.cc workload_consumer.cc
-    workload_group.cc workload_producer.cc workload_reader.cc workload_vandal.cc)
+    workload_group.cc workload_operator.cc workload_producer.cc workload_reader.cc workload_vandal.cc)
 foreach(part ottla_machines ottla_simulator)
     target_include_directories(${part} PUBLIC ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/include
         ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)
@@ -52,7 +52,8 @@ endfunction()
 ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group accept-out-of-sequence)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
-ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections)
+ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections
+    fetch-before-sync ignore-divergence join-isr-early shrink-isr-unconfirmed)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     replay-recycled-block trust-bytes-in-cache late-flush-undoes-truncation
     count-unwritten-rest keep-part-over-truncation

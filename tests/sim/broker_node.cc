@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "tests/sim/cluster_world.h"
+#include "tests/sim/rare_branches.h"
 
 namespace ottla::sim {
 
@@ -104,6 +105,9 @@ bool BrokerNode::begin_stop() {
 
 void BrokerNode::write(LogLevel level, std::string_view line) {
     cluster_.world.trace(hash_of(line));
+    for (const RareBranch& branch : kRareBranches) {
+        if (line.contains(branch.logged)) cluster_.rare_branches.insert(branch.name);
+    }
     cluster_.world.note(fmt::format("{} log {}: {}", host, static_cast<int>(level), line));
 }
 

@@ -27,6 +27,14 @@ inline constexpr std::array kTransactionBugs = {
     PlantedBug{"admit-unasked", &TestFaults::admit_unasked},
 };
 
+/// Of replication: the quorum scenario finds them.
+inline constexpr std::array kReplicationBugs = {
+    PlantedBug{"fetch-before-sync", &TestFaults::fetch_before_sync},
+    PlantedBug{"ignore-divergence", &TestFaults::ignore_divergence},
+    PlantedBug{"join-isr-early", &TestFaults::join_isr_early},
+    PlantedBug{"shrink-isr-unconfirmed", &TestFaults::shrink_isr_unconfirmed},
+};
+
 inline constexpr std::array kPlantedBugs = {
     PlantedBug{"acknowledge-before-durable", &TestFaults::acknowledge_before_durable},
     PlantedBug{"forget-last-journal-group", &TestFaults::forget_last_journal_group},
@@ -81,7 +89,13 @@ inline constexpr std::array kWrongSettings = {
 };
 
 /// Clients of several brokers notice them.
-inline constexpr std::array kQuorumBugNames = {kBugNames[0], kBugNames[2], "unclean-elections"};
+inline constexpr std::array kQuorumBugNames = {kBugNames[0],
+                                               kBugNames[2],
+                                               "unclean-elections",
+                                               kReplicationBugs[0].name,
+                                               kReplicationBugs[1].name,
+                                               kReplicationBugs[2].name,
+                                               kReplicationBugs[3].name};
 
 inline void set_bug(TestFaults& faults, std::string_view name) {
     const auto plant = [&faults, name](const PlantedBug& bug) {
@@ -90,6 +104,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
     for (const PlantedBug& bug : kPlantedBugs) plant(bug);
     for (const PlantedBug& bug : kGroupBugs) plant(bug);
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
+    for (const PlantedBug& bug : kReplicationBugs) plant(bug);
 }
 
 }  // namespace ottla::sim

@@ -8,9 +8,10 @@ namespace ottla::sim {
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",       "kill-all", "power-cut",       "power-cut-all", "pause",      "deaf",
-    "mute",       "isolate",  "cut-pair",        "cut-client",    "slow-link",  "reset",
-    "step-clock", "stop",     "rolling-restart", "slow-disk",     "disk-errors"};
+    "kill",      "kill-all",    "power-cut",  "power-cut-all", "pause",
+    "deaf",      "mute",        "isolate",    "cut-pair",      "cut-client",
+    "slow-link", "reset",       "step-clock", "stop",          "rolling-restart",
+    "slow-disk", "disk-errors", "disk-full",  "lose-rack",     "cut-rack"};
 
 std::chrono::milliseconds in_ms(uint64_t count) {
     return std::chrono::milliseconds(static_cast<int64_t>(count));
@@ -29,7 +30,9 @@ bool ClusterFaults::may_happen(Fault fault) const {
     const ClusterMood& mood = cluster_.mood;
     const bool takes_power = fault == Fault::power_cut || fault == Fault::power_cut_all;
     if (takes_power) return mood.power_may_fail;
-    if (fault == Fault::disk_errors) return mood.disk_may_fail;
+    if (fault == Fault::disk_errors || fault == Fault::disk_full) return mood.disk_may_fail;
+    if (fault == Fault::lose_rack || fault == Fault::cut_rack)
+        return cluster_.options.layout.racks > 1;
     return true;
 }
 
@@ -77,6 +80,7 @@ void ClusterFaults::begin(Fault fault) {
                                     lasts / std::chrono::milliseconds(1)));
     begin_at_node(fault, node, lasts);
     begin_in_network(fault, node, lasts);
+    begin_at_rack(fault, cluster_.options.layout.rack_of(node.id), lasts);
 }
 
 void ClusterFaults::end_later(Fault fault, Duration after, std::function<void()> end) {
@@ -133,8 +137,32 @@ void ClusterFaults::begin_at_node(Fault fault, BrokerNode& node, Duration lasts)
                 node.process.kill();
                 revive(node);
             });
+        case Fault::disk_full: {
+            SimDisk& full = node.machine.disk();
+            full.set_capacity(full.capacity() - full.free_space());
+            return end_later(fault, lasts, [&full] { full.set_capacity(kEnoughSpace); });
+        }
         default: return;
     }
+}
+
+void ClusterFaults::begin_at_rack(Fault fault, uint32_t rack, Duration lasts) {
+    if (fault != Fault::lose_rack && fault != Fault::cut_rack) return;
+    const ClusterLayout& layout = cluster_.options.layout;
+    for (const auto& node : cluster_.nodes) {
+        if (layout.rack_of(node->id) != rack) continue;
+        if (fault == Fault::lose_rack) {
+            begin_at_node(cluster_.mood.power_may_fail ? Fault::power_cut : Fault::kill, *node,
+                          lasts);
+            continue;
+        }
+        for (const auto& other : cluster_.nodes) {
+            if (layout.rack_of(other->id) == rack) continue;
+            cut(node->host, other->host, lasts);
+            cut(other->host, node->host, lasts);
+        }
+    }
+    end_later(fault, lasts, [] {});
 }
 
 void ClusterFaults::cut(const std::string& from, const std::string& to, Duration lasts) {
@@ -189,6 +217,7 @@ void ClusterFaults::end_all() {
     for (const auto& node : cluster_.nodes) {
         const bool was_hurt = node->machine.disk().faults.sync_error != 0;
         node->machine.disk().faults = {};
+        node->machine.disk().set_capacity(kEnoughSpace);
         if (was_hurt) node->process.kill();
         revive(*node);
     }

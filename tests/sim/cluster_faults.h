@@ -33,8 +33,11 @@ enum class Fault : uint8_t {
     rolling_restart,
     slow_disk,
     disk_errors,  ///< of one broker, which is started again when they end
+    disk_full,    ///< somebody else takes all free space, and gives it back
+    lose_rack,    ///< all its nodes die at once
+    cut_rack,     ///< from the other racks
 };
-inline constexpr size_t kFaults = 17;
+inline constexpr size_t kFaults = 20;
 std::string_view name_of(Fault fault);
 
 class ClusterFaults {
@@ -57,6 +60,7 @@ private:
     void begin(Fault fault);
     void begin_at_node(Fault fault, BrokerNode& node, Duration lasts);
     void begin_in_network(Fault fault, BrokerNode& node, Duration lasts);
+    void begin_at_rack(Fault fault, uint32_t rack, Duration lasts);
     void end_later(Fault fault, Duration after, std::function<void()> end);
     void revive(BrokerNode& node);
     void cut(const std::string& from, const std::string& to, Duration lasts);

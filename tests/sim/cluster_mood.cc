@@ -67,6 +67,12 @@ ClusterMood draw_mood(Random random) {
     if (network == 1) mood.stall = 10'000;
     mood.has_vandal = random.below(4) == 0;
     if (random.below(2) == 0) draw_metadata(random, mood);
+    if (random.below(2) == 0) {
+        // Within a fault's length: leaders shrink their ISR, and preferred leaders come back.
+        mood.broker.emplace_back("replica.lag.time.max.ms", "1500");
+        mood.broker.emplace_back("leader.imbalance.check.interval.seconds", "3");
+    }
+    mood.has_operator = random.below(2) == 0;
     return mood;
 }
 

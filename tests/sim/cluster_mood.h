@@ -27,7 +27,8 @@ struct ClusterMood {
     bool power_may_fail = true;
     bool disk_may_fail = false;  ///< errors or no space: a broker may end by itself
     bool has_vandal = false;
-    uint32_t reset = 0;  ///< network faults, per million
+    bool has_operator = false;  ///< where there are several brokers
+    uint32_t reset = 0;         ///< network faults, per million
     uint32_t stall = 200;
 };
 

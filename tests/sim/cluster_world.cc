@@ -2,6 +2,7 @@
 #include "tests/sim/cluster_world.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -18,10 +19,8 @@ namespace {
 // A disk that is too small: for the journals of all shards, or for what the clients write.
 constexpr uint64_t kLeastSpace = uint64_t{3} << 20U;
 constexpr uint64_t kMostSpace = uint64_t{24} << 20U;
-constexpr uint64_t kEnoughSpace = uint64_t{1} << 40U;
 
 constexpr uint16_t kClientPort = 9092;
-constexpr uint16_t kControllerPort = 9093;
 constexpr int16_t kReplicas = 3;
 
 /// For who reads a trace: each record once, when the first node applies it.
@@ -47,12 +46,18 @@ ClusterWorld::ClusterWorld(const ClusterOptions& given)
       random(world.random_for("scenario")),
       options(given),
       mood(draw_mood(world.random_for("mood"))) {
-    const bool is_alone = given.brokers == 1;
-    for (int32_t id = 1; id <= static_cast<int32_t>(given.brokers); ++id) {
+    const bool is_alone = given.layout.brokers == 1;
+    for (int32_t id = 1; id <= static_cast<int32_t>(given.layout.brokers); ++id) {
         const std::string host = is_alone ? "broker" : fmt::format("broker-{}", id);
         nodes.push_back(std::make_unique<BrokerNode>(*this, id, host));
         nodes.back()->machine.clock().drift_per_million =
             static_cast<int64_t>(random.below(400)) - 200;
+    }
+    for (const auto& from : nodes) {
+        for (const auto& to : nodes) {
+            if (given.layout.rack_of(from->id) == given.layout.rack_of(to->id)) continue;
+            world.network().set_distance(from->host, to->host, given.layout.between_racks);
+        }
     }
 }
 
@@ -62,17 +67,27 @@ Settings ClusterWorld::settings_of(const BrokerNode& node) const {
         const Status done = settings.set(name, value, Settings::Source::file);
         CHECK(done.has_value(), "the setting exists");
     };
-    std::string voters;
-    for (const auto& one : nodes) {
-        voters += fmt::format("{}{}@{}:{}", voters.empty() ? "" : ",", one->id, one->host,
-                              kControllerPort);
+    const ClusterLayout& layout = options.layout;
+    std::vector<std::string> controllers;
+    for (const auto& one : std::span(nodes).first(layout.controllers)) {
+        const std::string id = layout.has_dynamic_quorum ? "" : fmt::format("{}@", one->id);
+        controllers.push_back(fmt::format("{}{}:{}", id, one->host, kControllerPort));
     }
-    set("process.roles", "broker,controller");
+    // A founder names no other controller; once the cluster exists it gets the same list as all others.
+    if (layout.has_dynamic_quorum && node.id == 1 && metadata.end() == 0) controllers.resize(1);
+    set(layout.has_dynamic_quorum ? "controller.quorum.bootstrap.servers"
+                                  : "controller.quorum.voters",
+        fmt::to_string(fmt::join(controllers, ",")));
+    std::string listeners = fmt::format("PLAINTEXT://{}:{}", node.host, kClientPort);
+    if (layout.is_controller(node.id)) {
+        listeners += fmt::format(",CONTROLLER://{}:{}", node.host, kControllerPort);
+        if (layout.has_dynamic_quorum) set("controller.quorum.auto.join.enable", "true");
+    }
+    set("process.roles", layout.is_controller(node.id) ? "broker,controller" : "broker");
     set("node.id", std::to_string(node.id));
-    set("controller.quorum.voters", voters);
     set("controller.listener.names", "CONTROLLER");
-    set("listeners", fmt::format("PLAINTEXT://{0}:{1},CONTROLLER://{0}:{2}", node.host, kClientPort,
-                                 kControllerPort));
+    set("listeners", listeners);
+    if (layout.racks > 1) set("broker.rack", fmt::format("rack-{}", layout.rack_of(node.id)));
     if (is_replicated()) {
         set("cluster.id", "4L6g3nShT-eMCtK--X86sw");
         set("inter.broker.listener.name", "PLAINTEXT");

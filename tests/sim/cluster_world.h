@@ -2,16 +2,18 @@
 // A World with real brokers (ottla/broker.h), each on a simulated machine, and clients on others that speak the
 // real protocol through src/client. One broker is a cluster of its own; several have the settings that a stock
 // compose file of three nodes gives them. Brokers are killed, lose power, stop cleanly, pause, are cut off; what
-// clients were told goes into the History, what nodes took for settled into the MetadataHistory.
+// clients were told goes into the History, what nodes took for committed into the MetadataHistory and ReplicaHistory.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "ottla/broker.h"
 #include "tests/sim/broker_node.h"
+#include "tests/sim/cluster_layout.h"
 #include "tests/sim/cluster_mood.h"
 #include "tests/sim/history.h"
 #include "tests/sim/machine.h"
@@ -21,9 +23,13 @@
 
 namespace ottla::sim {
 
+inline constexpr uint16_t kControllerPort = 9093;
+/// Bytes of a disk that no run fills.
+inline constexpr uint64_t kEnoughSpace = uint64_t{1} << 40U;
+
 struct ClusterOptions {
     uint64_t seed = 1;
-    uint32_t brokers = 1;
+    ClusterLayout layout;
     uint32_t producers = 3;
     uint32_t partitions = 2;  ///< of each producer's topic
     uint32_t batches = 120;   ///< of each lane
@@ -79,6 +85,7 @@ public:
     const ClusterOptions options;
     const ClusterMood mood;
     uint32_t clients_running = 0;
+    std::set<std::string_view> rare_branches;  ///< that were reached, by name
 
 private:
     bool step();

@@ -34,7 +34,7 @@ void Network::unblock(const std::string& from, const std::string& to) {
 }
 
 void Network::heal_all() {
-    links_.clear();
+    for (auto& [ends, link] : links_) link = {.distance = link.distance};
     for (const auto& connection : open_connections()) connection->healed();
 }
 
@@ -123,7 +123,8 @@ Duration Network::latency(const std::string& from, const std::string& to, size_t
     span += static_cast<uint64_t>(faults.per_mebibyte.count()) * bytes / (uint64_t{1} << 20U);
     if (random_.chance(faults.stall)) span += static_cast<uint64_t>(faults.stall_by.count());
     const auto link = links_.find({from, to});
-    const Duration extra = link == links_.end() ? Duration{} : link->second.slower_by;
+    const Duration extra =
+        link == links_.end() ? Duration{} : link->second.distance + link->second.slower_by;
     return Duration{static_cast<int64_t>(span)} + extra;
 }
 

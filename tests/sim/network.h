@@ -54,6 +54,10 @@ public:
     void slow(const std::string& from, const std::string& to, Duration by) {
         links_[{from, to}].slower_by = by;
     }
+    /// Latency that is no fault: it stays when everything heals.
+    void set_distance(const std::string& from, const std::string& to, Duration latency) {
+        links_[{from, to}].distance = latency;
+    }
     void heal_all();
     [[nodiscard]] bool is_blocked(const std::string& from, const std::string& to) const;
     /// Resets every connection, or those of one host.
@@ -82,6 +86,7 @@ private:
     struct Link {
         bool blocked = false;
         Duration slower_by{};
+        Duration distance{};
     };
     std::vector<std::shared_ptr<Connection>> open_connections();
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The quorum scenarios: three brokers as a stock compose file has them, sometimes five. Clients work while kinds of
+// The quorum scenarios: several brokers (cluster_layout.h), at times with an operator. Clients work while kinds of
 // faults rotate and rest; when they end, everything converges and all clients finish; behind a last crash of all
 // nodes every acknowledged record is read again, sometimes with one of the nodes missing. Members of groups and
 // chains of transactions have a cluster each, whose coordinators move.
@@ -19,9 +19,8 @@ Duration draw_span(Random& random, uint64_t low_ms, uint64_t high_ms) {
 }
 
 ClusterOptions options_of(const ScenarioOptions& options) {
-    const uint64_t kind = Random(options.seed).fork(hash_of("brokers")).below(10);
     ClusterOptions cluster{.seed = options.seed,
-                           .brokers = kind == 0 ? 5U : 3U,
+                           .layout = draw_layout(Random(options.seed).fork(hash_of("layout"))),
                            .rest = std::chrono::milliseconds(600),
                            .verbose = options.verbose};
     set_bug(cluster.bugs, options.bug);
@@ -34,6 +33,7 @@ ClusterOptions options_of(const ScenarioOptions& options) {
 ScenarioOutcome outcome_of(const ClusterWorld& cluster, const ClusterFaults& faults) {
     ScenarioOutcome outcome = sim::outcome_of(cluster);
     outcome.pairs = faults.pairs();
+    outcome.rare_branches = cluster.rare_branches;
     return outcome;
 }
 
@@ -55,6 +55,7 @@ void run_to_promise(ClusterWorld& cluster) {
 void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
     Random& random = cluster.random;
     set_network(cluster, cluster.mood.reset);
+    Process* const operating = cluster.mood.has_operator ? &start_operator(cluster) : nullptr;
     const uint64_t phases = random.between(1, 5);
     for (uint64_t i = 0; i < phases && cluster.goes_on(); ++i) {
         const Duration length = draw_span(random, 1'000, 15'000);
@@ -70,6 +71,7 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
         }
         faults.choose();
     }
+    if (operating != nullptr) operating->kill();
     faults.end_all();
     set_network(cluster, 0);
     if (!cluster.run_to_end(std::chrono::seconds(300))) {
@@ -93,7 +95,9 @@ void crash_and_read(ClusterWorld& cluster) {
         if (!power) node->process.kill();
     }
     for (const auto& node : cluster.nodes) node->start();
-    if (cluster.random.below(2) == 0) {
+    // An operator may leave too few replicas or voters for that, and a quorum may not have grown yet.
+    const bool has_spare = !cluster.mood.has_operator && !cluster.options.layout.has_dynamic_quorum;
+    if (has_spare && cluster.random.below(4) != 0) {
         wait_for_calm(cluster);
         const uint64_t missing = cluster.random.below(cluster.nodes.size());
         cluster.nodes[missing]->process.kill();

@@ -25,6 +25,8 @@ struct ScenarioOutcome {
     std::string failure;  ///< empty: every invariant held; else which one, and how
     /// Kinds of faults that overlapped, where a scenario has several at a time: "kill+pause".
     std::set<std::string> pairs;
+    /// Those of rare_branches.h that were reached.
+    std::set<std::string_view> rare_branches;
 };
 
 struct Scenario {

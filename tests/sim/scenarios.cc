@@ -66,8 +66,7 @@ std::span<const Scenario> scenarios() {
                  .bugs = kBrokerBugs},
         Scenario{
             .name = "quorum",
-            .about =
-                "three brokers or five and their clients, under every fault of several at once",
+            .about = "3, 5 or 20 brokers and their clients, under every fault of several at once",
             .run = run_quorum_scenario,
             .bugs = kQuorumBugNames,
             .only_by_name = true},

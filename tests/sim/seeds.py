@@ -21,9 +21,10 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Where the minutes go. A seed takes very different times: 0.02 s of `storage`, 3 s and more of `points`.
-SHARES = {"cluster": 3, "groups": 2, "storage": 3, "damage": 2, "points": 2}
+SHARES = {"cluster": 3, "groups": 1, "transactions": 1, "storage": 3, "damage": 2, "points": 2,
+          "quorum": 3, "quorum-groups": 1, "quorum-transactions": 1}
 # Seeds that one process is given at a time: few, so that all end together, and the covered range has no holes.
-BLOCK = {"points": 1}
+BLOCK = {"points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 50}
 LINES_KEPT = 30
 
 
@@ -33,6 +34,7 @@ class Block:
     def __init__(self, program, scenario, first, last):
         self.scenario, self.seed, self.last, self.held = scenario, first, last, 0
         self.since, self.rest = time.monotonic(), b""
+        self.simulated = 0.0  # seconds, of the seeds that held
         self.said = collections.deque(maxlen=LINES_KEPT)
         self.process = subprocess.Popen([program, "--scenario", scenario, "--seeds", f"{first}..{last}"],
                                         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -44,6 +46,7 @@ class Block:
         for line in lines + ([self.rest] if not some and self.rest else []):
             if line.startswith(b"seed %d " % self.seed):
                 self.seed, self.held, self.since = self.seed + 1, self.held + 1, time.monotonic()
+                self.simulated += float(line.split()[-2])
                 self.said.clear()
             else:
                 self.said.append(line.decode(errors="replace"))
@@ -76,7 +79,7 @@ class Run:
         self.next = options.first
         self.end = None if count is None else options.first + count
         self.deadline = None if seconds is None else self.began + seconds
-        self.held = self.failed = 0
+        self.held = self.failed = self.simulated = 0
         self.selector = selectors.DefaultSelector()
 
     def is_over(self):
@@ -98,6 +101,7 @@ class Run:
         """Its place is free; after a failure the seeds behind the failed one are still to be done."""
         self.selector.unregister(block.process.stdout)
         self.held += block.held
+        self.simulated += block.simulated
         if failure is None:
             return
         self.failed += 1
@@ -133,7 +137,7 @@ class Run:
                 self.look_at(block, block in readable)
         took = time.monotonic() - self.began
         print(f"{self.scenario}: {self.held} seeds held, {self.failed} failed, of {self.options.first}.."
-              f"{self.next - 1}, in {took:.0f} s", flush=True)
+              f"{self.next - 1}, in {took:.0f} s; {self.simulated / 3600:.1f} hours simulated", flush=True)
         if self.failed >= self.options.failures:
             print(f"{self.scenario}: stopped after {self.failed} failures", flush=True)
 

@@ -23,7 +23,7 @@ for ((seed = first; seed <= last; ++seed)); do
         11) echo 'CHECK failed: no end' >&2; kill -ABRT $$ ;;
         13) exec sleep 60 ;;
     esac
-    echo "seed $seed  trace 00"
+    echo "seed $seed  trace 00  36.0 s"
 done
 """
 
@@ -60,6 +60,7 @@ class Seeds(unittest.TestCase):
         status, said = self.run_seeds("--from", "100", "damage=450", "points=3")
         self.assertEqual(status, 0)
         self.assertIn("damage: 450 seeds held, 0 failed, of 100..549,", said)
+        self.assertIn("4.5 hours simulated", said)
         self.assertIn("points: 3 seeds held, 0 failed, of 100..102,", said)
 
     def test_ends_with_its_time_and_begins_at_the_commit(self):

@@ -4,6 +4,8 @@
 //
 //   ottla_sim --seeds 200            seeds 1 to 200 of every scenario
 //   ottla_sim --seeds 100..150 --scenario storage
+//   ottla_sim --seeds 100000 --minutes 2 --scenario quorum
+//                                    ends after two minutes of processor time at the latest
 //   ottla_sim --seed 117 --scenario storage --verbose
 //   ottla_sim --scenario points --seed 3 --fault-at 218
 //                                    one of the faults that scenario strikes with in turn
@@ -13,11 +15,14 @@
 
 #include <charconv>
 #include <cstdio>
+#include <ctime>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "tests/sim/rare_branches.h"
 #include "tests/sim/scenario.h"
 
 namespace ottla::sim {
@@ -29,6 +34,7 @@ struct Arguments {
     std::string scenario;
     std::string bug;
     uint64_t fault_at = 0;
+    uint64_t minutes = 0;  ///< of processor time; 0: until the last seed
     bool verbose = false;
     bool must_fail = false;
     bool quiet = false;  ///< totals only
@@ -36,7 +42,7 @@ struct Arguments {
 
 constexpr std::string_view kUsage =
     "usage: ottla_sim [--seeds COUNT|FIRST..LAST] [--seed N] [--scenario NAME] [--bug NAME]\n"
-    "                 [--fault-at N] [--must-fail] [--quiet] [--verbose]\n";
+    "                 [--minutes M] [--fault-at N] [--must-fail] [--quiet] [--verbose]\n";
 
 bool parse_number(std::string_view text, uint64_t& out) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
@@ -59,6 +65,7 @@ bool parse_one(std::string_view name, std::string_view value, Arguments& argumen
     if (name == "--bug") arguments.bug = value;
     if (name == "--scenario" || name == "--bug") return true;
     if (name == "--fault-at") return parse_number(value, arguments.fault_at);
+    if (name == "--minutes") return parse_number(value, arguments.minutes);
     if (name != "--seed" || !parse_number(value, arguments.first)) return false;
     arguments.last = arguments.first;
     return true;
@@ -99,6 +106,7 @@ struct Totals {
     uint64_t events = 0;
     double simulated = 0;
     std::set<std::string> pairs;
+    std::map<std::string_view, uint64_t> rare_branches;  ///< how many runs reached each
     bool held = true;
 };
 
@@ -108,6 +116,7 @@ void run_seed(std::span<const Scenario* const> chosen,
               uint64_t seed,
               Totals& totals) {
     uint64_t trace = 0;
+    const double before = totals.simulated;
     for (const Scenario* scenario : chosen) {
         const ScenarioOutcome outcome = scenario->run({.seed = seed,
                                                        .bug = arguments.bug,
@@ -116,6 +125,7 @@ void run_seed(std::span<const Scenario* const> chosen,
         totals.simulated += outcome.seconds;
         totals.events += outcome.events;
         totals.pairs.insert(outcome.pairs.begin(), outcome.pairs.end());
+        for (const std::string_view name : outcome.rare_branches) ++totals.rare_branches[name];
         trace = trace * 31 + outcome.trace;
         if (outcome.failure.empty()) continue;
         fmt::print("{} {} seed {} after {} events, trace {:016x}\n  {}\n  replay: {}\n",
@@ -127,8 +137,20 @@ void run_seed(std::span<const Scenario* const> chosen,
     }
     ++totals.seeds;
     if (arguments.quiet) return;
-    fmt::print("seed {}  trace {:016x}\n", seed, trace);
+    fmt::print("seed {}  trace {:016x}  {:.1f} s\n", seed, trace, totals.simulated - before);
     std::fflush(stdout);
+}
+
+/// Decides how many seeds run, never what happens in one.
+double processor_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
+
+void print_coverage(Totals& totals) {
+    fmt::print("{:.2f} cluster-hours, {:.0f} per CPU hour, {} pairs of faults met; runs in which\n",
+               totals.simulated / 3600, totals.simulated / processor_seconds(),
+               totals.pairs.size());
+    for (const RareBranch& branch : kRareBranches) {
+        fmt::print("{:>8}  {}\n", totals.rare_branches[branch.name], branch.name);
+    }
 }
 
 /// 0 when all seeds held (or one did not, which was asked for), else 1.
@@ -136,13 +158,12 @@ int run_seeds(std::span<const Scenario* const> chosen, const Arguments& argument
     Totals totals;
     for (uint64_t seed = arguments.first; seed <= arguments.last && totals.held; ++seed) {
         run_seed(chosen, arguments, seed, totals);
+        const double limit = 60 * static_cast<double>(arguments.minutes);
+        if (limit > 0 && processor_seconds() >= limit) break;
     }
     fmt::print("{} seeds held, {} events, {:.0f} s simulated\n", totals.seeds, totals.events,
                totals.simulated);
-    if (!totals.pairs.empty()) {
-        fmt::print("{:.2f} hours of clusters, {} pairs of faults met\n", totals.simulated / 3600,
-                   totals.pairs.size());
-    }
+    if (totals.held && !totals.pairs.empty()) print_coverage(totals);
     if (arguments.must_fail && totals.held) fmt::print("FAILED: no seed finds it\n");
     return totals.held == arguments.must_fail ? 1 : 0;
 }

@@ -5,6 +5,7 @@
 //   reader     follows every topic from its start, goes back now and then, asks for ends
 //   admin      makes the producers' topics, then creates and deletes others
 //   vandal     sends what no proper client sends; nobody waits for it
+//   operator   changes replicas, leaders, log directories, settings and voters, and deletes records, until it is killed
 //   watch      ends when every partition has all its replicas in sync
 //   checker    at the end: reads every partition whole
 // What they are told goes to the History; a protocol error that no fault explains fails the run.
@@ -25,6 +26,7 @@ void start_producer(ClusterWorld& world, uint32_t number);
 void start_reader(ClusterWorld& world);
 void start_admin(ClusterWorld& world);
 void start_vandal(ClusterWorld& world);
+Process& start_operator(ClusterWorld& world);
 void start_calm_watch(ClusterWorld& world);
 void start_checker(ClusterWorld& world);
 

@@ -69,6 +69,7 @@ IMPURE = {
 }
 IMPURE["atomic"] = _OUTER + ("include/ottla/buffer.h", "src/base/frame_pool", "src/base/metrics",
                              "include/ottla/metrics.h")
+IMPURE["ctime"] = _OUTER + ("tests/sim/sim_main.cc",)  # It times runs from outside.
 _IMPURE_FOLDERS = ("sys/", "netinet/", "arpa/", "linux/")
 # Tests may look at the real disk (golden files, temporary folders).
 _TEST_ONLY_ALLOWED = {"filesystem", "fstream", "iostream"}

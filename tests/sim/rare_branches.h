@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Paths of a cluster that few runs take, recognised by what brokers write into their logs. A run that held says
+// little about a path that it never took, so `./dev sim` prints how many seeds reached each.
+// pure
+#pragma once
+
+#include <array>
+#include <string_view>
+
+namespace ottla::sim {
+
+struct RareBranch {
+    std::string_view name;
+    std::string_view logged;  ///< a part of the log line
+};
+
+inline constexpr std::array kRareBranches = {
+    RareBranch{"a follower truncates its log", "which its leader does not have"},
+    RareBranch{"a follower starts over at the leader's log start", "starts over at offset"},
+    RareBranch{"a partition has no leader", "have no leader until"},
+    RareBranch{"a log directory goes offline", " is offline: "},
+    RareBranch{"writes resume after a full disk", "again: there is space"},
+    RareBranch{"a controlled shutdown times out", "stopping although the other brokers"},
+    RareBranch{"a metadata log has a torn tail", "the metadata log was not closed cleanly"},
+    RareBranch{"a node installs a metadata snapshot", "replaces this node's metadata log"},
+    RareBranch{"the quorum's leader loses its majority", "no majority of the metadata quorum"},
+    RareBranch{"the voters change", "the voters of the metadata quorum become"},
+    RareBranch{"the quorum's leader is removed", "this node was removed from the voters"},
+};
+
+}  // namespace ottla::sim
