@@ -19,6 +19,7 @@ foreach(part ottla_machines ottla_simulator)
     ottla_use_precompiled(${part} ottla_pch)
     target_link_libraries(ottla_unit PRIVATE ${part})
 endforeach()
+target_link_libraries(ottla_machines PRIVATE PkgConfig::xxhash)
 
 add_executable(ottla_sim sim_main.cc)
 set_target_properties(ottla_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

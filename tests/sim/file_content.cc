@@ -10,7 +10,12 @@ namespace ottla::sim {
 
 namespace {
 constexpr size_t kSectors = FileContent::kPage / kSectorSize;
+
+bool are_zeros(std::span<const std::byte> part_of_page) {
+    static constexpr std::array<std::byte, FileContent::kPage> kZeros{};
+    return std::memcmp(part_of_page.data(), kZeros.data(), part_of_page.size()) == 0;
 }
+}  // namespace
 
 Survival Survival::draw(Random& random) {
     const uint64_t which = random.below(8);
@@ -72,9 +77,12 @@ void FileContent::write(uint64_t position, std::span<const std::byte> bytes, uin
         const uint64_t at = position + done;
         const size_t inside = at % kPage;
         const size_t piece = std::min(bytes.size() - done, kPage - inside);
-        Page& page = touch(at / kPage, version);
-        decide_lost(page, at / kPage, inside, inside + piece);
-        std::memcpy(page.now.data() + inside, bytes.data() + done, piece);
+        // Zeros over a hole read the same whatever survives, and journals write them by the mebibyte.
+        if (!are_zeros(bytes.subspan(done, piece)) || pages_.contains(at / kPage)) {
+            Page& page = touch(at / kPage, version);
+            decide_lost(page, at / kPage, inside, inside + piece);
+            std::memcpy(page.now.data() + inside, bytes.data() + done, piece);
+        }
         done += piece;
     }
     if (!bytes.empty() && position + bytes.size() > size_) {
@@ -222,8 +230,7 @@ void FileContent::power_cut(Survival survival, Random& random) {
 }
 
 void FileContent::flip_bit(uint64_t position, unsigned bit) {
-    const auto at = pages_.find(position / kPage);
-    if (at == pages_.end()) return;
+    const auto at = pages_.try_emplace(position / kPage).first;
     const std::byte mask{static_cast<uint8_t>(1U << (bit % 8))};
     at->second.now[position % kPage] ^= mask;
     for (State& state : at->second.earlier) {

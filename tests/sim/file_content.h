@@ -59,9 +59,6 @@ public:
     }
     /// Storage decays: one bit, now and in what is durable.
     void flip_bit(uint64_t position, unsigned bit);
-    /// Pages that hold bytes, for space accounting.
-    [[nodiscard]] size_t pages() const { return pages_.size(); }
-    [[nodiscard]] bool has_page(uint64_t index) const { return pages_.contains(index); }
 
 private:
     using Bytes = std::array<std::byte, kPage>;

@@ -15,6 +15,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -57,9 +58,9 @@ public:
 private:
     struct Facts {
         bool one_writer = false;
-        std::map<uint64_t, int64_t> sent;     ///< content: how many were sent before
-        std::map<int64_t, uint64_t> at;       ///< by offset
-        std::map<uint64_t, int64_t> offsets;  ///< by content
+        std::unordered_map<uint64_t, int64_t> sent;     ///< content: how many were sent before
+        std::unordered_map<int64_t, uint64_t> at;       ///< by offset
+        std::unordered_map<uint64_t, int64_t> offsets;  ///< by content
         int64_t told = 0;
     };
     void fix(const Partition& where, int64_t offset, uint64_t content, const char* how);

@@ -36,6 +36,19 @@ void add_files(const Node& directory, const std::string& prefix, std::vector<std
     }
 }
 
+bool has_block(const Node& node, uint64_t page) {
+    return page < node.reserved.size() && node.reserved[page];
+}
+
+/// Gives up the blocks behind `size` bytes; how many there were.
+uint64_t free_behind(Node& node, uint64_t size) {
+    const uint64_t kept = (size + FileContent::kPage - 1) / FileContent::kPage;
+    uint64_t freed = 0;
+    for (; node.reserved.size() > kept; node.reserved.pop_back())
+        freed += node.reserved.back() ? 1U : 0U;
+    return freed;
+}
+
 }  // namespace
 
 SimDisk::SimDisk(uint64_t id, Random random) : id_(id), random_(random) {
@@ -194,8 +207,7 @@ void SimDisk::closed(const NodeRef& node) {
 }
 
 void SimDisk::release_space(Node& node) {
-    used_pages_ -= std::min<uint64_t>(used_pages_, node.reserved.size());
-    node.reserved.clear();
+    used_pages_ -= std::min(used_pages_, free_behind(node, 0));
 }
 
 void SimDisk::decide_names(const NodeRef& directory, uint64_t version) {
@@ -277,9 +289,10 @@ void SimDisk::release_locks(uint64_t holder) {
 }
 
 bool SimDisk::reserve(Node& node, uint64_t page) {
-    if (node.reserved.contains(page)) return true;
+    if (has_block(node, page)) return true;
     if (used_pages_ >= capacity_pages_) return false;
-    node.reserved.insert(page);
+    if (page >= node.reserved.size()) node.reserved.resize(page + 1);
+    node.reserved[page] = true;
     ++used_pages_;
     return true;
 }
@@ -308,8 +321,7 @@ Status SimDisk::allocate(const NodeRef& node,
     const uint64_t first = position / FileContent::kPage;
     const uint64_t end = (position + length + FileContent::kPage - 1) / FileContent::kPage;
     uint64_t missing = 0;
-    for (uint64_t page = first; page < end; ++page)
-        missing += node->reserved.contains(page) ? 0 : 1;
+    for (uint64_t page = first; page < end; ++page) missing += has_block(*node, page) ? 0 : 1;
     if (used_pages_ + missing > capacity_pages_) return fail(ErrorCode::no_space, node->path);
     for (uint64_t page = first; page < end; ++page) reserve(*node, page);
     if (position + length > node->content.size()) node->content.resize(position + length, version);
@@ -319,10 +331,7 @@ Status SimDisk::allocate(const NodeRef& node,
 
 void SimDisk::truncate(const NodeRef& node, uint64_t size, uint64_t version) {
     node->content.resize(size, version);
-    const auto first =
-        node->reserved.lower_bound((size + FileContent::kPage - 1) / FileContent::kPage);
-    used_pages_ -= static_cast<uint64_t>(std::distance(first, node->reserved.end()));
-    node->reserved.erase(first, node->reserved.end());
+    used_pages_ -= free_behind(*node, size);
     mark_dirty(node);
 }
 
@@ -372,9 +381,8 @@ void SimDisk::recount(const NodeRef& node) {
     node->links = 1;
     node->opens = 0;
     if (!node->is_directory) {
-        const uint64_t end = (node->content.size() + FileContent::kPage - 1) / FileContent::kPage;
-        node->reserved.erase(node->reserved.lower_bound(end), node->reserved.end());
-        used_pages_ += node->reserved.size();
+        free_behind(*node, node->content.size());
+        used_pages_ += static_cast<uint64_t>(std::ranges::count(node->reserved, true));
     }
     for (const auto& [name, child] : node->names) recount(child);
 }

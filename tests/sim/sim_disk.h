@@ -80,7 +80,7 @@ struct Node {
     bool is_directory = false;
     bool write_back_failed = false;  ///< and nobody was told yet
     FileContent content;
-    std::set<uint64_t> reserved;  ///< pages that have blocks
+    std::vector<bool> reserved;  ///< by page: it has a block
     Names names;
     Names durable_names;
     std::vector<NameChange> changes;

@@ -198,9 +198,8 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
             return {};
         }
         case FileOp::Kind::write: {
-            const Buffer all = call.bytes.flatten();
-            TRY_STATUS(write(call.node, op.position, all.span(), planned));
-            op.transferred = all.size();
+            TRY_STATUS(write(call.node, op.position, call.bytes, planned));
+            op.transferred = call.bytes.size();
             return {};
         }
         case FileOp::Kind::allocate:
@@ -225,7 +224,7 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
 
 Status SimFileSystem::write(const NodeRef& node,
                             uint64_t position,
-                            std::span<const std::byte> bytes,
+                            const Chain& bytes,
                             std::optional<ErrorCode> planned) {
     SimDisk& disk = disk_;
     const WallTime now = runtime_.wall_time();
@@ -233,10 +232,16 @@ Status SimFileSystem::write(const NodeRef& node,
     const uint64_t version = disk.next_version();
     uint64_t wanted = bytes.size();
     if (fails && wanted > 0) wanted = disk.random().below(wanted);
-    const size_t wrote = disk.write(node, position, bytes.first(wanted), version, now);
+    size_t wrote = 0;
+    for (const Buffer& piece : bytes.pieces()) {
+        const auto part = piece.span().first(std::min<size_t>(piece.size(), wanted - wrote));
+        const size_t fitted = disk.write(node, position + wrote, part, version, now);
+        wrote += fitted;
+        if (fitted < piece.size()) break;
+    }
     if (fails) return fail(planned.value_or(ErrorCode::io_error), "write " + node->path);
     if (wrote < bytes.size()) return fail(ErrorCode::no_space, "write " + node->path);
-    runtime_.world().trace(hash_of(bytes));
+    for (const Buffer& piece : bytes.pieces()) runtime_.world().trace(hash_of(piece.span()));
     return {};
 }
 
@@ -260,7 +265,7 @@ Status SimFileSystem::put(FileSystemOp& op, NameCall& call, std::optional<ErrorC
         return {};
     }
     const NodeRef node = std::exchange(call.opened, nullptr);
-    const Status written = write(node, 0, op.content.span(), planned);
+    const Status written = write(node, 0, op.content, planned);
     disk_.closed(node);
     return written;
 }

@@ -59,7 +59,7 @@ private:
     Status check(const NodeRef& node, uint64_t began_at_version, std::optional<ErrorCode> planned);
     Status write(const NodeRef& node,
                  uint64_t position,
-                 std::span<const std::byte> bytes,
+                 const Chain& bytes,
                  std::optional<ErrorCode> planned);
     void decide_write(const NodeRef& node, uint64_t position, const Buffer& all);
     void decide_name(NameCall& call);
