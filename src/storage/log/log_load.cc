@@ -33,14 +33,18 @@ public:
         : epochs_(epochs), in_doubt_(in_doubt), log_start_(log_start) {}
     void visit(const BatchView& batch, uint64_t) override {
         const LeaderEpoch own = batch.leader_epoch();
-        if (own < LeaderEpoch{0}) return;
+        // Two sources against one: this batch is damaged, which whoever reads it finds out.
+        if (own < confirmed_) return;
         went_back = went_back || own < newest_;
         newest_ = std::max(newest_, own);
         const auto latest = epochs_.latest();
         const bool younger = !latest || latest->epoch < own;
         const bool told = in_doubt_ && batch.last_offset() >= log_start_;
         const Offset at = std::max(batch.base_offset(), log_start_);
-        const bool outdated = told && epochs_.epoch_at(at) != own;
+        const bool agrees = epochs_.epoch_at(at) == own &&
+                            epochs_.epoch_at(std::max(at, batch.last_offset())) == own;
+        if (agrees) confirmed_ = own;
+        const bool outdated = told && !agrees;
         if (outdated) epochs_.truncate_end(batch.base_offset());
         if (younger || outdated) epochs_.assign(own, batch.base_offset());
     }
@@ -60,6 +64,8 @@ private:
     const bool in_doubt_;
     const Offset log_start_;
     LeaderEpoch newest_ = kNoLeaderEpoch;
+    /// The newest epoch that a batch shares with the one before it, or with the checkpoint file.
+    LeaderEpoch confirmed_{0};
 };
 
 class CountBatches final : public BatchVisitor {
