@@ -50,16 +50,19 @@ Status Partition::append_as_follower(LeaderEpoch epoch, const Buffer& records) {
 
 void Partition::learn_ends(LeaderEpoch epoch, Offset high_watermark, Offset log_start) {
     if (!check_follower(epoch) || is_reshaping_ || log_.is_offline()) return;
+    // The start first: below it the leader has no epochs left, so nobody knows whether our records were its own.
+    const Offset start = std::min({log_start, high_watermark, log_.durable_end()});
+    const bool deletes = start > log_.log_start();
+    if (deletes) (void)log_.delete_before(start);
     leaders_high_watermark_ = high_watermark;
     follow_high_watermark();
-    const Offset start = std::min({log_start, this->high_watermark(), log_.durable_end()});
-    if (start <= log_.log_start()) return;
-    (void)log_.delete_before(start);
     // The leader waits for it (DeleteRecords).
-    if (may_fetch()) tell_link(&ReplicaLink::follower_moved);
+    if (deletes && may_fetch()) tell_link(&ReplicaLink::follower_moved);
 }
 
 void Partition::follow_high_watermark() {
+    // A log that starts over has its new end before its new start, and no records between the two.
+    if (is_reshaping_) return;
     const Offset known = std::min(leaders_high_watermark_, log_.durable_end());
     if (known <= log_.noted_high_watermark()) return;
     note_high_watermark(known);

@@ -2,6 +2,8 @@
 // How a partition is read: by consumers, by the followers of its leader, and by those who ask for offsets.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "replication/partition.h"
 
 namespace ottla::replication {
@@ -92,7 +94,11 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         const FollowerReport report{ask.replica, ask.replica_epoch, ask.from,
                                     ask.replica_log_start};
         // Who does not tell where its log starts has lost its place, and nothing before `from` yet.
-        const bool is_report = is_follower && ask.replica_log_start != kNoOffset;
+        const bool has_place = is_follower && ask.replica_log_start != kNoOffset;
+        // Nobody joins the ISR with records that were deleted here: as leader it would serve them again.
+        const bool is_report =
+            has_place && (ask.replica_log_start >= log_.log_start() ||
+                          std::ranges::count(leadership_.in_sync_replicas, ask.replica) != 0);
         if (is_report) act(replicas_.follower_fetched(report, log_.log_end(), runtime_.now()));
         if (is_report && !deleted_waiters_.empty()) {
             deleted_waiters_.release(replicas_.low_watermark(log_.log_start()));
