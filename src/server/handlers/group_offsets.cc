@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // How far groups have read: OffsetCommit, OffsetFetch, OffsetDelete. Coordinators know topics by name;
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
+#include "coordinator/leadership_check.h"
 #include "server/handlers/common.h"
 #include "server/handlers/coordinator_call.h"
 #include "server/handlers/handlers.h"
@@ -28,6 +29,20 @@ constexpr int16_t kFirstWithTopError = 2;
 
 using FetchedGroup = OffsetFetchResponse::OffsetFetchResponseGroup;
 
+/// Where another broker could have become the group's coordinator unnoticed.
+Task<Status> confirm_coordinator(Context context, std::string group) {
+    CO_TRY(const CoordinatorPlace place, coordinator_of(context, group));
+    const metadata::TopicPtr offsets = context.image().topic(place.key.topic_id);
+    const metadata::Partition* const partition = offsets->partition(place.key.index);
+    if (partition == nullptr || partition->replicas.size() == 1) co_return Status();
+    auto decide = [](Groups&, Ticket ticket, Turn turn) {
+        coordinator::check_leadership(ticket, turn.effects);
+    };
+    auto asking = ask_group<coordinator::StillLeading>(context, std::move(group), decide);
+    CO_TRY_STATUS(co_await std::move(asking));
+    co_return Status();
+}
+
 Task<FetchedGroup> fetch_group(Context context, OffsetsAsked asked) {
     FetchedGroup refused;
     refused.group_id = asked.group;
@@ -35,6 +50,13 @@ Task<FetchedGroup> fetch_group(Context context, OffsetsAsked asked) {
     const bool allowed =
         context.may(security::Operation::describe, security::ResourceType::group, asked.group);
     if (!allowed) co_return refused;
+    if (asked.require_stable) {
+        const Status confirmed = co_await confirm_coordinator(context, asked.group);
+        if (!confirmed) {
+            refused.error_code = to_wire(confirmed.error().code);
+            co_return refused;
+        }
+    }
     auto decide = [asked](Groups& groups, Ticket ticket, Turn turn) {
         groups.fetch(ticket, asked, turn);
     };
