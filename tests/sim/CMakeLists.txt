@@ -63,3 +63,16 @@ ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group ac
     forget-log-start swap-before-sync recreate-inherits
     relax-whole-group strict-without-sync list-aborted-later forget-reserved-tail
     forget-move-mark copy-ignores-truncation drop-journals-before-sweep)
+
+# Seeds that found a bug of ours, under its name. A change of timing makes another run of a seed: where the bug can be
+# told without the simulator, it has a unit test instead.
+function(ottla_found_by scenario seed name)
+    add_test(NAME sim_${name} COMMAND ottla_sim --scenario ${scenario} --seed ${seed} --quiet)
+    set_tests_properties(sim_${name} PROPERTIES LABELS sim)
+endfunction()
+ottla_found_by(damage 1200006680 a-batch-with-a-lowered-epoch-does-not-rewrite-the-epochs)
+ottla_found_by(damage 1200012829 an-epoch-cannot-begin-inside-a-batch)
+ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
+ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
+ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)
+ottla_found_by(quorum-transactions 189 a-deposed-coordinator-tells-no-stable-offsets)

@@ -287,12 +287,13 @@ public:
 
 private:
     using PartitionData = protocol::FetchResponse::PartitionData;
+    /// One a second. While faults last, a new leader may not know how much of what it has is committed.
+    static constexpr int kMostLastRounds = 150;
 
     Task<> run() {
         std::map<int32_t, int64_t> positions;
         for (int32_t i = 0; i < kPartitions; ++i) positions[i] = 0;
-        // A new leader may not know yet how much of what it has is committed.
-        int rounds_left = world_.is_replicated() ? 3 : 1;
+        int rounds_left = world_.is_replicated() ? kMostLastRounds : 1;
         while (goes_on()) {
             const bool was_last = world_.clients_running == 1;
             const Result<bool> at_end = co_await read(positions);
@@ -303,7 +304,7 @@ private:
             }
             // Behind the last transaction, and everything is decided.
             if (!was_last || !at_end.value_or(false)) continue;
-            if (--rounds_left == 0) break;
+            if (--rounds_left == 0 || history_.check_whole().empty()) break;
             co_await runtime_.sleep_for(std::chrono::seconds(1));
         }
         if (goes_on()) tell(history_.check_whole());
@@ -390,7 +391,9 @@ private:
     }
 
     void take(const BatchView& batch, int64_t position) {
-        RecordIterator records(batch, batch.payload());
+        const auto plain = codecs_.records_of(batch, size_t{1} << 20U);
+        if (!plain) return tell(plain.error().detail);
+        RecordIterator records(batch, *plain);
         for (Record record; records.next(record);) {
             if (batch.base_offset().value() + record.offset_delta < position) continue;
             std::istringstream words{std::string(as_text(*record.value))};
@@ -401,6 +404,8 @@ private:
             tell(history_.seen(transaction, chain, number));
         }
     }
+
+    Codecs codecs_;
 };
 
 }  // namespace
