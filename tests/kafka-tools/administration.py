@@ -69,7 +69,7 @@ COMMANDS = {
     "kafka-metadata-quorum describe --status": (QUORUM, "describe --status"),
     "kafka-metadata-quorum describe --replication": (QUORUM, "describe --replication"),
 }
-# About what `populate` makes: the topic t-0, the groups classic, consumer and idle, and the transactional id t-1.
+# About what `populate` makes: the topic t-0, the groups classic, consumer and idle, and the transactional id t-2.
 MUST_SUCCEED = {f"{name} {words}": (tool, words) for name, tool, lines in (
     # A cluster with eligible leader replicas has this from its start, and kafka-topics shows it.
     ("kafka-configs", classic.CONFIGS, ["--alter --broker-defaults --add-config min.insync.replicas=1"]),
@@ -88,8 +88,8 @@ MUST_SUCCEED = {f"{name} {words}": (tool, words) for name, tool, lines in (
      [f"--topic t-0 --time {time}" for time in ("latest", "earliest", "max-timestamp", TIMESTAMP + 1500)]),
     ("kafka-log-dirs", LOG_DIRS, ["--describe --topic-list t-0"]),
     ("kafka-transactions", TRANSACTIONS,
-     ["list", "describe --transactional-id t-1", "describe-producers --topic t-0 --partition 0",
-      "find-hanging --broker-id 1", "forceTerminateTransaction --transactionalId t-1",
+     ["list", "describe --transactional-id t-2", "describe-producers --topic t-0 --partition 0",
+      "find-hanging --broker-id 1", "forceTerminateTransaction --transactionalId t-2",
       "list --transactional-id-pattern t-.*"]),
     ("kafka-features", FEATURES,
      ["downgrade --feature transaction.version=1", "upgrade --feature transaction.version=2",

@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.kafka.common.utils.Exit;
-import org.apache.logging.log4j.core.config.Configurator;
 import org.slf4j.LoggerFactory;
 
 public final class Tools {
@@ -117,8 +116,6 @@ public final class Tools {
         DataInputStream in = new DataInputStream(System.in);
         DataOutputStream out = new DataOutputStream(System.out);
         LoggerFactory.getLogger(Tools.class);  // The log keeps to the standard error of before.
-        // kafka-transactions leaves its clients open, and they would report every broker that stops.
-        Configurator.setLevel("org.apache.kafka.clients.NetworkClient", "ERROR");
         Switch printed = new Switch();
         System.setOut(new PrintStream(printed, true, "UTF-8"));
         System.setErr(System.out);

@@ -62,7 +62,7 @@ serve_tools() {
     fetch_jars
     # shellcheck disable=SC2086
     exec java ${TOOL_HEAP:--Xmx512m} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "${logging[@]}" \
-        -cp "$cache/jars/*" "$here/Tools.java" "$cache/jars"
+        -Dnetwork.level=ERROR -cp "$cache/jars/*" "$here/Tools.java" "$cache/jars"
 }
 
 write_properties() {
