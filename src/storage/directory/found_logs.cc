@@ -92,7 +92,9 @@ Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
     has_cleaner_offsets_ = has_cleaner_offsets_ || !cleaned.empty();
     for (FoundLog* const found : unknown) {
         // Without the catalogue nobody knows about truncations since: nothing is below a recovery point.
-        if (!known_.is_damaged()) found->recovery_point = value_of(points, found->name);
+        if (!guarded_ || !known_.is_damaged())
+            found->recovery_point = value_of(points, found->name);
+        found->picture_lost = known_.is_damaged();
         found->log_start = value_of(starts, found->name);
         found->high_watermark = value_of(watermarks, found->name);
         found->cleaned = known_.is_damaged() ? kNoOffset : value_of(cleaned, found->name);

@@ -337,9 +337,8 @@ Task<Status> LogDirectory::read_catalogues(std::vector<std::string> names) {
         }
         note_damage(name, parsed ? "it is not what was written there: ignored"
                                  : parsed.error().detail + ": ignored");
-        // After a clean stop the files are as good as they.
         known_ = KnownLogs(settings_.faults);
-        if (guarded_) known_.give_up();
+        known_.give_up();
         co_return Status();
     }
     co_return Status();

@@ -176,6 +176,10 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     } else if (!entry.grown.empty()) {
         co_return std::unexpected(misfit(log, "does not know the producers of a log that grew"));
     }
+    // A copy, or a follower that starts over, never gets what the log's start has passed: the marker perhaps.
+    if (found.log_start > entry.end && log.producers.first_open_transaction()) {
+        co_return std::unexpected(misfit(log, "knows a transaction whose end may be gone"));
+    }
     CO_TRY(Offset log_end, co_await load_segments(log, held, found.log_start));
     Segment& active = log.segments.active();
     if (!active.has_indexes()) CO_TRY_STATUS(co_await active.load_indexes());

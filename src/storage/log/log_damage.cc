@@ -33,6 +33,13 @@ Task<Result<bool>> is_sound(std::shared_ptr<Segment> segment,
     co_return false;
 }
 
+/// Behind the records that a head names, if its batch can stand there.
+std::optional<Offset> offset_behind(const Buffer& head, PieceRules rules) {
+    rules.room = UINT64_MAX;
+    if (head.size() < kBatchHeaderBytes || !check_head(head.span(), rules)) return std::nullopt;
+    return BatchView(head.span()).offset_end();
+}
+
 }  // namespace
 
 Error DamagedRange::error() const {
@@ -55,15 +62,21 @@ Task<Result<Resumption>> find_sound(LogParts& log,
         const auto length = load_be<int32_t>(head.data() + batch_layout::kLength);
         behind = position + kBatchPrefixBytes + static_cast<uint64_t>(std::max(length, 0));
     }
-    if (behind == end) co_return Resumption{end, rules.limit};
+    std::optional<Resumption> stated;
+    if (behind == end) stated = Resumption{end, rules.limit};
     if (behind >= position + kBatchHeaderBytes && behind < end) {
         CO_TRY(const bool sound, co_await is_sound(segment, behind, end, rules));
         if (sound) {
             CO_TRY(const Buffer next, co_await segment->read(behind, kBatchHeaderBytes));
-            co_return Resumption{behind, offset_at(next)};
+            stated = Resumption{behind, offset_at(next)};
         }
     }
-    for (uint64_t at = position + 1; at + kBatchHeaderBytes <= end;) {
+    // A damaged length may lead to a later batch by chance: then the one with the next offset lies before that.
+    const std::optional<Offset> successor =
+        found.ends_at ? std::nullopt : offset_behind(head, rules);
+    if (stated && (!successor || *successor >= stated->offset)) co_return *stated;
+    const Resumption last = stated.value_or(Resumption{end, rules.limit});
+    for (uint64_t at = position + 1; at + kBatchHeaderBytes <= last.position;) {
         CO_TRY(const Buffer bytes, co_await segment->read(at, kSearchPiece));
         if (bytes.size() < kBatchHeaderBytes) break;
         const size_t heads = bytes.size() - kBatchHeaderBytes + 1;
@@ -71,13 +84,15 @@ Task<Result<Resumption>> find_sound(LogParts& log,
             if (bytes.span()[i + batch_layout::kMagic] != std::byte{kBatchMagic}) continue;
             rules.room = end - (at + i);
             if (!check_head(bytes.span().subspan(i), rules)) continue;
+            const Offset base = offset_at(bytes.slice(i, kBatchHeaderBytes));
+            if (stated && base != successor) continue;
             CO_TRY(const bool sound, co_await is_sound(segment, at + i, end, rules));
-            if (sound) co_return Resumption{at + i, offset_at(bytes.slice(i, kBatchHeaderBytes))};
+            if (sound) co_return Resumption{at + i, base};
         }
         at += heads;
         co_await log.home.runtime().yield();
     }
-    co_return Resumption{end, rules.limit};
+    co_return last;
 }
 
 SoundWalk::SoundWalk(

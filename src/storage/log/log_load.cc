@@ -47,6 +47,8 @@ public:
         const bool outdated = told && !agrees;
         if (outdated) epochs_.truncate_end(batch.base_offset());
         if (younger || outdated) epochs_.assign(own, batch.base_offset());
+        if (!first_epoch) first_epoch = own;
+        began_last = younger || outdated;
     }
     /// Of a damaged batch at `start`, in front of `next`: where nobody else knows it and it can be, what its
     /// head says is as good as that of a sound one, which no CRC covers either.
@@ -58,6 +60,9 @@ public:
     }
     /// No log does that: one of them is not what was written, and no CRC covers it.
     bool went_back = false;
+    std::optional<LeaderEpoch> first_epoch;
+    /// Only the last batch itself says that its epoch began there.
+    bool began_last = false;
 
 private:
     LeaderEpochs& epochs_;
@@ -182,10 +187,26 @@ private:
             log_.epochs.loading() = before;
             co_return co_await rebuild(index, *std::move(hurt), true);
         }
+        if (epochs.first_epoch && std::exchange(began_last_, epochs.began_last))
+            drop_outlier(before, *epochs.first_epoch);
         damaged_ = end.damage.has_value();
         end_ = last && known_end_ && !damaged_ ? *known_end_ : end.offset;
         // Its indexes are written when its aborted transactions are known too.
         co_return co_await log_.segments[index]->sync();
+    }
+
+    /// The last batch of the segment before began the newest epoch of `before`. If `next`, which follows it, goes on
+    /// with the epoch in front of it, that batch is damaged: epochs are held against it from now on.
+    void drop_outlier(const LeaderEpochs& before, LeaderEpoch next) {
+        const std::vector<EpochStart>& known = before.entries();
+        if (known.size() < 2 || known[known.size() - 2].epoch != next) return;
+        LeaderEpochs mended = before;
+        mended.truncate_end(known.back().start);
+        for (const EpochStart& one : log_.epochs.table().entries()) {
+            if (one.epoch > next) mended.assign(one.epoch, one.start);
+        }
+        log_.epochs.loading() = std::move(mended);
+        log_.epochs.set_certain(true);
     }
 
     /// Indexes and epochs from the batches, over whatever is damaged.
@@ -269,6 +290,7 @@ private:
     /// Where the log ends, if somebody else knows it.
     std::optional<Offset> known_end_;
     bool damaged_ = false;
+    bool began_last_ = false;  ///< of the segment that was walked last: EpochFeeder
     Offset end_{0};
 };
 
@@ -382,7 +404,9 @@ Task<Status> read_files(LogParts& log, FoundLog found) {
     const LogEnds& ends = log.ends;
     const bool unknown =
         ends.end() > ends.start() && epochs.epoch_at(ends.start()) == kNoLeaderEpoch;
-    if (epochs_lost || (!text && unknown)) CO_TRY_STATUS(co_await rebuild_epochs(log));
+    // While a catalogue spoke for the log nobody read that file: it may have been wrong for long.
+    const bool unchecked = found.picture_lost && found.clean;
+    if (epochs_lost || unchecked || (!text && unknown)) CO_TRY_STATUS(co_await rebuild_epochs(log));
     epochs.truncate_end(ends.end());
     epochs.truncate_start(ends.start());
     if (!text || epochs.checkpoint() != text->text()) log.epochs.file_outdated();
