@@ -19,6 +19,7 @@ pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
 # It asks for -pthread, which the precompiled header does not know; Threads::Threads is linked anyway.
 set_target_properties(PkgConfig::re2 PROPERTIES INTERFACE_COMPILE_OPTIONS "")
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
+pkg_check_modules(gssapi REQUIRED libsasl2 krb5-gssapi krb5)
 find_package(Snappy REQUIRED)
 if(OTTLA_TESTS OR NOT DEFINED OTTLA_TESTS)
     find_package(GTest REQUIRED)

@@ -21,7 +21,7 @@ RUN set -e; \
     install -D -m 644 LICENSE /image/usr/share/doc/ottla/LICENSE; \
     mkdir -p /image/opt/kafka/bin /image/etc/confluent/docker; \
     ln -s /etc/kafka/docker/run /image/etc/confluent/docker/run; \
-    for tool in acls broker-api-versions cluster configs consumer-groups topics; do \
+    for tool in acls broker-api-versions cluster configs consumer-groups delegation-tokens topics; do \
         ln -s /usr/local/bin/ottla /image/opt/kafka/bin/kafka-$tool.sh; \
     done
 
@@ -29,6 +29,7 @@ FROM debian:bookworm-slim
 RUN apt-get update -qq \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ca-certificates \
         libfmt9 liblz4-1 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libxxhash0 libyaml-cpp0.7 libzstd1 \
+        libgssapi-krb5-2 libsasl2-2 libsasl2-modules-gssapi-mit \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* \
     && useradd --uid 1000 --create-home appuser \
     && mkdir -p /etc/kafka/secrets /mnt/shared/config /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs \

@@ -36,6 +36,7 @@
 
 namespace ottla {
 
+class ExternalAuth;  // base/external_auth.h
 class KeyRenewal;  // base/tls_profile.h
 
 struct BrokerParts {
@@ -54,6 +55,8 @@ struct BrokerParts {
     KeyRenewal* key_renewal = nullptr;
     /// Of tests; null: nobody. It outlives the broker.
     Witness* witness = nullptr;
+    /// Kerberos and saslauthd; null: settings that need them are refused. It outlives the broker.
+    ExternalAuth* external_auth = nullptr;
 };
 
 class Broker {

@@ -6,6 +6,8 @@
 #include <cstdlib>
 
 #include "app/client_file.h"
+#include "app/core_dumps.h"
+#include "app/mounted_secrets.h"
 #include "app/usage.h"
 #include "base/printable.h"
 #include "io/backend.h"
@@ -57,6 +59,7 @@ Task<> watch_signals(io::Backend& backend, Command& command, Event& over, Gate::
 Task<int> run_command(io::Backend& backend, SessionOptions options, Command& command) {
     const Ports ports = backend.ports(ShardIndex{0});
     options.connection.client_id = "ottla-cli";
+    options.connection.sasl.external = &backend.external_auth();
     client::Client client(ports, options.bootstrap, options.connection);
     Event over(ports.runtime);
     Gate watching(ports.runtime);
@@ -73,6 +76,8 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
 }  // namespace
 
 int run_session(const SessionOptions& options, Command& command) {
+    disable_core_dumps();
+    adopt_krb5_conf();
     io::Backend backend({.shards = 1});
     return backend.run(run_command(backend, options, command));
 }

@@ -66,6 +66,7 @@ int config_command(Arguments arguments);
 int quota_command(Arguments arguments);
 int acl_command(Arguments arguments);
 int user_command(Arguments arguments);
+int token_command(Arguments arguments);
 int cluster_command(Arguments arguments);
 int quorum_command(Arguments arguments);
 int broker_command(Arguments arguments);

@@ -4,10 +4,11 @@
 #include <fmt/format.h>
 
 #include "app/configuration.h"
+#include "app/mounted_secrets.h"
 #include "app/text_file.h"
 #include "broker/node_facts.h"
 #include "broker/tls_settings.h"
-#include "security/jaas.h"
+#include "security/login_config.h"
 
 namespace ottla::app {
 
@@ -41,19 +42,36 @@ Result<TlsProfilePtr> read_tls(const std::string& file, const KeyValues& values)
     return broker::connecting_profile(settings, "", files);
 }
 
-Result<security::SaslIdentity> read_identity(const std::string& file, const KeyValues& values) {
-    security::SaslIdentity identity{value_of(values, "sasl.mechanism"), {}, {}};
+Result<security::JaasModule> find_login(const KeyValues& values, std::string_view mechanism) {
     const std::string entry = value_of(values, "sasl.jaas.config");
-    if (entry.empty()) return bad(file, "SASL needs sasl.jaas.config, which says who you are");
-    const auto module = security::parse_jaas_entry(entry);
-    if (!module) return bad(file, "sasl.jaas.config: " + module.error().detail);
-    identity.user = module->option("username");
-    identity.password = module->option("password");
-    identity.by_token = module->option("tokenauth") == "true";
-    if (identity.mechanism.empty() || identity.user.empty()) {
-        return bad(file,
-                   "SASL needs sasl.mechanism, and a username and a password in sasl.jaas.config");
+    if (!entry.empty()) return security::parse_jaas_entry(entry);
+    if (const std::string name = kafka_opts_property(kJaasFileProperty); !name.empty()) {
+        TRY(const std::string text, read_text_file(name));
+        TRY(security::JaasFile contexts, security::parse_jaas_file(text));
+        for (const security::JaasModule& module : contexts["KafkaClient"]) {
+            if (module.is(security::login_module_of(mechanism))) return module;
+        }
     }
+    return fail(ErrorCode::invalid_config, "SASL needs sasl.jaas.config, which says who you are");
+}
+
+Result<security::SaslIdentity> read_identity(const std::string& file, const KeyValues& values) {
+    Settings settings;
+    for (const auto& [name, value] : values) {
+        if (!name.starts_with("sasl.") || find_broker_setting(name) == nullptr) continue;
+        const Status set = settings.set(name, value, Settings::Source::file);
+        if (!set) return bad(file, set.error().detail);
+    }
+    std::string mechanism = value_of(values, "sasl.mechanism");
+    const bool is_default = mechanism.empty();
+    if (is_default) mechanism = security::kGssapi;
+    const auto module = find_login(values, mechanism);
+    if (!module) return bad(file, module.error().detail);
+    if (is_default && !module->is(security::login_module_of(mechanism))) {
+        return bad(file, "SASL needs sasl.mechanism, unless it is GSSAPI");
+    }
+    auto identity = security::read_login(*module, settings, "", mechanism);
+    if (!identity) return bad(file, identity.error().detail);
     return identity;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What Kafka's clients read from a file to reach a protected cluster (--command-config): security.protocol,
-// sasl.mechanism, sasl.jaas.config and ssl.*.
+// sasl.* and ssl.*. Without sasl.jaas.config the login is KafkaClient of the JAAS file that KAFKA_OPTS names.
 #pragma once
 
 #include <string>

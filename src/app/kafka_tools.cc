@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::array kTools = {
     KafkaTool{"kafka-acls", kafka_acls, kKafkaAclsUsage},
+    KafkaTool{"kafka-delegation-tokens", kafka_delegation_tokens, kKafkaDelegationTokensUsage},
     KafkaTool{"kafka-topics", kafka_topics, kKafkaTopicsUsage},
     KafkaTool{"kafka-configs", kafka_configs, kKafkaConfigsUsage},
     KafkaTool{"kafka-consumer-groups", kafka_consumer_groups, kKafkaConsumerGroupsUsage},

@@ -28,6 +28,7 @@ const KafkaTool* find_kafka_tool(std::string_view program);
 std::string unknown_kafka_tool(std::string_view program);
 
 int kafka_acls(Arguments arguments);
+int kafka_delegation_tokens(Arguments arguments);
 int kafka_topics(Arguments arguments);
 int kafka_configs(Arguments arguments);
 int kafka_consumer_groups(Arguments arguments);

@@ -41,6 +41,7 @@ constexpr std::array kVerbs = {
          kQuotaUsage},
     Verb{"acl", acl_command, "list|allow|deny|remove|check: who may do what", kAclUsage},
     Verb{"user", user_command, "list|set|remove: names and passwords for SCRAM", kUserUsage},
+    Verb{"token", token_command, "create|list|renew|expire: delegation tokens", kTokenUsage},
     Verb{"config", config_command, "describe|alter|document: what is set, what can be",
          kConfigUsage},
 };

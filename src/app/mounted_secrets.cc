@@ -2,6 +2,7 @@
 #include "app/mounted_secrets.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace ottla::app {
 
@@ -21,21 +22,30 @@ constexpr Variable kVariables[] = {
     {"KAFKA_SSL_KEY_CREDENTIALS", "ssl.key.password", true},
     {"KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password", true}};
 
-/// The file that "-Djava.security.auth.login.config=FILE" names among other options.
-std::string login_file(std::string_view options) {
-    constexpr std::string_view kOption = "-Djava.security.auth.login.config=";
-    const size_t at = options.find(kOption);
-    if (at == std::string_view::npos) return {};
-    const std::string_view rest = options.substr(at + kOption.size());
-    return std::string(rest.substr(0, rest.find(' ')));
-}
-
 std::string without_line_end(std::string text) {
     while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
     return text;
 }
 
 }  // namespace
+
+std::string java_property(std::string_view options, std::string_view name) {
+    const std::string option = "-D" + std::string(name) + "=";
+    const size_t at = options.rfind(option);
+    if (at == std::string_view::npos) return {};
+    const std::string_view rest = options.substr(at + option.size());
+    return std::string(rest.substr(0, rest.find_first_of(" \t\r\n")));
+}
+
+std::string kafka_opts_property(std::string_view name) {
+    const char* const options = std::getenv("KAFKA_OPTS");
+    return options == nullptr ? "" : java_property(options, name);
+}
+
+void adopt_krb5_conf() {
+    const std::string file = kafka_opts_property("java.security.krb5.conf");
+    if (!file.empty()) setenv("KRB5_CONFIG", file.c_str(), 1);
+}
 
 bool names_mounted_secret(std::string_view variable) {
     return std::ranges::find(kVariables, variable, &Variable::name) != std::end(kVariables);
@@ -57,7 +67,8 @@ Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& envi
         }
         values.emplace_back(variable.setting, std::move(value));
     }
-    if (const std::string file = login_file(value_of("KAFKA_OPTS")); !file.empty()) {
+    if (const std::string file = java_property(value_of("KAFKA_OPTS"), kJaasFileProperty);
+        !file.empty()) {
         TRY(std::string content, read(file));
         values.emplace_back("ottla.jaas.config", std::move(content));
     }

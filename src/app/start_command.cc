@@ -10,6 +10,7 @@
 #include "app/cli.h"
 #include "app/configuration.h"
 #include "app/console_log.h"
+#include "app/core_dumps.h"
 #include "app/machine_name.h"
 #include "app/mounted_secrets.h"
 #include "app/text_file.h"
@@ -135,6 +136,8 @@ int start_command(Arguments arguments) {
     if (!when_ready) return complain(when_ready.error());
     auto configured = read_configuration(arguments);
     if (!configured) return complain(configured.error());
+    if (!configured->settings.flag("ottla.core.dumps")) disable_core_dumps();
+    adopt_krb5_conf();
     const std::unique_ptr<Logger> log = make_console_log();
     for (const std::string& warning : configured->warnings) log->write(LogLevel::warning, warning);
 
@@ -159,6 +162,7 @@ int start_command(Arguments arguments) {
     }
     parts.key_renewal = &backend;
     for (uint32_t i = 0; i < shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
+    parts.external_auth = &backend.external_auth();
     auto broker = make_broker(std::move(parts));
     if (!broker) return complain(broker.error());
     warn_of_settings_without_effect(*configured, *log);

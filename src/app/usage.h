@@ -63,6 +63,10 @@ inline constexpr std::string_view kAclUsage =
 inline constexpr std::string_view kUserUsage =
     "usage: ottla user list [NAME]... | set NAME < PASSWORD | remove NAME\n"
     "             [--mechanism SCRAM-SHA-256|SCRAM-SHA-512] [--iterations N]";
+inline constexpr std::string_view kTokenUsage =
+    "usage: ottla token create [--owner USER] [--renewer USER]... [--max-lifetime-ms N]\n"
+    "       ottla token list [--owner USER]... [--show-hmac]\n"
+    "       ottla token renew|expire ID [--period-ms N]";
 inline constexpr std::string_view kStorageUsage = "usage: ottla storage close DIR...";
 inline constexpr std::string_view kInspectUsage =
     "usage: ottla inspect [segment|index|timeindex|txnindex|journal|snapshot|checkpoint|"
@@ -105,6 +109,13 @@ inline constexpr std::string_view kKafkaConsumerGroupsUsage =
     "      --to-datetime TIME | --by-duration SPAN\n"
     "  GROUPS: --group G... | --all-groups";
 
+inline constexpr std::string_view kKafkaDelegationTokensUsage =
+    "usage: kafka-delegation-tokens --bootstrap-server HOST:PORT --command-config FILE ACTION\n"
+    "  --create --max-life-time-period MS [--owner-principal P] [--renewer-principal P]...\n"
+    "  --renew --hmac HMAC --renew-time-period MS\n"
+    "  --expire --hmac HMAC --expiry-time-period MS\n"
+    "  --describe [--owner-principal P]...\n"
+    "  P is User:NAME; an MS of -1 is the cluster's default, and with --expire: at once";
 inline constexpr std::string_view kKafkaAclsUsage =
     "usage: kafka-acls --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION\n"
     "  --list [RESOURCE]... [--principal TYPE:NAME]...\n"

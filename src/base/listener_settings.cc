@@ -10,7 +10,9 @@ namespace ottla {
 namespace {
 
 constexpr std::string_view kPrefix = "listener.name.";
-constexpr std::string_view kOthers[] = {"connections.max.reauth.ms", "principal.builder.class"};
+constexpr std::string_view kOthers[] = {"connections.max.reauth.ms",
+                                        "ottla.oauthbearer.allow.unsecured",
+                                        "ottla.saslauthd.socket", "principal.builder.class"};
 
 bool is_of_listeners(std::string_view name) {
     return name.starts_with("ssl.") || name.starts_with("sasl.") ||

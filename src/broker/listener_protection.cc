@@ -9,6 +9,7 @@
 #include "base/numbers.h"
 #include "broker/node_facts.h"
 #include "security/jaas.h"
+#include "security/login_config.h"
 #include "security/scram.h"
 
 namespace ottla::broker {
@@ -17,6 +18,7 @@ namespace {
 
 using metadata::SecurityProtocol;
 using security::JaasModule;
+using security::login_module_of;
 
 constexpr std::pair<SecurityProtocol, std::string_view> kProtocols[] = {
     {SecurityProtocol::plaintext, "PLAINTEXT"},
@@ -29,10 +31,6 @@ constexpr std::string_view kLogin = "sasl.jaas.config";
 
 std::unexpected<Error> bad(std::string detail) {
     return fail(ErrorCode::invalid_config, std::move(detail));
-}
-
-std::string_view module_of(std::string_view mechanism) {
-    return mechanism == security::kPlain ? "PlainLoginModule" : "ScramLoginModule";
 }
 
 std::string lower(std::string_view text) {
@@ -55,7 +53,7 @@ Result<std::optional<JaasModule>> mounted_module(const Settings& settings,
         const auto found = file.find(context);
         if (found == file.end()) continue;
         for (const JaasModule& module : found->second) {
-            if (module.is(module_of(mechanism))) return module;
+            if (module.is(login_module_of(mechanism))) return module;
         }
     }
     return std::nullopt;
@@ -70,15 +68,18 @@ Result<std::optional<JaasModule>> find_module(const Settings& settings,
     if (!settings.is_set(name)) return mounted_module(settings, listener, mechanism);
     auto module = security::parse_jaas_entry(settings.text(name));
     if (!module) return bad(fmt::format("{}: {}", name, module.error().detail));
-    if (!module->is(module_of(mechanism))) {
+    if (!module->is(login_module_of(mechanism))) {
         return bad(fmt::format("{}: {} goes with {}, not with {}", name, mechanism,
-                               module_of(mechanism), module->name));
+                               login_module_of(mechanism), module->name));
     }
     return *std::move(module);
 }
 
 Status add_plain_users(const Settings& settings, std::string_view listener, SaslRules& rules) {
     TRY(const auto module, find_module(settings, listener, security::kPlain));
+    rules.saslauthd_socket =
+        listener_text(settings, listener, "ottla.saslauthd.socket").value_or("");
+    if (!module && !rules.saslauthd_socket.empty()) return {};
     if (!module) {
         return bad(fmt::format(
             "listener {}: PLAIN needs its users: listener.name.{}.plain.sasl.jaas.config="
@@ -105,24 +106,8 @@ Result<BearerRules> bearer_rules(const Settings& settings, std::string_view list
     };
     BearerRules rules;
     rules.keys_url = text("sasl.oauthbearer.jwks.endpoint.url");
-    const bool is_known = rules.keys_url.starts_with("file://") ||
-                          rules.keys_url.starts_with("http://") ||
-                          rules.keys_url.starts_with("https://");
-    if (!is_known) {
-        return missing("sasl.oauthbearer.jwks.endpoint.url",
-                       "where the issuer's keys are, as file, http or https; tokens that nobody "
-                       "signed are not taken");
-    }
     rules.tokens.audiences = split_list(text("sasl.oauthbearer.expected.audience"));
-    if (rules.tokens.audiences.empty() &&
-        text("sasl.oauthbearer.allow.unverified.audience") != "true") {
-        return missing("sasl.oauthbearer.expected.audience",
-                       "else tokens for other services would do");
-    }
     rules.tokens.issuer = text("sasl.oauthbearer.expected.issuer");
-    if (rules.tokens.issuer.empty() && text("sasl.oauthbearer.allow.unverified.issuer") != "true") {
-        return missing("sasl.oauthbearer.expected.issuer", "the `iss` of its tokens");
-    }
     rules.tokens.user_claim = text("sasl.oauthbearer.sub.claim.name");
     const auto number = [&text](std::string_view name) {
         return whole_number<int64_t>(text(name)).value_or(0);
@@ -130,7 +115,38 @@ Result<BearerRules> bearer_rules(const Settings& settings, std::string_view list
     rules.tokens.clock_skew = std::chrono::seconds(number("sasl.oauthbearer.clock.skew.seconds"));
     rules.keys_refresh =
         std::chrono::milliseconds(number("sasl.oauthbearer.jwks.endpoint.refresh.ms"));
+    rules.tokens.is_unsecured =
+        rules.keys_url.empty() && text("ottla.oauthbearer.allow.unsecured") == "true";
+    if (rules.tokens.is_unsecured) return rules;
+    const bool is_known = rules.keys_url.starts_with("file://") ||
+                          rules.keys_url.starts_with("http://") ||
+                          rules.keys_url.starts_with("https://");
+    if (!is_known) {
+        return missing("sasl.oauthbearer.jwks.endpoint.url",
+                       "where the issuer's keys are, as file, http or https; tokens that nobody "
+                       "signed are taken only with ottla.oauthbearer.allow.unsecured=true");
+    }
+    if (rules.tokens.audiences.empty() &&
+        text("sasl.oauthbearer.allow.unverified.audience") != "true") {
+        return missing("sasl.oauthbearer.expected.audience",
+                       "else tokens for other services would do");
+    }
+    if (rules.tokens.issuer.empty() && text("sasl.oauthbearer.allow.unverified.issuer") != "true") {
+        return missing("sasl.oauthbearer.expected.issuer", "the `iss` of its tokens");
+    }
     return rules;
+}
+
+Result<GssapiRules> gssapi_rules(const Settings& settings, std::string_view listener) {
+    TRY(security::SaslIdentity own, own_identity(settings, listener, security::kGssapi));
+    if (!own.kerberos.uses_keytab) {
+        return bad(fmt::format(
+            "listener {}: to accept clients, Krb5LoginModule needs useKeyTab=true", listener));
+    }
+    const auto written =
+        listener_text(settings, listener, "sasl.kerberos.principal.to.local.rules");
+    TRY(auto names, security::KerberosRules::parse(split_list(written.value_or(""))));
+    return GssapiRules{std::move(own.kerberos), std::move(names)};
 }
 
 Result<SaslRules> sasl_rules(const Settings& settings, std::string_view listener) {
@@ -148,11 +164,13 @@ Result<SaslRules> sasl_rules(const Settings& settings, std::string_view listener
             TRY_STATUS(add_plain_users(settings, listener, rules));
         } else if (mechanism == security::kBearer) {
             TRY(rules.bearer, bearer_rules(settings, listener));
+        } else if (mechanism == security::kGssapi) {
+            TRY(rules.gssapi, gssapi_rules(settings, listener));
         } else if (!security::scram_mechanism_named(mechanism)) {
             return bad(
-                fmt::format("listener {}: the SASL mechanism {} is not supported yet; "
+                fmt::format("listener {}: the SASL mechanism {} is not supported; "
                             "sasl.enabled.mechanisms may name PLAIN, SCRAM-SHA-256, "
-                            "SCRAM-SHA-512 and OAUTHBEARER",
+                            "SCRAM-SHA-512, OAUTHBEARER and GSSAPI",
                             listener, mechanism));
         }
         const auto reauthentication =
@@ -210,15 +228,16 @@ Result<security::SaslIdentity> own_identity(const Settings& settings,
                                             std::string_view listener,
                                             std::string_view mechanism) {
     TRY(const auto module, find_module(settings, listener, mechanism));
-    if (module && !module->option("username").empty()) {
-        return security::SaslIdentity{std::string(mechanism), module->option("username"),
-                                      module->option("password")};
+    if (!module) {
+        return bad(fmt::format(
+            "listener {}: the SASL mechanism {} needs a login: "
+            "listener.name.{}.{}.sasl.jaas.config={} required ...; or "
+            "KafkaServer in the JAAS file",
+            listener, mechanism, lower(listener), lower(mechanism), login_module_of(mechanism)));
     }
-    return bad(
-        fmt::format("listener {}: to reach other nodes there, this one needs a name and a "
-                    "password: listener.name.{}.{}.sasl.jaas.config={} required "
-                    "username=\"NAME\" password=\"PASSWORD\";",
-                    listener, lower(listener), lower(mechanism), module_of(mechanism)));
+    auto identity = security::read_login(*module, settings, listener, mechanism);
+    if (!identity) return bad(fmt::format("listener {}: {}", listener, identity.error().detail));
+    return identity;
 }
 
 }  // namespace ottla::broker

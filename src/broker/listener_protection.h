@@ -22,15 +22,24 @@ namespace ottla::broker {
 /// Of OAUTHBEARER.
 struct BearerRules {
     security::TokenRules tokens;
-    std::string keys_url;  ///< file, http or https
+    std::string keys_url;  ///< file, http or https; empty for unsecured tokens
     Duration keys_refresh{};
+};
+
+/// Of GSSAPI.
+struct GssapiRules {
+    KerberosLogin login;
+    security::KerberosRules names;
 };
 
 struct SaslRules {
     /// Those that are offered, in the order of the configuration.
     std::vector<std::string> mechanisms;
     security::PlainUsers plain_users;
+    /// Where the passwords of other PLAIN users are checked; empty: there are none.
+    std::string saslauthd_socket;
     std::optional<BearerRules> bearer;
+    std::optional<GssapiRules> gssapi;
     /// By mechanism: after so long a client proves itself again (KIP-368); zero: never.
     std::map<std::string, Duration, std::less<>> sessions;
     /// Before a wrong credential is answered.

@@ -39,6 +39,7 @@ struct NodeFacts {
     std::map<std::string, ListenerProtectionPtr, std::less<>> protections;
     PeerIdentity to_brokers;
     PeerIdentity to_controllers;
+    ExternalAuth* external_auth = nullptr;  ///< not null where a listener needs it
     /// What clients are told about them, as configured.
     std::vector<ListenerConfig> advertised;
     /// Nothing is configured: clients are told the address that they dialled.

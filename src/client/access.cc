@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "base/uuid.h"
 #include "protocol/alter_user_scram_credentials.h"
 #include "protocol/create_acls.h"
 #include "protocol/delete_acls.h"
@@ -119,9 +118,7 @@ Task<Status> Users::set(UserCredential what, std::string password, Instant deadl
     CO_TRY(Connection * connection, co_await client_.any(deadline));
     const uint64_t high = client_.runtime().random();
     const uint64_t low = client_.runtime().random();
-    const Uuid salt = make_uuid(high, low);
-    const std::string_view bytes(reinterpret_cast<const char*>(salt.bytes.data()),
-                                 salt.bytes.size());
+    const std::string bytes = security::make_salt(fmt::format("{} {}", high, low));
     protocol::AlterUserScramCredentialsRequest request;
     auto& one = request.upsertions.emplace_back();
     one.name = what.user;

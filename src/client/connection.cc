@@ -4,6 +4,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/printable.h"
+#include "client/sasl_login.h"
+#include "ottla/log.h"
 #include "protocol/sasl_authenticate.h"
 #include "protocol/sasl_handshake.h"
 
@@ -12,13 +15,28 @@ namespace ottla::client {
 using protocol::ApiKey;
 using protocol::ApiVersionsRequest;
 
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Kafka closes a connection that re-authenticates twice in a second.
+constexpr Duration kLeastBetweenLogins = 1100ms;
+constexpr std::chrono::milliseconds kLongestSession = 24h * 365;
+constexpr Duration kCredentialsTimeout = 5s;
+/// It waits behind the requests in flight, and a JoinGroup takes minutes.
+constexpr Duration kRenewalTimeout = 10min;
+constexpr size_t kMostOfReason = 500;
+
+}  // namespace
+
 /// One request that waits for its answer, in the frame of its caller.
 class Connection::Answer final : public Awaitable<Answer> {
 public:
-    Answer(Connection& connection, int32_t id) : id(id), connection_(connection) {}
+    Answer(Connection& connection, Queue& queue, int32_t id)
+        : id(id), connection_(connection), queue_(queue) {}
     void start() {
         begin(connection_);
-        connection_.waiting_.push_back(*this);
+        queue_.waiting.push_back(*this);
     }
     Result<Buffer> result() {
         if (failed()) return std::unexpected(error());
@@ -29,6 +47,7 @@ public:
 
 private:
     Connection& connection_;
+    Queue& queue_;
 };
 
 Connection::Connection(Ports ports, std::unique_ptr<Stream> stream, ConnectionOptions options)
@@ -46,11 +65,13 @@ Task<Result<std::unique_ptr<Connection>>> Connection::open(Ports ports,
                                                            Endpoint endpoint,
                                                            ConnectionOptions options,
                                                            Instant deadline) {
-    CO_TRY(auto stream,
-           co_await ports.transport.connect(std::move(endpoint), deadline, options.tls));
+    CO_TRY(auto stream, co_await ports.transport.connect(endpoint, deadline, options.tls));
     auto connection = std::make_unique<Connection>(ports, std::move(stream), std::move(options));
     Status greeted = co_await connection->ask_versions(deadline);
-    if (greeted) greeted = co_await connection->authenticate(deadline);
+    if (greeted) {
+        greeted = co_await connection->authenticate(endpoint.host, deadline);
+        if (!greeted) connection->warn_of_login(greeted.error());
+    }
     if (!greeted) {
         co_await connection->close();
         co_return std::unexpected(greeted.error());
@@ -70,45 +91,79 @@ Task<Status> Connection::ask_versions(Instant deadline) {
     co_return Status{};
 }
 
-Task<Status> Connection::authenticate(Instant deadline) {
-    const std::string& mechanism = options_.sasl.mechanism;
-    if (mechanism.empty()) co_return Status{};
-    const uint64_t first = ports_.runtime.random();
-    const uint64_t second = ports_.runtime.random();
-    const auto exchange =
-        security::make_sasl_client(options_.sasl, fmt::format("{:016x}{:016x}", first, second));
-    if (!exchange) {
-        co_return fail(ErrorCode::unsupported_sasl_mechanism,
-                       fmt::format("the SASL mechanism {} is not supported yet", mechanism));
-    }
+Task<Status> Connection::authenticate(std::string host, Instant deadline) {
+    if (options_.sasl.mechanism.empty()) co_return Status{};
+    SaslLogin login(ports_, options_.sasl);
+    CO_TRY(std::string first, co_await login.begin(host, deadline));
+    CO_TRY(const Duration lifetime, co_await run_login(login, std::move(first), deadline));
+    if (lifetime > Duration()) ports_.runtime.spawn(renew_loop(std::move(host), lifetime));
+    co_return Status{};
+}
+
+Task<Result<Duration>> Connection::run_login(SaslLogin& login,
+                                             std::string first_token,
+                                             Instant deadline) {
     constexpr int16_t kWithHeaders = 1;
-    const protocol::SaslHandshakeRequest choice{.mechanism = mechanism};
+    const protocol::SaslHandshakeRequest choice{.mechanism = options_.sasl.mechanism};
     auto choosing = call_version<protocol::SaslHandshakeRequest>(choice, kWithHeaders, deadline);
     CO_TRY(const auto chosen, co_await std::move(choosing));
     if (chosen.error_code != 0) {
         co_return fail(static_cast<ErrorCode>(chosen.error_code),
-                       fmt::format("{} does not take {}, but: {}", to_string(peer()), mechanism,
-                                   fmt::join(chosen.mechanisms, ", ")));
+                       fmt::format("{} does not take {}, but: {}", to_string(peer()),
+                                   choice.mechanism, fmt::join(chosen.mechanisms, ", ")));
     }
-    std::string heard;
-    while (true) {
-        CO_TRY(std::string token, exchange->step(heard));
-        if (exchange->is_done()) co_return Status{};
-        auto sending = send_token(std::move(token), deadline);
-        CO_TRY(heard, co_await std::move(sending));
+    std::optional<std::string> token = std::move(first_token);
+    std::chrono::milliseconds lifetime{};
+    while (token) {
+        protocol::SaslAuthenticateRequest request;
+        request.auth_bytes = Buffer::copy_of(*token);
+        CO_TRY(const auto answer, co_await call(std::move(request), deadline));
+        if (answer.error_code != 0) {
+            login.rejected();
+            co_return fail(static_cast<ErrorCode>(answer.error_code),
+                           answer.error_message.value_or("authentication failed"));
+        }
+        lifetime = std::chrono::milliseconds(answer.session_lifetime_ms);
+        CO_TRY(token, co_await login.answer(std::string(answer.auth_bytes.text()), deadline));
+    }
+    co_return std::clamp(lifetime, 0ms, kLongestSession);
+}
+
+/// The broker closes a connection whose session has expired, and to a controller that is a dead broker.
+Task<> Connection::renew_loop(std::string host, Duration lifetime) {
+    const Gate::Pass pass = inside_.enter();
+    Runtime& runtime = ports_.runtime;
+    while (!ended_ && lifetime > Duration()) {
+        auto due = runtime.sleep_for(std::max(lifetime / 5 * 4, kLeastBetweenLogins));
+        auto closed = end_event_.wait();
+        (void)co_await when_any(due, closed);
+        if (ended_) co_return;
+        SaslLogin login(ports_, options_.sasl);
+        Result<std::string> first = co_await login.begin(host, runtime.now() + kCredentialsTimeout);
+        if (!first) {
+            warn_of_login(first.error());
+            lifetime = std::max(lifetime / 10, kLeastBetweenLogins);
+            continue;
+        }
+        is_renewing_ = true;
+        auto renewing = run_login(login, *std::move(first), runtime.now() + kRenewalTimeout);
+        const Result<Duration> renewed = co_await std::move(renewing);
+        is_renewing_ = false;
+        if (!renewed) {
+            if (!ended_) warn_of_login(renewed.error());
+            end(renewed.error());
+            co_return;
+        }
+        lifetime = *renewed;
+        post(std::exchange(held_.frames, {})).waiting.splice(held_.waiting);
     }
 }
 
-Task<Result<std::string>> Connection::send_token(std::string token, Instant deadline) {
-    protocol::SaslAuthenticateRequest request;
-    request.auth_bytes = Buffer::copy_of(token);
-    CO_TRY(const auto answer, co_await call(std::move(request), deadline));
-    if (answer.error_code != 0) {
-        co_return fail(static_cast<ErrorCode>(answer.error_code),
-                       answer.error_message.value_or("authentication failed"));
-    }
-    const Buffer& bytes = answer.auth_bytes;
-    co_return std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+void Connection::warn_of_login(const Error& why) const {
+    if (options_.sasl.log == nullptr) return;
+    options_.sasl.log->write(
+        LogLevel::warning, fmt::format("cannot log in at {} with {}: {}", to_string(peer()),
+                                       options_.sasl.mechanism, quoted(why.detail, kMostOfReason)));
 }
 
 Result<int16_t> Connection::version_of(ApiKey key, int16_t at_most) const {
@@ -124,16 +179,17 @@ Result<int16_t> Connection::version_of(ApiKey key, int16_t at_most) const {
                 fmt::format("{} has no version in common with this broker", ours->name));
 }
 
-void Connection::post(Chain frame) {
-    outgoing_.append(std::move(frame));
+Connection::Queue& Connection::post(Chain frame, bool is_sasl) {
+    Queue& queue = is_renewing_ && !is_sasl ? held_ : active_;
+    queue.frames.append(std::move(frame));
     outgoing_changed_.notify_all();
+    return queue;
 }
 
-Task<Result<Buffer>> Connection::exchange(Chain frame, int32_t id, Instant deadline) {
+Task<Result<Buffer>> Connection::exchange(Chain frame, int32_t id, Instant deadline, bool is_sasl) {
     if (ended_) co_return std::unexpected(reason_);
     const Gate::Pass pass = inside_.enter();
-    post(std::move(frame));
-    Answer answer(*this, id);
+    Answer answer(*this, post(std::move(frame), is_sasl), id);
     Result<Buffer> result = co_await with_deadline(ports_.runtime, answer, deadline);
     if (!result && result.error().code == ErrorCode::request_timed_out) {
         end({ErrorCode::request_timed_out, "no answer in time"});
@@ -165,11 +221,11 @@ Task<Result<Buffer>> Connection::call_encoded(ApiKey key,
 }
 
 void Connection::answered(Buffer frame) {
-    if (waiting_.empty()) {
+    if (active_.waiting.empty()) {
         end({ErrorCode::malformed, "an answer that nobody asked for"});
         return;
     }
-    auto& oldest = static_cast<Answer&>(waiting_.pop_front());
+    auto& oldest = static_cast<Answer&>(active_.waiting.pop_front());
     const bool its_own =
         frame.size() >= 4 && protocol::Reader(frame.slice(0, 4)).int32() == oldest.id;
     oldest.frame = std::move(frame);
@@ -198,11 +254,11 @@ Task<> Connection::read_loop() {
 Task<> Connection::write_loop() {
     Gate::Pass pass = inside_.enter();
     while (!ended_) {
-        if (outgoing_.empty()) {
+        if (active_.frames.empty()) {
             co_await outgoing_changed_.wait();
             continue;
         }
-        const Status written = co_await stream_->write(std::exchange(outgoing_, {}));
+        const Status written = co_await stream_->write(std::exchange(active_.frames, {}));
         if (!written) end(written.error());
     }
 }
@@ -211,8 +267,9 @@ void Connection::end(Error reason) {
     if (ended_) return;
     ended_ = true;
     reason_ = std::move(reason);
-    while (!waiting_.empty()) {
-        Op& answer = waiting_.pop_front();
+    active_.waiting.splice(held_.waiting);
+    while (!active_.waiting.empty()) {
+        Op& answer = active_.waiting.pop_front();
         answer.set_error(reason_);
         ports_.runtime.ready(answer);
     }

@@ -8,6 +8,8 @@
 // ends the connection (its answer would be taken for another's); after the end every call fails
 // with the reason. Versions: the newest that both sides know, unless the caller names one. Close it
 // and let `close` return before it dies (simulation excepted).
+//
+// A SASL session that ends is renewed before that (KIP-368); requests made meanwhile are held back.
 #pragma once
 
 #include <memory>
@@ -21,6 +23,8 @@
 #include "security/sasl.h"
 
 namespace ottla::client {
+
+class SaslLogin;
 
 struct ConnectionOptions {
     std::string client_id = "ottla";
@@ -56,7 +60,9 @@ public:
     Task<Result<typename M::Response>> call_version(M request, int16_t version, Instant deadline) {
         const int32_t id = next_id_++;
         Chain frame = protocol::request_frame(id, options_.client_id, version, request);
-        CO_TRY(Buffer answer, co_await exchange(std::move(frame), id, deadline));
+        constexpr bool kIsSasl = M::kApiKey == protocol::ApiKey::sasl_handshake ||
+                                 M::kApiKey == protocol::ApiKey::sasl_authenticate;
+        CO_TRY(Buffer answer, co_await exchange(std::move(frame), id, deadline, kIsSasl));
         protocol::Reader in(std::move(answer));
         CO_TRY_STATUS(read_header(in, M::kApiKey, version, id));
         typename M::Response response;
@@ -91,15 +97,24 @@ public:
 
 private:
     class Answer;
-    Task<Result<Buffer>> exchange(Chain frame, int32_t id, Instant deadline);
+    /// Frames that are not written yet, and who waits for answers (Answer), oldest first.
+    struct Queue {
+        Chain frames;
+        LinkList<Op> waiting;
+    };
+    /// `is_sasl`: it is not held back.
+    Task<Result<Buffer>> exchange(Chain frame, int32_t id, Instant deadline, bool is_sasl = false);
     Task<Status> ask_versions(Instant deadline);
-    Task<Status> authenticate(Instant deadline);
-    Task<Result<std::string>> send_token(std::string token, Instant deadline);
+    Task<Status> authenticate(std::string host, Instant deadline);
+    /// Returns the lifetime of the session; zero: unlimited.
+    Task<Result<Duration>> run_login(SaslLogin& login, std::string first_token, Instant deadline);
+    Task<> renew_loop(std::string host, Duration lifetime);
+    void warn_of_login(const Error& why) const;
     static Status read_header(protocol::Reader& in,
                               protocol::ApiKey key,
                               int16_t version,
                               int32_t id);
-    void post(Chain frame);
+    Queue& post(Chain frame, bool is_sasl = false);
     void end(Error reason);
     void answered(Buffer frame);
     Task<> read_loop();
@@ -111,11 +126,12 @@ private:
     ConnectionOptions options_;
     std::vector<protocol::ApiVersionsResponse::ApiVersion> versions_;
     int32_t next_id_ = 1;
-    LinkList<Op> waiting_;  // of Answer, oldest first
-    Chain outgoing_;
+    Queue active_;
+    Queue held_;  // while the session is renewed
+    bool is_renewing_ = false;
     Event outgoing_changed_;
     Event end_event_;
-    Gate inside_;  // Both loops and every exchange.
+    Gate inside_;  // The loops and every exchange.
     bool ended_ = false;
     Error reason_;
 };

@@ -54,6 +54,20 @@ Result<std::optional<std::string>> joined_chunks(std::string_view rest) {
     }
 }
 
+std::string request_of(const WebAddress& address, const std::optional<WebForm>& form) {
+    // Issuers make the `iss` of their tokens of this header.
+    std::string host = to_string(address.endpoint);
+    if (address.endpoint.port == (address.is_secret ? 443 : 80)) host.resize(host.rfind(':'));
+    const std::string head =
+        fmt::format("{} HTTP/1.1\r\nHost: {}\r\nAccept: application/json\r\nConnection: close\r\n",
+                    address.path, host);
+    if (!form) return fmt::format("GET {}\r\n", head);
+    return fmt::format(
+        "POST {}Authorization: {}\r\nContent-Type: application/x-www-form-urlencoded\r\n"
+        "Content-Length: {}\r\n\r\n{}",
+        head, form->authorization, form->body.size(), form->body);
+}
+
 }  // namespace
 
 Result<WebAddress> parse_web_address(std::string_view url) {
@@ -116,14 +130,13 @@ Result<std::optional<std::string>> body_of(std::string_view received, bool ended
 Task<Result<std::string>> fetch_page(Ports ports,
                                      std::string url,
                                      TlsProfilePtr tls,
-                                     Instant deadline) {
+                                     Instant deadline,
+                                     std::optional<WebForm> form) {
     CO_TRY(const WebAddress address, parse_web_address(url));
     auto connecting = ports.transport.connect(address.endpoint, deadline,
                                               address.is_secret ? std::move(tls) : nullptr);
     CO_TRY(const std::unique_ptr<Stream> stream, co_await std::move(connecting));
-    const std::string request = fmt::format(
-        "GET {} HTTP/1.1\r\nHost: {}\r\nAccept: application/json\r\nConnection: close\r\n\r\n",
-        address.path, address.endpoint.host);
+    const std::string request = request_of(address, form);
     auto writing = stream->write(Chain(Buffer::copy_of(request)));
     const Status written = co_await with_deadline(ports.runtime, writing, deadline);
     Result<std::optional<std::string>> body = std::optional<std::string>();

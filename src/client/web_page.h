@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One page of the web, fetched by GET over http or https, as the issuers of tokens publish their keys. Whole or not at
+// One page of the web, by GET or POST over http or https: the keys and tokens of an OAuth issuer. Whole or not at
 // all: no redirections, no cookies, a bound for its size. Over https the system's authorities vouch for the server.
 #pragma once
 
@@ -24,10 +24,16 @@ Result<WebAddress> parse_web_address(std::string_view url);
 /// HTTP, unknown_server_error for a status other than 200.
 Result<std::optional<std::string>> body_of(std::string_view received, bool ended);
 
-/// `tls`: of https; the same one every time.
+struct WebForm {
+    std::string authorization;  ///< the value of that header
+    std::string body;           ///< URL-encoded
+};
+
+/// `tls`: of https; the same one every time. With a form it is a POST.
 Task<Result<std::string>> fetch_page(Ports ports,
                                      std::string url,
                                      TlsProfilePtr tls,
-                                     Instant deadline);
+                                     Instant deadline,
+                                     std::optional<WebForm> form = {});
 
 }  // namespace ottla::client

@@ -116,8 +116,10 @@ std::vector<MetadataRecord> credentials_of(const FirstUser& user, const Uuid& sa
     const std::string bytes(reinterpret_cast<const char*>(salt.bytes.data()), salt.bytes.size());
     std::vector<MetadataRecord> records;
     for (const ScramMechanism mechanism : {ScramMechanism::sha256, ScramMechanism::sha512}) {
+        const std::string own_salt =
+            security::make_salt(bytes + std::string(security::name_of(mechanism)));
         records.push_back(record_of(user.name, mechanism,
-                                    security::make_credential(mechanism, user.password, bytes,
+                                    security::make_credential(mechanism, user.password, own_salt,
                                                               security::kLeastIterations)));
     }
     return records;

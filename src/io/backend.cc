@@ -3,9 +3,9 @@
 
 #include <atomic>
 #include <csignal>
-#include <random>
 
 #include "io/asio.h"
+#include "io/auth_threads.h"
 #include "io/io_threads.h"
 #include "io/posix_file_system.h"
 #include "io/runtime_loop.h"
@@ -68,13 +68,6 @@ namespace {
 constexpr Duration kNoLimit = kNever.since_start;
 constexpr Duration kQuietStep = std::chrono::milliseconds(1);
 
-uint64_t entropy() {
-    std::random_device device;
-    const uint64_t high = device();
-    const uint64_t low = device();
-    return high << 32U | low;
-}
-
 Task<> run_main(Task<int> main, std::optional<int>& result) { result = co_await std::move(main); }
 
 }  // namespace
@@ -82,8 +75,8 @@ Task<> run_main(Task<int> main, std::optional<int>& result) { result = co_await 
 struct Backend::World {
     /// What one shard has of its own, in the order of dependence.
     struct Shard {
-        Shard(World& world, ShardIndex index, uint64_t seed)
-            : loop(index, world.loops, world.origin, seed),
+        Shard(World& world, ShardIndex index)
+            : loop(index, world.loops, world.origin, world.options.seed),
               network(loop, *world.threads, home, world.options.receive_block_bytes),
               home(loop) {}
         RuntimeLoop loop;
@@ -109,16 +102,19 @@ struct Backend::World {
     std::optional<Acceptors> acceptors;
     TlsContexts contexts;
     std::optional<Signals> signals;
+    std::optional<AuthThreads> auth;
     std::atomic<bool> stopping{false};
 };
 
 Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
     CHECK(options.shards > 0, "a process has a shard");
-    const uint64_t seed = options.seed ? *options.seed : entropy();
+    std::vector<IoHome*> homes;
     for (uint32_t i = 0; i < options.shards; ++i) {
-        shards.push_back(std::make_unique<Shard>(*this, ShardIndex{i}, seed));
+        shards.push_back(std::make_unique<Shard>(*this, ShardIndex{i}));
         loops.push_back(&shards.back()->loop);
+        homes.push_back(&shards.back()->home);
     }
+    auth.emplace(std::move(homes));
     acceptors.emplace(*loops.front(), options.warn);
     signals.emplace(*loops.front());
     for (auto& shard : shards) {
@@ -164,6 +160,8 @@ Ports Backend::ports(ShardIndex shard) {
     World::Shard& own = *world_->shards.at(shard.value());
     return {own.loop, *own.files, *own.transport};
 }
+
+ExternalAuth& Backend::external_auth() { return *world_->auth; }
 
 int Backend::run(Task<int> main) {
     /// Wakes a shard that sleeps so that it sees the end.

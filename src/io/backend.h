@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 
+#include "base/external_auth.h"
 #include "base/tls_profile.h"
 #include "ottla/ports.h"
 
@@ -23,7 +24,8 @@ namespace ottla::io {
 
 struct BackendOptions {
     uint32_t shards = 1;
-    std::optional<uint64_t> seed;  ///< Of Runtime::random; by default the system's entropy.
+    /// Of Runtime::random, for tests. Without one its values are unpredictable: they become nonces and token ids.
+    std::optional<uint64_t> seed;
     size_t receive_block_bytes = size_t{256} * 1024;
     Duration stop_grace = std::chrono::seconds(10);
     /// Told, on shard 0, what an operator should read.
@@ -57,6 +59,7 @@ public:
 
     Status renew_keys(const TlsProfilePtr& known, const TlsProfile& now) override;
     [[nodiscard]] Ports ports(ShardIndex shard);
+    [[nodiscard]] ExternalAuth& external_auth();
     /// Runs `main` as a root of shard 0; returns what it returned.
     int run(Task<int> main);
     /// On shard 0, one at a time. From the first call on these signals no longer end the process;

@@ -2,8 +2,7 @@
 #include "io/runtime_loop.h"
 
 #include <sys/eventfd.h>
-
-#include <bit>
+#include <sys/random.h>
 
 namespace ottla::io {
 
@@ -20,7 +19,7 @@ uint64_t ceil_tick(Instant when) {
     return whole + (when.since_start % kTick == Duration::zero() ? 0 : 1);
 }
 
-/// SplitMix64: spreads one seed over the words of a generator's state.
+/// SplitMix64 (Steele, Lea and Flood 2014).
 uint64_t spread(uint64_t& seed) {
     seed += 0x9e3779b97f4a7c15U;
     uint64_t word = seed;
@@ -34,14 +33,13 @@ uint64_t spread(uint64_t& seed) {
 RuntimeLoop::RuntimeLoop(ShardIndex shard,
                          const Shards& shards,
                          Clock::time_point origin,
-                         uint64_t seed)
+                         std::optional<uint64_t> seed)
     : shard_(shard),
       shards_(shards),
       origin_(origin),
       stay_(context_.get_executor()),
       bell_(context_) {
-    seed += uint64_t{shard.value()} * 0xd1342543de82ef95U;
-    for (uint64_t& word : random_state_) word = spread(seed);
+    if (seed) seed_ = *seed + uint64_t{shard.value()} * 0xd1342543de82ef95U;
     read_clock();
     const int bell = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     CHECK(bell >= 0, "a process has a descriptor for each of its shards");
@@ -76,17 +74,14 @@ WallTime RuntimeLoop::wall_time() const {
     return WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count()};
 }
 
-uint64_t RuntimeLoop::random() {  // xoshiro256**, Blackman and Vigna 2018.
-    auto& s = random_state_;
-    const uint64_t result = std::rotl(s[1] * 5, 7) * 9;
-    const uint64_t shifted = s[1] << 17U;
-    s[2] ^= s[0];
-    s[3] ^= s[1];
-    s[1] ^= s[2];
-    s[0] ^= s[3];
-    s[2] ^= shifted;
-    s[3] = std::rotl(s[3], 45);
-    return result;
+uint64_t RuntimeLoop::random() {
+    if (seed_) return spread(*seed_);
+    if (entropy_left_ == 0) {
+        const int failed = ::getentropy(entropy_.data(), sizeof(entropy_));
+        CHECK(failed == 0, "the kernel has a random generator");
+        entropy_left_ = entropy_.size();
+    }
+    return entropy_[--entropy_left_];
 }
 
 void RuntimeLoop::ready(Op& op) {

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "io/asio.h"
@@ -29,8 +30,12 @@ using Shards = std::vector<RuntimeLoop*>;
 class RuntimeLoop final : public Runtime, public PreciseClock, public OpOwner {
 public:
     using Clock = std::chrono::steady_clock;
-    /// `origin` is common to the process, so that Instants of its shards compare.
-    RuntimeLoop(ShardIndex shard, const Shards& shards, Clock::time_point origin, uint64_t seed);
+    /// `origin` is common to the process, so that Instants of its shards compare. Without a seed `random` is the
+    /// kernel's cryptographic generator.
+    RuntimeLoop(ShardIndex shard,
+                const Shards& shards,
+                Clock::time_point origin,
+                std::optional<uint64_t> seed);
     ~RuntimeLoop() override;
 
     Instant now() const override { return now_; }
@@ -66,7 +71,9 @@ private:
     const Shards& shards_;
     const Clock::time_point origin_;
     Instant now_{};
-    std::array<uint64_t, 4> random_state_{};
+    std::optional<uint64_t> seed_;
+    std::array<uint64_t, 32> entropy_{};
+    size_t entropy_left_ = 0;
     HandlerMemory bell_memory_;
     asio::io_context context_{1};
     asio::executor_work_guard<asio::io_context::executor_type> stay_;

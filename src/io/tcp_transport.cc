@@ -6,63 +6,12 @@
 
 #include <cerrno>
 
+#include "io/blocking_call.h"
 #include "io/posix_error.h"
 #include "io/socket_wait.h"
 #include "ottla/sync.h"
 
 namespace ottla::io {
-
-namespace {
-
-/// Waits for a name's addresses. Cancelling lets go of the look-up, which nothing can stop.
-class ResolveOp final : public Awaitable<ResolveOp>, public OpOwner {
-public:
-    ResolveOp(Endpoint endpoint, IoQueue& queue, IoHome& home)
-        : endpoint_(std::move(endpoint)), queue_(queue), home_(home) {}
-    void start() {
-        begin(*this);
-        auto job = std::make_unique<Job>(*this);
-        job_ = job.get();
-        queue_.push(std::move(job));
-    }
-    Result<std::vector<SocketAddress>> result() {
-        if (failed()) return std::unexpected(error());
-        return std::move(addresses_);
-    }
-    void cancel(Op&) noexcept override {
-        job_->asker = nullptr;
-        set_error({ErrorCode::cancelled, {}});
-        home_.loop().ready(*this);
-    }
-
-private:
-    struct Job final : IoJob {
-        explicit Job(ResolveOp& op) : IoJob(op.home_), asker(&op), endpoint(op.endpoint_) {}
-        void perform(IoScratch&) override { found = resolve(endpoint); }
-        void come_home() override {
-            if (asker != nullptr) asker->done(std::move(found));
-        }
-        ResolveOp* asker;  // The shard's; the thread does not look at it.
-        const Endpoint endpoint;
-        Result<std::vector<SocketAddress>> found;
-    };
-    void done(Result<std::vector<SocketAddress>> found) {
-        if (found) {
-            addresses_ = *std::move(found);
-        } else {
-            set_error(std::move(found).error());
-        }
-        home_.loop().ready(*this);
-    }
-
-    const Endpoint endpoint_;
-    IoQueue& queue_;
-    IoHome& home_;
-    Job* job_ = nullptr;
-    std::vector<SocketAddress> addresses_;
-};
-
-}  // namespace
 
 Result<std::unique_ptr<Listener>> TcpTransport::listen(const Endpoint& endpoint,
                                                        int backlog,
@@ -80,7 +29,8 @@ Task<Result<std::unique_ptr<Stream>>> TcpTransport::connect(Endpoint endpoint,
     if (auto literal = parse_literal(endpoint); literal) {
         addresses.push_back(*literal);
     } else {
-        ResolveOp look_up(endpoint, threads_.names(), home_);
+        BlockingCall<std::vector<SocketAddress>> look_up(threads_.names(), home_,
+                                                         [endpoint] { return resolve(endpoint); });
         CO_TRY(addresses, co_await with_deadline(network_.runtime, look_up, deadline));
     }
     Error last;

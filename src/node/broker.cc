@@ -64,6 +64,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
             broker::controller_endpoints(facts.settings, parts.host_name));
     }
     TRY_STATUS(node::read_protection(facts, parts.key_files));
+    TRY_STATUS(node::attach_authentication(facts, parts.external_auth, parts.log));
     TRY(facts.advertised, broker::advertised_listeners(facts.settings));
     facts.auto_advertise = facts.advertised.empty();
     facts.host_name = parts.host_name;

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <array>
 
+#include "base/external_auth.h"
 #include "controller/access_rules.h"
 #include "controller/scram_credentials.h"
+#include "ottla/log.h"
 #include "security/authorizer.h"
 #include "security/scram.h"
 
@@ -111,7 +113,8 @@ Result<broker::PeerIdentity> identity_at(const broker::NodeFacts& facts,
         identity.sasl = *std::move(own);
         return identity;
     }
-    if (is_alone(facts.settings)) return identity;
+    const bool needs_it = !facts.is_controller && mechanism_setting == kToControllers;
+    if (is_alone(facts.settings) && !needs_it) return identity;
     return std::unexpected(own.error());
 }
 
@@ -124,7 +127,7 @@ Status check_electors(const broker::NodeFacts& facts) {
         ErrorCode::invalid_config,
         fmt::format(
             "{}={}: controllers know no user of SCRAM before they have elected a leader; let "
-            "them meet with PLAIN over TLS, or with certificates",
+            "them meet with PLAIN, OAUTHBEARER, GSSAPI or certificates",
             kToControllers, mechanism));
 }
 
@@ -148,6 +151,34 @@ Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files) 
         TRY(facts.to_controllers, identity_at(facts, peers.controller, kToControllers, files));
     }
     return check_electors(facts);
+}
+
+Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, Logger& log) {
+    facts.external_auth = external;
+    for (broker::PeerIdentity* identity : {&facts.to_brokers, &facts.to_controllers}) {
+        identity->sasl.external = external;
+        identity->sasl.log = &log;
+    }
+    for (const auto& [listener, protection] : facts.protections) {
+        const broker::SaslRules& rules = protection->sasl;
+        if (rules.bearer && rules.bearer->tokens.is_unsecured) {
+            log.write(
+                LogLevel::warning,
+                fmt::format("listener {} takes unsecured tokens: anybody can be any user there",
+                            listener));
+        }
+        Status usable;
+        if (external == nullptr && (rules.gssapi || !rules.saslauthd_socket.empty())) {
+            usable =
+                fail(ErrorCode::invalid_config, "this process has neither Kerberos nor saslauthd");
+        } else if (rules.gssapi) {
+            usable = external->check_acceptor(rules.gssapi->login);
+        }
+        if (!usable)
+            return fail(ErrorCode::invalid_config,
+                        fmt::format("listener {}: {}", listener, usable.error().detail));
+    }
+    return {};
 }
 
 bool tunes_protection(std::string_view name) {

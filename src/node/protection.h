@@ -28,6 +28,9 @@ Status check_found_protection(const Settings& configured, const Settings& found)
 /// Fills in how listeners are protected and what this node shows to others. `files`: those of broker::key_files.
 Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files);
 
+/// After read_protection: gives listeners and logins what they need of the process, and checks the keytabs.
+Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, Logger& log);
+
 /// ssl.*, sasl.*, an authorizer's own settings and the like, also for one listener
 /// (listener.name.NAME.ssl.client.auth).
 bool tunes_protection(std::string_view name);

@@ -77,6 +77,9 @@ Result<TokenUser> check_token(std::string_view token,
     const size_t first = token.find('.');
     const size_t second = first == std::string_view::npos ? first : token.find('.', first + 1);
     if (second == std::string_view::npos) return refuse("it does not have three parts");
+    // The header is parsed before anything is verified. This leaves room for a certificate chain.
+    constexpr size_t kMostHeaderBytes = 16UZ * 1024;
+    if (first > kMostHeaderBytes) return refuse("its header is too long");
     const auto head = from_url_base64(token.substr(0, first));
     const auto body = from_url_base64(token.substr(first + 1, second - first - 1));
     const auto signature = from_url_base64(token.substr(second + 1));
@@ -85,8 +88,11 @@ Result<TokenUser> check_token(std::string_view token,
     // What has to be understood and is not (RFC 7515, section 4.1.11).
     if (header->find("crit") != nullptr) return refuse("it asks for what is not known here");
     const std::string algorithm = header->text("alg").value_or("");
-    if (!keys.verify(header->text("kid").value_or(""), algorithm, token.substr(0, second),
-                     *signature)) {
+    if (rules.is_unsecured) {
+        if (algorithm != "none" || !signature->empty())
+            return refuse("this listener has no keys to verify it with");
+    } else if (!keys.verify(header->text("kid").value_or(""), algorithm, token.substr(0, second),
+                            *signature)) {
         return refuse("no key of the issuer has signed it");
     }
     const auto claims = Json::parse(*body);
@@ -94,7 +100,8 @@ Result<TokenUser> check_token(std::string_view token,
     const int64_t skew =
         std::chrono::duration_cast<std::chrono::milliseconds>(rules.clock_skew).count();
     const auto until = time_at(*claims, "exp");
-    const auto made = time_at(*claims, "iat");
+    auto made = time_at(*claims, "iat");
+    if (!made && rules.is_unsecured) made = now;
     if (!until || !made) return refuse("it does not say when it was made and when it ends");
     if (until->value() + skew <= now.value()) return refuse("it has expired");
     const WallTime from = time_at(*claims, "nbf").value_or(*made);
@@ -107,13 +114,21 @@ Result<TokenUser> check_token(std::string_view token,
     return TokenUser{name, *until};
 }
 
+std::optional<WallTime> token_expiry(std::string_view token) {
+    token.remove_prefix(token.find('.') + 1);
+    const auto claims = Json::parse(from_url_base64(token.substr(0, token.find('.'))).value_or(""));
+    return claims ? time_at(*claims, "exp") : std::nullopt;
+}
+
 Result<std::string> BearerServer::step(std::string_view token) {
     if (refusal_) return std::unexpected(*refusal_);
     if (is_done()) return wrong_credentials(kBearer);
     const auto greeting = parse_greeting(token);
     if (!greeting) return wrong_credentials(kBearer);
-    auto user = keys_ ? check_token(greeting->token, *keys_, rules_, now_)
-                      : refuse("the issuer's keys could not be fetched yet");
+    const WebKeys no_keys;
+    auto user = keys_ || rules_.is_unsecured
+                    ? check_token(greeting->token, keys_ ? *keys_ : no_keys, rules_, now_)
+                    : refuse("the issuer's keys could not be fetched yet");
     if (user && !greeting->acts_for.empty() && greeting->acts_for != user->name) {
         user = refuse("it names somebody else than the client does");
     }

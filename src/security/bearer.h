@@ -20,6 +20,8 @@ struct TokenRules {
     std::string issuer;                  ///< empty: any will do
     std::string user_claim = "sub";
     Duration clock_skew{};
+    /// Tokens without a signature are taken instead of signed ones: for development.
+    bool is_unsecured = false;
 };
 
 struct TokenUser {
@@ -31,6 +33,9 @@ Result<TokenUser> check_token(std::string_view token,
                               const WebKeys& keys,
                               const TokenRules& rules,
                               WallTime now);
+
+/// When a token says that it ends, unverified; nothing for what is no JWT.
+std::optional<WallTime> token_expiry(std::string_view token);
 
 class BearerServer final : public SaslServer {
 public:

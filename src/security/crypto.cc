@@ -114,6 +114,14 @@ std::optional<std::string> from_base64(std::string_view text) {
     return bytes;
 }
 
+std::string to_url_base64(std::string_view bytes) {
+    std::string text = to_base64(bytes);
+    std::ranges::replace(text, '+', '-');
+    std::ranges::replace(text, '/', '_');
+    std::erase(text, '=');
+    return text;
+}
+
 std::optional<std::string> from_url_base64(std::string_view text) {
     if (text.find_first_of("+/=") != std::string_view::npos) return std::nullopt;
     std::string usual(text);

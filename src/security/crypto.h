@@ -24,6 +24,7 @@ std::string to_base64(std::string_view bytes);
 /// With padding and nothing else; nothing for what is no base64.
 std::optional<std::string> from_base64(std::string_view text);
 /// The letters that go into addresses, without padding (RFC 4648, section 5).
+std::string to_url_base64(std::string_view bytes);
 std::optional<std::string> from_url_base64(std::string_view text);
 
 }  // namespace ottla::security

@@ -101,12 +101,15 @@ private:
         do {
             if (!take('"')) return bad();
             TRY(std::string key, parse_text());
-            if (!take(':') || object.find(key) != nullptr) return bad();
+            if (!take(':')) return bad();
             TRY(Json item, parse_value(level + 1));
             object.keys_.push_back(std::move(key));
             object.items_.push_back(std::move(item));
         } while (take(','));
         if (!take('}')) return bad();
+        std::vector<std::string_view> keys(object.keys_.begin(), object.keys_.end());
+        std::ranges::sort(keys);
+        if (std::ranges::adjacent_find(keys) != keys.end()) return bad();
         return object;
     }
     /// Behind the opening quote.

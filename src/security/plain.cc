@@ -1,26 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "security/plain.h"
 
+#include <algorithm>
+
 #include "security/crypto.h"
 
 namespace ottla::security {
 
-Result<std::string> PlainServer::step(std::string_view token) {
+namespace {
+
+/// Nothing for an empty password, which LDAP takes for an anonymous bind, or for who wants to act for another.
+std::optional<PlainCredentials> parse(std::string_view token) {
+    if (std::ranges::count(token, '\0') != 2) return std::nullopt;
     const size_t first = token.find('\0');
-    const size_t second = first == std::string_view::npos ? first : token.find('\0', first + 1);
-    if (is_done() || second == std::string_view::npos) return wrong_credentials(kPlain);
+    const size_t second = token.rfind('\0');
     const std::string_view acts_for = token.substr(0, first);
     const std::string_view user = token.substr(first + 1, second - first - 1);
     const std::string_view password = token.substr(second + 1);
-    const auto found = users_.find(user);
+    if (user.empty() || password.empty() || (!acts_for.empty() && acts_for != user))
+        return std::nullopt;
+    return PlainCredentials{std::string(user), std::string(password)};
+}
+
+}  // namespace
+
+std::optional<PlainCredentials> directory_credentials(std::string_view token,
+                                                      const PlainUsers& local) {
+    constexpr size_t kMostFieldBytes = 255;  // RFC 4616, and what saslauthd reads
+    auto given = parse(token);
+    if (!given || local.contains(given->user)) return std::nullopt;
+    if (std::max(given->user.size(), given->password.size()) > kMostFieldBytes) return std::nullopt;
+    for (char& c : given->user) {
+        if (c <= ' ' || c > '~') return std::nullopt;
+        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    }
+    if (local.contains(given->user)) return std::nullopt;
+    return given;
+}
+
+Result<std::string> PlainServer::step(std::string_view token) {
+    const auto given = parse(token);
+    if (is_done() || !given) return wrong_credentials(kPlain);
+    claim(given->user);
+    const auto found = users_.find(given->user);
     const std::string_view expected = found == users_.end() ? "" : std::string_view(found->second);
     // Compared in any case, so that an unknown name takes as long.
-    const bool same = same_secret(password, expected);
-    const bool acts_for_itself = acts_for.empty() || acts_for == user;
-    if (!same || found == users_.end() || password.empty() || !acts_for_itself) {
-        return wrong_credentials(kPlain);
-    }
-    finish(std::string(user));
+    const bool same = same_secret(given->password, expected);
+    if (!same || found == users_.end()) return wrong_credentials(kPlain);
+    finish(given->user);
     return std::string();
 }
 

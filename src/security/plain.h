@@ -11,6 +11,16 @@ namespace ottla::security {
 /// Passwords by user.
 using PlainUsers = std::map<std::string, std::string, std::less<>>;
 
+struct PlainCredentials {
+    std::string user;
+    std::string password;
+};
+/// What to ask a directory service about this token. Nothing for one of `local`, or for what is malformed or too long.
+/// Directories ignore case, blanks and Unicode forms and access rules do not, so each account gets one spelling: names
+/// are printable ASCII without blanks, and are put in lower case.
+std::optional<PlainCredentials> directory_credentials(std::string_view token,
+                                                      const PlainUsers& local);
+
 class PlainServer final : public SaslServer {
 public:
     /// `users` outlives the object.

@@ -15,15 +15,24 @@
 #include <string_view>
 #include <vector>
 
+#include "base/kerberos_login.h"
 #include "ottla/result.h"
 #include "ottla/types.h"
 
+namespace ottla {
+class ExternalAuth;
+class Logger;
+}  // namespace ottla
+
 namespace ottla::security {
+
+struct BearerLogin;
 
 inline constexpr std::string_view kPlain = "PLAIN";
 inline constexpr std::string_view kScramSha256 = "SCRAM-SHA-256";
 inline constexpr std::string_view kScramSha512 = "SCRAM-SHA-512";
 inline constexpr std::string_view kBearer = "OAUTHBEARER";
+inline constexpr std::string_view kGssapi = "GSSAPI";
 
 class SaslServer {
 public:
@@ -32,12 +41,15 @@ public:
     [[nodiscard]] bool is_done() const { return is_done_; }
     /// Once it is done.
     [[nodiscard]] const std::string& user() const { return user_; }
+    /// The name that the client gave, proved or not; empty before it has.
+    [[nodiscard]] const std::string& claimed_user() const { return claimed_user_; }
     /// He has shown what somebody gave him, and may not give more of it away.
     [[nodiscard]] virtual bool is_by_token() const { return false; }
     /// What he proved it with is good until then; nothing: for ever.
     [[nodiscard]] std::optional<WallTime> valid_until() const { return valid_until_; }
 
 protected:
+    void claim(std::string user) { claimed_user_ = std::move(user); }
     void finish(std::string user, std::optional<WallTime> valid_until = {}) {
         user_ = std::move(user);
         valid_until_ = valid_until;
@@ -46,6 +58,7 @@ protected:
 
 private:
     std::string user_;
+    std::string claimed_user_;
     std::optional<WallTime> valid_until_;
     bool is_done_ = false;
 };
@@ -64,8 +77,12 @@ struct SaslIdentity {
     std::string user;
     std::string password;
     bool by_token = false;  ///< they are a delegation token's id and secret
+    std::shared_ptr<BearerLogin> bearer{};  ///< of OAUTHBEARER
+    KerberosLogin kerberos{};               ///< of GSSAPI
+    ExternalAuth* external = nullptr;       ///< runs GSSAPI
+    Logger* log = nullptr;  ///< is told why a login failed, where no person waits for the error
 };
-/// `nonce`: fresh random text, printable and without commas. Null for a mechanism that this version does not have.
+/// `nonce`: fresh random text, printable and without commas. Null unless it is PLAIN or SCRAM.
 std::unique_ptr<SaslClient> make_sasl_client(const SaslIdentity& identity, std::string nonce);
 
 /// The one error for every wrong credential.

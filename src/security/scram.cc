@@ -10,6 +10,10 @@ namespace ottla::security {
 
 namespace {
 
+constexpr std::string_view kBase36 = "0123456789abcdefghijklmnopqrstuvwxyz";
+/// The first message is kept and its nonce is sent back.
+constexpr size_t kMostMessageBytes = 4096;
+
 /// Attributes "x=value" between commas, in the order that the RFC prescribes.
 class Attributes {
 public:
@@ -107,6 +111,22 @@ ScramCredential credential_of(ScramMechanism mechanism,
             hmac(hash, salted_password, "Server Key"), iterations};
 }
 
+std::string make_salt(std::string_view entropy) {
+    std::string number = digest(Hash::sha256, entropy).substr(0, 17);
+    number[0] &= 3;
+    std::string salt;
+    while (number.find_first_not_of('\0') != std::string::npos) {
+        size_t rest = 0;
+        for (char& byte : number) {
+            rest = rest * 256 + static_cast<unsigned char>(byte);
+            byte = static_cast<char>(rest / kBase36.size());
+            rest %= kBase36.size();
+        }
+        salt.insert(salt.begin(), kBase36[rest]);
+    }
+    return salt;
+}
+
 ScramCredential make_credential(ScramMechanism mechanism,
                                 std::string_view password,
                                 std::string salt,
@@ -123,7 +143,7 @@ std::unexpected<Error> ScramServer::refuse() const {
 }
 
 Result<std::string> ScramServer::step(std::string_view token) {
-    if (is_done()) return refuse();
+    if (is_done() || token.size() > kMostMessageBytes) return refuse();
     return so_far_.empty() ? begin(token) : end(token);
 }
 
@@ -142,6 +162,7 @@ Result<std::string> ScramServer::begin(std::string_view token) {
     const std::string_view acts_for = std::string_view(header_).substr(2, header_.size() - 3);
     if (!acts_for.empty() && acts_for != "a=" + std::string(*name)) return refuse();
     name_ = *user;
+    claim(name_);
     look_up(attributes.has("tokenauth=true"));
     nonce_ = std::string(*nonce) + nonce_;
     const std::string answer =
@@ -150,7 +171,26 @@ Result<std::string> ScramServer::begin(std::string_view token) {
     return answer;
 }
 
+ScramCredential ScramServer::decoy(bool by_token) const {
+    const std::string of_name = hmac(Hash::sha256, users_.secret(), name_);
+    const std::string entropy =
+        hmac(Hash::sha512, of_name, fmt::format("{} {}", name_of(mechanism_), by_token));
+    ScramCredential made{make_salt(entropy),
+                         std::string(digest(hash_of(mechanism_), "").size(), '\0'),
+                         {},
+                         kLeastIterations};
+    const auto model =
+        by_token ? std::nullopt : users_.sample(mechanism_, static_cast<unsigned char>(of_name[0]));
+    if (!model) return made;
+    made.iterations = model->iterations;
+    // Clients other than Java's draw plain bytes.
+    if (model->salt.find_first_not_of(kBase36) != std::string::npos)
+        made.salt = entropy.substr(0, model->salt.size());
+    return made;
+}
+
 void ScramServer::look_up(bool by_token) {
+    credential_ = decoy(by_token);  // For known users too, so that both take as long.
     auto holder = by_token ? users_.find_token(mechanism_, name_) : std::nullopt;
     auto found = by_token ? std::nullopt : users_.find(mechanism_, name_);
     exists_ = holder || found;
@@ -160,9 +200,6 @@ void ScramServer::look_up(bool by_token) {
         valid_until_ = holder->valid_until;
     } else if (found) {
         credential_ = *std::move(found);
-    } else {
-        const std::string salt = hmac(Hash::sha256, users_.secret(), name_).substr(0, 20);
-        credential_ = {salt, {}, {}, kLeastIterations};
     }
 }
 
@@ -182,8 +219,8 @@ Result<std::string> ScramServer::end(std::string_view token) {
     const std::string all = fmt::format("{},{}", so_far_, token.substr(0, last));
     const std::string signature = hmac(hash, credential_.stored_key, all);
     const std::string key = exclusive_or(*proof, signature);
-    const std::string expected = exists_ ? credential_.stored_key : std::string(size, '\0');
-    if (!equal_in_constant_time(digest(hash, key), expected) || !exists_) return refuse();
+    if (!equal_in_constant_time(digest(hash, key), credential_.stored_key) || !exists_)
+        return refuse();
     finish(name_, valid_until_);
     return "v=" + to_base64(hmac(hash, credential_.server_key, all));
 }

@@ -5,8 +5,8 @@
 //   salted = Hi(password, salt, iterations)
 //   stored key = H(HMAC(salted, "Client Key"))       server key = HMAC(salted, "Server Key")
 //
-// A user who does not exist is answered like one who does, with a salt of his own that stays the same, and fails at
-// the end: nobody learns names here. pure
+// A user who does not exist is answered like one who does, with a salt of his own that stays the same and has
+// the format and iteration count of a real one, and fails at the end: nobody learns names here. pure
 #pragma once
 
 #include "security/crypto.h"
@@ -29,6 +29,8 @@ struct ScramCredential {
     std::string server_key;
     int32_t iterations = 0;
 };
+/// A salt derived from `entropy`, in the format of Kafka's tools: 130 bits in base 36.
+std::string make_salt(std::string_view entropy);
 ScramCredential make_credential(ScramMechanism mechanism,
                                 std::string_view password,
                                 std::string salt,
@@ -56,8 +58,15 @@ public:
         (void)mechanism, (void)id;
         return std::nullopt;
     }
-    /// Random, the same for the life of the process.
-    [[nodiscard]] virtual std::string_view secret() const = 0;
+    /// One of the real credentials, chosen by `choice`: the model for an unknown user's.
+    [[nodiscard]] virtual std::optional<ScramCredential> sample(ScramMechanism mechanism,
+                                                                size_t choice) const {
+        (void)mechanism, (void)choice;
+        return std::nullopt;
+    }
+    /// Random, stable, and the same on all brokers. Not derived from a password: strangers see hashes of it, and
+    /// could test guesses offline.
+    [[nodiscard]] virtual std::string secret() const = 0;
 
 protected:
     ~ScramUsers() = default;
@@ -73,6 +82,7 @@ public:
 private:
     Result<std::string> begin(std::string_view token);
     void look_up(bool by_token);
+    [[nodiscard]] ScramCredential decoy(bool by_token) const;
     Result<std::string> end(std::string_view token);
     [[nodiscard]] std::unexpected<Error> refuse() const;
 

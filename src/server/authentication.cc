@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/printable.h"
+#include "base/uuid.h"
 #include "controller/delegation_tokens.h"
 #include "protocol/api_table.h"
 #include "protocol/metadata_records.h"
@@ -14,9 +16,22 @@ namespace ottla::server {
 namespace {
 
 using protocol::ApiKey;
+using namespace std::chrono_literals;
+
+constexpr Duration kExternalTimeout = 10s;
+constexpr size_t kMostOfClaimedName = 256;
+/// The largest ticket of Active Directory.
+constexpr size_t kMostKerberosBytes = 64UZ * 1024;
+/// A token may name an end that no Duration holds.
+constexpr std::chrono::milliseconds kLongestSession = 24h * 365 * 100;
 
 std::string text_of(const Buffer& bytes) {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+security::ScramCredential credential_of(const protocol::UserScramCredentialRecord& record) {
+    return {text_of(record.salt), text_of(record.stored_key), text_of(record.server_key),
+            record.iterations};
 }
 
 }  // namespace
@@ -26,9 +41,20 @@ std::optional<security::ScramCredential> Authentication::Users::find(
     const metadata::ScramUser key{std::string(user), static_cast<int8_t>(mechanism)};
     const auto* const found = shard_.image().scram_credentials.find(key);
     if (found == nullptr) return std::nullopt;
-    const protocol::UserScramCredentialRecord& record = **found;
-    return security::ScramCredential{text_of(record.salt), text_of(record.stored_key),
-                                     text_of(record.server_key), record.iterations};
+    return credential_of(**found);
+}
+
+std::optional<security::ScramCredential> Authentication::Users::sample(
+    security::ScramMechanism mechanism, size_t choice) const {
+    constexpr size_t kMostLookedAt = 64;
+    std::vector<const protocol::UserScramCredentialRecord*> records;
+    size_t looked_at = 0;
+    for (const auto& [key, record] : shard_.image().scram_credentials) {
+        if (record->mechanism == static_cast<int8_t>(mechanism)) records.push_back(&*record);
+        if (++looked_at == kMostLookedAt) break;
+    }
+    if (records.empty()) return std::nullopt;
+    return credential_of(*records[choice % records.size()]);
 }
 
 std::optional<security::TokenHolder> Authentication::Users::find_token(
@@ -42,18 +68,20 @@ std::optional<security::TokenHolder> Authentication::Users::find_token(
     const auto owner = security::split_principal(token.owner);
     if (!owner) return std::nullopt;
     const std::string password = security::to_base64(controller::token_hmac(master, id));
-    const std::string salt = security::hmac(security::Hash::sha256, master, password).substr(0, 20);
+    const std::string salt =
+        security::make_salt(fmt::format("{} {} {}", secret(), security::name_of(mechanism), id));
     return security::TokenHolder{
         security::make_credential(mechanism, password, salt, security::kLeastIterations),
         std::string(owner->second), until};
 }
 
-/// What only brokers know, and all of them alike: without any credential there is nothing to hide.
-std::string_view Authentication::Users::secret() const {
-    const auto& credentials = shard_.image().scram_credentials;
-    if (credentials.empty()) return shard_.facts().cluster_id;
-    const Buffer& key = credentials.begin()->second->stored_key;
-    return {reinterpret_cast<const char*>(key.data()), key.size()};
+/// A cluster's id is often copied from an example. Directory ids are random, and no client of a broker is told them.
+std::string Authentication::Users::secret() const {
+    const auto& brokers = shard_.image().brokers;
+    if (brokers.empty() || brokers.begin()->second->log_dirs.empty())
+        return shard_.facts().cluster_id;
+    return shard_.facts().cluster_id +
+           to_string(std::ranges::min(brokers.begin()->second->log_dirs));
 }
 
 Authentication::Authentication(broker::Shard& shard,
@@ -62,8 +90,10 @@ Authentication::Authentication(broker::Shard& shard,
     : shard_(shard), protection_(std::move(protection)), users_(shard), token_keys_(token_keys) {}
 
 Status Authentication::admit(ApiKey key) const {
+    if (has_failed_)
+        return fail(ErrorCode::illegal_sasl_state, "a request after a failed authentication");
     if (key == ApiKey::sasl_handshake) return {};
-    if (exchange_ != nullptr && key == ApiKey::sasl_authenticate) return {};
+    if (is_under_way() && key == ApiKey::sasl_authenticate) return {};
     if (is_stranger() && key == ApiKey::api_versions) return {};
     const std::string_view name = protocol::find_api(static_cast<int16_t>(key))->name;
     if (is_stranger()) {
@@ -87,13 +117,15 @@ std::unique_ptr<security::SaslServer> Authentication::begin(const std::string& m
     }
     if (mechanism == security::kBearer) {
         return std::make_unique<security::BearerServer>(
-            token_keys_->current(), rules().bearer->tokens, shard_.runtime().wall_time());
+            token_keys_ != nullptr ? token_keys_->current() : nullptr, rules().bearer->tokens,
+            shard_.runtime().wall_time());
     }
     return std::make_unique<security::PlainServer>(rules().plain_users);
 }
 
 Status Authentication::choose(const std::string& mechanism, bool raw) {
     exchange_.reset();
+    gssapi_.reset();
     const auto& offered = rules().mechanisms;
     if (std::ranges::find(offered, mechanism) == offered.end()) {
         return fail(ErrorCode::unsupported_sasl_mechanism,
@@ -104,50 +136,104 @@ Status Authentication::choose(const std::string& mechanism, bool raw) {
                     fmt::format("{} has proved himself with {}, and comes back with {}", user_,
                                 mechanism_, mechanism));
     }
-    exchange_ = begin(mechanism);
+    if (mechanism == security::kGssapi) {
+        gssapi_ =
+            shard_.facts().external_auth->accept(shard_.runtime().shard(), rules().gssapi->login);
+    } else {
+        exchange_ = begin(mechanism);
+    }
     chosen_ = mechanism;
+    claimed_user_.clear();
     is_raw_ = raw;
     return {};
 }
 
 /// No longer than what he proved it with is good, nor than the listener lets sessions last (KIP-368).
-Duration Authentication::session_of(const security::SaslServer& exchange) const {
+Duration Authentication::session_of(std::optional<WallTime> valid_until) const {
     const auto most = rules().sessions.find(chosen_);
     const Duration limit = most == rules().sessions.end() ? Duration() : most->second;
-    if (!exchange.valid_until()) return std::max(limit, Duration());
-    const int64_t now = shard_.runtime().wall_time().value();
-    const Duration left =
-        std::chrono::milliseconds(std::max<int64_t>(exchange.valid_until()->value() - now, 1));
+    if (!valid_until) return std::max(limit, Duration());
+    const std::chrono::milliseconds span(valid_until->value() -
+                                         shard_.runtime().wall_time().value());
+    const Duration left = std::clamp(span, 1ms, kLongestSession);
     return limit > Duration() ? std::min(limit, left) : left;
 }
 
-Result<Authentication::Step> Authentication::step(std::string_view token, bool renews) {
-    if (exchange_ == nullptr) {
-        return fail(ErrorCode::illegal_sasl_state, "a token without a handshake before it");
+/// The reason for a rejection is for the log only.
+std::unexpected<Error> Authentication::conceal(const Error& why) const {
+    constexpr size_t kMostOfReason = 500;
+    if (why.code != ErrorCode::sasl_authentication_failed) return std::unexpected(why);
+    shard_.log().write(LogLevel::warning, fmt::format("a {} login is rejected: {}", chosen_,
+                                                      quoted(why.detail, kMostOfReason)));
+    return security::wrong_credentials(chosen_);
+}
+
+Task<Result<Authentication::Step>> Authentication::ask_kerberos(std::string_view token) {
+    if (token.size() > kMostKerberosBytes) co_return security::wrong_credentials(chosen_);
+    auto stepping = gssapi_->step(std::string(token), shard_.runtime().now() + kExternalTimeout);
+    Result<GssapiStep> step = co_await std::move(stepping);
+    if (!step) co_return conceal(step.error());
+    if (!step->is_done) co_return Step{.token = std::move(step->token)};
+    claimed_user_ = step->principal;
+    const auto user = rules().gssapi->names.apply(step->principal, step->default_realm);
+    if (!user) co_return conceal(user.error());
+    co_return Step{.is_done = true, .user = *user, .session = session_of({}), .is_silent = true};
+}
+
+Task<Result<Authentication::Step>> Authentication::ask_directory(security::PlainCredentials given) {
+    claimed_user_ = given.user;
+    auto checking = shard_.facts().external_auth->check_password(
+        shard_.runtime().shard(), {rules().saslauthd_socket, given.user, given.password},
+        shard_.runtime().now() + kExternalTimeout);
+    const Status checked = co_await std::move(checking);
+    if (!checked) co_return conceal(checked.error());
+    co_return Step{.is_done = true, .user = given.user, .session = session_of({})};
+}
+
+Task<Result<Authentication::Step>> Authentication::advance(std::string_view token) {
+    if (!is_under_way())
+        co_return fail(ErrorCode::illegal_sasl_state, "a token without a handshake before it");
+    if (token.size() > rules().max_token_bytes) co_return security::wrong_credentials(chosen_);
+    if (gssapi_) co_return co_await ask_kerberos(token);
+    if (chosen_ == security::kPlain && !rules().saslauthd_socket.empty()) {
+        auto given = security::directory_credentials(token, rules().plain_users);
+        if (given) co_return co_await ask_directory(*std::move(given));
     }
-    if (token.size() > rules().max_token_bytes) return security::wrong_credentials(chosen_);
-    TRY(std::string answer, exchange_->step(token));
-    Step step{.token = std::move(answer), .is_done = exchange_->is_done(), .user = {}};
-    if (!step.is_done) {
-        if (chosen_ == security::kBearer) token_keys_->doubt();
-        return step;
+    Result<std::string> stepped = exchange_->step(token);
+    claimed_user_ = exchange_->claimed_user().substr(0, kMostOfClaimedName);
+    CO_TRY(std::string answer, std::move(stepped));
+    if (!exchange_->is_done()) {
+        if (chosen_ == security::kBearer && token_keys_ != nullptr) token_keys_->doubt();
+        co_return Step{.token = std::move(answer)};
     }
-    step.user = exchange_->user();
-    step.by_token = exchange_->is_by_token();
-    const Duration session = session_of(*exchange_);
+    co_return Step{.token = std::move(answer),
+                   .is_done = true,
+                   .user = exchange_->user(),
+                   .by_token = exchange_->is_by_token(),
+                   .session = session_of(exchange_->valid_until())};
+}
+
+Task<Result<Authentication::Step>> Authentication::step(std::string_view token, bool renews) {
+    Result<Step> step = co_await advance(token);
+    if (step && !step->is_done) co_return step;
     exchange_.reset();
-    if (!is_stranger() && step.user != user_) {
-        return fail(ErrorCode::sasl_authentication_failed,
+    gssapi_.reset();
+    if (step && !is_stranger() && step->user != user_) {
+        step = fail(ErrorCode::sasl_authentication_failed,
                     fmt::format("Cannot change principals during re-authentication from {} to {}",
-                                user_, step.user));
+                                user_, step->user));
     }
-    user_ = step.user;
+    if (!step) {
+        has_failed_ = true;
+        co_return step;
+    }
+    user_ = step->user;
     mechanism_ = chosen_;
-    if (renews) step.session = session;
     expires_.reset();
     // Whoever cannot renew it has to connect again.
-    if (session > Duration()) expires_ = shard_.runtime().now() + session;
-    return step;
+    if (step->session > Duration()) expires_ = shard_.runtime().now() + step->session;
+    if (!renews) step->session = {};
+    co_return step;
 }
 
 }  // namespace ottla::server

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/external_auth.h"
 #include "broker/listener_protection.h"
 #include "broker/shard.h"
 #include "security/sasl.h"
@@ -29,9 +30,12 @@ public:
     /// May this connection ask for that now? The reason is for the log: the connection is closed.
     [[nodiscard]] Status admit(protocol::ApiKey key) const;
     /// The next frame is a token without a header.
-    [[nodiscard]] bool expects_raw_token() const { return exchange_ != nullptr && is_raw_; }
+    [[nodiscard]] bool expects_raw_token() const { return is_under_way() && is_raw_; }
     [[nodiscard]] bool is_stranger() const { return user_.empty(); }
     [[nodiscard]] const broker::SaslRules& rules() const { return protection_->sasl; }
+    /// Of the latest attempt, also after it failed. The name is unverified, and may be empty.
+    [[nodiscard]] const std::string& mechanism() const { return chosen_; }
+    [[nodiscard]] const std::string& claimed_user() const { return claimed_user_; }
 
     /// unsupported_sasl_mechanism, illegal_sasl_state. `raw`: what follows are tokens without headers.
     Status choose(const std::string& mechanism, bool raw);
@@ -42,10 +46,13 @@ public:
         std::string user;
         bool by_token = false;  ///< a delegation token stands for him
         Duration session{};  ///< after that he has to prove it again; zero: never
+        /// There is no token, not even an empty one: the end of GSSAPI.
+        bool is_silent = false;
     };
-    /// sasl_authentication_failed, illegal_sasl_state: the connection ends. `renews`: the client knows how to prove
-    /// itself again.
-    Result<Step> step(std::string_view token, bool renews);
+    /// An error ends the connection: sasl_authentication_failed and illegal_sasl_state are for the client, any other
+    /// means that the credentials could not be checked. `renews`: the client knows how to prove itself again.
+    /// One call at a time; `token` outlives it.
+    Task<Result<Step>> step(std::string_view token, bool renews);
 
 private:
     /// The credentials of the metadata image.
@@ -56,7 +63,9 @@ private:
             security::ScramMechanism mechanism, std::string_view user) const override;
         [[nodiscard]] std::optional<security::TokenHolder> find_token(
             security::ScramMechanism mechanism, std::string_view id) const override;
-        [[nodiscard]] std::string_view secret() const override;
+        [[nodiscard]] std::optional<security::ScramCredential> sample(
+            security::ScramMechanism mechanism, size_t choice) const override;
+        [[nodiscard]] std::string secret() const override;
 
     private:
         broker::Shard& shard_;
@@ -64,14 +73,22 @@ private:
 
     [[nodiscard]] std::string fresh_nonce() const;
     [[nodiscard]] std::unique_ptr<security::SaslServer> begin(const std::string& mechanism) const;
-    [[nodiscard]] Duration session_of(const security::SaslServer& exchange) const;
+    [[nodiscard]] Duration session_of(std::optional<WallTime> valid_until) const;
+    [[nodiscard]] bool is_under_way() const { return exchange_ != nullptr || gssapi_ != nullptr; }
+    Task<Result<Step>> advance(std::string_view token);
+    Task<Result<Step>> ask_kerberos(std::string_view token);
+    Task<Result<Step>> ask_directory(security::PlainCredentials given);
+    [[nodiscard]] std::unexpected<Error> conceal(const Error& why) const;
 
     broker::Shard& shard_;
     const broker::ListenerProtectionPtr protection_;
     const Users users_;
     TokenKeys* const token_keys_;
     std::unique_ptr<security::SaslServer> exchange_;
+    std::unique_ptr<GssapiExchange> gssapi_;  // instead of it
+    bool has_failed_ = false;
     std::string chosen_;  // mechanism of the exchange
+    std::string claimed_user_;
     bool is_raw_ = false;
     std::string user_;       // empty: a stranger
     std::string mechanism_;  // by which he proved it

@@ -138,9 +138,12 @@ Instant Connection::silence_limit() {
     frames_.limit(is_stranger
                       ? session_.authentication->rules().max_token_bytes + kAroundToken
                       : services_.limits.max_frame_bytes);
+    return idle_deadline();
+}
+
+Instant Connection::idle_deadline() const {
     const Instant idle = services_.runtime.now() + services_.limits.max_idle;
-    const bool shakes_hands = !is_met_ && protection_ && protection_->has_tls();
-    if (!is_stranger && !shakes_hands) return idle;
+    if (!is_unauthenticated()) return idle;
     return std::min(idle, session_.since + services_.limits.stranger_patience);
 }
 
@@ -177,9 +180,18 @@ Task<Result<std::vector<Buffer>>> Connection::fill(Instant deadline) {
     co_return frames;
 }
 
+Result<Request> Connection::admit(Buffer frame) {
+    if (session_.is_stranger() && ++stranger_frames_ > services_.limits.stranger_frames) {
+        return fail(ErrorCode::illegal_sasl_state, "too many requests before authentication");
+    }
+    return services_.dispatcher.admit(session_, std::move(frame));
+}
+
 Task<Status> Connection::start(Buffer frame) {
     const auto bytes = static_cast<int64_t>(frame.size());
-    Result<Request> request = services_.dispatcher.admit(session_, std::move(frame));
+    // What this frame is, and whether it is allowed, may depend on a SASL step that is still running.
+    if (alone_ && session_.authentication) CO_TRY_STATUS(co_await wait_for_turn(Flow::pipelined));
+    Result<Request> request = admit(std::move(frame));
     if (!request) {
         refuse(request.error());
         co_return std::unexpected(request.error());
@@ -337,7 +349,7 @@ Task<Status> Connection::write(Chain together) {
 
 Task<Status> Connection::write_part(Chain part) {
     const size_t bytes = part.size();
-    const Instant deadline = services_.runtime.now() + services_.limits.max_idle;
+    const Instant deadline = idle_deadline();
     auto sending = stream_->write(std::move(part));
     auto timed = with_deadline(services_.runtime, sending, deadline);
     CO_TRY_STATUS(co_await timed);

@@ -34,6 +34,8 @@ struct ConnectionLimits {
     size_t fill_bytes = 256UZ * 1024;
     /// Until a stranger has proved who he is, counted from his arrival.
     Duration stranger_patience = std::chrono::seconds(30);
+    /// Frames until then; Kerberos needs six.
+    size_t stranger_frames = 16;
 };
 
 /// What connections of one shard share.
@@ -64,6 +66,10 @@ public:
     [[nodiscard]] const Session& session() const { return session_; }
     /// Has neither proved who it is, where that is asked, nor sent a valid request besides ApiVersions.
     [[nodiscard]] bool is_unknown() const { return !has_asked_ || session_.is_stranger(); }
+    /// Still in its TLS handshake or in SASL.
+    [[nodiscard]] bool is_unauthenticated() const {
+        return session_.is_stranger() || (!is_met_ && protection_ && protection_->has_tls());
+    }
     [[nodiscard]] size_t requests_in_flight() const { return answers_.size(); }
     [[nodiscard]] size_t queued_answer_bytes() const { return unsent_.bytes(); }
 
@@ -76,6 +82,8 @@ private:
     Task<> read_loop();
     Task<Result<std::vector<Buffer>>> read_frames();
     [[nodiscard]] Instant silence_limit();
+    [[nodiscard]] Instant idle_deadline() const;
+    Result<Request> admit(Buffer frame);
     Status meet_peer();
     Task<Result<std::vector<Buffer>>> borrow(Instant deadline);
     Task<Result<std::vector<Buffer>>> fill(Instant deadline);
@@ -102,6 +110,7 @@ private:
     const broker::ListenerProtectionPtr protection_;
     bool is_met_ = false;  // its first bytes came: with TLS it has shown its certificate
     bool has_asked_ = false;  // for more than ApiVersions
+    size_t stranger_frames_ = 0;
     Session session_;
     protocol::FrameReader frames_;
     Status broken_;  // the stream cannot be cut into frames any more

@@ -18,6 +18,11 @@ using namespace std::chrono_literals;
 constexpr Duration kAcceptPause = 100ms;
 /// Beyond it they are closed at once: they hold descriptors.
 constexpr size_t kMostTurnedAway = 100;
+/// Connections of one listener and shard that are still in TLS or SASL.
+constexpr int64_t kMostUnauthenticated = 1024;
+/// None of them is closed for a newer one sooner: when thousands of clients reconnect at once, the rest waits.
+constexpr Duration kLoginGrace = 2s;
+constexpr Duration kLoginPoll = 10ms;
 /// Of other nodes and of administrators.
 constexpr int64_t kControllerConnections = 1000;
 constexpr int64_t kControllerFrameBytes = 32LL * 1024 * 1024;
@@ -78,7 +83,8 @@ Task<Result<std::vector<BoundListener>>> ShardServer::listen(
                                        listener.error().detail));
         }
         const broker::ListenerProtectionPtr protection = protection_of(one.name);
-        if (protection && protection->sasl.bearer) {
+        if (protection && protection->sasl.bearer &&
+            !protection->sasl.bearer->tokens.is_unsecured) {
             token_keys_.emplace(
                 one.name, std::make_unique<TokenKeys>(shard_, one.name, *protection->sasl.bearer));
         }
@@ -121,6 +127,10 @@ Task<Status> ShardServer::stop() {
 Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
     const Gate::Pass pass = inside_.enter();
     const ConnectionQuota::Guests guests = guests_of(name);
+    const broker::ListenerProtectionPtr protection = protection_of(name);
+    const bool limits_logins =
+        !is_for_controllers_ && protection && (protection->has_tls() || protection->has_sasl());
+    std::deque<uint64_t> unauthenticated;
     while (pass && !stopping_) {
         auto accept = listener.accept();
         Result<std::unique_ptr<Stream>> stream = co_await accept;
@@ -129,12 +139,14 @@ Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
             continue;
         }
         if (stream) {
+            if (limits_logins) co_await limit_unauthenticated(unauthenticated);
             auto asking = ask_for_place((*stream)->peer().host, guests);
             const Result<Duration> patience = co_await std::move(asking);
             if (patience && *patience > Duration()) {
                 shard_.runtime().spawn(turn_away(*std::move(stream), *patience));
             } else if (patience) {
-                welcome(*std::move(stream), name);
+                const uint64_t id = welcome(*std::move(stream), name);
+                if (limits_logins) unauthenticated.push_back(id);
             }
         } else if (stream.error().code == ErrorCode::cancelled) {
             co_return;
@@ -161,6 +173,39 @@ void ShardServer::make_room() {
         return entry.second->is_unknown() && !entry.second->session().is_gone;
     });
     if (unknown != connections_.end()) unknown->second->close();
+}
+
+/// Together they take at most half of the node's connections.
+size_t ShardServer::most_unauthenticated() const {
+    const broker::NodeFacts& facts = shard_.facts();
+    const int64_t places =
+        std::min(shard_.settings().number("max.connections"),
+                 broker::share_descriptors(facts.settings, facts.shard_count).connections);
+    const int64_t share = places / 2 / facts.shard_count / std::ssize(listeners_);
+    return static_cast<size_t>(std::clamp<int64_t>(share, 1, kMostUnauthenticated));
+}
+
+/// Returns when there is room for one more. `ids`: oldest first, also some that have logged in or gone since.
+Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids) {
+    const size_t most = most_unauthenticated();
+    while (ids.size() >= most && !stopping_) {
+        std::erase_if(ids, [this](uint64_t id) {
+            const auto found = connections_.find(id);
+            return found == connections_.end() || !found->second->is_unauthenticated();
+        });
+        if (ids.size() < most) co_return;
+        Connection& oldest = *connections_.at(ids.front());
+        if (shard_.runtime().now() < oldest.session().since + kLoginGrace) {
+            (void)co_await shard_.runtime().sleep_for(kLoginPoll);
+            continue;
+        }
+        shard_.log().write(
+            LogLevel::warning,
+            fmt::format("too many connections have not authenticated: closing the oldest, of {}",
+                        to_string(oldest.session().peer)));
+        oldest.close();
+        ids.pop_front();
+    }
 }
 
 Task<Result<Duration>> ShardServer::ask_for_place(std::string address,
@@ -203,7 +248,7 @@ Task<> ShardServer::leaves(std::string address) {
     (void)co_await std::move(leaving);
 }
 
-void ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string& name) {
+uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string& name) {
     const uint64_t id = next_id_++;
     broker::ListenerProtectionPtr protection = protection_of(name);
     std::unique_ptr<Authentication> authentication;
@@ -217,6 +262,7 @@ void ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string& nam
                                          std::move(authentication)));
     dispatch_.traffic().connected();
     shard_.runtime().spawn(run_connection(id));
+    return id;
 }
 
 Task<> ShardServer::run_connection(uint64_t id) {

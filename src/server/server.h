@@ -11,6 +11,7 @@
 // Called on shard 0. Owns the connections, so that they outlive the roots that run them.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <span>
@@ -51,9 +52,12 @@ private:
     Task<Result<Duration>> ask_for_place(std::string address, ConnectionQuota::Guests guests);
     [[nodiscard]] ConnectionQuota::Guests guests_of(std::string_view listener) const;
     void make_room();
+    [[nodiscard]] size_t most_unauthenticated() const;
+    Task<> limit_unauthenticated(std::deque<uint64_t>& ids);
     Task<> turn_away(std::unique_ptr<Stream> stream, Duration patience);
     Task<> leaves(std::string address);
-    void welcome(std::unique_ptr<Stream> stream, const std::string& name);
+    /// Returns the connection's id.
+    uint64_t welcome(std::unique_ptr<Stream> stream, const std::string& name);
     /// Null: none.
     [[nodiscard]] broker::ListenerProtectionPtr protection_of(std::string_view listener) const;
     [[nodiscard]] TlsProfilePtr tls_of(std::string_view listener) const;

@@ -79,7 +79,11 @@ TEST(ListenerProtection, AMountedFileServesAllListenersOrOne) {
 }
 
 TEST(ListenerProtection, WhatIsNotServedIsNamed) {
-    EXPECT_TRUE(why({}, "SASL_SSL").contains("the SASL mechanism GSSAPI is not supported yet"));
+    EXPECT_TRUE(why({}, "SASL_SSL").contains("the SASL mechanism GSSAPI needs a login"));
+    EXPECT_TRUE(
+        why({{"sasl.enabled.mechanisms", "NTLM"}}, "SASL_SSL").contains("NTLM is not supported"));
+    EXPECT_TRUE(why({{"sasl.enabled.mechanisms", "OAUTHBEARER"}}, "SASL_SSL")
+                    .contains("only with ottla.oauthbearer.allow.unsecured=true"));
     EXPECT_TRUE(why({{"sasl.enabled.mechanisms", ""}}, "SASL_SSL").contains("is empty"));
     EXPECT_TRUE(
         why({{"sasl.enabled.mechanisms", "PLAIN"},

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // From a stranger to a user at a whole broker, by every mechanism and both versions of the handshake; and what
-// strangers may not do. covers server/authentication, server/handlers/sasl, controller/scram_credentials
+// strangers may not do. covers server/authentication, server/handlers/sasl, controller/scram_credentials,
+// covers client/sasl_login
 #include "client/connection.h"
 #include "controller/access_rules.h"
 #include "protocol/alter_user_scram_credentials.h"
@@ -63,6 +64,22 @@ protected:
         const auto answer = co_await std::move(asking);
         co_await (*connection)->close();
         co_return answer->results.at(0).error_code;
+    }
+    /// Bursts of requests for ten seconds, some of which meet a re-authentication.
+    static Task<Status> keep_asking(Ports ports, client::ConnectionOptions options) {
+        const Instant end = ports.runtime.now() + 10s;
+        auto opening = client::Connection::open(ports, {"server", 9092}, options, end);
+        CO_TRY(const auto connection, co_await std::move(opening));
+        Status all;
+        while (all && ports.runtime.now() < end) {
+            std::vector<Task<Result<protocol::MetadataResponse>>> calls;
+            for (int i = 0; i < 2; ++i)
+                calls.push_back(connection->call(protocol::MetadataRequest{}, end + 5s));
+            const auto answers = co_await when_all(ports.runtime, std::move(calls));
+            if (!answers.back()) all = std::unexpected(answers.back().error());
+        }
+        co_await connection->close();
+        co_return all;
     }
     Task<int> rest(Duration span) {
         co_await laptop_.runtime(0).sleep_for(span);
@@ -209,6 +226,26 @@ TEST_F(SaslRequestsTest, UsersAreMadeByThoseWhoMay) {
         EXPECT_EQ(run(alter(laptop_.ports(0), options, request)), may ? 0 : 31);
         EXPECT_EQ(enter("SCRAM-SHA-256", "carol", "new").has_value(), may);
     }
+}
+
+TEST_F(SaslRequestsTest, OurClientRenewsItsSessionWithRequestsInFlight) {
+    configure("connections.max.reauth.ms", "2000");
+    ASSERT_TRUE(start());
+    const Status asked =
+        run(keep_asking(laptop_.ports(0), {.sasl = {"SCRAM-SHA-256", "bob", "bob-secret"}}));
+    EXPECT_TRUE(asked) << asked.error().detail;
+}
+
+TEST_F(SaslRequestsTest, AStrangerWhoSendsAByteNowAndThenGetsNoMoreTime) {
+    ASSERT_TRUE(start());
+    auto raw = client();
+    const Duration before = world_.now();
+    for (const char byte : "\0\0\1\0abc"s) {
+        run(rest(4s));
+        ASSERT_TRUE(run(raw->send(Chain(Buffer::copy_of(std::string(1, byte))))));
+    }
+    EXPECT_FALSE(run(raw->receive()));
+    EXPECT_LE(world_.now() - before, 31s);
 }
 
 }  // namespace

@@ -121,5 +121,15 @@ TEST(Protection, WhatOnlyTunesItIsNamedAndLetsANodeStart) {
         {{"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL"}}));
 }
 
+TEST(Protection, ABrokerNeedsALoginEvenForASingleController) {
+    broker::NodeFacts facts;
+    facts.is_controller = false;
+    facts.settings = configured({{"controller.listener.names", "SASL_PLAINTEXT"},
+                                 {"controller.quorum.voters", "1@a:9093"}});
+    const Status refused = read_protection(facts, {});
+    ASSERT_FALSE(refused);
+    EXPECT_TRUE(refused.error().detail.contains("needs a login")) << refused.error().detail;
+}
+
 }  // namespace
 }  // namespace ottla::node

@@ -27,5 +27,20 @@ TEST(Plain, TheRightPasswordIsTheWayIn) {
     }
 }
 
+TEST(Plain, ADirectoryIsAskedOnlyAboutOneSpellingOfOtherUsers) {
+    const auto asked = [](const std::string& user, const std::string& password) {
+        const auto given =
+            directory_credentials('\0' + user + '\0' + password, {{"admin", "local"}});
+        return given ? given->user : "(nobody)";
+    };
+    EXPECT_EQ(asked("Dora@Example.com", "p"), "dora@example.com");
+    for (const char* const user : {"admin", "ADMIN", " dora", "dora\t", "\xef\xbd\x84ora", ""}) {
+        EXPECT_EQ(asked(user, "p"), "(nobody)") << user;
+    }
+    EXPECT_EQ(asked("dora", ""), "(nobody)");
+    EXPECT_EQ(asked("dora", std::string("\0p", 2)), "(nobody)");
+    EXPECT_EQ(asked("dora", std::string(256, 'p')), "(nobody)");
+}
+
 }  // namespace
 }  // namespace ottla::security

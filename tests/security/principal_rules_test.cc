@@ -38,5 +38,45 @@ TEST(PrincipalRules, WhatCannotBeReadIsNamed) {
     }
 }
 
+std::string user_of(const std::string& principal, const std::vector<std::string>& rules) {
+    const auto parsed = KerberosRules::parse(rules);
+    return parsed ? parsed->apply(principal, "HOME.TEST").value_or("(refused)") : "(invalid)";
+}
+
+TEST(KerberosRules, DefaultIsTheFirstComponentInTheDefaultRealmOnly) {
+    EXPECT_EQ(user_of("alice@HOME.TEST", {"DEFAULT"}), "alice");
+    EXPECT_EQ(user_of("kafka/host@HOME.TEST", {"DEFAULT"}), "kafka");
+    for (const char* const other :
+         {"alice@AWAY.TEST", "alice", "@HOME.TEST", "a/b/c@HOME.TEST", "a\\/b@HOME.TEST",
+          "a@b@HOME.TEST", "WELLKNOWN/ANONYMOUS@HOME.TEST"}) {
+        EXPECT_EQ(user_of(other, {"DEFAULT"}), "(refused)") << other;
+    }
+}
+
+TEST(KerberosRules, TheFirstRuleThatAppliesRewritesTheName) {
+    const std::vector<std::string> rules = {
+        R"(RULE:[1:$1@$0](.*@AWAY\.TEST)s/@.*//L)", R"(RULE:[2:$1-$2](app-.*)s/\./_/g/U)",
+        R"(RULE:[2:$2](db.*)s/(\d)/<$1>/)", "RULE:[1:$1](Bob)/L", "DEFAULT"};
+    EXPECT_EQ(user_of("Alice@AWAY.TEST", rules), "alice");
+    EXPECT_EQ(user_of("app/a.b.c@X", rules), "APP-A_B_C");
+    EXPECT_EQ(user_of("x/db12@X", rules), "db<1>2");
+    EXPECT_EQ(user_of("Bob@X", rules), "bob");
+    EXPECT_EQ(user_of("Bobby@HOME.TEST", rules), "Bobby");
+    EXPECT_EQ(user_of("Alice@AWAY.TEST.EVIL", rules), "(refused)");
+}
+
+TEST(KerberosRules, AResultThatIsNoSimpleNameIsRefused) {
+    EXPECT_EQ(user_of("a@HOME.TEST", {"RULE:[1:$1@$0]", "DEFAULT"}), "(refused)");
+    EXPECT_EQ(user_of("a@HOME.TEST", {"RULE:[1:$1]s/.*//", "DEFAULT"}), "(refused)");
+}
+
+TEST(KerberosRules, MalformedRulesAreRefusedAtTheStart) {
+    for (const char* const rule :
+         {"", "default", "RULE:[1:$2]", "RULE:[1:$]", "RULE:[:$1]", "RULE:[1:$1]([)",
+          "RULE:[1:$1]s/a/$1/", "RULE:[1:$1]s/a/b", "RULE:[1:$1]/X"}) {
+        EXPECT_EQ(user_of("a@HOME.TEST", {rule}), "(invalid)") << rule;
+    }
+}
+
 }  // namespace
 }  // namespace ottla::security

@@ -18,7 +18,7 @@ public:
         if (id != "token") return std::nullopt;
         return TokenHolder{make_credential(mechanism, "hmac", "salt", 4096), "alice", WallTime{7}};
     }
-    [[nodiscard]] std::string_view secret() const override { return "of this process"; }
+    [[nodiscard]] std::string secret() const override { return "of this process"; }
 };
 
 /// RFC 7677, section 3.

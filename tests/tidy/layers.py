@@ -45,6 +45,8 @@ EXTRA = {
 THIRD_PARTY = {
     "boost/": ("src/io/", "tests/io/", "bench/"),
     "openssl/": ("src/io/", "src/security/", "tests/io/certificate_name_test"),
+    "sasl/": ("src/io/gssapi_session",),
+    "gssapi/": ("src/io/gssapi_session",),
     "spdlog/": ("src/app/console_log",),
     "yaml-cpp/": ("src/app/yaml"),
     "zstd": ("src/records/codec", "tests/records/"),

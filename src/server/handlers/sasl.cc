@@ -19,7 +19,11 @@ std::string_view text_of(const Buffer& bytes) {
 /// One token there and one back. An error has been waited out.
 Task<Result<Authentication::Step>> take_token(Context context, Buffer token, bool renews) {
     Session& session = context.session;
-    Result<Authentication::Step> step = session.authentication->step(text_of(token), renews);
+    // Counted from here, so that the delay hides how long the check took.
+    const Instant not_before =
+        context.runtime().now() + session.authentication->rules().failure_delay;
+    Result<Authentication::Step> step =
+        co_await session.authentication->step(text_of(token), renews);
     if (step) {
         if (step->is_done) {
             session.become(step->user);
@@ -27,12 +31,18 @@ Task<Result<Authentication::Step>> take_token(Context context, Buffer token, boo
         }
         co_return step;
     }
-    (void)co_await context.runtime().sleep_for(session.authentication->rules().failure_delay);
+    (void)co_await context.runtime().sleep_until(not_before);
     co_return step;
 }
 
+/// Clients give up after an authentication error, and try again after a closed connection.
+bool is_verdict(const Error& why) {
+    return why.code == ErrorCode::sasl_authentication_failed ||
+           why.code == ErrorCode::illegal_sasl_state;
+}
+
 std::string closing_reason(const Error& why) {
-    return fmt::format("authentication failed: {}", quoted(why.detail));
+    return fmt::format("authentication failed: {}", quoted(why.detail, 3 * kMostOfValue));
 }
 
 }  // namespace
@@ -69,6 +79,8 @@ Task<Answer> serve_sasl_authenticate(Context context, Buffer body) {
             response.auth_bytes = Buffer::copy_of(step->token);
             response.session_lifetime_ms =
                 std::chrono::duration_cast<std::chrono::milliseconds>(step->session).count();
+        } else if (!is_verdict(step.error())) {
+            co_return Answer::closing(closing_reason(step.error()));
         } else {
             response.error_code = to_wire(step.error().code);
             response.error_message = step.error().detail;
@@ -84,6 +96,7 @@ Task<Answer> serve_raw_token(Context context, Buffer token) {
     auto taking = take_token(context, std::move(token), false);
     const Result<Authentication::Step> step = co_await std::move(taking);
     if (!step) co_return Answer::closing(closing_reason(step.error()));
+    if (step->is_silent) co_return Answer{};
     protocol::Writer out;
     out.int32(static_cast<int32_t>(step->token.size()));
     out.raw(as_bytes(step->token));

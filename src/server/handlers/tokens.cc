@@ -38,18 +38,23 @@ Task<typename Request::Response> ask_for_token(Context context, Request request)
     co_return answer ? *answer : controller::refuse(request, answer.error());
 }
 
-bool concerns(const Context& context, const protocol::DelegationTokenRecord& token) {
-    const std::string& who = context.session.identity;
+bool names(const protocol::DelegationTokenRecord& token, const std::string& who) {
     return token.owner == who || token.requester == who ||
-           std::ranges::find(token.renewers, who) != token.renewers.end() ||
+           std::ranges::find(token.renewers, who) != token.renewers.end();
+}
+
+bool concerns(const Context& context, const protocol::DelegationTokenRecord& token) {
+    return names(token, context.session.identity) ||
            (context.access().authorizer() != nullptr &&
             (context.may(Operation::describe, ResourceType::delegation_token, token.token_id) ||
              context.may(Operation::describe_tokens, ResourceType::user, token.owner)));
 }
 
-bool is_wanted(const DescribeDelegationTokenRequest& request, const std::string& owner) {
-    return !request.owners || std::ranges::any_of(*request.owners, [&owner](const auto& one) {
-        return one.principal_type + ":" + one.principal_name == owner;
+/// As in Kafka, `owners` matches requesters and renewers too.
+bool is_wanted(const DescribeDelegationTokenRequest& request,
+               const protocol::DelegationTokenRecord& token) {
+    return !request.owners || std::ranges::any_of(*request.owners, [&token](const auto& one) {
+        return names(token, one.principal_type + ":" + one.principal_name);
     });
 }
 
@@ -83,7 +88,7 @@ Task<DescribeDelegationTokenResponse> handle_describe_delegation_token(
         co_return response;
     }
     for (const auto& [id, token] : context.image().delegation_tokens) {
-        if (!is_wanted(request, token->owner) || !concerns(context, *token)) continue;
+        if (!is_wanted(request, *token) || !concerns(context, *token)) continue;
         response.tokens.push_back(controller::described(*token, master));
     }
     co_return response;

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client/sasl_login.h"
+
+#include <fmt/format.h>
+
+#include "client/web_page.h"
+#include "security/bearer_login.h"
+
+namespace ottla::client {
+
+namespace {
+
+using security::AccessToken;
+using security::BearerLogin;
+
+/// While there is a token, a shard asks the issuer no more often.
+constexpr int64_t kRetryMs = 2000;
+
+BearerLogin::Cache& cache_of(BearerLogin& login, const Runtime& runtime) {
+    return login.by_shard.at(runtime.shard().value());
+}
+
+Task<Result<AccessToken>> read_token(FileSystem& files, std::string path) {
+    constexpr uint64_t kMostBytes = 64ULL * 1024;
+    CO_TRY(const auto file, co_await files.open(std::move(path), OpenOptions()));
+    if (file->opened_size() > kMostBytes) co_return fail(ErrorCode::malformed, "it is too long");
+    const BlockRef block = make_block(kMostBytes);
+    CO_TRY(const size_t size, co_await file->read(0, kMostBytes, block));
+    co_return security::parse_token_file(Buffer(block, 0, size).text());
+}
+
+Task<Result<AccessToken>> ask_issuer(Ports ports, BearerLogin& login, Instant deadline) {
+    TlsProfilePtr& tls = cache_of(login, ports.runtime).tls;
+    if (!tls) tls = std::make_shared<const TlsProfile>();
+    const WebForm form{security::token_authorization(login), security::token_form(login)};
+    CO_TRY(const std::string body, co_await fetch_page(ports, login.url, tls, deadline, form));
+    co_return security::parse_token_response(body, ports.runtime.wall_time());
+}
+
+Task<Result<std::string>> access_token(Ports ports, BearerLogin& login, Instant deadline) {
+    constexpr std::string_view kFile = "file:";
+    const WallTime now = ports.runtime.wall_time();
+    if (login.url.empty()) co_return security::unsecured_token(login, now).text;
+    AccessToken& kept = cache_of(login, ports.runtime).token;
+    if (now < std::min(kept.refresh_at, kept.expires)) co_return kept.text;
+    kept.refresh_at = WallTime{now.value() + kRetryMs};
+    // An issuer that hangs leaves time to log in with the old token.
+    if (now < kept.expires) deadline = ports.runtime.now() + (deadline - ports.runtime.now()) / 2;
+    auto fetching = login.url.starts_with(kFile)
+                        ? read_token(ports.files, login.url.substr(kFile.size()))
+                        : ask_issuer(ports, login, deadline);
+    const Result<AccessToken> fresh = co_await std::move(fetching);
+    if (fresh) kept = *fresh;
+    if (fresh || ports.runtime.wall_time() < kept.expires) co_return kept.text;
+    co_return fail(ErrorCode::sasl_authentication_failed,
+                   fmt::format("no token from {}: {}", login.url, fresh.error().detail));
+}
+
+}  // namespace
+
+Task<Result<std::string>> SaslLogin::begin(std::string host, Instant deadline) {
+    if (identity_.mechanism == security::kGssapi && identity_.external != nullptr) {
+        gssapi_ = identity_.external->initiate(ports_.runtime.shard(), identity_.kerberos,
+                                               std::move(host));
+        CO_TRY(GssapiStep first, co_await gssapi_->step("", deadline));
+        co_return std::move(first.token);
+    }
+    if (identity_.bearer) {
+        CO_TRY(const std::string token, co_await access_token(ports_, *identity_.bearer, deadline));
+        mechanism_ = std::make_unique<security::BearerClient>(*identity_.bearer, token);
+    } else {
+        const uint64_t high = ports_.runtime.random();
+        const uint64_t low = ports_.runtime.random();
+        mechanism_ =
+            security::make_sasl_client(identity_, fmt::format("{:016x}{:016x}", high, low));
+    }
+    if (mechanism_) co_return mechanism_->step("");
+    co_return fail(ErrorCode::unsupported_sasl_mechanism,
+                   fmt::format("the SASL mechanism {} is not supported", identity_.mechanism));
+}
+
+Task<Result<std::optional<std::string>>> SaslLogin::answer(std::string token, Instant deadline) {
+    if (mechanism_) {
+        CO_TRY(std::string next, mechanism_->step(token));
+        if (mechanism_->is_done()) co_return std::nullopt;
+        co_return std::move(next);
+    }
+    if (is_gssapi_done_) co_return std::nullopt;
+    CO_TRY(GssapiStep step, co_await gssapi_->step(std::move(token), deadline));
+    is_gssapi_done_ = step.is_done;
+    co_return std::move(step.token);
+}
+
+void SaslLogin::rejected() {
+    if (!identity_.bearer) return;
+    WallTime& refresh_at = cache_of(*identity_.bearer, ports_.runtime).token.refresh_at;
+    refresh_at = std::min(refresh_at, WallTime{ports_.runtime.wall_time().value() + kRetryMs});
+}
+
+}  // namespace ottla::client

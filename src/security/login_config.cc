@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "security/login_config.h"
+
+#include <fmt/format.h>
+
+#include "base/listener_settings.h"
+#include "security/bearer_login.h"
+#include "security/scram.h"
+
+namespace ottla::security {
+
+namespace {
+
+std::unexpected<Error> bad(std::string why) {
+    return fail(ErrorCode::invalid_config, std::move(why));
+}
+
+bool is_true(const JaasModule& module, std::string_view option) {
+    const auto lower = [](char c) { return static_cast<char>(c | 0x20); };
+    return std::ranges::equal(module.option(option), std::string_view("true"), {}, lower);
+}
+
+std::map<std::string, std::string> options_behind(const JaasModule& module,
+                                                  std::string_view prefix) {
+    std::map<std::string, std::string> found;
+    for (const auto& [name, value] : module.options) {
+        if (name.starts_with(prefix)) found.emplace(name.substr(prefix.size()), value);
+    }
+    return found;
+}
+
+Result<KerberosLogin> read_kerberos(const JaasModule& module,
+                                    const Settings& settings,
+                                    std::string_view listener) {
+    const std::string named = module.option("serviceName");
+    KerberosLogin login{
+        .service = mechanism_text(settings, listener, kGssapi, "sasl.kerberos.service.name")
+                       .value_or(named),
+        .principal = module.option("principal"),
+        .uses_keytab = is_true(module, "useKeyTab"),
+        .keytab = module.option("keyTab"),
+        .uses_ticket_cache = is_true(module, "useTicketCache"),
+        .ticket_cache = module.option("ticketCache")};
+    if (login.keytab.starts_with("file:")) login.keytab.replace(0, 4, "FILE");
+    if (login.service.empty()) return bad("GSSAPI needs sasl.kerberos.service.name, usually kafka");
+    if (!named.empty() && named != login.service) {
+        return bad(fmt::format(
+            "sasl.kerberos.service.name={} contradicts serviceName={} of the login module",
+            login.service, named));
+    }
+    if (!login.uses_keytab && !login.uses_ticket_cache)
+        return bad("Krb5LoginModule needs useKeyTab=true or useTicketCache=true");
+    if (login.uses_keytab && login.principal.empty())
+        return bad("Krb5LoginModule needs a principal for its keytab");
+    return login;
+}
+
+Result<std::shared_ptr<BearerLogin>> read_bearer(const JaasModule& module,
+                                                 const Settings& settings,
+                                                 std::string_view listener) {
+    const auto text = [&](std::string_view name) {
+        return mechanism_text(settings, listener, kBearer, name);
+    };
+    auto login = std::make_shared<BearerLogin>();
+    login->url = text("sasl.oauthbearer.token.endpoint.url").value_or("");
+    login->client_id =
+        text("sasl.oauthbearer.client.credentials.client.id").value_or(module.option("clientId"));
+    login->client_secret = text("sasl.oauthbearer.client.credentials.client.secret")
+                               .value_or(module.option("clientSecret"));
+    login->scope = text("sasl.oauthbearer.scope").value_or(module.option("scope"));
+    login->unsecured_claims = options_behind(module, "unsecuredLoginStringClaim_");
+    login->extensions = options_behind(module, "extension_");
+    if (login->url.starts_with("file:") || (login->url.empty() && !login->unsecured_claims.empty()))
+        return login;
+    if (!login->url.starts_with("http://") && !login->url.starts_with("https://")) {
+        return bad("OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, as file, http or https");
+    }
+    if (login->client_id.empty() || login->client_secret.empty()) {
+        return bad(
+            "OAUTHBEARER needs sasl.oauthbearer.client.credentials.client.id and .secret, or "
+            "clientId and clientSecret in its login module");
+    }
+    return login;
+}
+
+}  // namespace
+
+std::string_view login_module_of(std::string_view mechanism) {
+    if (mechanism == kPlain) return "PlainLoginModule";
+    if (mechanism == kBearer) return "OAuthBearerLoginModule";
+    if (mechanism == kGssapi) return "Krb5LoginModule";
+    return scram_mechanism_named(mechanism) ? "ScramLoginModule" : "";
+}
+
+Result<SaslIdentity> read_login(const JaasModule& module,
+                                const Settings& settings,
+                                std::string_view listener,
+                                std::string_view mechanism) {
+    if (login_module_of(mechanism).empty())
+        return bad(fmt::format("the SASL mechanism {} is not supported", mechanism));
+    SaslIdentity identity{.mechanism = std::string(mechanism)};
+    if (mechanism == kGssapi) {
+        TRY(identity.kerberos, read_kerberos(module, settings, listener));
+    } else if (mechanism == kBearer) {
+        TRY(identity.bearer, read_bearer(module, settings, listener));
+    } else {
+        identity.user = module.option("username");
+        identity.password = module.option("password");
+        identity.by_token = is_true(module, "tokenauth");
+        if (identity.user.empty()) {
+            return bad(fmt::format(
+                R"({} needs username="NAME" password="PASSWORD" in its login module)", mechanism));
+        }
+    }
+    return identity;
+}
+
+}  // namespace ottla::security
