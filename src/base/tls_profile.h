@@ -25,7 +25,7 @@ public:
     ClientCertificate client_certificate = ClientCertificate::none;
     /// "TLSv1.2", "TLSv1.3"; empty: both.
     std::vector<std::string> protocols;
-    /// As the standards call them (TLS_AES_256_GCM_SHA384, ...); empty: what OpenSSL holds for good.
+    /// As the standards call them (TLS_AES_256_GCM_SHA384, ...); empty: AEAD ciphers with forward secrecy.
     std::vector<std::string> ciphers;
     /// Of connections that we open: does the certificate have to be that of the host?
     bool checks_host = true;

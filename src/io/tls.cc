@@ -98,7 +98,12 @@ Status limit_protocols(SSL_CTX& context, const std::vector<std::string>& names) 
 
 /// By the standards' names, which OpenSSL has beside its own.
 Status limit_ciphers(SSL_CTX& context, const std::vector<std::string>& names) {
-    if (names.empty()) return {};
+    if (names.empty()) {
+        // OpenSSL's default for TLS 1.2 includes CBC and key exchange without forward secrecy.
+        return SSL_CTX_set_cipher_list(&context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1
+                   ? Status()
+                   : bad("the ciphers");
+    }
     std::string old;
     std::string current;
     const std::unique_ptr<SSL, Freed<SSL_free>> probe(SSL_new(&context));
@@ -124,6 +129,13 @@ Status limit_ciphers(SSL_CTX& context, const std::vector<std::string>& names) {
     if (old.empty()) SSL_CTX_set_min_proto_version(&context, TLS1_3_VERSION);
     if (current.empty()) SSL_CTX_set_max_proto_version(&context, TLS1_2_VERSION);
     return {};
+}
+
+/// Those of Mozilla's "intermediate" profile: the larger ones let a stranger make us compute many times as much.
+Status limit_groups(SSL_CTX& context) {
+    constexpr const char* kGroups =
+        OPENSSL_VERSION_PREREQ(3, 5) ? "X25519MLKEM768:X25519:P-256:P-384" : "X25519:P-256:P-384";
+    return SSL_CTX_set1_groups_list(&context, kGroups) == 1 ? Status() : bad("the curves");
 }
 
 int verify_mode(const TlsProfile& profile, TlsSide side) {
@@ -178,6 +190,7 @@ Result<Context> make_context(const TlsProfile& profile, TlsSide side) {
     SSL_CTX_set_verify(made.get(), verify_mode(profile, side), nullptr);
     TRY_STATUS(limit_protocols(*made, profile.protocols));
     TRY_STATUS(limit_ciphers(*made, profile.ciphers));
+    if (side == TlsSide::server && profile.ciphers.empty()) TRY_STATUS(limit_groups(*made));
     TRY_STATUS(use_own_key(*made, profile));
     TRY_STATUS(trust(*made, profile.trusted));
     return made;
