@@ -366,7 +366,7 @@ constexpr Setting kRows[] = {
      {},
      "A login gets a new ticket when half the lifetime of the old one is over."},
     {"sasl.kerberos.principal.to.local.rules", list, "DEFAULT", "", kPerBroker,
-     "How a Kerberos principal becomes a user: RULE:[n:format](pattern)s/from/to/ or DEFAULT; the "
+     "How a Kerberos principal becomes a user: RULE:... or DEFAULT; the "
      "first that applies."},
     {"sasl.kerberos.service.name", string, kUnset, "", kPerBroker,
      "The first component of the brokers' Kerberos principals, usually kafka."},

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import subprocess
 from unittest import mock
 
@@ -197,6 +198,9 @@ def check_cluster(checks, realm, certificates):
                 subprocess.run(["openssl", "s_client", "-connect", one.address], input=b"", capture_output=True,
                                timeout=10, check=True)
         with checks.check("with the KDC back, they lose a node and no record"):
+            # Sessions expired meanwhile, so brokers were fenced.
+            suite.until(lambda: len(re.findall(r"Isr: \d,\d,\d", ottla(door, "--describe", name="kafka-topics"))) == 3,
+                        "all replicas in sync")
             nodes[0].kill()
             ottla(door, "produce", "t", stdin=b"after\n")
             read = ottla(door, "consume", "t", "--from-beginning", "--max-messages", "2")
