@@ -121,8 +121,8 @@ Result<std::optional<DuplicateBatch>> ProducerState::check_sequence(
 }
 
 Status ProducerState::check_marker(const TransactionMarker& marker) const {
-    if (marker.producer.value() < 0 || marker.epoch.value() < 0) {
-        return fail(ErrorCode::invalid_producer_epoch, "a marker needs a producer id and an epoch");
+    if (marker.producer.value() < 0) {
+        return fail(ErrorCode::invalid_producer_epoch, "a marker needs a producer id");
     }
     const auto found = producers_.find(marker.producer);
     if (found == producers_.end()) return {};
@@ -150,10 +150,11 @@ Status ProducerState::check_marker(const TransactionMarker& marker) const {
 /// unless it jumps a queue.
 Result<std::optional<DuplicateBatch>> ProducerState::check_first(const ProducerBatch& batch) const {
     const auto refused = std::ranges::find(refused_, batch.producer, &Refused::producer);
-    if (refused == refused_.end() || refused->epoch != batch.epoch ||
-        refused->first_sequence == batch.first_sequence) {
-        return std::nullopt;
-    }
+    if (refused == refused_.end() || refused->epoch != batch.epoch) return std::nullopt;
+    // An earlier batch may have failed before it reached this log. Sequences wrap.
+    const int32_t earlier_by =
+        sequence_before(std::max(refused->first_sequence, 0), std::max(batch.first_sequence, 0));
+    if (earlier_by <= kMaxSequence / 2) return std::nullopt;
     return fail(
         ErrorCode::out_of_order_sequence_number,
         fmt::format("producer {} epoch {}: sequence {} was refused and has to come first, the "

@@ -34,6 +34,15 @@ ProducerState sixty_records() {
     return state;
 }
 
+TEST(ProducerState, ABatchFromBeforeARefusedOneMayComeFirst) {
+    ProducerState state;
+    state.refused(batch(5, 5, 0));
+    EXPECT_EQ(state.check(batch(0, 5, 0)), std::nullopt);
+    EXPECT_FALSE(state.check(batch(10, 5, 0)));
+    state.refused(batch(kMax - 4, 5, 0));
+    EXPECT_FALSE(state.check(batch(0, 5, 0))) << "it follows the wrap";
+}
+
 TEST(ProducerState, ARetryOfOneOfTheLastFiveBatchesIsAnsweredWithItsOriginalOffset) {
     const ProducerState state = sixty_records();
     for (int32_t i = 1; i < 6; ++i) {
