@@ -40,8 +40,9 @@ bool has_transactional_records(const ProduceRequest& request) {
     return std::ranges::any_of(request.topic_data, [](const auto& topic) {
         return std::ranges::any_of(topic.partition_data, [](const auto& partition) {
             const auto& records = partition.records;
-            return records && records->size() >= kBatchHeaderBytes &&
-                   BatchView(records->span()).is_transactional();
+            if (!records) return false;
+            const auto batch = parse_batch(records->span());
+            return batch && batch->is_transactional();
         });
     });
 }
