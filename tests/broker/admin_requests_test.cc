@@ -177,7 +177,8 @@ void AdminRequestsTest::elect_leaders(int16_t version) {
     EXPECT_EQ(results.at(0).error_code, 84) << "ELECTION_NOT_NEEDED";
     EXPECT_EQ(results.at(1).error_code, 3);
     request.topic_partitions.reset();
-    EXPECT_TRUE(ask(*raw_, version, request).replica_election_results.empty());
+    EXPECT_TRUE(
+        ask(*raw_, version, request).replica_election_results.at(0).partition_result.empty());
 }
 
 void AdminRequestsTest::alter_partition_reassignments(int16_t version) {

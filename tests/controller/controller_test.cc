@@ -84,7 +84,7 @@ TEST_F(ControllerTest, RefusesNames) {
           std::string("a b"), std::string("a/b"), std::string("\xc3\xa4")}) {
         EXPECT_EQ(error_of(topic(name)), ErrorCode::invalid_topic_exception) << name;
     }
-    EXPECT_EQ(error_of(topic("__cluster_metadata")), ErrorCode::topic_authorization_failed);
+    EXPECT_EQ(error_of(topic("__cluster_metadata")), ErrorCode::invalid_request);
     EXPECT_EQ(error_of(topic(std::string(249, 'x'))), ErrorCode::none);
     EXPECT_EQ(error_of(topic("A-z.0_9")), ErrorCode::none);
 }
@@ -214,8 +214,9 @@ TEST_F(ControllerTest, RefusesDeletions) {
     DeleteTopicsRequest twice;
     twice.topics = {{"a", {}}, {std::nullopt, a}};
     const auto decision = controller.delete_topics(twice);
-    EXPECT_EQ(decision.response.responses[1].error_code, wire_code(ErrorCode::invalid_request));
-    EXPECT_EQ(decision.records.size(), 1U);
+    ASSERT_EQ(decision.response.responses.size(), 1U);
+    EXPECT_EQ(decision.response.responses[0].error_code, wire_code(ErrorCode::invalid_request));
+    EXPECT_TRUE(decision.records.empty());
 }
 
 TEST_F(ControllerTest, DeletionMayBeSwitchedOff) {

@@ -69,8 +69,10 @@ TEST_F(AlterQuotasTest, RefusesWhatIsNoEntityOrNoQuota) {
     auto request = request_for({{"user", "a"}}, "producer_byte_rate", 1);
     request.entries.push_back(request.entries.front());
     const auto twice = alter_client_quotas(controller.image(), request);
-    EXPECT_EQ(twice.response.entries.at(0).error_code, 0);
+    EXPECT_EQ(ErrorCode{twice.response.entries.at(0).error_code}, bad);
     EXPECT_EQ(ErrorCode{twice.response.entries.at(1).error_code}, bad);
+    EXPECT_TRUE(twice.records.empty());
+    request.entries.pop_back();
     request.validate_only = true;
     EXPECT_TRUE(alter_client_quotas(controller.image(), request).records.empty());
 }
