@@ -27,9 +27,9 @@ std::string words(const protocol::JoinGroupResponse& answer) {
         return fmt::format("refused {}{}", code(answer.error_code),
                            answer.member_id.empty() ? "" : ", as " + answer.member_id);
     }
-    std::string text =
-        fmt::format("generation {} as {}, protocol {}, leader {}", answer.generation_id,
-                    answer.member_id, answer.protocol_name.value_or("-"), answer.leader);
+    std::string text = fmt::format(
+        "generation {} as {}, protocol {}, leader {}", answer.generation_id, answer.member_id,
+        answer.protocol_name.value_or("-"), answer.leader.empty() ? "-" : answer.leader);
     if (answer.skip_assignment) text += ", skip the assignment";
     for (const auto& member : answer.members) {
         text += fmt::format("{}{}", &member == &answer.members.front() ? ", members " : " ",
