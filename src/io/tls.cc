@@ -2,6 +2,8 @@
 #include "io/tls.h"
 
 #include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -61,6 +63,7 @@ Status use_own_key(SSL_CTX& context, const TlsProfile& profile) {
     }
     ERR_clear_error();
     if (!key || SSL_CTX_use_PrivateKey(&context, key.get()) != 1) return bad("our key");
+    if (SSL_CTX_check_private_key(&context) != 1) return bad("our key");
     return {};
 }
 
@@ -69,6 +72,8 @@ Status trust(SSL_CTX& context, const std::string& certificates) {
         return SSL_CTX_set_default_verify_paths(&context) == 1 ? Status()
                                                                : bad("the system's trust");
     }
+    // As in Java, every certificate of a trust store is an anchor, self-signed or not.
+    X509_STORE_set_flags(SSL_CTX_get_cert_store(&context), X509_V_FLAG_PARTIAL_CHAIN);
     const Bio in = reader(certificates);
     while (const Certificate one{PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)}) {
         X509_STORE_add_cert(SSL_CTX_get_cert_store(&context), one.get());
@@ -177,6 +182,19 @@ void advance(const Chain& chain, SendPlace& place, size_t sent) {
     place.of_piece = sent;
 }
 
+/// While it lives the kernel sends only full segments, not a short one for each record (ADR 0085).
+class Cork {
+public:
+    explicit Cork(int descriptor) : descriptor_(descriptor) { set(1); }
+    ~Cork() { set(0); }
+    Cork(const Cork&) = delete;
+    Cork& operator=(const Cork&) = delete;
+
+private:
+    void set(int on) const { ::setsockopt(descriptor_, IPPROTO_TCP, TCP_CORK, &on, sizeof(on)); }
+    int descriptor_;
+};
+
 Result<Context> make_context(const TlsProfile& profile, TlsSide side) {
     Context made(SSL_CTX_new(side == TlsSide::server ? TLS_server_method() : TLS_client_method()));
     CHECK(made != nullptr, "OpenSSL can make a context");
@@ -186,6 +204,7 @@ Result<Context> make_context(const TlsProfile& profile, TlsSide side) {
     SSL_CTX_set_options(made.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
                                         SSL_OP_NO_TICKET | SSL_OP_CIPHER_SERVER_PREFERENCE);
     SSL_CTX_set_session_cache_mode(made.get(), SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_read_ahead(made.get(), 1);
     SSL_CTX_set_num_tickets(made.get(), 0);
     SSL_CTX_set_verify(made.get(), verify_mode(profile, side), nullptr);
     TRY_STATUS(limit_protocols(*made, profile.protocols));
@@ -229,6 +248,8 @@ Result<TlsContextPtr> TlsContexts::of(const TlsProfilePtr& profile, TlsSide side
 }
 
 Status TlsContexts::renew(const TlsProfilePtr& profile, const TlsProfile& now) {
+    // Also for a side that has no connection yet: its first one must not get the old keys.
+    for (const TlsSide side : {TlsSide::server, TlsSide::client}) TRY_STATUS(of(profile, side));
     const std::lock_guard lock(mutex_);
     for (const Known& known : known_) {
         if (known.profile == profile) TRY_STATUS(known.context->renew(now));
@@ -309,6 +330,8 @@ TlsOutcome TlsSession::receive(std::span<std::byte> into) {
 
 Sent TlsSession::send(const Chain& chain, SendPlace& place, size_t at_most) {
     std::array<std::byte, kRecord> scratch;
+    std::optional<Cork> cork;
+    if (chain.size() > kRecord) cork.emplace(SSL_get_fd(session_));
     Sent outcome;
     while (place.piece < chain.pieces().size()) {
         if (outcome.bytes >= at_most) {

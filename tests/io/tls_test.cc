@@ -213,6 +213,17 @@ TEST(Tls, RenewedKeysCountForTheNextConnectionAndDisturbNone) {
     process.run(renews(process.on(0), process.backend));
 }
 
+TEST(Tls, KeysRenewedBeforeTheFirstConnectionCountForIt) {
+    TlsProfile trusts_nobody = profile();
+    trusts_nobody.trusted = "";
+    const auto client = shared(trusts_nobody);
+    Meeting meeting;
+    Process process;
+    ASSERT_TRUE(process.backend.renew_keys(client, profile()));
+    process.run(hold(process.on(0), shared(profile()), client, "127.0.0.1", meeting));
+    EXPECT_TRUE(meeting.heard);
+}
+
 Task<int> refuses_plaintext(Ports ports, Guest& guest) {
     const auto listener = ports.transport.listen({"127.0.0.1", 0}, 16, shared(profile())).value();
     ports.runtime.spawn(meet(*listener, guest));
