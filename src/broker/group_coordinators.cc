@@ -51,8 +51,16 @@ coordinator::GroupSettings group_settings(const Settings& settings) {
             .consumer = consumer_settings(settings)};
 }
 
-GroupCoordinators::GroupCoordinators(Shard& shard) : Coordinators(shard, kGroupTopic) {
+GroupCoordinators::GroupCoordinators(Shard& shard)
+    : Coordinators(shard, kGroupTopic), access_(shard.access()) {
     configure(shard.facts().settings);
+    if (access_.authorizer() != nullptr) cluster_.authorize_by(*this);
+}
+
+bool GroupCoordinators::may_describe(const coordinator::Asker& who, std::string_view topic) const {
+    const std::string_view host = std::string_view(who.host).substr(1);  // Behind its slash.
+    return access_.allow({who.principal, host}, security::Operation::describe,
+                         security::ResourceType::topic, topic);
 }
 
 void GroupCoordinators::configure(const Settings& settings) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "broker/coordinators.h"
+#include "controller/access_rules.h"
 #include "coordinator/groups.h"
 #include "ottla/settings.h"
 
@@ -16,7 +17,7 @@ inline constexpr std::string_view kGroupTopic = "__consumer_offsets";
 
 coordinator::GroupSettings group_settings(const Settings& settings);
 
-class GroupCoordinators final : public Coordinators {
+class GroupCoordinators final : public Coordinators, private coordinator::TopicAccess {
 public:
     explicit GroupCoordinators(Shard& shard);
 
@@ -47,7 +48,10 @@ public:
 private:
     std::unique_ptr<coordinator::Machine> make_machine() override;
     static Task<> drop_topics(One& one, std::set<std::string> names);
+    [[nodiscard]] bool may_describe(const coordinator::Asker& who,
+                                    std::string_view topic) const override;
 
+    const controller::AccessRules& access_;
     coordinator::GroupSettings settings_;
     coordinator::ClusterFacts cluster_;
 };

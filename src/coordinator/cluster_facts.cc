@@ -50,13 +50,20 @@ uint64_t half_of(const Uuid& id, size_t from) {
 }  // namespace
 
 void ClusterFacts::see(const metadata::MetadataImage& image) {
-    const bool is_same = image.topics.is_same(image_.topics);
+    const bool is_same = image.topics.is_same(image_.topics) && image.acls.is_same(image_.acls);
     image_ = image;
     if (is_same) return;
     ++topics_version_;
+    last_change_ = last_offset();
     std::erase_if(hashes_, [this](const auto& entry) {
         return image_.topic(entry.first) != entry.second.topic;
     });
+}
+
+void ClusterFacts::remove_hidden(const Asker& who, std::set<std::string>& topics) const {
+    if (access_ == nullptr) return;
+    std::erase_if(topics,
+                  [&](const std::string& topic) { return !access_->may_describe(who, topic); });
 }
 
 int64_t ClusterFacts::hash_of_topic(const metadata::Topic& topic) const {

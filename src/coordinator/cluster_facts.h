@@ -18,11 +18,19 @@
 
 namespace ottla::coordinator {
 
+class TopicAccess {
+public:
+    [[nodiscard]] virtual bool may_describe(const Asker& who, std::string_view topic) const = 0;
+
+protected:
+    ~TopicAccess() = default;
+};
+
 class ClusterFacts {
 public:
     void see(const metadata::MetadataImage& image);
 
-    /// Grows with every change of any topic: who remembers it knows whether to look again.
+    /// Grows with every change of any topic or access rule: who remembers it knows whether to look again.
     [[nodiscard]] uint64_t topics_version() const { return topics_version_; }
     /// The last record of the metadata log that is known here.
     [[nodiscard]] Offset last_offset() const { return image_.end - 1; }
@@ -37,6 +45,16 @@ public:
     [[nodiscard]] int64_t hash_of(const std::set<std::string>& topics);
     /// The topics whose whole name matches. Errors: invalid_regular_expression.
     Result<std::set<std::string>> matching(const std::string& expression);
+
+    /// With an authorizer, an expression gets only the topics that the member who causes the
+    /// matching may describe, as in Kafka.
+    void authorize_by(const TopicAccess& access) { access_ = &access; }
+    void remove_hidden(const Asker& who, std::set<std::string>& topics) const;
+    /// Was this matched, for some member, after the last change of topics and rules? Then it stands:
+    /// members with different permissions must not replace each other's result in turns.
+    [[nodiscard]] bool is_settled(Offset matched_at) const {
+        return access_ != nullptr && matched_at >= last_change_;
+    }
 
     /// The dynamic setting of that name which the group has, within bounds, or what holds for all groups.
     [[nodiscard]] int64_t group_time(std::string_view group,
@@ -56,6 +74,8 @@ private:
 
     metadata::MetadataImage image_;
     uint64_t topics_version_ = 1;
+    Offset last_change_{0};
+    const TopicAccess* access_ = nullptr;
     std::map<std::string, TopicHash, std::less<>> hashes_;
     std::map<std::string, Matches, std::less<>> matches_;
 };

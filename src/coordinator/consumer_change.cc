@@ -36,7 +36,8 @@ ConsumerMember ConsumerChange::replace(const ConsumerMember& old, const std::str
     return next;
 }
 
-Result<ConsumerMember> ConsumerChange::advance(const ConsumerMember& before,
+Result<ConsumerMember> ConsumerChange::advance(const Asker& who,
+                                               const ConsumerMember& before,
                                                const ConsumerMember& after,
                                                const std::optional<Assignment>& reads) {
     const bool says_more = after.told != before.told;
@@ -56,7 +57,7 @@ Result<ConsumerMember> ConsumerChange::advance(const ConsumerMember& before,
         count_member(before, -1, topic_subscribers_, expression_subscribers_);
         count_member(after, 1, topic_subscribers_, expression_subscribers_);
         drop_unused_expressions();
-        TRY_STATUS(resolve_expressions(after));
+        TRY_STATUS(resolve_expressions(who, after));
         compare_topics();
     }
     const Target target = assign(after);
@@ -93,10 +94,11 @@ void ConsumerChange::drop_unused_expressions() {
     }
 }
 
-Status ConsumerChange::resolve_expressions(const ConsumerMember& after) {
+Status ConsumerChange::resolve_expressions(const Asker& who, const ConsumerMember& after) {
     for (const auto& [expression, subscribers] : expression_subscribers_) {
         const auto known = std::as_const(*this).expressions().find(expression);
         const bool is_known = known != std::as_const(*this).expressions().end();
+        if (is_known && cluster_.is_settled(Offset{known->second.version})) continue;
         const int64_t age =
             is_known ? terms_.now.value() - known->second.resolved.value() : kExpressionPauseMs;
         if (age >= 0 && age < kExpressionPauseMs) {
@@ -109,6 +111,7 @@ Status ConsumerChange::resolve_expressions(const ConsumerMember& after) {
             if (is_its && !is_known) return std::unexpected(std::move(topics).error());
             continue;  // Kafka took it, whose expressions are a little wider.
         }
+        cluster_.remove_hidden(who, *topics);
         if (is_known && known->second.topics == *topics) continue;
         ConsumerGroup::Expression resolved{*std::move(topics), cluster_.last_offset().value(),
                                            terms_.now};

@@ -38,7 +38,8 @@ public:
     ConsumerMember replace(const ConsumerMember& old, const std::string& id);
     /// `before` as the group has it (or a blank one that joins), `after` with what it said now. Errors:
     /// invalid_regular_expression, fenced_member_epoch; then nothing of this object may be used.
-    Result<ConsumerMember> advance(const ConsumerMember& before,
+    Result<ConsumerMember> advance(const Asker& who,
+                                   const ConsumerMember& before,
                                    const ConsumerMember& after,
                                    const std::optional<Assignment>& reads);
     /// They are out; the others learn from the next assignment.
@@ -61,7 +62,7 @@ private:
         return changed_expressions_ ? *changed_expressions_ : group_.expressions();
     }
     void drop_unused_expressions();
-    Status resolve_expressions(const ConsumerMember& after);
+    Status resolve_expressions(const Asker& who, const ConsumerMember& after);
     void compare_topics();
     [[nodiscard]] bool may_assign() const;
     [[nodiscard]] Assignor assignor_for(const ConsumerMember& after) const;

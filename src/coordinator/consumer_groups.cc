@@ -192,7 +192,7 @@ Result<HeartbeatResponse> ConsumerGroups::advance(const Asker& who,
     const std::string id = request.member_id.empty() ? to_string(who.fresh_id) : request.member_id;
     TRY(const ConsumerMember before, member_for(request, id, group, change));
     const ConsumerMember told = with_words_of(request, who, before);
-    TRY(const ConsumerMember next, change.advance(before, told, reads_of(request)));
+    TRY(const ConsumerMember next, change.advance(who, before, told, reads_of(request)));
     set_deadline(group.id(), next.id, Due::session, session_timeout_ms(group.id()), turn);
     if (next != told) watch_revocation(group.id(), next, turn);
     HeartbeatResponse response;

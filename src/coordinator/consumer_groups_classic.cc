@@ -112,7 +112,7 @@ Result<JoinGroupResponse> ConsumerGroups::join_member(const Asker& who,
     TRY(const ConsumerMember before, classic_member_for(request, id, group, change));
     const ConsumerMember told = with_words_of(request, *subscription, who, before);
     TRY(const ConsumerMember next,
-        change.advance(before, told, by_id(subscription->value.owned_partitions, cluster_)));
+        change.advance(who, before, told, by_id(subscription->value.owned_partitions, cluster_)));
     deadlines_.cancel({group.id(), id, Due::join});
     set_deadline(group.id(), id, Due::session, request.session_timeout_ms, turn);
     set_deadline(group.id(), id, Due::sync, next.told.rebalance_timeout_ms, turn);

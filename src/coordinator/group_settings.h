@@ -56,6 +56,7 @@ struct Asker {
     int16_t version = 0;
     /// Drawn by the shell: what a new member id ends with.
     Uuid fresh_id;
+    std::string principal{};  ///< "User:alice"
 };
 
 }  // namespace ottla::coordinator

@@ -18,7 +18,7 @@ coordinator::Asker joining_client(const Context& context) {
     const uint64_t high = context.runtime().random();
     const uint64_t low = context.runtime().random();
     return {std::string(context.client_id()), "/" + context.session.peer.host, context.version(),
-            make_uuid(high, low)};
+            make_uuid(high, low), context.session.identity};
 }
 
 LetGo::LetGo(Context context, CoordinatorPlace place, coordinator::Ticket ticket)
