@@ -18,29 +18,6 @@ Result<OutputFormat> parse_output_format(std::string_view text) {
 
 namespace {
 
-/// How many bytes at the front stand for themselves in JSON: most texts are nothing else.
-size_t plain_run(std::string_view text) {
-    const auto special = std::ranges::find_if(
-        text, [](char c) { return c < ' ' || c > '~' || c == '"' || c == '\\'; });
-    return static_cast<size_t>(special - text.begin());
-}
-
-void append_escaped(std::string& out, char c) {
-    switch (c) {
-        case '"': out += "\\\""; break;
-        case '\\': out += "\\\\"; break;
-        case '\n': out += "\\n"; break;
-        case '\r': out += "\\r"; break;
-        case '\t': out += "\\t"; break;
-        default:
-            if (static_cast<uint8_t>(c) < 0x20) {
-                out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-            } else {
-                out += c;
-            }
-    }
-}
-
 std::string render_json(const Rows& rows) {
     std::string out = "[";
     for (size_t i = 0; i < rows.rows.size(); ++i) {
@@ -109,27 +86,6 @@ bool is_readable(std::string_view text) {
         text.remove_prefix(length);
     }
     return true;
-}
-
-std::string json_string(std::string_view text) {
-    std::string out = "\"";
-    out.reserve(text.size() + 2);
-    while (!text.empty()) {
-        const size_t plain = plain_run(text);
-        out += text.substr(0, plain);
-        text.remove_prefix(plain);
-        if (text.empty()) break;
-        const size_t length = utf8_length(text);
-        if (length == 1) {
-            append_escaped(out, text.front());
-        } else if (length == 0) {
-            out += "\\ufffd";
-        } else {
-            out += text.substr(0, length);
-        }
-        text.remove_prefix(std::max<size_t>(length, 1));
-    }
-    return out + "\"";
 }
 
 std::string render(const Rows& rows, OutputFormat format) {

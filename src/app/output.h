@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/json_string.h"
 #include "ottla/result.h"
 
 namespace ottla::app {
@@ -37,8 +38,6 @@ struct Rows {
 
 /// With a newline at its end.
 std::string render(const Rows& rows, OutputFormat format);
-/// A JSON string with quotes; bytes that are not UTF-8 become U+FFFD.
-std::string json_string(std::string_view text);
 /// Well-formed UTF-8 without control characters, line ends and tabs excepted.
 bool is_readable(std::string_view text);
 

@@ -4,7 +4,7 @@
 from source import rule
 
 _BELOW_BROKER = {"base", "protocol", "records", "storage", "raft", "metadata", "controller", "coordinator",
-                 "replication", "security", "client", "peers"}
+                 "replication", "security", "client", "peers", "audit"}
 
 # module -> modules it may include besides itself and include/. A new module needs a row here.
 ALLOWED = {
@@ -13,11 +13,12 @@ ALLOWED = {
     "protocol": {"base"},
     "records": {"base"},
     "security": {"base"},
+    "audit": {"base", "protocol", "security"},
     "storage": {"base", "records"},
     "metadata": {"base", "protocol"},
     "client": {"base", "protocol", "records", "security"},
     "raft": {"base", "protocol", "records"},
-    "controller": {"base", "protocol", "records", "metadata", "security"},
+    "controller": {"base", "protocol", "records", "metadata", "security", "audit"},
     "peers": {"base", "protocol", "records", "metadata", "controller", "client"},
     "coordinator": {"base", "protocol", "records", "metadata"},
     "replication": {"base", "protocol", "records", "metadata", "storage"},
@@ -38,6 +39,7 @@ EXTRA = {
     "src/raft/raft": {"storage"},  # the epochs of its log are kept as those of every log
     "src/raft/metadata_": {"storage"},
     "src/raft/format": {"storage"},
+    "src/audit/file_sink": {"storage"},
     "src/controller/driver": {"raft"},
 }
 

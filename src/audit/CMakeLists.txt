@@ -1,0 +1,1 @@
+ottla_module(audit SOURCES chain.cc event.cc file_sink.cc queue.cc)

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "audit/event.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+
+#include "base/json_string.h"
+#include "protocol/api_table.h"
+
+namespace ottla::audit {
+
+namespace {
+
+/// An empty value is left out.
+void add(std::string& members, std::string_view name, std::string_view value) {
+    if (value.empty()) return;
+    std::string limited(value.substr(0, kMaxValueBytes));
+    if (limited.size() < value.size()) limited += "...";
+    members += fmt::format(R"({}"{}":{})", members.empty() ? "" : ",", name, json_string(limited));
+}
+
+std::string rule_of(const Decision& decision, const security::Authorizer* authorizer) {
+    if (decision.operation == security::Operation::unknown) return "no permission needed";
+    if (authorizer == nullptr) return "no authorizer";
+    const security::Verdict verdict =
+        authorizer->explain(decision.actor, decision.operation, decision.type, decision.resource);
+    using enum security::Verdict::Ground;
+    switch (verdict.ground) {
+        case super_user: return "super.users";
+        case rule: return to_string(*verdict.rule);
+        case nothing_ruled: return "allow.everyone.if.no.acl.found";
+        case no_rule_allows: break;
+    }
+    return "no rule allows it";
+}
+
+}  // namespace
+
+std::string describe(const Decision& decision, const security::Authorizer* authorizer) {
+    std::string members;
+    add(members, "event", "authorization");
+    add(members, "result", decision.allowed ? "allowed" : "denied");
+    add(members, "principal", decision.actor.principal);
+    add(members, "host", decision.actor.host);
+    add(members, "client_id", decision.client_id);
+    add(members, "listener", decision.listener);
+    add(members, "api", protocol::find_api(static_cast<int16_t>(decision.api))->name);
+    if (decision.operation != security::Operation::unknown) {
+        add(members, "operation", name_of(decision.operation));
+    }
+    add(members, "resource_type", name_of(decision.type));
+    add(members, "resource", decision.resource);
+    add(members, "request", decision.request);
+    add(members, "rule", rule_of(decision, authorizer));
+    return members;
+}
+
+std::string describe(const Login& login) {
+    std::string members;
+    add(members, "event", "authentication");
+    add(members, "result", login.allowed ? "allowed" : "denied");
+    if (!login.user.empty()) add(members, "principal", fmt::format("User:{}", login.user));
+    add(members, "host", login.host);
+    add(members, "listener", login.listener);
+    add(members, "mechanism", login.mechanism);
+    if (login.by_token) add(members, "credential", "delegation token");
+    add(members, "reason", login.reason);
+    return members;
+}
+
+std::string with_time(WallTime time, std::string_view members) {
+    const std::chrono::milliseconds since_epoch(time.value());
+    const auto days = std::chrono::floor<std::chrono::days>(since_epoch);
+    const std::chrono::year_month_day date{std::chrono::sys_days(days)};
+    const std::chrono::hh_mm_ss of_day(since_epoch - days);
+    return fmt::format(R"("time":"{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",{})",
+                       static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
+                       static_cast<unsigned>(date.day()), of_day.hours().count(),
+                       of_day.minutes().count(), of_day.seconds().count(),
+                       of_day.subseconds().count(), members);
+}
+
+}  // namespace ottla::audit

@@ -1,0 +1,1 @@
+ottla_tests(chain_test.cc file_sink_test.cc queue_test.cc)
