@@ -37,6 +37,8 @@ class KeyRenewal {
 public:
     /// Connections to come that would go by `known` go by `now`. After an error nothing has changed.
     virtual Status renew_keys(const TlsProfilePtr& known, const TlsProfile& now) = 0;
+    /// Would `renew_keys` take this profile for a listener?
+    [[nodiscard]] virtual Status check_keys(const TlsProfile& profile) const = 0;
 
 protected:
     ~KeyRenewal() = default;

@@ -188,6 +188,11 @@ int Backend::run(Task<int> main) {
     return *result;
 }
 
+Status Backend::check_keys(const TlsProfile& profile) const {
+    TRY_STATUS(TlsContext::make(profile, TlsSide::server));
+    return {};
+}
+
 Status Backend::renew_keys(const TlsProfilePtr& known, const TlsProfile& now) {
     return world_->contexts.renew(known, now);
 }

@@ -58,6 +58,7 @@ public:
     ~Backend();
 
     Status renew_keys(const TlsProfilePtr& known, const TlsProfile& now) override;
+    [[nodiscard]] Status check_keys(const TlsProfile& profile) const override;
     [[nodiscard]] Ports ports(ShardIndex shard);
     [[nodiscard]] ExternalAuth& external_auth();
     /// Runs `main` as a root of shard 0; returns what it returned.

@@ -5,7 +5,7 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 #include <openssl/provider.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <memory>
 
@@ -45,6 +45,27 @@ std::unexpected<Error> bad(std::string why) {
 
 Bio reader(std::string_view bytes) {
     return Bio(BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));
+}
+
+struct FreeCertificates {
+    void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
+};
+using Certificates = std::unique_ptr<STACK_OF(X509), FreeCertificates>;
+
+Certificates all_certificates(std::string_view pem) {
+    Certificates all(sk_X509_new_null());
+    if (pem.empty()) return all;
+    const Bio in = reader(pem);
+    while (X509* const one = PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)) {
+        sk_X509_push(all.get(), one);
+    }
+    ERR_clear_error();
+    return all;
+}
+
+/// Null without one.
+Certificate first_certificate(std::string_view pem) {
+    return Certificate(sk_X509_shift(all_certificates(pem).get()));
 }
 
 std::string text_of(BIO& written) {
@@ -244,9 +265,7 @@ Result<std::string> read_trusted(std::string_view store, const std::string& pass
 }
 
 std::optional<WallTime> valid_until(std::string_view certificates) {
-    const Certificate first(
-        PEM_read_bio_X509(reader(certificates).get(), nullptr, nullptr, nullptr));
-    ERR_clear_error();
+    const Certificate first = first_certificate(certificates);
     const std::unique_ptr<ASN1_TIME, Freed<ASN1_TIME_free>> epoch(ASN1_TIME_set(nullptr, 0));
     int days = 0;
     int seconds = 0;
@@ -255,6 +274,44 @@ std::optional<WallTime> valid_until(std::string_view certificates) {
         return std::nullopt;
     }
     return WallTime{(int64_t{days} * 24 * 3600 + seconds) * 1000};
+}
+
+bool have_same_subject(std::string_view certificates, std::string_view others) {
+    const Certificate one = first_certificate(certificates);
+    const Certificate other = first_certificate(others);
+    return one && other && X509_subject_name_cmp(one.get(), other.get()) == 0;
+}
+
+std::set<std::string> alternative_names(std::string_view certificates) {
+    const Certificate first = first_certificate(certificates);
+    if (!first) return {};
+    const std::unique_ptr<GENERAL_NAMES, Freed<GENERAL_NAMES_free>> names(
+        static_cast<GENERAL_NAMES*>(
+            X509_get_ext_d2i(first.get(), NID_subject_alt_name, nullptr, nullptr)));
+    std::set<std::string> encoded;
+    for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+        unsigned char* der = nullptr;
+        const int size = i2d_GENERAL_NAME(sk_GENERAL_NAME_value(names.get(), i), &der);
+        if (size > 0) encoded.emplace(der, der + size);
+        OPENSSL_free(der);
+    }
+    return encoded;
+}
+
+Status check_trusted(std::string_view certificates, std::string_view trusted, WallTime now) {
+    const Certificates chain = all_certificates(certificates);
+    const Certificates anchors = all_certificates(trusted);
+    const std::unique_ptr<X509_STORE, Freed<X509_STORE_free>> store(X509_STORE_new());
+    if (trusted.empty()) X509_STORE_set_default_paths(store.get());
+    for (int i = 0; i < sk_X509_num(anchors.get()); ++i) {
+        X509_STORE_add_cert(store.get(), sk_X509_value(anchors.get(), i));
+    }
+    const std::unique_ptr<X509_STORE_CTX, Freed<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
+    X509_STORE_CTX_init(check.get(), store.get(), sk_X509_value(chain.get(), 0), chain.get());
+    X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
+    X509_STORE_CTX_set_time(check.get(), 0, now.value() / 1000);
+    if (X509_verify_cert(check.get()) == 1) return {};
+    return bad(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get())));
 }
 
 }  // namespace ottla::security

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -37,5 +38,12 @@ Result<OwnKey> read_own_key(std::string_view store, const StorePasswords& passwo
 Result<std::string> read_trusted(std::string_view store, const std::string& password);
 /// When the first certificate of a PEM runs out; nothing without one.
 std::optional<WallTime> valid_until(std::string_view certificates);
+
+/// What a renewed certificate is compared by; all take the first certificate of a PEM.
+bool have_same_subject(std::string_view certificates, std::string_view others);
+/// Its subject alternative names, each in DER.
+std::set<std::string> alternative_names(std::string_view certificates);
+/// Would a peer that trusts `trusted` (empty: whom the system trusts) accept it at that time?
+Status check_trusted(std::string_view certificates, std::string_view trusted, WallTime now);
 
 }  // namespace ottla::security
