@@ -60,6 +60,7 @@ int group_command(Arguments arguments);
 int txn_command(Arguments arguments);
 int produce_command(Arguments arguments);
 int consume_command(Arguments arguments);
+int audit_command(Arguments arguments);
 int storage_command(Arguments arguments);
 int inspect_command(Arguments arguments);
 int config_command(Arguments arguments);

@@ -37,6 +37,7 @@ constexpr std::array kVerbs = {
     Verb{"storage", storage_command, "close DIR...: end an unclean stop offline", kStorageUsage},
     Verb{"inspect", inspect_command, "[KIND] FILE|FOLDER...: what a file of a log directory holds",
          kInspectUsage},
+    Verb{"audit", audit_command, "verify [FILE]: is the audit log as it was written", kAuditUsage},
     Verb{"quota", quota_command, "list|set|remove: of users, client ids and addresses",
          kQuotaUsage},
     Verb{"acl", acl_command, "list|allow|deny|remove|check: who may do what", kAclUsage},

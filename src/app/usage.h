@@ -43,6 +43,10 @@ inline constexpr std::string_view kTxnUsage =
     "usage: ottla txn list | describe ID... | find-hanging [TOPIC]...\n"
     "       ottla txn abort ID    (in all its partitions; the producer is fenced)\n"
     "       ottla txn abort --topic TOPIC --partition N --start-offset N    (one that hangs)";
+inline constexpr std::string_view kAuditUsage =
+    "usage: ottla audit verify [FILE] [--key-file FILE] [--expect HASH]... [--partial]\n"
+    "       FILE is read with its rotated files; without it, standard input\n"
+    "       --expect: a line with this hash must be there; --partial: old lines have expired";
 inline constexpr std::string_view kProduceUsage =
     "usage: ottla produce TOPIC [--partition N] [--key-separator TEXT] [--compression CODEC]";
 inline constexpr std::string_view kConsumeUsage =

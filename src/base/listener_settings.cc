@@ -44,6 +44,13 @@ const Setting* find_listener_setting(std::string_view name) {
     return mechanism == std::string_view::npos ? nullptr : row_of(name.substr(mechanism + 1));
 }
 
+bool is_listener_store_setting(std::string_view name) {
+    const Setting* const row = find_listener_setting(name);
+    return row != nullptr &&
+           (row->name.starts_with("ssl.keystore.") || row->name.starts_with("ssl.truststore.") ||
+            row->name == "ssl.key.password");
+}
+
 bool has_own_text(const Settings& settings, std::string_view listener, std::string_view name) {
     return settings.is_set(fmt::format("{}{}.{}", kPrefix, lower(listener), name));
 }

@@ -16,6 +16,9 @@ namespace ottla {
 /// The row that such a name is about; null for other names, and for settings that no listener has alone.
 const Setting* find_listener_setting(std::string_view name);
 
+/// Does it name the key store or trust store of one listener? Those may change while a node runs (KIP-226).
+bool is_listener_store_setting(std::string_view name);
+
 /// Is it set for this listener alone?
 bool has_own_text(const Settings& settings, std::string_view listener, std::string_view name);
 

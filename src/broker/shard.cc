@@ -111,7 +111,7 @@ void Shard::publish(metadata::ImagePtr image, metadata::EffectiveSettingsPtr eff
         effective_ = std::move(effective);
         store_.configure(storage_settings(settings(), facts_));
         groups_->configure(settings());
-        if (settings_watcher_ != nullptr) settings_watcher_->settings_changed(settings());
+        for (SettingsWatcher* watcher : settings_watchers_) watcher->settings_changed(settings());
     }
     replicas_->follow(*image_, settings());
     client_quotas_->follow(*image_);
@@ -119,6 +119,15 @@ void Shard::publish(metadata::ImagePtr image, metadata::EffectiveSettingsPtr eff
     groups_->follow(*image_);
     transactions_->follow(*image_);
     image_changed_.notify_all();
+}
+
+Task<Status> SettingsWatcher::check_settings(Settings) { co_return Status(); }
+
+Task<Status> Shard::check_settings(Settings proposed) {
+    for (SettingsWatcher* watcher : settings_watchers_) {
+        CO_TRY_STATUS(co_await watcher->check_settings(proposed));
+    }
+    co_return Status();
 }
 
 Task<Status> Shard::show(metadata::ImagePtr image, metadata::EffectiveSettingsPtr effective) {

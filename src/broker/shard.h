@@ -31,6 +31,10 @@
 #include "replication/partition.h"
 #include "storage/log/log_store.h"
 
+namespace ottla::audit {
+class Queue;
+}  // namespace ottla::audit
+
 namespace ottla::broker {
 
 class ClientQuotas;
@@ -52,6 +56,8 @@ protected:
 class SettingsWatcher {
 public:
     virtual void settings_changed(const Settings& settings) = 0;
+    /// Asked before this node's dynamic settings are changed: an error refuses the change.
+    virtual Task<Status> check_settings(Settings proposed);
 
 protected:
     ~SettingsWatcher() = default;
@@ -90,6 +96,9 @@ public:
     [[nodiscard]] ClientQuotas& client_quotas() { return *client_quotas_; }
     /// Who may do what.
     [[nodiscard]] const controller::AccessRules& access() const { return access_; }
+    /// Null without an audit log.
+    [[nodiscard]] audit::Queue* audit() { return audit_; }
+    void audit_to(audit::Queue& queue) { audit_ = &queue; }
     [[nodiscard]] LateAppends& late_appends() { return late_appends_; }
     [[nodiscard]] EnteringAppends& entering_appends() { return entering_appends_; }
     [[nodiscard]] uint32_t count() const { return static_cast<uint32_t>(shards_.size()); }
@@ -114,7 +123,9 @@ public:
     void publish(metadata::ImagePtr image, metadata::EffectiveSettingsPtr effective);
     /// The same as a call from another shard.
     Task<Status> show(metadata::ImagePtr image, metadata::EffectiveSettingsPtr effective);
-    void watch_settings(SettingsWatcher& watcher) { settings_watcher_ = &watcher; }
+    void watch_settings(SettingsWatcher& watcher) { settings_watchers_.push_back(&watcher); }
+    /// On shard 0: could every watcher follow these settings?
+    Task<Status> check_settings(Settings proposed);
     /// Topics were deleted: so is how far groups had read them.
     Task<Status> forget_topics(std::set<std::string> names);
     /// Until this shard shows the metadata log up to `end`, or the deadline.
@@ -192,7 +203,8 @@ private:
     std::vector<Shard*> shards_;
     ControllerLink* controller_ = nullptr;
     DirectoryWatcher* watcher_ = nullptr;
-    SettingsWatcher* settings_watcher_ = nullptr;
+    std::vector<SettingsWatcher*> settings_watchers_;
+    audit::Queue* audit_ = nullptr;
     Codecs codecs_;
     Budget frame_bytes_;
     ClientBytes client_bytes_;

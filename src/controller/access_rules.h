@@ -18,6 +18,18 @@ namespace ottla::controller {
 inline constexpr std::string_view kStandardAuthorizer =
     "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
+/// Whether a decision goes into the audit log.
+enum class Audited : uint8_t {
+    always,
+    if_allowed,  ///< a denial refuses nothing: another permission is tried next
+    if_denied,   ///< another decision records the request if it is allowed
+    never,       ///< it only filters what a listing shows
+};
+constexpr bool is_recorded(Audited audited, bool allowed) {
+    return audited == Audited::always ||
+           audited == (allowed ? Audited::if_allowed : Audited::if_denied);
+}
+
 class AccessRules {
 public:
     explicit AccessRules(const Settings& configured);

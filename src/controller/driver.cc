@@ -283,7 +283,9 @@ Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
     if (!is_active()) note_heartbeat(ask);
     CO_TRY_STATUS(require_active());
     access_.follow(controller_.image());
-    CO_TRY(const Permitted permitted, permit(access_, controller_.image(), std::move(ask)));
+    const Auditing auditing{options_.audit, ports_.runtime.wall_time()};
+    CO_TRY(const Permitted permitted,
+           permit(access_, controller_.image(), std::move(ask), auditing));
     if (permitted.refusal) co_return *permitted.refusal;
     const protocol::ApiKey key = permitted.ask.key;
     if (key == protocol::ApiKey::describe_quorum) co_return describe_quorum(permitted.ask);

@@ -38,6 +38,10 @@
 #include "ottla/witness.h"
 #include "raft/driver.h"
 
+namespace ottla::audit {
+class Queue;
+}  // namespace ottla::audit
+
 namespace ottla::controller {
 
 /// Told on shard 0, between two turns of the quorum's loop. Must not block.
@@ -72,6 +76,7 @@ struct ControllerOptions {
     Settings settings;
     SnapshotRule snapshots;
     Witness* witness = nullptr;
+    audit::Queue* audit = nullptr;  ///< null without an audit log
 };
 
 class ControllerDriver final : public raft::RaftListener, private IdSource {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "controller/refusal.h"
+#include "controller/request_summary.h"
 #include "protocol/add_raft_voter.h"
 #include "protocol/allocate_producer_ids.h"
 #include "protocol/alter_configs.h"
@@ -34,13 +35,41 @@ struct Judge {
     const AccessRules& rules;
     const metadata::MetadataImage& image;
     const Asker& asker;
+    Auditing auditing;
+    ApiKey api;
+    std::string summary;
 
-    [[nodiscard]] bool allows(Operation operation, ResourceType type, std::string_view name) const {
-        const std::string principal = asker.principal_type + ":" + asker.principal;
-        return rules.allow({principal, asker.host}, operation, type, name);
+    [[nodiscard]] bool allows(Operation operation,
+                              ResourceType type,
+                              std::string_view name,
+                              Audited audited = Audited::always) const {
+        const bool allowed = rules.allow({principal(), asker.host}, operation, type, name);
+        if (is_recorded(audited, allowed)) record(operation, type, name, allowed);
+        return allowed;
     }
-    [[nodiscard]] bool allows_cluster(Operation operation) const {
-        return allows(operation, ResourceType::cluster, security::kCluster);
+    [[nodiscard]] bool allows_cluster(Operation operation,
+                                      Audited audited = Audited::always) const {
+        return allows(operation, ResourceType::cluster, security::kCluster, audited);
+    }
+    /// For a request about the asker's own tokens, which needs no permission.
+    void record_unjudged() const {
+        record(Operation::unknown, ResourceType::delegation_token, {}, true);
+    }
+
+    [[nodiscard]] std::string principal() const {
+        return asker.principal_type + ":" + asker.principal;
+    }
+    void record(Operation operation, ResourceType type, std::string_view name, bool allowed) const {
+        if (auditing.queue == nullptr) return;
+        auditing.queue->record({.actor = {principal(), asker.host},
+                                .client_id = asker.client_id,
+                                .api = api,
+                                .operation = operation,
+                                .type = type,
+                                .resource = name,
+                                .request = summary,
+                                .allowed = allowed},
+                               rules.authorizer(), auditing.now);
     }
 };
 
@@ -49,7 +78,7 @@ struct Judge {
 void withhold(const Judge& judge,
               protocol::CreateTopicsRequest& request,
               protocol::CreateTopicsResponse& refused) {
-    if (judge.allows_cluster(Operation::create)) return;
+    if (judge.allows_cluster(Operation::create, Audited::if_allowed)) return;
     protocol::CreateTopicsRequest out;
     std::erase_if(request.topics, [&](const auto& topic) {
         if (judge.allows(Operation::create, ResourceType::topic, topic.name)) return false;
@@ -59,30 +88,34 @@ void withhold(const Judge& judge,
     refused = refuse(out, {ErrorCode::topic_authorization_failed, "Authorization failed."});
 }
 
+/// True: the topic, given by name or else by id, is answered in `refused`.
+bool withhold_topic(const Judge& judge,
+                    const std::optional<std::string>& given,
+                    const Uuid& id,
+                    protocol::DeleteTopicsResponse& refused) {
+    const metadata::TopicPtr known = given ? judge.image.topic(*given) : judge.image.topic(id);
+    // By an id that nobody has there is nothing to protect, and no name to judge.
+    if (!given && !known) return false;
+    const std::string& name = given ? *given : known->name;
+    const bool may_see =
+        judge.allows(Operation::describe, ResourceType::topic, name, Audited::if_denied);
+    if (may_see && judge.allows(Operation::remove, ResourceType::topic, name)) return false;
+    const Error why = may_see && !known ? Error{ErrorCode::unknown_topic_or_partition,
+                                                "This server does not host this topic-partition."}
+                                        : not_authorized(ResourceType::topic);
+    refused.responses.push_back({may_see ? name : given, id, wire_code(why.code), why.detail});
+    return true;
+}
+
 void withhold(const Judge& judge,
               protocol::DeleteTopicsRequest& request,
               protocol::DeleteTopicsResponse& refused) {
-    const Error why = not_authorized(ResourceType::topic);
-    const auto may = [&judge](Operation operation, std::string_view name) {
-        return judge.allows(operation, ResourceType::topic, name);
-    };
+    if (judge.allows_cluster(Operation::remove, Audited::if_allowed)) return;
     std::erase_if(request.topic_names, [&](const std::string& name) {
-        if (may(Operation::remove, name)) return false;
-        refused.responses.push_back({name, {}, wire_code(why.code), why.detail});
-        return true;
+        return withhold_topic(judge, name, {}, refused);
     });
     std::erase_if(request.topics, [&](const auto& topic) {
-        const metadata::TopicPtr known =
-            topic.name ? judge.image.topic(*topic.name) : judge.image.topic(topic.topic_id);
-        // By an id that nobody has there is nothing to protect, and no name to judge.
-        if (!topic.name && !known) return false;
-        const std::string name = topic.name ? *topic.name : known->name;
-        if (may(Operation::remove, name)) return false;
-        // Whoever gave the one may not learn the other.
-        std::optional<std::string> told = topic.name;
-        if (!told && may(Operation::describe, name)) told = name;
-        refused.responses.push_back({told, topic.topic_id, wire_code(why.code), why.detail});
-        return true;
+        return withhold_topic(judge, topic.name, topic.topic_id, refused);
     });
 }
 
@@ -192,6 +225,7 @@ Result<Permitted> permit_token(const Judge& judge, Operation needed, ControllerA
     const bool is_own =
         name.empty() || (name == judge.asker.principal && type == judge.asker.principal_type);
     Permitted permitted;
+    if (is_own) judge.record_unjudged();
     if (!is_own && !judge.allows(needed, ResourceType::user, type + ":" + name)) {
         const auto response = refuse(request, not_authorized(ResourceType::user));
         permitted.refusal = protocol::encode(ask.version, response).flatten();
@@ -201,7 +235,8 @@ Result<Permitted> permit_token(const Judge& judge, Operation needed, ControllerA
 }
 
 /// The decision itself looks at who asks.
-Result<Permitted> permit_anybody(const Judge&, Operation, ControllerAsk ask) {
+Result<Permitted> permit_anybody(const Judge& judge, Operation, ControllerAsk ask) {
+    judge.record_unjudged();
     Permitted permitted;
     permitted.ask = std::move(ask);
     return permitted;
@@ -254,9 +289,12 @@ constexpr Row kRows[] = {
 
 Result<Permitted> permit(const AccessRules& rules,
                          const metadata::MetadataImage& image,
-                         ControllerAsk ask) {
+                         ControllerAsk ask,
+                         Auditing auditing) {
     Permitted permitted;
-    const bool is_judged = rules.authorizer() != nullptr && !ask.asker.is_this_process;
+    const bool is_audited = auditing.queue != nullptr;
+    const bool is_judged =
+        (rules.authorizer() != nullptr || is_audited) && !ask.asker.is_this_process;
     if (!is_judged) {
         permitted.ask = std::move(ask);
         return permitted;
@@ -267,7 +305,9 @@ Result<Permitted> permit(const AccessRules& rules,
         // A request that was forgotten here is nobody's.
         return fail(ErrorCode::cluster_authorization_failed, "nobody may ask the controller that");
     }
-    return row->permit({rules, image, asker}, row->needed, std::move(ask));
+    const Judge judge{rules,    image,   asker,
+                      auditing, ask.key, is_audited ? summarize(image, ask) : std::string()};
+    return row->permit(judge, row->needed, std::move(ask));
 }
 
 }  // namespace ottla::controller

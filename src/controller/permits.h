@@ -13,6 +13,7 @@
 
 #include <optional>
 
+#include "audit/queue.h"
 #include "controller/access_rules.h"
 #include "controller/ask.h"
 
@@ -31,9 +32,16 @@ struct Permitted {
     }
 };
 
+/// Where decisions are recorded; by default nowhere.
+struct Auditing {
+    audit::Queue* queue = nullptr;
+    WallTime now{};
+};
+
 /// malformed for a body that is none.
 Result<Permitted> permit(const AccessRules& rules,
                          const metadata::MetadataImage& image,
-                         ControllerAsk ask);
+                         ControllerAsk ask,
+                         Auditing auditing = {});
 
 }  // namespace ottla::controller

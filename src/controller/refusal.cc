@@ -53,6 +53,49 @@ protocol::ElectLeadersResponse refuse(const protocol::ElectLeadersRequest& reque
     return response;
 }
 
+protocol::DescribeUserScramCredentialsResponse refuse(
+    const protocol::DescribeUserScramCredentialsRequest& request, const Error& why) {
+    protocol::DescribeUserScramCredentialsResponse response;
+    response.error_code = wire_code(why.code);
+    response.error_message = why.detail;
+    if (!request.users) return response;
+    for (const auto& user : *request.users) {
+        response.results.push_back({user.name, wire_code(why.code), why.detail, {}});
+    }
+    return response;
+}
+
+protocol::AlterPartitionReassignmentsResponse refuse(
+    const protocol::AlterPartitionReassignmentsRequest& request, const Error& why) {
+    protocol::AlterPartitionReassignmentsResponse response;
+    response.error_code = wire_code(why.code);
+    response.error_message = why.detail;
+    for (const auto& topic : request.topics) {
+        auto& of_topic = response.responses.emplace_back();
+        of_topic.name = topic.name;
+        for (const auto& one : topic.partitions) {
+            of_topic.partitions.push_back({one.partition_index, wire_code(why.code), why.detail});
+        }
+    }
+    return response;
+}
+
+protocol::ListPartitionReassignmentsResponse refuse(
+    const protocol::ListPartitionReassignmentsRequest& request, const Error& why) {
+    protocol::ListPartitionReassignmentsResponse response;
+    response.error_code = wire_code(why.code);
+    response.error_message = why.detail;
+    if (!request.topics) return response;
+    for (const auto& topic : *request.topics) {
+        auto& of_topic = response.topics.emplace_back();
+        of_topic.name = topic.name;
+        for (const int32_t index : topic.partition_indexes) {
+            of_topic.partitions.emplace_back().partition_index = index;
+        }
+    }
+    return response;
+}
+
 protocol::CreateAclsResponse refuse(const protocol::CreateAclsRequest& request, const Error& why) {
     protocol::CreateAclsResponse response;
     response.results.resize(request.creations.size(), {wire_code(why.code), why.detail});

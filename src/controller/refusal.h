@@ -5,6 +5,7 @@
 
 #include "ottla/result.h"
 #include "protocol/alter_client_quotas.h"
+#include "protocol/alter_partition_reassignments.h"
 #include "protocol/alter_replica_log_dirs.h"
 #include "protocol/alter_user_scram_credentials.h"
 #include "protocol/codec.h"
@@ -13,7 +14,9 @@
 #include "protocol/create_topics.h"
 #include "protocol/delete_acls.h"
 #include "protocol/delete_topics.h"
+#include "protocol/describe_user_scram_credentials.h"
 #include "protocol/elect_leaders.h"
+#include "protocol/list_partition_reassignments.h"
 #include "protocol/write_txn_markers.h"
 
 namespace ottla::controller {
@@ -34,6 +37,12 @@ protocol::CreatePartitionsResponse refuse(const protocol::CreatePartitionsReques
                                           const Error& why);
 /// Version 0 has no error of the whole answer.
 protocol::ElectLeadersResponse refuse(const protocol::ElectLeadersRequest& request, const Error& why);
+protocol::DescribeUserScramCredentialsResponse refuse(
+    const protocol::DescribeUserScramCredentialsRequest& request, const Error& why);
+protocol::AlterPartitionReassignmentsResponse refuse(
+    const protocol::AlterPartitionReassignmentsRequest& request, const Error& why);
+protocol::ListPartitionReassignmentsResponse refuse(
+    const protocol::ListPartitionReassignmentsRequest& request, const Error& why);
 protocol::CreateAclsResponse refuse(const protocol::CreateAclsRequest& request, const Error& why);
 protocol::DeleteAclsResponse refuse(const protocol::DeleteAclsRequest& request, const Error& why);
 protocol::AlterClientQuotasResponse refuse(const protocol::AlterClientQuotasRequest& request,

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/listener_settings.h"
+
 namespace ottla::metadata {
 namespace {
 
@@ -13,10 +15,15 @@ Settings::Source source_of(Scope scope) {
                                        : Settings::Source::this_broker;
 }
 
+const Setting* row_of(std::string_view name) {
+    const Setting* const of_listener = find_listener_setting(name);
+    return of_listener != nullptr ? of_listener : find_broker_setting(name);
+}
+
 }  // namespace
 
 Status check_dynamic(Scope scope, std::string_view name, std::string_view value) {
-    const Setting* setting = find_broker_setting(name);
+    const Setting* setting = row_of(name);
     if (setting == nullptr) {
         return fail(ErrorCode::invalid_config,
                     fmt::format("{}: this version knows no such setting", name));
@@ -31,12 +38,29 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
         return fail(ErrorCode::invalid_config,
                     fmt::format("{} can be changed for one broker at a time only", name));
     }
-    if (setting->update == Update::per_broker && setting->honoured()) {
+    if (is_listener_store_setting(name)) return check_value(*setting, value);
+    if (const std::string own = fmt::format("listener.name.NAME.{}", name);
+        setting->honoured() && is_listener_store_setting(own)) {
+        return fail(
+            ErrorCode::invalid_config,
+            fmt::format("{} can be changed for one listener at a time only: {}", name, own));
+    }
+    const bool is_of_listener = name != setting->name;
+    if (is_of_listener || (setting->update == Update::per_broker && setting->honoured())) {
         // Listeners are open before a node knows the metadata.
         return fail(ErrorCode::invalid_config,
                     fmt::format("{} is read from the broker's configuration file only", name));
     }
     return check_value(*setting, value);
+}
+
+Settings with_dynamic(Settings settings, const ConfigValues& values) {
+    for (const auto& [name, value] : values) {
+        if (!check_dynamic(Scope::this_broker, name, value)) continue;
+        const Status set = settings.set(name, value, Settings::Source::this_broker);
+        CHECK(set.has_value(), "what may act was checked");
+    }
+    return settings;
 }
 
 EffectiveSettings::EffectiveSettings(Settings configured, BrokerId self)
@@ -62,7 +86,7 @@ bool EffectiveSettings::are_touched_by(const std::set<ConfigResource>& changed) 
 void EffectiveSettings::take(Scope scope, const ConfigValues& found, const ConfigValues& before) {
     ConfigValues& values = dynamic_[static_cast<size_t>(scope)];
     for (const auto& [name, value] : found) {
-        const Setting* setting = find_broker_setting(name);
+        const Setting* setting = row_of(name);
         if (setting == nullptr) {
             without_effect_.push_back(name);  // Of a newer Kafka, or of a plugin.
             continue;

@@ -40,6 +40,9 @@ constexpr int8_t wire_source(Settings::Source source) {
 /// May this value be changed while brokers run? invalid_config says why not.
 Status check_dynamic(Scope scope, std::string_view name, std::string_view value);
 
+/// `settings` with those dynamic values of one broker that may act.
+Settings with_dynamic(Settings settings, const ConfigValues& values);
+
 class EffectiveSettings {
 public:
     EffectiveSettings(Settings configured, BrokerId self);

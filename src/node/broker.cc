@@ -2,6 +2,7 @@
 // The Broker of include/ottla/broker.h: shards, a node below and a server above them, in their
 // order, and beside them what shows how they are.
 #include "ottla/broker.h"
+#include "node/audit_log.h"
 
 #include <fmt/format.h>
 
@@ -52,6 +53,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     facts.memory = broker::plan_memory(facts.settings.number("ottla.memory.bytes"),
                                        parts.memory_limit, facts.shard_count);
     TRY_STATUS(check_tiering(facts.settings));
+    TRY_STATUS(node::check_audit_settings(facts.settings));
     TRY_STATUS(node::read_roles(facts));
     if (facts.is_broker) {
         TRY(facts.listeners, broker::client_listeners(facts.settings));
@@ -80,6 +82,7 @@ public:
                 ports, facts_, log_, broker::storage_settings(facts_.settings, facts_)));
             pointers_.push_back(shards_.back().get());
         }
+        audit_ = std::make_unique<node::AuditLog>(pointers_);
         node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, ports_[0], log_);
         server_ = std::make_unique<server::Server>(pointers_);
         const admin::NodeView& view = *this;
@@ -91,6 +94,8 @@ public:
     Task<Status> start() override {
         CO_TRY_STATUS(admin_->listen());
         CO_TRY_STATUS(co_await node_->open(broker::storage_settings(facts_.settings, facts_)));
+        CO_TRY_STATUS(co_await audit_->start(node_->metadata_directory()));
+        co_await certificates_->start(node_->found_settings());
         auto serving = server_->serve_controllers(*node_, facts_.controller_listeners);
         CO_TRY(controllers_bound_, co_await std::move(serving));
         CO_TRY_STATUS(co_await node_->join_quorum());
@@ -98,7 +103,6 @@ public:
         CO_TRY(bound_, co_await server_->listen(facts_.listeners));
         CO_TRY_STATUS(co_await node_->join(advertise()));
         co_await server_->serve();
-        certificates_->start();
         phase_ = admin::Phase::serving;
         node_->start_finishing_recovery();
         co_return Status();
@@ -111,6 +115,7 @@ public:
         co_await node_->hand_over();
         co_await node_->begin_leaving();
         co_await server_->stop();
+        co_await audit_->stop();
         co_await admin_->close();
         co_await certificates_->stop();
         co_return co_await node_->leave();
@@ -158,6 +163,7 @@ private:
     Logger& log_;
     std::vector<std::unique_ptr<broker::Shard>> shards_;
     std::vector<broker::Shard*> pointers_;
+    std::unique_ptr<node::AuditLog> audit_;
     std::unique_ptr<node::Node> node_;
     std::unique_ptr<server::Server> server_;
     std::unique_ptr<admin::Admin> admin_;

@@ -19,6 +19,9 @@ constexpr int64_t kWarnedDays = 30;
 constexpr uint64_t kMostBytes = 4ULL * 1024 * 1024;
 
 constexpr std::string_view kStores[] = {"ssl.keystore.location", "ssl.truststore.location"};
+constexpr std::string_view kStoreSettings[] = {
+    "ssl.key.password",      "ssl.keystore.certificate.chain", "ssl.keystore.key",
+    "ssl.keystore.password", "ssl.truststore.certificates",    "ssl.truststore.password"};
 
 }  // namespace
 
@@ -28,13 +31,14 @@ Certificates::Certificates(broker::Shard& first,
     : first_(first),
       facts_(facts),
       renewal_(renewal),
-      stops_(first.runtime()),
+      wake_(first.runtime()),
       inside_(first.runtime()) {
     for (const auto& [listener, protection] : facts.protections)
         add(listener, true, protection->tls);
     const broker::PeerListeners peers = broker::peer_listeners(facts.settings);
     add(peers.broker, false, facts.to_brokers.tls);
     add(peers.controller, false, facts.to_controllers.tls);
+    if (!places_.empty()) first.watch_settings(*this);
 }
 
 void Certificates::add(std::string listener, bool serves, const TlsProfilePtr& profile) {
@@ -45,56 +49,125 @@ void Certificates::add(std::string listener, bool serves, const TlsProfilePtr& p
                                               "When the certificate of a listener runs out.",
                                               fmt::format("listener=\"{}\"", place.listener));
     }
-    keep(place, *profile);
+    keep(place, profile);
     places_.push_back(std::move(place));
 }
 
-void Certificates::keep(Place& place, const TlsProfile& profile) {
-    place.valid_until = security::valid_until(profile.certificates);
+void Certificates::keep(Place& place, TlsProfilePtr profile) {
+    place.valid_until = security::valid_until(profile->certificates);
+    place.current = std::move(profile);
     if (place.shown != nullptr && place.valid_until)
         place.shown->set(place.valid_until->value() / 1000);
 }
 
-void Certificates::start() {
-    if (!places_.empty()) first_.runtime().spawn(watch());
+Task<> Certificates::start(Settings settings) {
+    if (places_.empty()) co_return;
+    settings_ = std::move(settings);
+    co_await look_everywhere();
+    first_.runtime().spawn(watch());
+}
+
+void Certificates::settings_changed(const Settings& settings) {
+    settings_ = settings;
+    settings_are_new_ = true;
+    wake_.notify_all();
+}
+
+Task<Status> Certificates::check_settings(Settings proposed) {
+    for (const Place& place : places_) {
+        const Stores stores = co_await read_stores(place, proposed);
+        CO_TRY(const TlsProfilePtr next, make_profile(place, proposed, stores.files));
+        if (*next == *place.current) continue;
+        const Status fits = check_change(place, *next);
+        if (fits) continue;
+        co_return fail(fits.error().code,
+                       fmt::format("listener {}: {}", place.listener, fits.error().detail));
+    }
+    co_return Status();
+}
+
+/// Clients and other nodes that could connect before must still be able to.
+Status Certificates::check_change(const Place& place, const TlsProfile& next) const {
+    const auto refuse = [](std::string why) {
+        return fail(ErrorCode::invalid_config, std::move(why));
+    };
+    const TlsProfile& old = *place.current;
+    if (renewal_ != nullptr) TRY_STATUS(renewal_->check_keys(next));
+    if (old.key.empty() != next.key.empty() || old.trusted.empty() != next.trusted.empty()) {
+        return refuse("a key store or trust store cannot be added or removed at run time");
+    }
+    if (next.key.empty()) return {};
+    if (!settings_.flag("ssl.allow.dn.changes") &&
+        !security::have_same_subject(old.certificates, next.certificates)) {
+        return refuse("the new certificate has another subject (see ssl.allow.dn.changes)");
+    }
+    if (!settings_.flag("ssl.allow.san.changes") &&
+        !std::ranges::includes(security::alternative_names(next.certificates),
+                               security::alternative_names(old.certificates))) {
+        return refuse(
+            "the new certificate lacks alternative names of the old one (see "
+            "ssl.allow.san.changes)");
+    }
+    if (place.listener != broker::peer_listeners(settings_).broker) return {};
+    // Brokers are changed one at a time, so old and new stores meet each other.
+    const WallTime now = first_.runtime().wall_time();
+    Status trusted = security::check_trusted(next.certificates, old.trusted, now);
+    if (trusted && next.trusted != old.trusted) {
+        trusted = security::check_trusted(old.certificates, next.trusted, now);
+    }
+    if (trusted) return {};
+    return refuse("brokers with the old and the new stores would not trust each other: " +
+                  trusted.error().detail);
 }
 
 Task<> Certificates::stop() {
     stopping_ = true;
-    stops_.notify_all();
+    wake_.notify_all();
     co_await inside_.close();
 }
 
 Task<> Certificates::watch() {
     const Gate::Pass pass = inside_.enter();
     while (pass && !stopping_) {
-        for (size_t i = 0; i < places_.size() && renewal_ != nullptr; ++i)
-            co_await look(places_[i]);
         warn_of_ends();
         auto over = first_.runtime().sleep_for(kBetweenLooks);
-        auto stops = stops_.wait();
-        if (!stopping_) (void)co_await when_any(over, stops);
+        auto woken = wake_.wait();
+        if (!settings_are_new_) (void)co_await when_any(over, woken);
+        if (!stopping_) co_await look_everywhere();
     }
 }
 
-Task<> Certificates::look(Place& place) {
-    std::string basis;
-    std::vector<std::string> names;
+Task<> Certificates::look_everywhere() {
+    settings_are_new_ = false;
+    if (renewal_ == nullptr) co_return;
+    for (Place& place : places_) co_await look(place);
+}
+
+Task<Certificates::Stores> Certificates::read_stores(const Place& place, Settings settings) {
+    Stores stores;
+    for (const std::string_view name : kStoreSettings) {
+        stores.basis += listener_text(settings, place.listener, name).value_or("") + '\0';
+    }
     for (const std::string_view name : kStores) {
-        names.push_back(listener_text(facts_.settings, place.listener, name).value_or(""));
+        const std::string path = listener_text(settings, place.listener, name).value_or("");
+        stores.basis += path + '\0';
+        if (path.empty()) continue;
+        const Result<Buffer> content =
+            co_await storage::read_file(first_.files(), path, kMostBytes);
+        if (!content) continue;
+        stores.files[path] = as_text(content->span());
+        stores.basis += stores.files[path];
     }
-    broker::KeyFiles files;
-    for (const std::string& name : names) {
-        if (name.empty()) continue;
-        auto reading = storage::read_file(first_.files(), name, kMostBytes);
-        const Result<Buffer> content = co_await std::move(reading);
-        if (content) files[name] = as_text(content->span());
-        basis += name + '\0' + files[name] + '\0';
-    }
-    if (basis == place.basis) co_return;
-    const bool is_first = std::exchange(place.basis, std::move(basis)).empty();
-    const auto profile = make_profile(place, files);
-    if (profile && is_first && **profile == *place.known) co_return;
+    co_return stores;
+}
+
+Task<> Certificates::look(Place& place) {
+    const Settings settings = settings_;  // They may change while files are read.
+    Stores stores = co_await read_stores(place, settings);
+    if (stores.basis == place.basis) co_return;
+    place.basis = std::move(stores.basis);
+    const auto profile = make_profile(place, settings, stores.files);
+    if (profile && **profile == *place.current) co_return;
     const Status renewed =
         profile ? renewal_->renew_keys(place.known, **profile) : std::unexpected(profile.error());
     if (!renewed) {
@@ -102,15 +175,15 @@ Task<> Certificates::look(Place& place) {
                                                           renewed.error().detail, place.listener));
         co_return;
     }
-    keep(place, **profile);
+    keep(place, *profile);
     first_.log().write(LogLevel::info,
                        fmt::format("listener {}: new keys for connections {}", place.listener,
                                    place.serves ? "from others" : "to others"));
 }
 
 Result<TlsProfilePtr> Certificates::make_profile(const Place& place,
+                                                 const Settings& settings,
                                                  const broker::KeyFiles& files) const {
-    const Settings& settings = facts_.settings;
     if (!place.serves) return broker::connecting_profile(settings, place.listener, files);
     const auto protocol = facts_.protections.at(place.listener)->protocol;
     return broker::serving_profile(settings, place.listener, protocol, files);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Certificates: keys of TLS that change while the node runs. Every few seconds the files that the settings name are
-// read again; what is new counts for connections to come and disturbs none that there is. What cannot be used is told
-// once, and the old keys go on. A certificate that is about to run out is told every day, and how long each is valid
-// is a metric. On shard 0; without TLS it does nothing.
+// Certificates: TLS keys that change while the node runs. The stores that the settings name are read
+// again every few seconds, and at once when dynamic settings change (KIP-226). New keys count for new
+// connections and disturb no existing one. A store that cannot be used is logged once, and the old keys
+// stay. A change by dynamic settings is checked beforehand, by Kafka's rules. The expiry of each
+// certificate is a metric, and a daily warning when it is near. On shard 0; without TLS it does nothing.
 #pragma once
 
 #include <string>
@@ -14,11 +15,12 @@
 
 namespace ottla::node {
 
-class Certificates {
+class Certificates final : private broker::SettingsWatcher {
 public:
     /// `renewal` null: keys stay as they are.
     Certificates(broker::Shard& first, const broker::NodeFacts& facts, KeyRenewal* renewal);
-    void start();
+    /// Before the first connection: `settings` may name other stores than the configuration file.
+    Task<> start(Settings settings);
     Task<> stop();
 
 private:
@@ -27,25 +29,42 @@ private:
         std::string listener;
         bool serves;          // else: connects to others
         TlsProfilePtr known;  // by which connections were opened first
-        std::string basis{};  // the files that the profile was made of
+        TlsProfilePtr current{};
+        std::string basis{};  // the settings and files that were looked at last
         std::optional<WallTime> valid_until{};
         Gauge* shown = nullptr;
     };
 
+    struct Stores {
+        broker::KeyFiles files;
+        std::string basis;
+    };
+
+    // broker::SettingsWatcher
+    void settings_changed(const Settings& settings) override;
+    Task<Status> check_settings(Settings proposed) override;
+
+    Task<Stores> read_stores(const Place& place, Settings settings);
+    [[nodiscard]] Status check_change(const Place& place, const TlsProfile& next) const;
+    Task<> look_everywhere();
     void add(std::string listener, bool serves, const TlsProfilePtr& profile);
-    void keep(Place& place, const TlsProfile& profile);
+    void keep(Place& place, TlsProfilePtr profile);
     Task<> watch();
     Task<> look(Place& place);
-    Result<TlsProfilePtr> make_profile(const Place& place, const broker::KeyFiles& files) const;
+    Result<TlsProfilePtr> make_profile(const Place& place,
+                                       const Settings& settings,
+                                       const broker::KeyFiles& files) const;
     void warn_of_ends();
 
     broker::Shard& first_;
     const broker::NodeFacts& facts_;
     KeyRenewal* const renewal_;
     std::vector<Place> places_;
+    Settings settings_;
+    bool settings_are_new_ = false;
     Instant next_warning_;
     bool stopping_ = false;
-    Event stops_;
+    Event wake_;
     Gate inside_;
 };
 

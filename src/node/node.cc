@@ -9,6 +9,7 @@
 #include "broker/replicas.h"
 #include "node/cluster_search.h"
 #include "node/protection.h"
+#include "storage/segment/atomic_file.h"
 
 namespace ottla::node {
 
@@ -214,6 +215,7 @@ Task<> Node::take_offline(std::string log_dir, Error why) {
 Task<Status> Node::open_quorum() {
     controller::ControllerOptions options = quorum_options(facts_, setup_);
     options.witness = facts_.witness;
+    options.audit = shards_.front()->audit();
     options.bootstrap = directories_->identity().bootstrap;
     options.raft.directory = directories_->identity().metadata_log;
     options.raft.last_writer = directories_->last_writer();
@@ -225,6 +227,15 @@ Task<Status> Node::open_quorum() {
     auto opening = controller::ControllerDriver::open(ports_, std::move(options), *this);
     CO_TRY(quorum_, co_await std::move(opening));
     co_return Status();
+}
+
+std::string Node::metadata_directory() const {
+    return storage::parent_path(directories_->identity().metadata_log);
+}
+
+Settings Node::found_settings() const {
+    const auto& found = quorum_->found().settings_of(std::to_string(facts_.id.value()));
+    return metadata::with_dynamic(facts_.settings, {found.begin(), found.end()});
 }
 
 /// What the cluster's own settings say about protection counts as if it were configured here.

@@ -61,6 +61,10 @@ public:
     void start_finishing_recovery();
     /// A start that waits for other nodes fails soon, with `cancelled`. No effect on one that is done.
     void give_up_waiting();
+    /// After `open`: the log directory that holds the metadata log.
+    [[nodiscard]] std::string metadata_directory() const;
+    /// After `open`: the settings with the dynamic ones that the local metadata log has for this node.
+    [[nodiscard]] Settings found_settings() const;
     /// First, while everything is served: others take over what this broker leads. Bounded.
     Task<> hand_over();
     /// Before the server stops, whose requests may wait for a full disk or a controller. leave() follows.

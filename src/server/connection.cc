@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "ottla/check.h"
 #include "server/connection.h"
+#include "audit/queue.h"
+#include "ottla/check.h"
 
 #include <fmt/format.h>
 
@@ -93,6 +94,8 @@ Task<> Connection::read_loop() {
         Result<std::vector<Buffer>> frames = co_await read_frames();
         if (!frames) {
             if (frames.error().code == ErrorCode::malformed) {
+                // Before the first bytes arrived only a TLS handshake can be malformed.
+                if (!is_met_) audit_handshake({}, std::unexpected(frames.error()));
                 refuse(frames.error());
             } else {
                 close();
@@ -153,9 +156,24 @@ Status Connection::meet_peer() {
     const std::string name = stream_->peer_principal();
     if (name.empty()) return {};
     Result<std::string> principal = protection_->principals.apply(name);
-    if (!principal) return fail(ErrorCode::malformed, principal.error().detail);
+    if (!principal) {
+        audit_handshake(name, std::unexpected(principal.error()));
+        return fail(ErrorCode::malformed, principal.error().detail);
+    }
+    audit_handshake(*principal, Status());
     session_.become(*std::move(principal));
     return {};
+}
+
+void Connection::audit_handshake(std::string_view user, const Status& outcome) {
+    if (services_.audit == nullptr) return;
+    audit::Login login{.user = user,
+                       .host = session_.peer.host,
+                       .listener = session_.listener,
+                       .mechanism = "TLS",
+                       .allowed = outcome.has_value()};
+    if (!outcome) login.reason = outcome.error().detail;
+    services_.audit->record(login, services_.runtime.wall_time());
 }
 
 Task<Result<std::vector<Buffer>>> Connection::borrow(Instant deadline) {

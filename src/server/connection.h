@@ -46,6 +46,7 @@ struct ConnectionServices {
     broker::ClientBytes& client_bytes;
     Logger& log;
     ConnectionLimits limits;
+    audit::Queue* audit = nullptr;  ///< null without an audit log
 };
 
 class Connection final : private broker::ClientBytes::Owner {
@@ -85,6 +86,7 @@ private:
     [[nodiscard]] Instant idle_deadline() const;
     Result<Request> admit(Buffer frame);
     Status meet_peer();
+    void audit_handshake(std::string_view user, const Status& outcome);
     Task<Result<std::vector<Buffer>>> borrow(Instant deadline);
     Task<Result<std::vector<Buffer>>> fill(Instant deadline);
     Task<Status> start(Buffer frame);

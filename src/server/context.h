@@ -25,6 +25,8 @@ struct TransactionAnswer;
 
 namespace ottla::server {
 
+using controller::Audited;
+
 class Context {
 public:
     /// `needed`: for the request as a whole, by its row of handlers/api_table.cc.
@@ -62,12 +64,14 @@ public:
     // What they may do. Without an authorizer: everything.
     [[nodiscard]] bool may(security::Operation operation,
                            security::ResourceType type,
-                           std::string_view name) const {
-        return shard_->access().allow(session.actor(), operation, type, name);
+                           std::string_view name,
+                           Audited audited = Audited::always) const;
+    [[nodiscard]] bool may_cluster(security::Operation operation,
+                                   Audited audited = Audited::always) const {
+        return may(operation, security::ResourceType::cluster, security::kCluster, audited);
     }
-    [[nodiscard]] bool may_cluster(security::Operation operation) const {
-        return may(operation, security::ResourceType::cluster, security::kCluster);
-    }
+    /// Null without an audit log.
+    [[nodiscard]] audit::Queue* audit() const { return shard_->audit(); }
     /// A bit for each operation, as `authorized_operations` of responses has them.
     [[nodiscard]] int32_t operations(security::ResourceType type, std::string_view name) const {
         const security::Authorizer* const authorizer = shard_->access().authorizer();

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/listener_settings.h"
 #include "base/printable.h"
 #include "server/handlers/common.h"
 #include "server/handlers/handlers.h"
@@ -41,7 +42,9 @@ std::optional<Status> answer_here(
     const IncrementalAlterConfigsRequest& request,
     const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
     if (resource.resource_type != kBrokerLogger) return std::nullopt;
-    if (!context.may_cluster(security::Operation::alter_configs)) {
+    const auto needed = context.office != nullptr ? security::Operation::cluster_action
+                                                  : security::Operation::alter_configs;
+    if (!context.may_cluster(needed)) {
         return std::unexpected(controller::not_authorized(security::ResourceType::cluster));
     }
     if (Status own = check_broker(context, resource.resource_name); !own) return own;
@@ -49,8 +52,53 @@ std::optional<Status> answer_here(
 }
 std::optional<Status> answer_here(const Context&,
                                   const AlterConfigsRequest&,
-                                  const AlterConfigsRequest::AlterConfigsResource&) {
-    return std::nullopt;
+                                  const AlterConfigsRequest::AlterConfigsResource& resource) {
+    if (resource.resource_type != kBrokerLogger) return std::nullopt;
+    return Status(fail(ErrorCode::invalid_request,
+                       fmt::format("Unknown resource type {}", resource.resource_type)));
+}
+
+/// This broker's dynamic values as the request would leave them.
+metadata::ConfigValues values_after(
+    const Context& context, const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
+    constexpr int8_t kSet = 0;
+    constexpr int8_t kDelete = 1;
+    metadata::ConfigValues values = context.effective().dynamic(metadata::Scope::this_broker);
+    for (const auto& config : resource.configs) {
+        if (config.config_operation == kDelete) values.erase(config.name);
+        if (config.config_operation == kSet && config.value) values[config.name] = *config.value;
+    }
+    return values;
+}
+metadata::ConfigValues values_after(const Context&,
+                                    const AlterConfigsRequest::AlterConfigsResource& resource) {
+    metadata::ConfigValues values;
+    for (const auto& config : resource.configs) {
+        if (config.value) values[config.name] = *config.value;
+    }
+    return values;
+}
+
+/// Only this node can tell whether the key stores that it is given are usable.
+template <class Resource>
+Task<Status> check_own_change(Context context, Resource resource) {
+    CO_TRY_STATUS(check_broker(context, resource.resource_name));
+    // First, because the check reads files that the caller names.
+    if (!context.may_cluster(security::Operation::alter_configs, Audited::if_denied)) {
+        co_return std::unexpected(controller::not_authorized(security::ResourceType::cluster));
+    }
+    const bool replaces_all = std::is_same_v<Resource, AlterConfigsRequest::AlterConfigsResource>;
+    const bool names_store = std::ranges::any_of(resource.configs, [](const auto& config) {
+        return is_listener_store_setting(config.name);
+    });
+    if (!replaces_all && !names_store) co_return Status();
+    const Settings proposed =
+        metadata::with_dynamic(context.effective().configured(), values_after(context, resource));
+    auto work = [proposed](broker::Shard& first) { return first.check_settings(proposed); };
+    auto checking = context.on(ShardIndex{0}, std::move(work));
+    Status checked = co_await std::move(checking);
+    if (!checked) checked.error().code = ErrorCode::invalid_request;  // As Kafka: KAFKA-13609.
+    co_return checked;
 }
 
 template <class Answer>
@@ -102,8 +150,8 @@ Task<typename Request::Response> alter(Context context, Request request) {
             static_cast<ResourceType>(resource.resource_type) == ResourceType::broker &&
             !resource.resource_name.empty();
         if (!here && of_one) {
-            if (Status own = check_broker(context, resource.resource_name); !own)
-                here = std::move(own);
+            Status own = co_await check_own_change(context, resource);
+            if (!own) here = std::move(own);
         }
         if (here) {
             set_status(answer, *here);
@@ -115,12 +163,19 @@ Task<typename Request::Response> alter(Context context, Request request) {
     if (rest.resources.empty()) co_return response;
     auto asking = context.ask_controller(rest);
     const auto answered = co_await std::move(asking);
+    // The controller answers in an order of its own: what it refused comes last.
+    std::map<std::pair<int8_t, std::string_view>, size_t> results;
+    for (size_t i = 0; answered && i < answered->responses.size(); ++i) {
+        const auto& result = answered->responses[i];
+        results.insert({{result.resource_type, result.resource_name}, i});
+    }
     for (size_t i = 0; i < places.size(); ++i) {
         auto& answer = response.responses[places[i]];
+        const auto result = results.find({answer.resource_type, answer.resource_name});
         if (!answered) {
             set_status(answer, std::unexpected(answered.error()));
-        } else if (i < answered->responses.size()) {
-            answer = answered->responses[i];
+        } else if (result != results.end()) {
+            answer = answered->responses[result->second];
         }
         if (!request.validate_only) log_change(context, rest.resources[i], answer.error_code);
     }

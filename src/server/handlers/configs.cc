@@ -6,6 +6,7 @@
 
 #include <charconv>
 
+#include "base/listener_settings.h"
 #include "base/resource_settings.h"
 #include "server/handlers/common.h"
 #include "server/handlers/handlers.h"
@@ -190,6 +191,17 @@ void describe_broker(const Context& context,
         config.read_only = setting.update == Update::read_only;
         if (!synonyms.empty()) config.value = synonyms.front().value;
         finish(config, setting, request, std::move(synonyms));
+    }
+    for (const auto& [name, value] : context.effective().dynamic(metadata::Scope::this_broker)) {
+        const Setting* const setting = find_listener_setting(name);
+        if (setting == nullptr || !is_wanted(resource, name)) continue;
+        auto synonyms = broker_setting_synonyms(context, name);
+        std::ranges::move(broker_setting_synonyms(context, setting->name),
+                          std::back_inserter(synonyms));
+        ConfigAnswer& config = answer.configs.emplace_back();
+        config.value = value;
+        finish(config, *setting, request, std::move(synonyms));
+        config.name = name;
     }
 }
 

@@ -3,6 +3,7 @@
 // answered late, so that guessing takes time, and in words that tell nothing; the log says who tried.
 #include <fmt/format.h>
 
+#include "audit/queue.h"
 #include "base/printable.h"
 #include "server/handlers/api_table.h"
 #include "server/handlers/common.h"
@@ -16,6 +17,19 @@ std::string_view text_of(const Buffer& bytes) {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+void audit_login(const Context& context, const Result<Authentication::Step>& step) {
+    if (context.audit() == nullptr || (step && !step->is_done)) return;
+    const Session& session = context.session;
+    audit::Login login{.user = step ? step->user : session.authentication->claimed_user(),
+                       .host = session.peer.host,
+                       .listener = session.listener,
+                       .mechanism = session.authentication->mechanism(),
+                       .by_token = step && step->by_token,
+                       .allowed = step.has_value()};
+    if (!step) login.reason = step.error().detail;
+    context.audit()->record(login, context.runtime().wall_time());
+}
+
 /// One token there and one back. An error has been waited out.
 Task<Result<Authentication::Step>> take_token(Context context, Buffer token, bool renews) {
     Session& session = context.session;
@@ -24,6 +38,7 @@ Task<Result<Authentication::Step>> take_token(Context context, Buffer token, boo
         context.runtime().now() + session.authentication->rules().failure_delay;
     Result<Authentication::Step> step =
         co_await session.authentication->step(text_of(token), renews);
+    audit_login(context, step);
     if (step) {
         if (step->is_done) {
             session.become(step->user);

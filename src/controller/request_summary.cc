@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/request_summary.h"
+
+#include <fmt/format.h>
+
+#include "audit/event.h"
+#include "base/uuid.h"
+#include "protocol/alter_client_quotas.h"
+#include "protocol/alter_configs.h"
+#include "protocol/alter_user_scram_credentials.h"
+#include "protocol/create_acls.h"
+#include "protocol/create_topics.h"
+#include "protocol/delete_acls.h"
+#include "protocol/delete_topics.h"
+#include "protocol/incremental_alter_configs.h"
+
+namespace ottla::controller {
+
+namespace {
+
+using security::Effect;
+using security::Operation;
+using security::PatternType;
+using security::ResourceType;
+
+class Summary {
+public:
+    explicit Summary(const metadata::MetadataImage& image) : image_(image) {}
+
+    template <class Request>
+    std::string of(const ControllerAsk& ask) {
+        const auto request = protocol::decode<Request>(ask.body, ask.version);
+        if (!request) return {};
+        if constexpr (requires { request->validate_only; }) {
+            if (request->validate_only) add("validate only");
+        }
+        describe(*request);
+        return std::move(text_);
+    }
+
+private:
+    void add(std::string_view item) {
+        if (text_.size() > audit::kMaxValueBytes) return;
+        if (!text_.empty()) text_ += "; ";
+        text_ += item;
+    }
+
+    void describe(const protocol::CreateTopicsRequest& request) {
+        for (const auto& topic : request.topics) add(topic.name);
+    }
+    void describe(const protocol::DeleteTopicsRequest& request) {
+        for (const std::string& name : request.topic_names) add(name);
+        for (const auto& topic : request.topics) {
+            const metadata::TopicPtr known = image_.topic(topic.topic_id);
+            add(topic.name.value_or(known ? known->name : to_string(topic.topic_id)));
+        }
+    }
+    void describe(const protocol::CreateAclsRequest& request) {
+        for (const auto& one : request.creations) {
+            add(to_string(security::Acl{ResourceType{one.resource_type}, one.resource_name,
+                                        PatternType{one.resource_pattern_type}, one.principal,
+                                        one.host, Operation{one.operation},
+                                        Effect{one.permission_type}}));
+        }
+    }
+    void describe(const protocol::DeleteAclsRequest& request) {
+        for (const auto& one : request.filters) {
+            add(fmt::format("{} {} from {} to {} {} {} ({})", name_of(Effect{one.permission_type}),
+                            one.principal_filter.value_or("ANY"), one.host_filter.value_or("ANY"),
+                            name_of(Operation{one.operation}),
+                            name_of(ResourceType{one.resource_type_filter}),
+                            one.resource_name_filter.value_or("ANY"),
+                            name_of(PatternType{one.pattern_type_filter})));
+        }
+    }
+    void describe(const protocol::AlterUserScramCredentialsRequest& request) {
+        for (const auto& one : request.deletions) add("delete " + one.name);
+        for (const auto& one : request.upsertions) add("set " + one.name);
+    }
+    void describe(const protocol::AlterClientQuotasRequest& request) {
+        for (const auto& entry : request.entries) {
+            for (const auto& part : entry.entity) {
+                add(fmt::format("{} {}", part.entity_type, part.entity_name.value_or("<default>")));
+            }
+            for (const auto& change : entry.ops) {
+                add(change.remove ? "remove " + change.key
+                                  : fmt::format("{}={}", change.key, change.value));
+            }
+        }
+    }
+    /// Both requests that alter settings.
+    template <class Request>
+    void describe(const Request& request) {
+        for (const auto& resource : request.resources) {
+            std::string item = resource.resource_name + ":";
+            for (const auto& config : resource.configs) item += " " + config.name;
+            add(item);
+        }
+    }
+
+    const metadata::MetadataImage& image_;
+    std::string text_;
+};
+
+}  // namespace
+
+std::string summarize(const metadata::MetadataImage& image, const ControllerAsk& ask) {
+    using enum protocol::ApiKey;
+    Summary summary(image);
+    switch (ask.key) {
+        case alter_client_quotas: return summary.of<protocol::AlterClientQuotasRequest>(ask);
+        case alter_configs: return summary.of<protocol::AlterConfigsRequest>(ask);
+        case alter_user_scram_credentials:
+            return summary.of<protocol::AlterUserScramCredentialsRequest>(ask);
+        case create_acls: return summary.of<protocol::CreateAclsRequest>(ask);
+        case create_topics: return summary.of<protocol::CreateTopicsRequest>(ask);
+        case delete_acls: return summary.of<protocol::DeleteAclsRequest>(ask);
+        case delete_topics: return summary.of<protocol::DeleteTopicsRequest>(ask);
+        case incremental_alter_configs:
+            return summary.of<protocol::IncrementalAlterConfigsRequest>(ask);
+        default: return {};
+    }
+}
+
+}  // namespace ottla::controller

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/audit_log.h"
+
+#include <fmt/format.h>
+
+#include "audit/file_sink.h"
+#include "broker/topic_config.h"
+#include "controller/topic_names.h"
+#include "node/audit_topic.h"
+
+namespace ottla::node {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kCollectInterval = 200ms;
+constexpr Duration kRetryInterval = 1s;
+constexpr Duration kHeadInterval = 1h;
+/// Fewer are normal while a cluster starts or a leader moves.
+constexpr uint64_t kFailuresBeforeWarning = 5;
+constexpr size_t kMaxPendingBytes = 1024UZ * 1024;
+constexpr uint64_t kLinesPerTurn = 64;
+
+Task<std::vector<std::string>> take_events(broker::Shard& shard, bool is_last) {
+    const WallTime now = shard.runtime().wall_time();
+    if (is_last) shard.audit()->end_window(now);
+    co_return shard.audit()->take(now);
+}
+
+}  // namespace
+
+Status check_audit_settings(const Settings& settings) {
+    const std::string topic = settings.text("ottla.audit.topic");
+    if (topic.empty()) return {};
+    if (!settings.text("ottla.audit.file").empty()) {
+        return fail(ErrorCode::invalid_config,
+                    "ottla.audit.file and ottla.audit.topic are both set: choose one");
+    }
+    if (controller::check_topic_characters(topic) && !broker::is_internal_topic(topic)) return {};
+    return fail(ErrorCode::invalid_config,
+                fmt::format("ottla.audit.topic={}: not a name for an ordinary topic", topic));
+}
+
+AuditLog::AuditLog(std::span<broker::Shard* const> shards)
+    : first_(*shards.front()),
+      key_(first_.facts().settings.find("ottla.audit.key").value_or("")),
+      stops_(first_.runtime()),
+      inside_(first_.runtime()) {
+    const Settings& settings = first_.facts().settings;
+    if (settings.text("ottla.audit.file").empty() && settings.text("ottla.audit.topic").empty())
+        return;
+    const audit::QueueLimits limits{
+        .bytes = static_cast<size_t>(settings.number("ottla.audit.queue.bytes")),
+        .window_ms = settings.number("ottla.audit.sample.ms")};
+    for (broker::Shard* shard : shards) {
+        Counter& dropped = shard->metrics().counter("ottla_audit_dropped_events_total",
+                                                    "Audit events that found their queue full.");
+        shard->audit_to(queues_.emplace_back(limits, dropped));
+    }
+    pending_bytes_ = &first_.metrics().gauge("ottla_audit_pending_bytes",
+                                             "Audit lines that could not be stored yet.");
+}
+
+Task<Status> AuditLog::start(std::string directory) {
+    if (queues_.empty()) co_return Status();
+    const Settings& settings = first_.facts().settings;
+    std::unique_ptr<audit::Sink> sink;
+    if (const std::string topic = settings.text("ottla.audit.topic"); !topic.empty()) {
+        destination_ = "topic " + topic;
+        sink = std::make_unique<AuditTopic>(first_, topic, directory + "/.ottla-audit-outbox");
+    } else {
+        destination_ = settings.text("ottla.audit.file");
+        audit::FileOptions options{
+            .path = destination_,
+            .rotate_bytes = static_cast<uint64_t>(settings.number("ottla.audit.file.bytes")),
+            .kept = static_cast<size_t>(settings.number("ottla.audit.file.count"))};
+        sink = std::make_unique<audit::FileSink>(first_.files(), std::move(options));
+    }
+    const Result<audit::Resumed> resumed = co_await sink->open();
+    if (!resumed) {
+        co_return fail(resumed.error().code,
+                       fmt::format("audit log {}: {}", destination_, resumed.error().detail));
+    }
+    sink_ = std::move(sink);
+    head_ = resumed->head;
+    head_.node = first_.facts().id.value();
+    add_own_event(fmt::format(R"("event":"start","discarded_bytes":{})", resumed->discarded_bytes));
+    first_.runtime().spawn(write_loop());
+    co_return Status();
+}
+
+Task<> AuditLog::stop() {
+    if (!sink_ || std::exchange(stopping_, true)) co_return;
+    stops_.notify_all();
+    co_await inside_.close();
+    // A stop event says that nothing is missing before it.
+    if (sink_->pending_bytes() < kMaxPendingBytes) {
+        co_await collect();
+        add_own_event(R"("event":"stop")");
+    }
+    const Status closed = co_await sink_->close();
+    if (closed) {
+        log_head();
+    } else {
+        first_.log().write(LogLevel::error,
+                           fmt::format("audit log {}: {} bytes are not stored: {}", destination_,
+                                       sink_->pending_bytes(), closed.error().detail));
+    }
+}
+
+Task<> AuditLog::write_loop() {
+    const Gate::Pass pass = inside_.enter();
+    while (pass && !stopping_) {
+        if (sink_->pending_bytes() < kMaxPendingBytes) co_await collect();
+        const Status flushed = co_await sink_->flush();
+        report(flushed);
+        auto over = first_.runtime().sleep_for(flushed ? kCollectInterval : kRetryInterval);
+        auto stops = stops_.wait();
+        if (!stopping_) (void)co_await when_any(over, stops);
+    }
+}
+
+Task<> AuditLog::collect() {
+    for (uint32_t index = 0; index < first_.count(); ++index) {
+        auto work = [is_last = stopping_](broker::Shard& there) {
+            return take_events(there, is_last);
+        };
+        auto taking = first_.on(ShardIndex{index}, std::move(work));
+        const std::vector<std::string> events = co_await std::move(taking);
+        for (const std::string& event : events) {
+            sink_->add(audit::seal(head_, event, key_));
+            // Requests of this shard do not wait for a burst to be hashed.
+            if (head_.sequence % kLinesPerTurn == 0) co_await first_.runtime().yield();
+        }
+    }
+}
+
+void AuditLog::add_own_event(std::string_view members) {
+    sink_->add(audit::seal(head_, audit::with_time(first_.runtime().wall_time(), members), key_));
+}
+
+void AuditLog::report(const Status& flushed) {
+    pending_bytes_->set(static_cast<int64_t>(sink_->pending_bytes()));
+    if (flushed) {
+        const bool had_warned = std::exchange(failures_, 0) >= kFailuresBeforeWarning;
+        if (had_warned || first_.runtime().now() >= next_head_in_log_) log_head();
+    } else if (++failures_ == kFailuresBeforeWarning) {
+        first_.log().write(
+            LogLevel::warning,
+            fmt::format("audit log {} cannot be written, trying on: {} ({})", destination_,
+                        flushed.error().detail, name_of(flushed.error().code)));
+    }
+}
+
+/// The server log usually leaves the machine: `ottla audit verify --expect` takes the hash from there.
+void AuditLog::log_head() {
+    next_head_in_log_ = first_.runtime().now() + kHeadInterval;
+    first_.log().write(LogLevel::info, fmt::format("audit log {} is at seq {}, hash {}",
+                                                   destination_, head_.sequence, head_.hash));
+}
+
+}  // namespace ottla::node

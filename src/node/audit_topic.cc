@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/audit_topic.h"
+
+#include <fmt/format.h>
+
+#include "broker/partition_calls.h"
+#include "protocol/produce.h"
+#include "records/records.h"
+#include "storage/segment/atomic_file.h"
+
+namespace ottla::node {
+
+namespace {
+
+constexpr std::chrono::milliseconds kAppendTimeout{3000};
+constexpr uint64_t kMaxOutboxBytes = 1ULL << 30U;
+constexpr PartitionIndex kPartition{0};
+constexpr int16_t kLastProduceByName = 12;
+
+}  // namespace
+
+AuditTopic::AuditTopic(broker::Shard& shard, std::string topic, std::string outbox)
+    : shard_(shard),
+      topic_(std::move(topic)),
+      outbox_(std::move(outbox)),
+      connections_(
+          {.runtime = shard.runtime(), .files = shard.files(), .transport = shard.transport()},
+          {.client_id = "ottla-audit",
+           .tls = shard.facts().to_brokers.tls,
+           .sasl = shard.facts().to_brokers.sasl}) {}
+
+Task<Result<audit::Resumed>> AuditTopic::open() {
+    const Result<Buffer> saved =
+        co_await storage::read_file(shard_.files(), outbox_, kMaxOutboxBytes);
+    if (!saved && saved.error().code == ErrorCode::not_found) co_return audit::Resumed();
+    if (!saved) co_return std::unexpected(saved.error());
+    const std::string_view lines = as_text(saved->span());
+    const std::optional<audit::Link> head = audit::last_link(lines);
+    if (!head || !lines.ends_with('\n')) {
+        co_return fail(ErrorCode::malformed,
+                       fmt::format("{} is damaged; remove it to begin a new chain", outbox_));
+    }
+    last_delivered_ = lines.substr(0, lines.find('\n') + 1);
+    pending_ = lines.substr(last_delivered_.size());
+    saved_bytes_ = pending_.size();
+    co_return audit::Resumed{.head = *head};
+}
+
+Task<Status> AuditTopic::flush() {
+    const bool has_joined = !shard_.image().live_brokers().empty();
+    if (has_joined && !shard_.image().topic(topic_)) shard_.auto_create(topic_);
+    return deliver_pending();
+}
+
+Task<Status> AuditTopic::close() {
+    // What cannot be delivered now is delivered after the next start.
+    (void)co_await deliver_pending();
+    co_await connections_.close();
+    co_return co_await save_outbox();
+}
+
+Task<Status> AuditTopic::save_outbox() {
+    const Buffer content = Buffer::copy_of(last_delivered_ + pending_);
+    CO_TRY_STATUS(co_await storage::replace_file(shard_.files(), outbox_, content));
+    saved_bytes_ = pending_.size();
+    co_return Status();
+}
+
+Task<Status> AuditTopic::deliver_pending() {
+    if (saved_bytes_ < pending_.size()) CO_TRY_STATUS(co_await save_outbox());
+    while (!pending_.empty()) {
+        const std::string lines = next_write();
+        CO_TRY(Buffer batch, make_batch(lines));
+        CO_TRY_STATUS(co_await append(std::move(batch)));
+        last_delivered_ = lines.substr(lines.rfind('\n', lines.size() - 2) + 1);
+        pending_.erase(0, lines.size());
+        saved_bytes_ -= lines.size();
+    }
+    co_return Status();
+}
+
+Result<Buffer> AuditTopic::make_batch(std::string_view lines) {
+    const std::string key = fmt::to_string(shard_.facts().id.value());
+    const WallTime now = shard_.runtime().wall_time();
+    BatchBuilder builder(shard_.codecs(), {});
+    while (!lines.empty()) {
+        const std::string_view line = lines.substr(0, lines.find('\n'));
+        builder.append(now, as_bytes(key), as_bytes(line));
+        lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+    }
+    return builder.finish();
+}
+
+Task<Status> AuditTopic::append(Buffer batch) {
+    const metadata::TopicPtr topic = shard_.image().topic(topic_);
+    if (!topic || topic->partition(kPartition) == nullptr) {
+        co_return fail(ErrorCode::unknown_topic_or_partition, "the topic does not exist");
+    }
+    const BrokerId leader = topic->partition(kPartition)->leader;
+    auto appending = leader == shard_.facts().id
+                         ? append_here({topic->id, kPartition}, std::move(batch))
+                         : append_at(leader, std::move(batch));
+    co_return co_await std::move(appending);
+}
+
+Task<Status> AuditTopic::append_here(broker::PartitionKey key, Buffer batch) {
+    auto work = [item = broker::AppendItem{key, std::move(batch)}](broker::Shard& owner) mutable {
+        std::vector<broker::AppendItem> items;
+        items.push_back(std::move(item));
+        return broker::append_group(owner, std::move(items),
+                                    {.timeout = kAppendTimeout, .transaction = {}});
+    };
+    const auto outcomes = co_await shard_.on(shard_.owner_of(key), std::move(work));
+    if (!outcomes.front()) co_return std::unexpected(outcomes.front().error().error);
+    co_return Status();
+}
+
+Task<Status> AuditTopic::append_at(BrokerId leader, Buffer batch) {
+    const std::string listener = broker::peer_listeners(shard_.facts().settings).broker;
+    const metadata::Broker* const known = shard_.image().broker(leader);
+    const metadata::ListenerEndpoint* const at =
+        known == nullptr ? nullptr : known->endpoint(listener);
+    if (at == nullptr) {
+        co_return fail(ErrorCode::leader_not_available,
+                       fmt::format("the topic has no leader with listener {}", listener));
+    }
+    protocol::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = static_cast<int32_t>(kAppendTimeout.count());
+    auto& data = request.topic_data.emplace_back();
+    data.name = topic_;
+    data.partition_data.push_back({kPartition.value(), std::move(batch)});
+
+    const Instant deadline = shard_.runtime().now() + kAppendTimeout;
+    auto reaching = connections_.to({at->host, at->port}, deadline);
+    CO_TRY(client::Connection* const connection, co_await std::move(reaching));
+    CO_TRY(const auto answer,
+           co_await connection->call(std::move(request), deadline, kLastProduceByName));
+    if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1) {
+        co_return fail(ErrorCode::malformed, "Produce answered for other partitions");
+    }
+    const auto code = static_cast<ErrorCode>(answer.responses[0].partition_responses[0].error_code);
+    if (code == ErrorCode::none) co_return Status();
+    co_return fail(code, fmt::format("broker {} refuses the records", leader.value()));
+}
+
+}  // namespace ottla::node
