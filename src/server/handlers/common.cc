@@ -47,7 +47,7 @@ std::optional<Endpoint> endpoint_for(const Context& context, const metadata::Bro
 }
 
 int32_t cluster_operations(const Context& context) {
-    return context.may_cluster(security::Operation::describe)
+    return context.may_cluster(security::Operation::describe, Audited::never)
                ? context.operations(security::ResourceType::cluster, security::kCluster)
                : 0;
 }

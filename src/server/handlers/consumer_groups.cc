@@ -35,6 +35,17 @@ bool may_subscribe(const Context& context,
     });
 }
 
+bool may_see_assignments(const Context& context, const DescribedGroup& group) {
+    const auto may_see = [&context](const auto& topic) {
+        return context.may(security::Operation::describe, security::ResourceType::topic,
+                           topic.topic_name, Audited::if_denied);
+    };
+    return std::ranges::all_of(group.members, [&may_see](const auto& member) {
+        return std::ranges::all_of(member.assignment.topic_partitions, may_see) &&
+               std::ranges::all_of(member.target_assignment.topic_partitions, may_see);
+    });
+}
+
 Task<DescribedGroup> describe_one(Context context, std::string group) {
     DescribedGroup refused;
     refused.group_id = group;
@@ -54,6 +65,10 @@ Task<DescribedGroup> describe_one(Context context, std::string group) {
     };
     auto asking = ask_group<DescribedGroup>(context, group, decide);
     Result<DescribedGroup> described = co_await std::move(asking);
+    if (described && !may_see_assignments(context, *described)) {
+        described = fail(ErrorCode::topic_authorization_failed,
+                         "The group has topics that the client is not authorized to describe.");
+    }
     if (described) co_return *std::move(described);
     refused.error_code = to_wire(described.error().code);
     refused.error_message = described.error().detail;

@@ -94,7 +94,7 @@ Answer answer_of(const Context& context, protocol::ApiKey key, const Buffer& bod
 Task<Answer> serve_broker_heartbeat(Context context, Buffer body) {
     const auto beat = decode_body<protocol::BrokerHeartbeatRequest>(body, context.version());
     if (!beat) co_return Answer::closing(beat.error().detail);
-    if (context.may_cluster(security::Operation::cluster_action)) {
+    if (context.may_cluster(security::Operation::cluster_action, Audited::never)) {
         context.session.broker = BrokerId{beat->broker_id};
         context.session.broker_epoch = BrokerEpoch{beat->broker_epoch};
     }

@@ -140,7 +140,8 @@ Task<DescribeTopicPartitionsResponse> handle_describe_topic_partitions(
     Page page(context, static_cast<size_t>(std::max<int64_t>(most, 1)));
     const auto first_of = [&](std::string_view name) { return name == from ? from_partition : 0; };
     const auto may_see = [&](std::string_view name) {
-        return context.may(security::Operation::describe, security::ResourceType::topic, name);
+        return context.may(security::Operation::describe, security::ResourceType::topic, name,
+                           request.topics.empty() ? Audited::never : Audited::always);
     };
     if (request.topics.empty()) {
         const auto& topics = context.image().topics;

@@ -446,7 +446,7 @@ FetchResponse make_response(const Context& context, const FetchSessions::Turn& t
 Task<FetchResponse> handle_fetch(Context context, FetchRequest request) {
     // Others than brokers are refused below, partition by partition.
     if (replica_of(context, request) > kNoBroker &&
-        context.may_cluster(security::Operation::cluster_action)) {
+        context.may_cluster(security::Operation::cluster_action, Audited::if_allowed)) {
         context.exempt_from_request_quota();
         const auto owner = feed_owner(context, request);
         if (owner) co_return co_await fetch_from_feed(context, std::move(request), *owner);

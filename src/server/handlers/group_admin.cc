@@ -94,10 +94,11 @@ Task<ListGroupsResponse> handle_list_groups(Context context, ListGroupsRequest r
         }
         response.groups.insert(response.groups.end(), some->begin(), some->end());
     }
-    if (context.may_cluster(security::Operation::describe)) co_return response;
+    if (context.may_cluster(security::Operation::describe, Audited::if_allowed)) co_return response;
     // Trap 26: who may not see all is shown his own, without an error.
     std::erase_if(response.groups, [&context](const auto& group) {
-        return !may(context, security::Operation::describe, group.group_id);
+        return !context.may(security::Operation::describe, security::ResourceType::group,
+                            group.group_id, Audited::never);
     });
     co_return response;
 }

@@ -69,8 +69,9 @@ Task<FetchedGroup> fetch_group(Context context, OffsetsAsked asked) {
 
 using AskedTopics = std::vector<OffsetFetchRequest::OffsetFetchRequestTopics>;
 
-bool may_see(const Context& context, std::string_view topic) {
-    return context.may(security::Operation::describe, security::ResourceType::topic, topic);
+bool may_see(const Context& context, std::string_view topic, Audited audited = Audited::always) {
+    return context.may(security::Operation::describe, security::ResourceType::topic, topic,
+                       audited);
 }
 
 /// Topics that are answered without a look at their offsets.
@@ -191,8 +192,9 @@ Task<OffsetFetchResponse> handle_offset_fetch(Context context, OffsetFetchReques
     std::vector<FetchedGroup> groups = co_await std::move(all);
     for (size_t i = 0; i < groups.size(); ++i) {
         // Of who asked for all topics, too.
-        std::erase_if(groups[i].topics,
-                      [&](const auto& topic) { return !may_see(context, topic.name); });
+        std::erase_if(groups[i].topics, [&](const auto& topic) {
+            return !may_see(context, topic.name, Audited::never);
+        });
         if (version >= kFirstById) add_ids(context, groups[i]);
         if (groups[i].error_code != 0) continue;
         add_refused(refused[i].unknown, ErrorCode::unknown_topic_id, groups[i]);

@@ -23,9 +23,9 @@ Asked place_answers(const Context& context,
         const metadata::TopicPtr topic = context.image().topic(wanted.topic);
         auto& answers = response.topics.emplace_back();
         answers.topic = wanted.topic;
-        const bool allowed = context.may(security::Operation::describe,
-                                         security::ResourceType::topic, wanted.topic) ||
-                             context.may_cluster(security::Operation::cluster_action);
+        const bool allowed =
+            context.may_cluster(security::Operation::cluster_action, Audited::if_allowed) ||
+            context.may(security::Operation::describe, security::ResourceType::topic, wanted.topic);
         for (const auto& partition : wanted.partitions) {
             auto& answer = answers.partitions.emplace_back();
             answer.partition = partition.partition;

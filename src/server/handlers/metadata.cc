@@ -49,8 +49,9 @@ PartitionAnswer describe(const Context& context,
     return answer;
 }
 
-bool may_see(const Context& context, std::string_view topic) {
-    return context.may(security::Operation::describe, security::ResourceType::topic, topic);
+bool may_see(const Context& context, std::string_view topic, Audited audited = Audited::always) {
+    return context.may(security::Operation::describe, security::ResourceType::topic, topic,
+                       audited);
 }
 
 /// Whether it exists is not told, nor what it is called or which id it has (trap 17).
@@ -63,7 +64,7 @@ TopicAnswer hidden(std::optional<std::string> name, const Uuid& id) {
 }
 
 bool may_create(const Context& context, std::string_view topic) {
-    return context.may_cluster(security::Operation::create) ||
+    return context.may_cluster(security::Operation::create, Audited::if_allowed) ||
            context.may(security::Operation::create, security::ResourceType::topic, topic);
 }
 
@@ -86,6 +87,9 @@ TopicAnswer describe(const Context& context, const metadata::Topic& topic, bool 
 TopicAnswer missing_by_name(const Context& context,
                             const MetadataRequest& request,
                             const std::string& name) {
+    const bool allowed = (context.version() < 4 || request.allow_auto_topic_creation) &&
+                         context.node().settings.flag("auto.create.topics.enable");
+    if (allowed && !may_create(context, name)) return hidden(name, {});
     TopicAnswer answer;
     answer.name = name;
     if (!is_valid_topic_name(name)) {
@@ -94,9 +98,6 @@ TopicAnswer missing_by_name(const Context& context,
     }
     answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
     answer.is_internal = broker::is_internal_topic(name);
-    const bool allowed = (context.version() < 4 || request.allow_auto_topic_creation) &&
-                         context.node().settings.flag("auto.create.topics.enable");
-    if (allowed && !may_create(context, name)) return hidden(name, {});
     // Internal topics are made by their coordinators, with their own settings.
     if (allowed && !answer.is_internal) context.auto_create(name);
     return answer;
@@ -158,7 +159,7 @@ Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request)
     response.controller_id = some_live_broker(context);
     if (wants_all_topics(version, request)) {
         for (const auto& [name, topic] : context.image().topics) {
-            if (!may_see(context, name)) continue;
+            if (!may_see(context, name, Audited::never)) continue;
             response.topics.push_back(
                 describe(context, *topic, request.include_topic_authorized_operations));
         }

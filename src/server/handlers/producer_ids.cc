@@ -26,19 +26,21 @@ bool may_write(const Context& context, const InitProducerIdRequest& request) {
         return context.may(security::Operation::write, transactional_id, *request.transactional_id);
     }
     const security::Authorizer* const authorizer = context.access().authorizer();
-    return context.may_cluster(security::Operation::idempotent_write) ||
-           authorizer->allows_somewhere(context.session.actor(), security::Operation::write, topic);
+    return (authorizer != nullptr &&
+            authorizer->allows_somewhere(context.session.actor(), security::Operation::write,
+                                         topic)) ||
+           context.may_cluster(security::Operation::idempotent_write);
 }
 
 ErrorCode refusal(const Context& context, const InitProducerIdRequest& request) {
+    if (!may_write(context, request)) {
+        return request.transactional_id ? ErrorCode::transactional_id_authorization_failed
+                                        : ErrorCode::cluster_authorization_failed;
+    }
     const bool has_id = request.producer_id != kNoProducer.value();
     const bool has_epoch = request.producer_epoch != kNoProducerEpoch.value();
     if (context.version() >= kFirstWithProducer && has_id != has_epoch) {
         return ErrorCode::invalid_request;
-    }
-    if (!may_write(context, request)) {
-        return request.transactional_id ? ErrorCode::transactional_id_authorization_failed
-                                        : ErrorCode::cluster_authorization_failed;
     }
     if (!request.transactional_id) return ErrorCode::none;
     if (request.transactional_id->empty()) return ErrorCode::invalid_request;

@@ -46,8 +46,10 @@ bool names(const protocol::DelegationTokenRecord& token, const std::string& who)
 bool concerns(const Context& context, const protocol::DelegationTokenRecord& token) {
     return names(token, context.session.identity) ||
            (context.access().authorizer() != nullptr &&
-            (context.may(Operation::describe, ResourceType::delegation_token, token.token_id) ||
-             context.may(Operation::describe_tokens, ResourceType::user, token.owner)));
+            (context.may(Operation::describe, ResourceType::delegation_token, token.token_id,
+                         Audited::if_allowed) ||
+             context.may(Operation::describe_tokens, ResourceType::user, token.owner,
+                         Audited::if_allowed)));
 }
 
 /// As in Kafka, `owners` matches requesters and renewers too.

@@ -54,8 +54,9 @@ void log_deletions(const Context& context, const protocol::DeleteTopicsResponse&
 /// Trap 23: what a new topic is like is told to who may see its settings.
 void hide_details(const Context& context, protocol::CreateTopicsResponse& response) {
     for (auto& result : response.topics) {
-        const bool may_see = context.may(security::Operation::describe_configs,
-                                         security::ResourceType::topic, result.name);
+        const bool may_see =
+            context.may(security::Operation::describe_configs, security::ResourceType::topic,
+                        result.name, Audited::never);
         if (!result.configs) result.configs.emplace();
         if (result.error_code != 0 || may_see) continue;
         result.topic_config_error_code = to_wire(ErrorCode::topic_authorization_failed);

@@ -60,8 +60,9 @@ Task<Result<Described>> describe_at_coordinator(Context context, std::string id)
     co_return co_await std::move(asking);
 }
 
-bool may_see(const Context& context, std::string_view id) {
-    return context.may(security::Operation::describe, security::ResourceType::transactional_id, id);
+bool may_see(const Context& context, std::string_view id, Audited audited = Audited::always) {
+    return context.may(security::Operation::describe, security::ResourceType::transactional_id, id,
+                       audited);
 }
 
 Task<DescribeTransactionsResponse::TransactionState> describe_one(Context context, std::string id) {
@@ -73,7 +74,13 @@ Task<DescribeTransactionsResponse::TransactionState> describe_one(Context contex
     if (!may_see(context, id)) co_return refused;
     auto describing = describe_at_coordinator(context, id);
     Result<Described> described = co_await std::move(describing);
-    if (described) co_return std::move(described->front());
+    if (described) {
+        std::erase_if(described->front().topics, [&context](const auto& one) {
+            return !context.may(security::Operation::describe, security::ResourceType::topic,
+                                one.topic, Audited::never);
+        });
+        co_return std::move(described->front());
+    }
     refused.error_code = to_wire(coordinator::coordinator_error(described.error().code));
     co_return refused;
 }
@@ -113,7 +120,7 @@ Task<ListTransactionsResponse> handle_list_transactions(Context context,
         }
         for (const auto& one : *some) {
             if (wanted && !wanted->matches(one.transactional_id)) continue;
-            if (!may_see(context, one.transactional_id)) continue;
+            if (!may_see(context, one.transactional_id, Audited::never)) continue;
             response.transaction_states.push_back(one);
         }
     }
@@ -187,8 +194,9 @@ Task<DescribeProducersResponse> handle_describe_producers(Context context,
 
 Task<WriteTxnMarkersResponse> handle_write_txn_markers(Context context,
                                                        WriteTxnMarkersRequest request) {
-    const bool allowed = context.may_cluster(security::Operation::cluster_action) ||
-                         context.may_cluster(security::Operation::alter);
+    const bool allowed =
+        context.may_cluster(security::Operation::cluster_action, Audited::if_allowed) ||
+        context.may_cluster(security::Operation::alter);
     if (!allowed) {
         co_return controller::refuse(request,
                                      controller::not_authorized(security::ResourceType::cluster));

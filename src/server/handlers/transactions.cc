@@ -3,6 +3,7 @@
 // InitProducerId, with which it begins, stands in producer_ids.cc. What is decided where:
 // coordinator/transaction_rules.h.
 #include "broker/group_coordinators.h"
+#include "broker/topic_config.h"
 #include "coordinator/java_string.h"
 #include "coordinator/transaction_rules.h"
 #include "server/handlers/common.h"
@@ -57,7 +58,8 @@ TransactionResult result_of(const Transaction& asked, CodeOf code_of) {
 
 /// Brokers ask for producers that they have asked already.
 bool may_write(const Context& context, const std::string& topic) {
-    return context.version() >= kFirstOfBrokers ||
+    if (context.version() >= kFirstOfBrokers) return true;
+    return !broker::is_internal_topic(topic) &&
            context.may(security::Operation::write, security::ResourceType::topic, topic);
 }
 
