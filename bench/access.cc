@@ -3,6 +3,7 @@
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 
+#include "audit/queue.h"
 #include "security/authorizer.h"
 
 namespace ottla::security {
@@ -32,6 +33,33 @@ void allows(benchmark::State& state) {
     }
 }
 BENCHMARK(allows)->Arg(100)->Arg(10'000)->Arg(100'000);
+
+/// The worst case of the index: all rules are prefixes of the one who asks, for a range of addresses.
+/// With `range(0)` the audit log counts each decision too.
+void allows_among_own_rules(benchmark::State& state) {
+    constexpr size_t kRules = 10'000;
+    const Actor actor{"User:service", "10.0.0.7"};
+    Authorizer authorizer{{.super_users = {"User:admin"}}};
+    std::vector<std::string> topics;
+    for (size_t i = 0; i < kRules; ++i) {
+        authorizer.add({ResourceType::topic, fmt::format("orders.{}.", i), PatternType::prefixed,
+                        "User:service", "10.0.0.0/8", Operation::write, Effect::allow});
+        if (i % 100 == 37) topics.push_back(fmt::format("orders.{}.eu", i));
+    }
+    Counter dropped;
+    audit::Queue queue({.bytes = 1U << 20U, .window_ms = 60'000}, dropped);
+    audit::Decision decision{
+        .actor = actor, .operation = Operation::write, .type = ResourceType::topic};
+    size_t next = 0;
+    for (auto _ : state) {
+        decision.resource = topics[next++ % topics.size()];
+        decision.allowed =
+            authorizer.allows(actor, decision.operation, decision.type, decision.resource);
+        if (state.range(0) != 0) queue.record(decision, &authorizer, WallTime{0});
+        benchmark::DoNotOptimize(decision);
+    }
+}
+BENCHMARK(allows_among_own_rules)->ArgName("audited")->Arg(0)->Arg(1);
 
 }  // namespace
 }  // namespace ottla::security
