@@ -78,7 +78,7 @@ std::string table_heading(std::string_view column) {
 }
 
 bool is_readable(std::string_view text) {
-    for (text.remove_prefix(plain_run(text)); !text.empty(); text.remove_prefix(plain_run(text))) {
+    while (!text.empty()) {
         const auto first = static_cast<uint8_t>(text.front());
         const bool blank = first == '\n' || first == '\r' || first == '\t';
         const size_t length = utf8_length(text);
