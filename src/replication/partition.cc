@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "storage/log/producer_recovery.h"
 #include "storage/segment/producer_state.h"
 
 namespace ottla::replication {
@@ -119,6 +120,14 @@ bool hides_log_start(ErrorCode code) {
            code == ErrorCode::record_list_too_large;
 }
 
+/// The reason for a refusal may pass before the next batch of the same producer arrives.
+void keep_its_turn(storage::Log& log, const Buffer& records) {
+    const Result<BatchView> batch = parse_batch(records.span());
+    if (!batch || batch->is_transactional()) return;
+    const auto checked = log.producers().check(storage::producer_batch(*batch));
+    if (checked && !*checked) log.note_refused(*batch);
+}
+
 }  // namespace
 
 AppendRefusal Partition::refusal(Error error) const {
@@ -141,6 +150,7 @@ std::expected<Appended, AppendRefusal> Partition::append_as_leader(const AppendA
                                                                    WallTime now,
                                                                    Codecs& codecs) {
     if (auto possible = check_append(ask.acks); !possible) {
+        if (ask.records && !gate_.is_closed()) keep_its_turn(log_, *ask.records);
         return std::unexpected(std::move(possible).error());
     }
     ProduceRules rules = config_.rules;

@@ -12,7 +12,7 @@ import record_codecs
 from wire import CASTAGNOLI, Wire, crc32c, record, seal
 
 SEED = int(os.environ.get("OTTLA_SEED", "0")) or int.from_bytes(os.urandom(4), "big")
-KAFKA_STORAGE_ERROR, OUT_OF_ORDER = 56, 45
+KAFKA_STORAGE_ERROR = 56
 HEADER = struct.Struct(">qiibIhiqqqhii")  # of a batch: base offset, length, leader epoch, .. record count
 PAUSE_SECONDS = 0.02
 SILENCE_SECONDS = 30
@@ -257,7 +257,7 @@ class Writer:
         for (error, base), (number, _, found) in zip(answers, self.pending):
             if error == 0:
                 self.ledger.note(self.ledger.acknowledged, base, found)
-            elif error != KAFKA_STORAGE_ERROR and not (error == OUT_OF_ORDER and self.idempotent):
+            elif error != KAFKA_STORAGE_ERROR:
                 raise Problem(f"{self.ledger.name}: batch {number} of {self.name} answers {error}")
             elif not self.idempotent:
                 self.ledger.refused.add((self.name, number))

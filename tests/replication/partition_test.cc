@@ -129,6 +129,24 @@ TEST_F(PartitionTest, AFetchThatSawAnotherEndIsNotParked) {
     EXPECT_FALSE(Parked(*this, FetchIsolation::high_watermark, Offset{0}).is_parked);
 }
 
+TEST_F(PartitionTest, ABatchThatCameBeforeTheLeadershipIsNotOvertaken) {
+    const auto send = [this](int32_t sequence) {
+        BatchOptions options;
+        options.producer_id = ProducerId{7};
+        options.producer_epoch = ProducerEpoch{0};
+        options.base_sequence = sequence;
+        const AppendAsk ask{.records = storage::test::make_batch(bench.codecs, "a", options)};
+        const auto appended = partition->append_as_leader(ask, WallTime{1000}, bench.codecs);
+        return appended ? ErrorCode::none : appended.error().error.code;
+    };
+    partition->apply(led_by(kOther, 1));
+    EXPECT_EQ(send(0), ErrorCode::not_leader_or_follower);
+    EXPECT_EQ(send(1), ErrorCode::not_leader_or_follower);
+    partition->apply(led_by(kSelf, 2));
+    EXPECT_EQ(send(2), ErrorCode::kafka_storage_error);
+    for (const int32_t sequence : {0, 1, 2}) EXPECT_EQ(send(sequence), ErrorCode::none);
+}
+
 TEST_F(PartitionTest, ALostLeadershipWakesEveryFetch) {
     partition->apply(led_by(kSelf, 1));
     Parked follower(*this, FetchIsolation::log_end, Offset{0});

@@ -308,12 +308,16 @@ Task<> LogDriver::append_bytes(Buffer batch, bool out_of_sequence) {
     const Result<storage::AppendResult> result = log_->append(request);
     if (!result) {
         const ErrorCode code = result.error().code;
+        // Behind a batch that found no space, the answer is a retriable one.
+        const bool is_sequence_error =
+            code == ErrorCode::out_of_order_sequence_number ||
+            (code == ErrorCode::kafka_storage_error && !log_->is_offline());
         if (code == ErrorCode::would_block) {
             co_await store_.wait_for_room(log_->log_dir());
         } else if (code == ErrorCode::no_space && world_.may_be_full) {
             ++world_.refused;
             static_cast<void>(co_await ports_.runtime.sleep_for(kMillisecond * 10));
-        } else if (code == ErrorCode::out_of_order_sequence_number && out_of_sequence) {
+        } else if (out_of_sequence && is_sequence_error) {
             ++world_.refused;
         } else {
             is_fatal(result.error(), "append");

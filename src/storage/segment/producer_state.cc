@@ -88,7 +88,9 @@ Result<std::optional<DuplicateBatch>> ProducerState::check(const ProducerBatch& 
                         producer.epoch.value(), batch.epoch.value()));
     }
     if (batch.first_sequence == kNoSequence) return std::nullopt;
-    TRY(const auto duplicate, check_sequence(producer, batch));
+    auto sequence = check_sequence(producer, batch);
+    if (!sequence) TRY_STATUS(check_first(batch));
+    TRY(const auto duplicate, std::move(sequence));
     if (!duplicate && producer.transaction_start && !batch.transactional) {
         return fail(ErrorCode::invalid_txn_state,
                     fmt::format("producer {} has an open transaction, the batch belongs to none",
@@ -147,7 +149,9 @@ Status ProducerState::check_marker(const TransactionMarker& marker) const {
 }
 
 /// Of a producer without batches here: they expired, or were deleted. Any sequence is accepted (trap 35),
-/// unless it jumps a queue.
+/// unless it was sent behind a refused batch. That is a retriable error outside transactions: at
+/// OUT_OF_ORDER_SEQUENCE_NUMBER librdkafka takes a new epoch, and then stores again whatever is unacknowledged in its
+/// other partitions.
 Result<std::optional<DuplicateBatch>> ProducerState::check_first(const ProducerBatch& batch) const {
     const auto refused = std::ranges::find(refused_, batch.producer, &Refused::producer);
     if (refused == refused_.end() || refused->epoch != batch.epoch) return std::nullopt;
@@ -156,7 +160,8 @@ Result<std::optional<DuplicateBatch>> ProducerState::check_first(const ProducerB
         sequence_before(std::max(refused->first_sequence, 0), std::max(batch.first_sequence, 0));
     if (earlier_by <= kMaxSequence / 2) return std::nullopt;
     return fail(
-        ErrorCode::out_of_order_sequence_number,
+        batch.transactional ? ErrorCode::out_of_order_sequence_number
+                            : ErrorCode::kafka_storage_error,
         fmt::format("producer {} epoch {}: sequence {} was refused and has to come first, the "
                     "batch has {}",
                     batch.producer.value(), batch.epoch.value(), refused->first_sequence,

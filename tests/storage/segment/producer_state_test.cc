@@ -90,7 +90,7 @@ TEST(ProducerState, AnUnknownProducerMayStartAnywhere) {
 TEST(ProducerState, WhatWasRefusedForWantOfSpaceComesBeforeWhatWasSentBehindIt) {
     ProducerState state;
     state.refused(batch(0, 5, 0));
-    EXPECT_EQ(state.check(batch(5, 5, 0)).error().code, ErrorCode::out_of_order_sequence_number);
+    EXPECT_EQ(state.check(batch(5, 5, 0)).error().code, ErrorCode::kafka_storage_error);
     EXPECT_EQ(state.check(batch(0, 5, 0)), std::nullopt);
     // Its client gave up and begins again.
     EXPECT_EQ(state.check(batch(0, 1, 0, 1)), std::nullopt);
@@ -98,6 +98,16 @@ TEST(ProducerState, WhatWasRefusedForWantOfSpaceComesBeforeWhatWasSentBehindIt) 
     EXPECT_EQ(state.check(batch(5, 5, 0)), std::nullopt);
     state.clear();
     EXPECT_EQ(state.check(batch(1234, 1, 0)), std::nullopt);
+}
+
+TEST(ProducerState, WhatFollowsARefusedBatchIsToldToRetryAndWhatPrecedesItIsTaken) {
+    ProducerState state;
+    state.refused(batch(5, 5, 0));
+    EXPECT_EQ(state.check(batch(0, 5, 0)), std::nullopt);
+    state.appended(batch(0, 5, 0));
+    EXPECT_EQ(state.check(batch(10, 5, 0)).error().code, ErrorCode::out_of_order_sequence_number);
+    state.refused(batch(5, 5, 0));
+    EXPECT_EQ(state.check(batch(10, 5, 0)).error().code, ErrorCode::kafka_storage_error);
 }
 
 TEST(ProducerState, SnapshotKeepsOneBatchAndOlderOnesCompleteTheWindow) {
