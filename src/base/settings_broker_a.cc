@@ -43,7 +43,8 @@ constexpr Setting kRows[] = {
      {},
      "ottla.shards says how many threads there are."},
     {"broker.heartbeat.interval.ms", int32, "2000", "", kStatic,
-     "How often a broker tells the controllers that it lives; the active one at least every 100 ms."},
+     "How often a broker tells the controllers that it lives; the active one at least every 100 "
+     "ms."},
     {"broker.id", int32, "-1", "", kStatic, "The older name of node.id."},
     {"broker.rack", string, kUnset, "", kStatic, "Rack of this node, as metadata tells it."},
     {"broker.session.timeout.ms", int32, "9000", "", kStatic,
@@ -90,7 +91,8 @@ constexpr Setting kRows[] = {
     {"controller.quorum.fetch.max.bytes", int32, "1048576", "1..", kStatic, {}},
     {"controller.quorum.fetch.snapshot.max.bytes", int32, "1048576", "1..", kStatic, {}},
     {"controller.quorum.fetch.timeout.ms", int32, "2000", "0..", kStatic,
-     "A leader of the metadata quorum that is silent for so long is replaced."},
+     "A leader of the metadata quorum that is silent for so long is replaced; one that has "
+     "answered regularly, after about a third of it."},
     {"controller.quorum.request.timeout.ms", int32, "2000", "0..", kStatic,
      "How long controllers wait for each other's answers."},
     {"controller.quorum.retry.backoff.ms", int32, "20", "0..", kStatic,

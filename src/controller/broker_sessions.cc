@@ -12,11 +12,6 @@ using namespace std::chrono_literals;
 constexpr Duration kReconnect = 200ms;
 /// Who beats more seldom connects again when its next heartbeat is due, as Apache Kafka's brokers do.
 constexpr Duration kSeldom = 1s;
-/// So many have to be missed, at the broker's own rhythm.
-constexpr int kMissedBeats = 6;
-constexpr Duration kShortestPatience = 500ms;
-/// Fewer pauses are no rhythm yet.
-constexpr int kFirstPauses = 10;
 /// For the first heartbeats to a controller that took office. Brokers hear of it by the metadata log.
 constexpr Duration kFirstCall = 1s;
 /// By then Apache Kafka's brokers have called too, which beat every two seconds.
@@ -46,8 +41,9 @@ void BrokerSessions::advance(Instant now) {
     seen_ = now;
 }
 
-void BrokerSessions::begin_term(const metadata::MetadataImage& image) {
+void BrokerSessions::begin_term(const metadata::MetadataImage& image, BrokerId silent_leader) {
     term_began_ = now_;
+    silent_leader_ = silent_leader;
     std::erase_if(sessions_, [&image](const auto& one) {
         const metadata::Broker* const known = image.broker(one.first);
         return known == nullptr || known->epoch != one.second.epoch;
@@ -58,19 +54,9 @@ void BrokerSessions::begin_term(const metadata::MetadataImage& image) {
     }
 }
 
-void BrokerSessions::learn_rhythm(Session& session, Duration pause) const {
-    constexpr int kMemory = 64;
-    // Who was away for long is not slow for that; if it is, it will soon be known.
-    const bool is_known = session.pauses >= kFirstPauses;
-    const Duration most = is_known ? 2 * std::max(session.rhythm, kTurn) : kNever.since_start;
-    session.rhythm = std::max(std::min({pause, most, session_ / kMissedBeats}),
-                              session.rhythm - session.rhythm / kMemory);
-    session.pauses = std::min(session.pauses + 1, kFirstPauses);
-}
-
 void BrokerSessions::heard(BrokerId id, BrokerEpoch epoch, const Sign& sign) {
     Session& session = of(id, epoch);
-    if (session.heard) learn_rhythm(session, now_ - *session.heard);
+    if (session.heard) session.rhythm.learn(now_ - *session.heard, session_);
     session.heard = now_;
     session.closed.reset();
     session.last = sign;
@@ -93,8 +79,7 @@ void BrokerSessions::reconnected(BrokerId id, BrokerEpoch epoch, Instant connect
 }
 
 Duration BrokerSessions::patience_with(const Session& session) const {
-    const bool has_rhythm = session.heard && session.pauses >= kFirstPauses;
-    if (has_rhythm) return std::clamp(kMissedBeats * session.rhythm, kShortestPatience, session_);
+    if (session.heard && session.rhythm.is_known()) return session.rhythm.timeout(session_);
     return session.calls_everybody ? kFirstCall : session_;
 }
 
@@ -119,8 +104,11 @@ bool BrokerSessions::is_silent(const metadata::Broker& broker) const {
     if (now_ - last >= session_) return true;
     if (session == nullptr) return false;
     const Duration patience = patience_with(*session);
-    const Duration reconnect = session->rhythm >= kSeldom ? patience : kReconnect;
+    const Duration reconnect = session->rhythm.interval() >= kSeldom ? patience : kReconnect;
     if (session->closed && now_ - std::max(*session->closed, term_began_) >= reconnect) return true;
+    if (broker.id == silent_leader_ && session->calls_everybody && !session->heard) {
+        return now_ - last >= kReconnect && is_another_heard(broker.id, last);
+    }
     return now_ - last >= patience && is_another_heard(broker.id, last + patience / 2);
 }
 

@@ -22,6 +22,7 @@
 #include <map>
 #include <optional>
 
+#include "base/rhythm.h"
 #include "metadata/image.h"
 #include "ottla/types.h"
 
@@ -35,8 +36,9 @@ public:
     static constexpr Duration kTurn = std::chrono::milliseconds(100);
     /// Everything else is about that moment. Never goes back.
     void advance(Instant now);
-    /// This controller takes office.
-    void begin_term(const metadata::MetadataImage& image);
+    /// This controller takes office. `silent_leader` led the quorum until it fell silent: its broker has had its timeout
+    /// already, and gets no more time to call than the others need.
+    void begin_term(const metadata::MetadataImage& image, BrokerId silent_leader = kNoBroker);
 
     /// What a heartbeat says of its broker.
     struct Sign {
@@ -81,9 +83,7 @@ private:
         std::optional<Instant> closed;
         std::optional<Instant> leaving;
         Sign last;
-        /// The longest pause between two heartbeats, forgotten slowly, and how many there were.
-        Duration rhythm{};
-        int pauses = 0;
+        Rhythm rhythm;
         /// It called this controller when another one was in office, as ours do: it will call at once when this one is.
         bool calls_everybody = false;
         /// Behind the records that took leadership from it.
@@ -92,7 +92,6 @@ private:
     /// Null: nothing was heard of this incarnation.
     [[nodiscard]] const Session* find(const metadata::Broker& broker) const;
     Session& of(BrokerId id, BrokerEpoch epoch);
-    void learn_rhythm(Session& session, Duration pause) const;
     /// How long it may say nothing while others do.
     [[nodiscard]] Duration patience_with(const Session& session) const;
     [[nodiscard]] bool is_another_heard(BrokerId id, Instant since) const;
@@ -102,6 +101,7 @@ private:
     Instant seen_{};
     Instant now_{};
     Instant term_began_{};
+    BrokerId silent_leader_ = kNoBroker;
     std::map<BrokerId, Session> sessions_;
 };
 

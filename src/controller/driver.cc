@@ -136,7 +136,7 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
     controller_.load(*published_);
     const Instant now = ports_.runtime.now();
     controller_.sessions().advance(now);
-    controller_.sessions().begin_term(*published_);
+    controller_.sessions().begin_term(*published_, raft_->raft().silent_leader());
     upkeep_.begin_term(now);
     std::vector<protocol::MetadataRecord> records = controller_.activate(options_.bootstrap);
     if (!records.empty()) CO_TRY_STATUS(add_first_users(records));

@@ -21,6 +21,8 @@ using protocol::ApiKey;
 
 /// Between two attempts, unless the leadership changes first.
 constexpr Duration kAskAgain = 50ms;
+/// Also how long a stop may wait for a controller that does not answer.
+constexpr Duration kConnectLimit = 2s;
 constexpr int16_t kEnvelopeVersion = 0;
 constexpr int16_t kPrincipalVersion = 0;
 
@@ -135,39 +137,58 @@ Task<> ControllerChannel::wait_for_news(Instant deadline) {
     (void)co_await with_deadline(runtime_, news, std::min(deadline, runtime_.now() + kAskAgain));
 }
 
+/// One attempt, which goes on when whoever asked has gone.
+struct ControllerChannel::Call {
+    Call(Runtime& runtime, BrokerId to) : controller(to), ended(runtime) {}
+    const BrokerId controller;
+    Event ended;
+    bool is_sent = false;
+    bool is_abandoned = false;
+    std::optional<Attempt> outcome;
+};
+
 Task<ControllerChannel::Attempt> ControllerChannel::try_once(ControllerAsk ask,
                                                              BrokerId controller,
                                                              Instant deadline) {
-    if (controller == self_) co_return co_await ask_here(std::move(ask), deadline);
-    co_return co_await ask_remote(std::move(ask), controller, deadline);
-}
-
-/// A request to the controller of this process, which goes on when whoever asked has gone.
-struct ControllerChannel::LocalCall {
-    explicit LocalCall(Runtime& runtime) : answered(runtime) {}
-    Event answered;
-    std::optional<Result<Buffer>> answer;
-};
-
-Task<> ControllerChannel::carry_out(std::shared_ptr<LocalCall> call, ControllerAsk ask) {
-    const Gate::Pass inside = inside_.enter();
-    call->answer = co_await quorum_.answer_here(std::move(ask));
-    call->answered.notify_all();
-}
-
-Task<ControllerChannel::Attempt> ControllerChannel::ask_here(ControllerAsk ask, Instant deadline) {
-    const bool twice_is_once = !is_forwarded(ask.key);
-    const auto call = std::make_shared<LocalCall>(runtime_);
-    runtime_.spawn(carry_out(call, std::move(ask)));
-    while (!call->answer) {
-        auto answering = call->answered.wait();
-        const Status answered = co_await with_deadline(runtime_, answering, deadline);
-        if (answered || call->answer) continue;
-        co_return Attempt{fail(ErrorCode::request_timed_out,
-                               "the controller has not committed the request, and still may"),
-                          false};
+    const bool twice_is_once = !is_forwarded(ask.key) || ask.asker.is_this_process;
+    const bool is_here = controller == self_;
+    const auto call = std::make_shared<Call>(runtime_, controller);
+    runtime_.spawn(carry_out(call, std::move(ask), deadline));
+    while (!call->outcome) {
+        const BrokerId active = quorum_.active_controller();
+        const bool is_replaced = active != controller && active != kNoBroker;
+        // A connection keeps the deadline by itself, and this node's controller answers when it is replaced.
+        call->is_abandoned = is_here ? runtime_.now() >= deadline : is_replaced;
+        if (call->is_abandoned) {
+            co_return Attempt{fail(ErrorCode::request_timed_out,
+                                   "the controller has not committed the request, and still may"),
+                              !is_here && (twice_is_once || !call->is_sent)};
+        }
+        auto ended = call->ended.wait();
+        if (is_here) {
+            (void)co_await with_deadline(runtime_, ended, deadline);
+        } else {
+            auto news = changed_.wait();
+            (void)co_await when_any(ended, news);
+        }
     }
-    Attempt attempt{*std::move(call->answer), false};
+    co_return *std::move(call->outcome);
+}
+
+Task<> ControllerChannel::carry_out(std::shared_ptr<Call> call,
+                                    ControllerAsk ask,
+                                    Instant deadline) {
+    const Gate::Pass inside = inside_.enter();
+    auto asking = call->controller == self_ ? ask_here(std::move(ask))
+                                            : ask_remote(*call, std::move(ask), deadline);
+    call->outcome = co_await std::move(asking);
+    call->ended.notify_all();
+}
+
+Task<ControllerChannel::Attempt> ControllerChannel::ask_here(ControllerAsk ask) {
+    const bool twice_is_once = !is_forwarded(ask.key);
+    Result<Buffer> answer = co_await quorum_.answer_here(std::move(ask));
+    Attempt attempt{std::move(answer), false};
     if (attempt.answer) co_return attempt;
     const ErrorCode code = attempt.answer.error().code;
     attempt.again = code == ErrorCode::not_controller ||
@@ -175,12 +196,15 @@ Task<ControllerChannel::Attempt> ControllerChannel::ask_here(ControllerAsk ask, 
     co_return attempt;
 }
 
-Task<ControllerChannel::Attempt> ControllerChannel::ask_remote(ControllerAsk ask,
-                                                               BrokerId controller,
+Task<ControllerChannel::Attempt> ControllerChannel::ask_remote(Call& call,
+                                                               ControllerAsk ask,
                                                                Instant deadline) {
-    auto reaching = peers_.reach({PeerRole::controller, controller}, deadline);
+    auto reaching = peers_.reach({PeerRole::controller, call.controller},
+                                 std::min(deadline, runtime_.now() + kConnectLimit));
     const Result<client::Connection*> reached = co_await std::move(reaching);
     if (!reached) co_return Attempt{std::unexpected(reached.error()), true};
+    if (call.is_abandoned) co_return Attempt{fail(ErrorCode::cancelled), false};
+    call.is_sent = true;
     client::Connection& connection = **reached;
     const bool is_own = ask.asker.is_this_process;
     if (is_forwarded(ask.key) && !is_own) {

@@ -9,7 +9,8 @@
 // A request is sent again, until its deadline, after not_controller and when it surely never arrived. When
 // the connection broke while the controller had it, only a broker's own requests are repeated (they name
 // their incarnation or epoch, so that twice is once); of a client's request nobody can tell then whether it
-// was carried out: request_timed_out, as any broker answers that ran out of time.
+// was carried out: request_timed_out, as any broker answers that ran out of time. The same holds when another
+// controller is elected meanwhile: one that is paused or cut off is not waited for.
 //
 // Belongs to shard 0. Close it before it dies (simulation excepted).
 #pragma once
@@ -55,10 +56,10 @@ private:
         bool again = false;
     };
     Task<Attempt> try_once(controller::ControllerAsk ask, BrokerId controller, Instant deadline);
-    struct LocalCall;
-    Task<> carry_out(std::shared_ptr<LocalCall> call, controller::ControllerAsk ask);
-    Task<Attempt> ask_here(controller::ControllerAsk ask, Instant deadline);
-    Task<Attempt> ask_remote(controller::ControllerAsk ask, BrokerId controller, Instant deadline);
+    struct Call;
+    Task<> carry_out(std::shared_ptr<Call> call, controller::ControllerAsk ask, Instant deadline);
+    Task<Attempt> ask_here(controller::ControllerAsk ask);
+    Task<Attempt> ask_remote(Call& call, controller::ControllerAsk ask, Instant deadline);
     /// A client's request, in an envelope.
     static Task<Attempt> forward(client::Connection& connection,
                                  controller::ControllerAsk ask,

@@ -227,6 +227,8 @@ Task<Result<Reply>> RaftDriver::change_voters(VoterRequest request) {
     if (end && waits) {
         const Proposed change{*end, raft_.epoch()};
         done = co_await wait_committed(change, deadline);
+        // A leader that removes itself resigns with the commit, before that is applied.
+        if (raft_.epoch() == change.epoch && raft_.high_watermark() >= change.end) done = Status();
     }
     VoterAnswer answer;
     answer.leader = raft_.known_leader();
@@ -277,7 +279,9 @@ Task<Status> RaftDriver::catch_up(Instant deadline) {
     const Gate::Pass inside = gate_.enter();
     Offset committed = kNoOffset;
     while (inside && !stopped() && committed == kNoOffset) {
-        auto asking = committed_in_quorum(deadline);
+        // A leader that does not answer has a successor long before the deadline.
+        const Instant limit = ports_.runtime.now() + options_.timeouts.request;
+        auto asking = committed_in_quorum(std::min(deadline, limit));
         committed = co_await std::move(asking);
         if (committed != kNoOffset) break;
         if (ports_.runtime.now() >= deadline) {

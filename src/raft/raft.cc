@@ -49,9 +49,7 @@ Result<Raft> Raft::create(RaftStart start) {
 void Raft::tick(Instant now, WallTime wall) {
     pass(now);
     if (!has_begun_) begin();
-    if (std::exchange(was_writing_, false) && role_ == Role::follower) {
-        deadline_ = std::max(deadline_, now_ + timeouts_.fetch + turn());
-    }
+    allow_for_own_delays();
     const bool needs_nobody = is_sole_voter() && !is_leader() && role_ != Role::follower;
     if (needs_nobody) {
         lead(wall);
@@ -79,6 +77,9 @@ Instant Raft::next_deadline() const {
     if (is_sole_voter() && role_ != Role::follower) return is_leader() ? kNever : now_;
     Instant next = contacts_.next_free(now_);
     if (is_leader()) return std::min({next, next_announcement_, deadline_});
+    // Often enough to notice when this process itself did not run.
+    if (role_ == Role::follower && rhythm_.is_known())
+        next = std::min(next, now_ + 2 * fetch_wait());
     const bool stands = role_ != Role::unattached || may_stand();
     return stands ? std::min(next, deadline_) : next;
 }

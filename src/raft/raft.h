@@ -23,7 +23,8 @@
 // and from everywhere to follower, when somebody else leads; to unattached, when a newer epoch has begun. A sole voter
 // needs nobody: it takes the next epoch and leads it in one step. Who does not vote follows, and never stands.
 // Followers fetch; a fetch says what is durable there, and so commits. A follower whose leader hangs up or is silent
-// stands for election; who comes first is a matter of turns, so that votes are rarely split.
+// stands for election; who comes first is a matter of turns, so that votes are rarely split. How long a silence may last
+// is learned from the intervals between the leader's answers (base/rhythm.h, docs/adr/0088).
 //
 // Invariants, checked here where one node can see them. The epoch never goes back, and there is one vote in each. A
 // leader led no epoch before this process took it. The first batch of an epoch is its LeaderChange record; the high
@@ -40,6 +41,7 @@
 #include <string>
 #include <vector>
 
+#include "base/rhythm.h"
 #include "ottla/buffer.h"
 #include "ottla/result.h"
 #include "ottla/types.h"
@@ -185,6 +187,8 @@ public:
     /// Never this node unless it leads.
     [[nodiscard]] BrokerId leader() const;
     [[nodiscard]] KnownLeader known_leader() const;
+    /// The last leader, if this node gave it up for its silence and has followed nobody since.
+    [[nodiscard]] BrokerId silent_leader() const { return silent_leader_; }
     /// Of the leader or a voter; nothing if nobody said.
     [[nodiscard]] std::optional<VoterEndpoint> endpoint_of(BrokerId id) const;
     [[nodiscard]] const QuorumState& quorum_state() const { return state_; }
@@ -252,6 +256,11 @@ private:
     void follow(const KnownLeader& leader);
     void lost_leader();
     void heard_leader();
+    void leader_timed_out();
+    void allow_for_own_delays();
+    [[nodiscard]] Duration fetch_wait() const;
+    [[nodiscard]] Duration leader_timeout() const;
+    [[nodiscard]] bool is_suspected(const KnownLeader& leader) const;
     void fetch_from_leader();
     Status fetched(const FetchRequest& asked, const FetchAnswer& answer);
     Status replicate(const std::vector<Buffer>& batches, Offset high_watermark);
@@ -313,6 +322,11 @@ private:
     std::vector<VoterKey> untold_;
     /// Follower: the leader answered the last fetch.
     bool hears_leader_ = false;
+    /// Its last answer, and how regularly leaders have answered so far.
+    std::optional<Instant> leader_heard_;
+    Rhythm rhythm_;
+    BrokerId silent_leader_ = kNoBroker;
+    Instant last_tick_;
     /// Elections and lost leaders since this node last heard one.
     int troubles_ = 0;
     /// It had none when somebody showed one.

@@ -61,12 +61,7 @@ void Raft::time_is_up() {
         case Role::candidate:
         case Role::prospective: lose_round(); break;
         case Role::follower:
-            if (hears_leader_) {
-                note(fmt::format("node {}, which leads the metadata quorum, was silent for {} ms",
-                                 state_.leader.value(),
-                                 timeouts_.fetch / std::chrono::milliseconds(1)));
-            }
-            hears_leader_ = false;
+            if (hears_leader_) leader_timed_out();
             // Who has no vote (any more) looks for another leader, which somebody else may have elected.
             if (may_stand()) {
                 become_prospective();
@@ -90,6 +85,8 @@ void Raft::become_unattached(LeaderEpoch epoch) {
 void Raft::become_prospective() {
     become(Role::prospective, state_);
     ballot_ = Ballot(voters(), self_.id);
+    // Others give it up a moment later: a round that they refuse must not wait for its answer.
+    ballot_.unreachable(silent_leader_);
     deadline_ = now_ + election_timeout();
 }
 
@@ -97,6 +94,7 @@ void Raft::become_candidate() {
     leader_endpoints_.clear();
     become(Role::candidate, {LeaderEpoch{state_.epoch.value() + 1}, kNoBroker, self_});
     ballot_ = Ballot(voters(), self_.id);
+    ballot_.unreachable(silent_leader_);  // Nor does a split vote wait for it.
     deadline_ = now_ + election_timeout();
 }
 
@@ -191,7 +189,8 @@ VoteAnswer Raft::vote(Instant now, const VoteRequest& request) {
     return answer;
 }
 
-/// One after the other is asked for the log: who leads answers, and others say who does.
+/// One after the other is asked for the log: who leads answers, and others say who does. After a silence all
+/// are asked at once, or the search would wait for the silent one.
 void Raft::look_for_leader() {
     std::vector<std::pair<BrokerId, VoterEndpoint>> servers;
     for (const Voter& voter : voters().voters) {
@@ -202,14 +201,16 @@ void Raft::look_for_leader() {
         const BrokerId nobody{kNoBroker.value() - 1 - static_cast<int32_t>(i)};
         servers.emplace_back(nobody, bootstrap_servers_[i]);
     }
-    if (servers.empty()) return;
-    const auto& [id, where] = servers[next_server_ % servers.size()];
-    if (!contacts_.is_free(id, now_)) return;
     FetchRequest request;
     request.epoch = state_.epoch;
     request.replica = self_;
     request.log = {last_epoch(), log_end_};
-    output_.send.push_back({id, where, contacts_.ask(id), request});
+    for (size_t i = 0; i < servers.size(); ++i) {
+        const auto& [id, where] = servers[i];
+        const bool is_due = silent_leader_ != kNoBroker || i == next_server_ % servers.size();
+        if (!is_due || !contacts_.is_free(id, now_)) continue;
+        output_.send.push_back({id, where, contacts_.ask(id), request});
+    }
 }
 
 }  // namespace ottla::raft

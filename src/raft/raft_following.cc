@@ -51,6 +51,8 @@ void Raft::follow(const KnownLeader& leader) {
         return;
     }
     const VoterKey voted = leader.epoch == state_.epoch ? state_.voted : VoterKey{};
+    if (leader.epoch != state_.epoch || leader.id != state_.leader) leader_heard_.reset();
+    silent_leader_ = kNoBroker;
     leader_endpoints_ = leader.endpoints;
     become(Role::follower, {leader.epoch, leader.id, voted});
     deadline_ = now_ + timeouts_.fetch;
@@ -121,7 +123,46 @@ void Raft::lost_leader() {
 void Raft::heard_leader() {
     hears_leader_ = true;
     troubles_ = 0;
-    deadline_ = now_ + timeouts_.fetch + turn();
+    if (leader_heard_) rhythm_.learn(now_ - *leader_heard_, timeouts_.fetch);
+    leader_heard_ = now_;
+    deadline_ = now_ + leader_timeout() + turn();
+}
+
+void Raft::leader_timed_out() {
+    note(fmt::format("node {}, which leads the metadata quorum, was silent for {} ms",
+                     state_.leader.value(), leader_timeout() / std::chrono::milliseconds(1)));
+    hears_leader_ = false;
+    silent_leader_ = state_.leader;
+}
+
+/// A leader with nothing new answers after this time: its heartbeat.
+Duration Raft::fetch_wait() const {
+    const Duration wanted = std::clamp(timeouts_.fetch / 20, Rhythm::kBeat, kLongestWait);
+    return std::clamp<Duration>(timeouts_.fetch / 4, std::chrono::milliseconds(1), wanted);
+}
+
+Duration Raft::leader_timeout() const {
+    if (wanted_ || !rhythm_.is_known()) return timeouts_.fetch;
+    // An observer that looks for another leader disturbs nobody, and its broker has to call the next one in time.
+    const Duration limit = may_stand() ? timeouts_.fetch : timeouts_.fetch / 2;
+    return std::max(rhythm_.timeout(limit), timeouts_.fetch / 4);
+}
+
+/// Time that this node spent writing, or did not run, is no silence of the leader.
+void Raft::allow_for_own_delays() {
+    const Duration away = now_ - std::exchange(last_tick_, now_);
+    const bool was_paused = hears_leader_ && rhythm_.is_known() && away > 3 * fetch_wait();
+    const bool was_busy = std::exchange(was_writing_, false) || was_paused;
+    if (was_busy && role_ == Role::follower) {
+        deadline_ = std::max(deadline_, now_ + leader_timeout() + turn());
+    }
+}
+
+/// It fell silent a moment ago. That others still name it means nothing yet.
+bool Raft::is_suspected(const KnownLeader& leader) const {
+    return silent_leader_ != kNoBroker && leader.id == silent_leader_ &&
+           leader.id == state_.leader && leader.epoch == state_.epoch && leader_heard_ &&
+           now_ < *leader_heard_ + 2 * timeouts_.fetch;
 }
 
 void Raft::fetch_from_leader() {
@@ -146,7 +187,7 @@ void Raft::fetch_from_leader() {
     request.replica = self_;
     request.log = {last_epoch(), log_end_};
     request.high_watermark = high_watermark_;
-    request.max_wait = std::min(kLongestWait, timeouts_.fetch / 4);
+    request.max_wait = fetch_wait();
     send(state_.leader, request);
 }
 
@@ -158,7 +199,11 @@ Status Raft::answered(Instant now, const Outgoing& asked, const Result<Reply>& r
     const bool helps = answer != nullptr && answer->error == ErrorCode::none &&
                        (role_ != Role::unattached || answer->leader.id != kNoBroker);
     const bool is_current = contacts_.answered(asked.to, asked.serial, helps, now_);
-    if (answer != nullptr) learn(answer->leader);
+    if (answer != nullptr && !is_suspected(answer->leader)) {
+        learn(answer->leader);
+    } else if (helps && std::holds_alternative<FetchRequest>(asked.request)) {
+        follow({state_.leader, state_.epoch, leader_endpoints_});  // It was only late.
+    }
     if (const auto* const vote = std::get_if<VoteRequest>(&asked.request)) {
         const VoteAnswer unknown{{ErrorCode::unsupported_version, {}}, false};
         const bool is_unknown = !reply && reply.error().code == ErrorCode::unsupported_version;
@@ -200,14 +245,14 @@ Status Raft::fetched(const FetchRequest& asked, const FetchAnswer& answer) {
     // An answer that was overtaken speaks of a log that is no more.
     if (role_ != Role::follower || asked.epoch != state_.epoch || asked.log.end != log_end_)
         return {};
-    heard_leader();
-    if (answer.diverging) return truncate(where_logs_part(*answer.diverging));
     if (answer.snapshot) {
         const bool is_ahead = answer.snapshot->end > std::max(high_watermark_, snapshot_.end);
         if (is_ahead) wanted_ = *answer.snapshot;
         pieces_ = {};
-        return {};
     }
+    heard_leader();
+    if (answer.diverging) return truncate(where_logs_part(*answer.diverging));
+    if (answer.snapshot) return {};
     return replicate(answer.batches, answer.high_watermark);
 }
 

@@ -69,6 +69,7 @@ void Raft::lead(WallTime wall) {
 void Raft::resign(Instant now) {
     pass(now);
     if (!is_leader()) return;
+    silent_leader_ = kNoBroker;
     if (is_sole_voter()) {
         become(Role::unattached, state_);
         return;
