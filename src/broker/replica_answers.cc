@@ -61,6 +61,8 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     const bool is_current = asked != nullptr && partition != nullptr && followed_.contains(key) &&
                             partition->leadership().epoch == asked->current_epoch;
     if (!is_current) return;  // It was told already, and looks at the partition anew.
+    // A repair truncated the log while the request was under way: the answer would leave a gap.
+    if (asked->from > partition->log().log_end()) return moved(key);
     const Settings& settings = shard_.settings();
     const Duration longest = std::chrono::milliseconds(settings.number("replica.fetch.backoff.ms"));
     switch (static_cast<ErrorCode>(data.error_code)) {
@@ -88,6 +90,9 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
         followed_[key].rest = {};
     }
     partition->learn_ends(epoch, Offset{data.high_watermark}, Offset{data.log_start_offset});
+    if (partition->log().log_end() >= Offset{data.high_watermark}) {
+        shard_.replicas().repairs().caught_up(partition->log_name());
+    }
 }
 
 void ReplicaFetcher::take_records(const PartitionKey& key,

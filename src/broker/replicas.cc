@@ -8,6 +8,7 @@
 
 #include "broker/replica_fetcher.h"
 #include "broker/shard.h"
+#include "metadata/directory_ids.h"
 #include "protocol/alter_partition.h"
 
 namespace ottla::broker {
@@ -61,7 +62,11 @@ IsrAnswer answer_of(const AlterPartitionResponse::PartitionData& data) {
 }  // namespace
 
 Replicas::Replicas(Shard& shard)
-    : shard_(shard), feeds_(shard), changed_(shard.runtime()), inside_(shard.runtime()) {
+    : shard_(shard),
+      feeds_(shard),
+      repairs_(shard),
+      changed_(shard.runtime()),
+      inside_(shard.runtime()) {
     replication::ReplicaSurroundings& surroundings = shard_.hosted().surroundings();
     surroundings.link = this;
     surroundings.witness = shard_.facts().witness;
@@ -76,6 +81,7 @@ void Replicas::begin_following(const std::string& log_dir) {
 }
 
 void Replicas::know_brokers(const metadata::MetadataImage& image) {
+    newest_topics_ = image.topics;
     if (known_.is_same(image.brokers)) return;
     known_ = image.brokers;
     std::map<BrokerId, replication::ActiveBroker> active;
@@ -107,6 +113,7 @@ Task<> Replicas::close() {
     is_closing_ = true;
     changed_.notify_all();
     for (auto& [leader, fetcher] : fetchers_) co_await fetcher->close();
+    co_await repairs_.close();
     co_await inside_.close();
 }
 
@@ -133,6 +140,13 @@ void Replicas::role_changed(Partition& partition) {
     const PartitionKey key = key_of(partition);
     const replication::Leadership& now = partition.leadership();
     follow_leader(key, {partition.is_following() ? now.leader : kNoBroker, now.epoch});
+    if (const metadata::TopicPtr* const topic = newest_topics_.find(partition.log_name().topic)) {
+        const metadata::Partition* const state = (*topic)->partition(key.index);
+        if (state != nullptr &&
+            state->directory_of(shard_.facts().id) == metadata::kLostDirectory) {
+            repairs_.found_offline(partition.log_name());
+        }
+    }
     const bool leads = now.leader == shard_.facts().id && now.replicas.size() > 1;
     unsettled_.erase(key);
     if (!leads) {

@@ -5,6 +5,7 @@
 //   partitions that lead     what followers fetch (replica_feed.h). ISR changes go to the controller, many
 //                            partitions in one request, one request at a time (AlterPartition); who lags or may
 //                            join is found out as time and metadata go on
+//   damaged partitions       are copied again from their leaders (replica_repairs.h)
 //
 // Partitions tell it in the middle of their own work (replication::ReplicaLink), so it takes note and acts in
 // coroutines of its own. A broker whose partitions have no other replica runs none. Belongs to the shard.
@@ -16,6 +17,7 @@
 
 #include "broker/placement.h"
 #include "broker/replica_feed.h"
+#include "broker/replica_repairs.h"
 #include "broker/replication_rates.h"
 #include "metadata/image.h"
 #include "ottla/settings.h"
@@ -50,6 +52,7 @@ public:
     }
     /// What followers fetch here.
     [[nodiscard]] ReplicaFeeds& feeds() { return feeds_; }
+    [[nodiscard]] ReplicaRepairs& repairs() { return repairs_; }
     /// What a follower reads here. It gets nothing for now of a throttled partition that is over its rate.
     Task<replication::FetchAnswer> read(replication::Partition& partition,
                                         replication::FetchAsk ask);
@@ -88,6 +91,7 @@ private:
 
     Shard& shard_;
     ReplicaFeeds feeds_;
+    ReplicaRepairs repairs_;
     ReplicationRates rates_;
     std::map<BrokerId, std::unique_ptr<ReplicaFetcher>> fetchers_;
     std::map<PartitionKey, Followed> followed_;
@@ -100,6 +104,8 @@ private:
     Brokers known_;
     Brokers brokers_;  ///< whom fetchers were told about
     Topics topics_;
+    /// Of the image whose roles are being set.
+    Topics newest_topics_;
     bool is_reviewing_ = false;
     bool is_proposing_ = false;
     bool is_closing_ = false;

@@ -317,6 +317,8 @@ void Shard::damage_found(const storage::Damage& damage) {
     const bool lost =
         damage.kind == storage::Damage::Kind::batch || damage.kind == storage::Damage::Kind::file;
     log_.write(lost ? LogLevel::error : LogLevel::warning, "damage: " + damage.what);
+    if (!lost) return;
+    replicas().repairs().segment_damaged(damage.path, damage.kind == storage::Damage::Kind::file);
 }
 
 void Shard::journal_synced(size_t bytes, Duration took) {

@@ -5,6 +5,7 @@
 
 #include "controller/placement.h"
 #include "metadata/delta.h"
+#include "metadata/directory_ids.h"
 
 namespace ottla::controller {
 namespace {
@@ -48,7 +49,9 @@ bool is_eligible(const ElectionView& view,
     if (state.broker_epoch != kAnyEpoch && state.broker_epoch != broker->epoch.value()) {
         return false;
     }
-    return is_active(view.image, broker->id) || now.in_isr(broker->id);
+    // A replica under repair has dropped records that its leader may still count on.
+    const bool is_online = now.directory_of(broker->id) != metadata::kLostDirectory;
+    return (is_online && is_active(view.image, broker->id)) || now.in_isr(broker->id);
 }
 
 ErrorCode check_isr(const ElectionView& view,

@@ -8,15 +8,9 @@
 #include <fmt/format.h>
 
 #include "base/endian.h"
+#include "metadata/directory_ids.h"
 
 namespace ottla::controller {
-namespace {
-
-// Kafka's ids of no directory at all; 2 is a lost one.
-constexpr Uuid kMigrating{};
-constexpr Uuid kUnassigned{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
-
-}  // namespace
 
 bool is_active(const metadata::MetadataImage& image, BrokerId broker) {
     const metadata::Broker* found = image.broker(broker);
@@ -24,7 +18,8 @@ bool is_active(const metadata::MetadataImage& image, BrokerId broker) {
 }
 
 bool serves(const metadata::Broker& broker, const Uuid& directory) {
-    if (directory == kMigrating || directory == kUnassigned) return true;
+    if (directory == metadata::kMigratingDirectory || directory == metadata::kUnassignedDirectory)
+        return true;
     return std::ranges::find(broker.log_dirs, directory) != broker.log_dirs.end();
 }
 
@@ -56,7 +51,9 @@ std::vector<BrokerId> by_turns(const metadata::MetadataImage& image,
 }
 
 /// All but the leader, beginning at a distance from it that `round` gives.
-std::vector<BrokerId> followers(const std::vector<BrokerId>& turns, uint64_t leader, uint64_t round) {
+std::vector<BrokerId> followers(const std::vector<BrokerId>& turns,
+                                uint64_t leader,
+                                uint64_t round) {
     std::vector<BrokerId> order;
     for (uint64_t i = 0; i + 1 < turns.size(); ++i) {
         const uint64_t distance = 1 + (round + i) % (turns.size() - 1);
@@ -184,8 +181,8 @@ Result<NewPartition> assigned_partition(const metadata::MetadataImage& image,
 
 Uuid first_directory(const metadata::MetadataImage& image, BrokerId broker) {
     const metadata::Broker* const found = image.broker(broker);
-    if (found == nullptr || found->log_dirs.size() > 1) return kUnassigned;
-    return found->log_dirs.empty() ? kMigrating : found->log_dirs.front();
+    if (found == nullptr || found->log_dirs.size() > 1) return metadata::kUnassignedDirectory;
+    return found->log_dirs.empty() ? metadata::kMigratingDirectory : found->log_dirs.front();
 }
 
 protocol::PartitionRecord new_partition(const metadata::MetadataImage& image,

@@ -9,6 +9,7 @@
 #include "base/uuid.h"
 #include "broker/replicas.h"
 #include "broker/topic_config.h"
+#include "metadata/directory_ids.h"
 #include "storage/log/offset_checkpoint.h"
 
 namespace ottla::node {
@@ -26,12 +27,6 @@ std::string some_of(const std::vector<std::string_view>& topics) {
     const auto shown = std::span(topics).first(std::min(topics.size(), kNamesInLine));
     const char* const more = shown.size() < topics.size() ? ", ..." : "";
     return fmt::format("{} topic(s): {}{}", topics.size(), fmt::join(shown, ", "), more);
-}
-
-/// Kafka's own ids, of no directory at all, are small numbers: not assigned, lost, migrating.
-bool is_reserved(const Uuid& directory) {
-    return std::all_of(directory.bytes.begin(), directory.bytes.end() - 1,
-                       [](uint8_t byte) { return byte == 0; });
 }
 
 }  // namespace
@@ -61,7 +56,7 @@ bool PartitionManager::is_lost(const TopicPartition& name, const Uuid& directory
     const bool served =
         std::ranges::find(directories_, directory, &storage::ServedDirectory::directory_id) !=
         directories_.end();
-    return !is_reserved(directory) && !served && !unclaimed_.contains(name);
+    return !metadata::is_reserved_directory(directory) && !served && !unclaimed_.contains(name);
 }
 
 Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) const {
@@ -319,7 +314,7 @@ void PartitionManager::take_copies(FileWork& work) {
 /// a replica there may not lead.
 void PartitionManager::note_misplaced(const metadata::Partition& partition, const FileWork& work) {
     const Uuid known = partition.directory_of(facts_.id);
-    if (directories_.size() < 2 && is_reserved(known)) return;
+    if (directories_.size() < 2 && metadata::is_reserved_directory(known)) return;
     const auto at = std::ranges::find(directories_, work.log_dir, &storage::ServedDirectory::path);
     if (at->directory_id == known) return;
     misplaced_.push_back({work.key, work.log_dir});

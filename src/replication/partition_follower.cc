@@ -24,6 +24,7 @@ FollowerPosition Partition::position() const {
 }
 
 Status Partition::check_follower(LeaderEpoch epoch) const {
+    if (is_reshaping_) return fail(ErrorCode::would_block, "the log is being truncated");
     if (is_following() && leadership_.epoch == epoch && !gate_.is_closed()) return {};
     return fail(
         ErrorCode::not_leader_or_follower,
@@ -32,7 +33,6 @@ Status Partition::check_follower(LeaderEpoch epoch) const {
 
 Status Partition::append_as_follower(LeaderEpoch epoch, const Buffer& records) {
     TRY_STATUS(check_follower(epoch));
-    CHECK(!is_reshaping_, "who cuts a log does not append to it");
     BatchCursor cursor(records.span(), BatchCursor::Crc::check);
     BatchStep step = cursor.next();
     for (; step == BatchStep::batch; step = cursor.next()) {
@@ -49,7 +49,7 @@ Status Partition::append_as_follower(LeaderEpoch epoch, const Buffer& records) {
 }
 
 void Partition::learn_ends(LeaderEpoch epoch, Offset high_watermark, Offset log_start) {
-    if (!check_follower(epoch) || is_reshaping_ || log_.is_offline()) return;
+    if (!check_follower(epoch) || log_.is_offline()) return;
     // The start first: below it the leader has no epochs left, so nobody knows whether our records were its own.
     const Offset start = std::min({log_start, high_watermark, log_.durable_end()});
     const bool deletes = start > log_.log_start();

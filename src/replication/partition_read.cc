@@ -122,7 +122,12 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
     const bool wants_data = ask.max_bytes > 0 || ask.at_least_one;
     if (is_told || ask.from >= answer.readable_end || !wants_data) co_return answer;
     Result<storage::CommittedSlice> slice = co_await read(ask, answer.readable_end);
-    if (!slice) co_return FetchAnswer{.error = slice.error().code};
+    if (!slice) {
+        // Another replica takes over from a damaged one (repair.h): an error after which clients look for the leader.
+        const bool moves =
+            slice.error().code == ErrorCode::corrupt && leadership_.in_sync_replicas.size() > 1;
+        co_return FetchAnswer{.error = moves ? ErrorCode::kafka_storage_error : slice.error().code};
+    }
     answer.records = std::move(slice->records.bytes);
     answer.aborted = std::move(slice->aborted);
     co_return answer;

@@ -80,6 +80,9 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
     const auto found = followers_.find(report.follower);
     if (!leading_ || found == followers_.end()) return {};
     Follower& follower = found->second;
+    // It dropped committed records (a repair): producers do not wait while it copies them again.
+    const bool went_back = report.end < std::min(follower.end, high_watermark_);
+    if (went_back && !is_in_sync(report.follower)) follower = {};
     follower.epoch = report.epoch;
     follower.end = report.end;  // May go back: a follower that lost its tail reports what it has.
     follower.log_start = report.log_start;

@@ -70,6 +70,15 @@ TEST_F(ReplicaSetTest, TheSlowestInSyncReplicaSetsTheHighWatermark) {
     EXPECT_EQ(fetch(kTwo, 10).high_watermark, Offset{8});
 }
 
+TEST_F(ReplicaSetTest, AReplicaThatCopiesItsLogAgainIsNotWaitedFor) {
+    (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo}), 10, 10);
+    (void)fetch(kThree, 10);
+    (void)answer({.error = ErrorCode::ineligible_replica});
+    (void)fetch(kThree, 2);
+    (void)append(12);
+    EXPECT_EQ(fetch(kTwo, 12).high_watermark, Offset{12});
+}
+
 TEST_F(ReplicaSetTest, TheLeadersOwnDurableEndCounts) {
     (void)lead(led({kSelf, kTwo}, {kSelf, kTwo}), 3, 0);
     EXPECT_EQ(fetch(kTwo, 8).high_watermark, Offset{3});

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// ReplicaRepairs: carries out the repairs (replication/repair.h) of one shard's damaged replicas: it asks the
+// controller, truncates logs and writes to the operator's log. One coroutine, which runs only while a replica is damaged
+// or offline; at most one entry for each log. Belongs to the shard; close it before it dies.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "broker/placement.h"
+#include "ottla/sync.h"
+#include "replication/partition.h"
+#include "replication/repair.h"
+
+namespace ottla::broker {
+
+class Shard;
+
+class ReplicaRepairs {
+public:
+    explicit ReplicaRepairs(Shard& shard);
+
+    /// The segment file at `path` has a damaged batch, or cannot be read at all.
+    void segment_damaged(const std::string& path, bool unreadable);
+    /// The metadata has this replica in the lost directory, perhaps since before a restart.
+    void found_offline(const TopicPartition& name) { (void)entry_of(name); }
+    void caught_up(const TopicPartition& name);
+    Task<> close();
+
+private:
+    struct Entry {
+        replication::Repair repair;
+        /// The first damaged segment.
+        std::string path;
+    };
+    Entry& entry_of(const TopicPartition& name);
+    Task<> run();
+    /// False: nothing is left to do.
+    Task<bool> advance(TopicPartition name, Entry& entry);
+    Task<> go_offline(replication::Partition& partition, Entry& entry);
+    Task<> truncate(PartitionKey key, Entry& entry);
+    Task<> go_online(replication::Partition& partition, Entry& entry);
+    [[nodiscard]] Instant next_attempt() const;
+
+    Shard& shard_;
+    std::map<TopicPartition, Entry> entries_;
+    bool is_running_ = false;
+    Gate inside_;
+};
+
+}  // namespace ottla::broker

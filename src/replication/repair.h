@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Repair: the steps by which one damaged replica is copied again from its leader (docs/adr/0090).
+//
+//   go_offline   the metadata assigns it to the lost directory: it leaves the ISR and cannot be elected
+//   truncate     it drops its log from the damage on; ordinary replication brings the records back
+//   go_online    the metadata names its real directory again, and it joins the ISR like any follower
+//
+// Invariants: nothing is truncated unless the replica is offline, neither in sync nor eligible, and at least two others
+// (and min.insync.replicas) are in sync; one of them may have damage that nobody has found yet. After a truncation it
+// stays offline until it has caught up, so no leader takes it into the ISR for what it had before. A leader with too few
+// peers for that only gives up its leadership. The shell is broker/replica_repairs.h.
+// pure
+#pragma once
+
+#include <optional>
+
+#include "metadata/image.h"
+
+namespace ottla::replication {
+
+class Repair {
+public:
+    enum class Step : uint8_t { wait, go_offline, truncate, go_online, done };
+
+    /// Records from `offset` on cannot be trusted.
+    void damaged(Offset offset) { damage_ = std::min(offset, damage_.value_or(offset)); }
+    /// Retention took the damaged segment.
+    void damage_deleted() { damage_.reset(); }
+    [[nodiscard]] const std::optional<Offset>& damage() const { return damage_; }
+
+    [[nodiscard]] Step next(const metadata::Partition& partition,
+                            BrokerId self,
+                            int32_t min_in_sync,
+                            Instant now) const;
+
+    void going_offline() { is_returning_ = false; }
+    /// Damage from `end` on is gone.
+    void truncated(Offset end);
+    /// It has everything below its leader's high watermark.
+    void caught_up() { lacks_records_ = false; }
+    /// From here on the controller may count on this replica. Damage that is left waits until `again`.
+    void going_online(Instant again) {
+        is_returning_ = true;
+        not_before_ = again;
+    }
+
+private:
+    std::optional<Offset> damage_;
+    bool lacks_records_ = false;
+    /// At first too: this process does not know what an earlier one has asked the controller for.
+    bool is_returning_ = true;
+    Instant not_before_;
+};
+
+}  // namespace ottla::replication
