@@ -49,6 +49,11 @@ std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
             news.push_back({LogLevel::info, fmt::format("broker {} is unregistered", id.value())});
         } else if (!was_live && is_live) {
             news.push_back({LogLevel::info, fmt::format("broker {} is live", id.value())});
+        } else if (was_live && now->epoch != before.broker(id)->epoch) {
+            // Partitions that nobody else can lead are its own again in a moment.
+            const Lost lost{.moved = lost_by(id, changes).moved};
+            news.push_back({LogLevel::info, fmt::format("broker {} has restarted{}", id.value(),
+                                                        leadership(lost))});
         } else if (was_live && now->in_controlled_shutdown &&
                    !before.broker(id)->in_controlled_shutdown) {
             news.push_back({LogLevel::info, fmt::format("broker {} is stopping{}", id.value(),

@@ -98,13 +98,13 @@ OldIncarnation Controller::fate_of(const metadata::Broker& old,
     // This controller may be new itself: then the epoch that the newcomer found on its disks must continue.
     const bool continues =
         !sessions_.was_heard(old) && request.previous_broker_epoch == old.epoch.value();
-    // Nor is there such an epoch after a crash, perhaps of all nodes at once.
+    // There may be no such epoch after a crash, perhaps of all nodes at once.
     const bool silent = sessions_.is_disconnected(old) || continues || sessions_.never_called(old);
     return has_directories_of(old, request) && silent ? OldIncarnation::is_gone
                                                       : OldIncarnation::may_live;
 }
 
-/// After a crash nobody names the epoch before. What was acknowledged is on the disks all the same: without one of them
+/// After a crash the epoch before may be unknown. What was acknowledged is on the disks all the same: without one of them
 /// it is missing. Where eligible replicas are kept, KIP-966 asks for the epoch.
 bool Controller::may_lack_records(const metadata::Broker& old,
                                   const BrokerRegistrationRequest& request) const {

@@ -10,7 +10,7 @@ namespace {
 
 constexpr Feature kFeatures[] = {
     //  name                            reads   serves  new clusters  needs
-    {kEligibleReplicasVersion, {0, 1}, 1, 0, kElrRecordsVersion},
+    {kEligibleReplicasVersion, {0, 1}, 1, 1, kElrRecordsVersion},
     {"group.version", {0, 1}, 1, 1},
     {kKraftVersion, {0, 1}, 1, 0},
     {kMetadataVersion,

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/uuid.h"
 #include "protocol/api_versions.h"
 
 namespace ottla::node {
@@ -71,9 +70,6 @@ Membership::Membership(Ports ports,
 
 Task<Status> Membership::enter(protocol::BrokerRegistrationRequest broker, Patience& patience) {
     registration_ = std::move(broker);
-    const uint64_t high = ports_.runtime.random();
-    const uint64_t low = ports_.runtime.random();
-    registration_.incarnation_id = make_uuid(high, low);
     co_return co_await register_now(patience);
 }
 

@@ -7,6 +7,7 @@
 #include "admin/cluster_view.h"
 #include "base/uuid.h"
 #include "broker/replicas.h"
+#include "broker/topic_config.h"
 #include "node/cluster_search.h"
 #include "node/protection.h"
 #include "storage/segment/atomic_file.h"
@@ -46,6 +47,12 @@ client::ConnectionOptions options_for(const broker::PeerIdentity& identity) {
     return {.tls = identity.tls, .sasl = identity.sasl};
 }
 
+Uuid next_id(Runtime& runtime) {
+    const uint64_t high = runtime.random();
+    const uint64_t low = runtime.random();
+    return make_uuid(high, low);
+}
+
 double milliseconds(Duration span) {
     return std::chrono::duration<double, std::milli>(span).count();
 }
@@ -62,6 +69,7 @@ Node::Node(broker::NodeFacts& facts,
       ports_(ports),
       log_(log),
       partitions_(facts, shards, log),
+      incarnation_(ports.files, facts.id),
       setup_(std::move(setup)),
       link_(ports, options_for(facts.to_controllers)),
       isr_shrinks_(shards.front()->metrics().counter(
@@ -110,6 +118,9 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     }
     partitions_.found(directories_->logs(), directories_->copies(), directories_->served());
     const auto served = directories_->served();
+    std::vector<std::string> paths;
+    for (const storage::ServedDirectory& directory : served) paths.push_back(directory.path);
+    CO_TRY_STATUS(co_await incarnation_.open(std::move(paths), !directories_->damage().empty()));
     for (uint32_t index = 0; index < shards_.size(); ++index) {
         auto work = [served](broker::Shard& there) { return prepare_store(there, served); };
         auto opening = shards_[0]->on(ShardIndex{index}, std::move(work));
@@ -266,6 +277,7 @@ Task<Status> Node::join_quorum() {
                            "stopped before it had found the other controllers");
     }
     CO_TRY_STATUS(*quorum_started_);
+    if (!setup_.others.empty()) CO_TRY_STATUS(check_served_levels(*quorum_->image()));
     if (facts_.is_controller) CO_TRY_STATUS(co_await register_controller());
     co_return Status();
 }
@@ -289,9 +301,8 @@ std::string Node::missing_controllers() const {
 }
 
 Task<Status> Node::register_controller() {
-    const uint64_t high = ports_.runtime.random();
-    const uint64_t low = ports_.runtime.random();
-    const auto request = controller_registration(facts_, make_uuid(high, low));
+    const auto request =
+        controller_registration(facts_, *quorum_->image(), next_id(ports_.runtime));
     while (true) {
         auto registering = ask_for_node(request, kShortPatience);
         const auto response = co_await std::move(registering);
@@ -308,9 +319,14 @@ Task<Status> Node::register_controller() {
 }
 
 Task<Status> Node::register_broker(std::vector<AdvertisedListener> listeners) {
-    auto request = broker_registration(facts_, std::move(listeners));
+    auto request = broker_registration(facts_, *quorum_->image(), std::move(listeners));
     request.log_dirs = directories_->directory_ids();
-    request.previous_broker_epoch = directories_->previous_broker_epoch().value();
+    request.incarnation_id = next_id(ports_.runtime);
+    const BrokerEpoch clean = directories_->previous_broker_epoch();
+    const BrokerEpoch previous =
+        incarnation_.previous_epoch(*quorum_->image(), request.log_dirs, clean);
+    request.previous_broker_epoch = previous.value();
+    co_await incarnation_.begin(request.incarnation_id, previous, clean.value() >= 0);
     co_return co_await membership_.enter(std::move(request), patience_);
 }
 
@@ -326,9 +342,18 @@ Task<Status> Node::load_image() {
     metadata::ImagePtr image = published_.back().image;
     published_.clear();
     applied_end_ = image->end;
+    CO_TRY_STATUS(co_await note_durability(image));
     CO_TRY_STATUS(co_await partitions_.load(image));
     membership_.applied(*image);
     co_return Status();
+}
+
+Task<Status> Node::note_durability(metadata::ImagePtr image) {
+    const auto is_relaxed = [](const auto& config) { return broker::is_relaxed(*config.second); };
+    const bool any = facts_.settings.text("ottla.durability") == "relaxed" ||
+                     std::ranges::any_of(image->configs, is_relaxed);
+    if (!any) co_return Status();
+    co_return co_await incarnation_.note_relaxed();
 }
 
 void Node::published(metadata::ImagePtr image, metadata::MetadataChanges changes) {
@@ -353,8 +378,9 @@ Task<> Node::apply_loop() {
         Published next = std::move(published_.front());
         published_.pop_front();
         const metadata::ImagePtr image = next.image;
-        auto applying = partitions_.apply(std::move(next.image), std::move(next.changes));
-        const Status applied = co_await std::move(applying);
+        Status applied;
+        if (!next.changes.configs.empty()) applied = co_await note_durability(image);
+        if (applied) applied = co_await partitions_.apply(image, std::move(next.changes));
         if (!applied) {
             fail_with(applied.error());
             co_return;

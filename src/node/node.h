@@ -29,6 +29,7 @@
 
 #include "broker/shard.h"
 #include "controller/driver.h"
+#include "node/incarnation_files.h"
 #include "node/log_directories.h"
 #include "node/membership.h"
 #include "node/partition_manager.h"
@@ -112,6 +113,8 @@ private:
     Task<Status> register_controller();
     Task<Status> register_broker(std::vector<AdvertisedListener> listeners);
     Task<Status> load_image();
+    /// Before partitions act on this image.
+    Task<Status> note_durability(metadata::ImagePtr image);
     /// Everybody who has to know where controllers are.
     void follow_controllers();
     Task<> close_quorum();
@@ -133,6 +136,7 @@ private:
     Logger& log_;
     PartitionManager partitions_;
     std::unique_ptr<LogDirectories> directories_;
+    IncarnationFiles incarnation_;
     const QuorumSetup setup_;
     WireQuorumLink link_;
     std::unique_ptr<controller::ControllerDriver> quorum_;

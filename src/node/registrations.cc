@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/registrations.h"
 
+#include <fmt/format.h>
+
 #include "metadata/features.h"
-#include "metadata/image.h"
 #include "node/log_directories.h"
 
 namespace ottla::node {
@@ -17,15 +18,31 @@ int16_t protocol_of(const broker::NodeFacts& facts, const std::string& listener)
 }
 
 template <class Request>
-void add_features(Request& request) {
+void add_features(Request& request, const metadata::MetadataImage& image) {
     for (const auto& [name, range] : metadata::supported_features()) {
-        request.features.push_back({name, range.min, range.max});
+        // So that no controller finalizes a level that is not served here.
+        const int16_t most = std::max(metadata::find_feature(name)->serves, image.feature(name));
+        request.features.push_back({name, range.min, most});
     }
 }
 
 }  // namespace
 
+Status check_served_levels(const metadata::MetadataImage& image) {
+    std::string lowered;
+    for (const metadata::Feature& feature : metadata::features()) {
+        if (image.feature(feature.name) <= feature.serves) continue;
+        lowered += fmt::format(" --feature {}={}", feature.name, feature.serves);
+    }
+    if (lowered.empty()) return {};
+    return fail(ErrorCode::unsupported_version,
+                fmt::format("the cluster has finalized features that this version does not serve; "
+                            "lower them under Apache Kafka first: kafka-features downgrade{}",
+                            lowered));
+}
+
 protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts& facts,
+                                                        const metadata::MetadataImage& image,
                                                         std::vector<AdvertisedListener> listeners) {
     protocol::BrokerRegistrationRequest request;
     request.broker_id = facts.id.value();
@@ -35,13 +52,13 @@ protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts&
         request.listeners.push_back({std::move(listener.name), std::move(listener.endpoint.host),
                                      listener.endpoint.port, protocol});
     }
-    add_features(request);
+    add_features(request, image);
     request.rack = facts.settings.find("broker.rack");
     return request;
 }
 
-protocol::ControllerRegistrationRequest controller_registration(const broker::NodeFacts& facts,
-                                                                const Uuid& incarnation) {
+protocol::ControllerRegistrationRequest controller_registration(
+    const broker::NodeFacts& facts, const metadata::MetadataImage& image, const Uuid& incarnation) {
     protocol::ControllerRegistrationRequest request;
     request.controller_id = facts.id.value();
     request.incarnation_id = incarnation;
@@ -50,7 +67,7 @@ protocol::ControllerRegistrationRequest controller_registration(const broker::No
         request.listeners.push_back(
             {std::move(endpoint.listener), std::move(endpoint.host), endpoint.port, protocol});
     }
-    add_features(request);
+    add_features(request, image);
     return request;
 }
 

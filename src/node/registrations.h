@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/node_facts.h"
+#include "metadata/image.h"
 #include "ottla/transport.h"
 #include "protocol/broker_registration.h"
 #include "protocol/controller_registration.h"
@@ -19,12 +20,16 @@ struct AdvertisedListener {
     Endpoint endpoint;
 };
 
+/// For a node among others, whose clients would be sent here for what the cluster has finalized.
+Status check_served_levels(const metadata::MetadataImage& image);
+
 /// Without incarnation, directories and the epoch before.
 protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts& facts,
+                                                        const metadata::MetadataImage& image,
                                                         std::vector<AdvertisedListener> listeners);
 /// As a Kafka controller does at every start: what was registered by the program before this one says what that
 /// program supported.
-protocol::ControllerRegistrationRequest controller_registration(const broker::NodeFacts& facts,
-                                                                const Uuid& incarnation);
+protocol::ControllerRegistrationRequest controller_registration(
+    const broker::NodeFacts& facts, const metadata::MetadataImage& image, const Uuid& incarnation);
 
 }  // namespace ottla::node

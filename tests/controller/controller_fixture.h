@@ -6,6 +6,7 @@
 
 #include "base/uuid.h"
 #include "controller/controller.h"
+#include "metadata/features.h"
 
 namespace ottla::controller {
 
@@ -21,7 +22,14 @@ inline constexpr const char* kCluster = "cluster";
 
 class ControllerTest : public testing::Test {
 protected:
-    void SetUp() override { apply(controller.activate({})); }
+    /// Without eligible leader replicas, which tests that need them finalize.
+    void SetUp() override {
+        std::vector<MetadataRecord> levels;
+        for (const auto& level : metadata::levels_of_new_clusters()) {
+            if (level.name != metadata::kEligibleReplicasVersion) levels.emplace_back(level);
+        }
+        apply(controller.activate(levels));
+    }
 
     void apply(const std::vector<MetadataRecord>& records) {
         end = end + static_cast<int64_t>(records.size());

@@ -7,15 +7,18 @@ namespace ottla::controller {
 namespace {
 
 TEST_F(ControllerTest, ANewClusterFinalizesOnlyWhatWorks) {
+    Controller fresh(kCluster, Settings{});
+    ASSERT_TRUE(fresh.replay(fresh.activate({}), Offset{7}, LeaderEpoch{1}, WallTime{0}));
+    EXPECT_TRUE(fresh.image().keeps_eligible_replicas());
     const auto levels = metadata::levels_of_new_clusters();
     EXPECT_EQ(levels.front().name, "metadata.version")
         << "readers choose by it how to read the rest";
-    EXPECT_EQ(controller.image().features.size(), levels.size());
+    EXPECT_EQ(fresh.image().features.size(), levels.size());
     for (const auto& level : levels) {
-        EXPECT_EQ(controller.image().feature(level.name), level.feature_level);
+        EXPECT_EQ(fresh.image().feature(level.name), level.feature_level);
         EXPECT_LE(level.feature_level, metadata::find_feature(level.name)->serves);
     }
-    EXPECT_TRUE(controller.activate({}).empty()) << "once";
+    EXPECT_TRUE(fresh.activate({}).empty()) << "once";
 }
 
 TEST_F(ControllerTest, ADirectoryThatKafkaFormattedStartsAtItsLevels) {

@@ -91,7 +91,9 @@ class KafkaNames(unittest.TestCase):
             self.assertEqual(configs("--topic", "t"), said)
             self.assertIn("  cleanup.policy=delete ", configs("--topic", "t", "--all"))
             self.assertIn("STATIC_BROKER_CONFIG:listeners=", configs("--broker", "1", "--all"))
-            self.assertEqual(configs("--broker-defaults"), "Default configs for brokers in the cluster are:\n")
+            self.assertEqual(configs("--broker-defaults"), "Default configs for brokers in the cluster are:\n"
+                             "  min.insync.replicas=1 sensitive=false "
+                             "synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=1}\n")
 
     def test_what_health_checks_ask(self):
         with Broker() as broker:
