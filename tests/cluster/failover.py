@@ -1,53 +1,109 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How long writers wait when the node that leads their partitions is killed: `tests/cluster/run --kills 100`."""
+"""Measurements with a default librdkafka producer: how long it waits when a node goes (`run --kills 100`), and what a
+node that catches up costs it (`run --catch-up 1024`)."""
+import collections
+import contextlib
+import itertools
+import threading
 import time
 
-from nodes import Cluster
-from writer import Writer
+from librdkafka import kafka
+from nodes import Cluster, wait_for
+from wire import Wire, batch
 
-PARTITIONS = 3  # that are written; each has a paced writer of its own
-MOST_PER_REQUEST = 500
+WRITTEN = 6  # partitions; the others are idle, and need new leaders all the same
 
 
 def percentile(values, share):
     return sorted(values)[min(int(len(values) * share), len(values) - 1)]
 
 
-def others(cluster, count):
-    """Partitions that nobody writes to, and that need new leaders all the same."""
-    for first in range(0, count, MOST_PER_REQUEST):
-        size = min(MOST_PER_REQUEST, count - first)
-        cluster.ask(lambda wire, name=f"idle-{first}", size=size: wire.create_topic(name, size, replicas=3))
-        cluster.wait_in_sync(f"idle-{first}")
+class PacedProducer(threading.Thread):
+    """A record every `pace` seconds, to one partition after the other. Any error that surfaces fails it."""
+
+    def __init__(self, cluster, topic, pace, settings=()):
+        super().__init__(daemon=True)
+        self.producer = kafka.Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True,
+                                        "log_level": 0, **dict(settings)})
+        self.topic, self.pace, self.ending = topic, pace, threading.Event()
+        self.latencies, self.errors = [], []
+        self.acknowledged = [0] * WRITTEN  # when the newest such record of each partition was sent
+
+    def __enter__(self):
+        self.start()
+        self.take_latencies()
+        return self
+
+    def __exit__(self, *_):
+        self.ending.set()
+        self.join()
+        assert self.producer.flush(60) == 0 and not self.errors, f"records were not delivered: {self.errors[:3]}"
+
+    def run(self):
+        for partition in itertools.cycle(range(WRITTEN)):
+            if self.ending.wait(self.pace):
+                return
+            self.producer.produce(self.topic, repr(time.monotonic()), partition=partition, on_delivery=self.delivered)
+            self.producer.poll(0)
+
+    def delivered(self, error, message):
+        if error:
+            self.errors.append(error)
+        sent = float(message.value())
+        self.latencies.append(time.monotonic() - sent)
+        self.acknowledged[message.partition()] = sent
+
+    def take_latencies(self):
+        """Since the last call, once every partition has acknowledged a record that is sent after this one began."""
+        now = time.monotonic()
+        wait_for(lambda: min(self.acknowledged) > now, "every partition takes records")
+        taken, self.latencies = self.latencies, []
+        return taken
 
 
-def measure(kills, partitions):
-    """Every third time it is the active controller that is killed, else the leader of the first partition."""
-    silences = {"leader": [], "active controller": []}
+def stalls(how, times, partitions):
+    """The longest wait of a record for each time that a node ends (`how`: kill or stop), comes back and leads again.
+    Every third time it is the active controller."""
+    found = collections.defaultdict(list)
     with Cluster() as cluster:
-        others(cluster, partitions)
-        cluster.ask(lambda wire: wire.create_topic("paced", PARTITIONS, replicas=3))
-        cluster.wait_in_sync("paced")
-        writers = [Writer(cluster, "paced", partition) for partition in range(PARTITIONS)]
-        for writer in writers:
-            writer.start()
-        for number in range(kills):
-            time.sleep(1)
-            what = "active controller" if number % 3 == 2 else "leader"
-            node = cluster.active_controller() if number % 3 == 2 else cluster.leader_of("paced", 0)
-            began = time.monotonic()
-            node.kill()
-            time.sleep(2)
+        cluster.create_topic("many", partitions)
+        with PacedProducer(cluster, "many", 0.005) as producer:
+            for number in range(times):
+                controller = cluster.active_controller()
+                node = [controller, *cluster.others(controller)][number % 3]
+                getattr(node, how)()
+                latencies = producer.take_latencies()
+                node.start()
+                cluster.wait_in_sync("many")
+                cluster.ask(Wire.elect_preferred_leaders)
+                latencies += producer.take_latencies()
+                found["the active controller" if node is controller else "another node"].append(max(latencies))
+    found["any node"] = sum(found.values(), [])
+    for who, values in found.items():
+        print(f"{how} {who}, {len(values)} times, {partitions} partitions: longest wait of a record p50 "
+              f"{percentile(values, 0.5) * 1000:.0f} ms, p99 {percentile(values, 0.99) * 1000:.0f} ms", flush=True)
+    return found["any node"]
+
+
+def catch_up(mebibytes):
+    """A node misses so much and comes back. The paced producer's topic has no replica there."""
+    with Cluster() as cluster:
+        cluster.create_topic("bulk", 1)
+        leader = cluster.leader_of("bulk", 0)
+        node = cluster.others(leader)[0]
+        node.stop()
+        with contextlib.closing(leader.wire(60)) as wire:
+            admin = kafka.admin.AdminClient({"bootstrap.servers": leader.address})
+            replicas = [[other.number for other in cluster.others(node)]] * WRITTEN
+            admin.create_topics([kafka.admin.NewTopic("paced", WRITTEN, replica_assignment=replicas)])["paced"].result()
+            half = batch([bytes(1 << 19)], int(time.time() * 1000))
+            for _ in range((mebibytes << 20) // len(half)):
+                assert wire.produce("bulk", half)[0] == 0
+        with PacedProducer(cluster, "paced", 0.0005, {"linger.ms": 0}) as producer:
+            time.sleep(5)
+            before, began = producer.take_latencies(), time.monotonic()
             node.start()
-            cluster.wait_in_sync("paced")
-            silences[what].append(max(writer.longest_silence(began, time.monotonic()) for writer in writers))
-        for writer in writers:
-            writer.finish()
-        written = sum(writer.check() for writer in writers)
-    for what, found in silences.items():
-        if found:
-            told = ", ".join(f"{name} {percentile(found, share) * 1000:.0f}"
-                             for name, share in (("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("longest", 1.0)))
-            print(f"{what} killed {len(found)} times among {partitions + PARTITIONS} partitions: "
-                  f"longest silence in ms: {told}", flush=True)
-    print(f"{written} records are there, once and in order", flush=True)
+            cluster.wait_in_sync("bulk", 600)
+            took, during = time.monotonic() - began, producer.take_latencies()
+    print(f"{mebibytes} MiB caught up in {took:.1f} s, {mebibytes / took:.0f} MiB/s; p99 of a writer on the other nodes "
+          f"{percentile(before, 0.99) * 1000:.1f} ms before, {percentile(during, 0.99) * 1000:.1f} ms meanwhile")

@@ -11,11 +11,16 @@ import signal
 import time
 import unittest
 
+import chaos
+import load
+import suite
 from harness import OTTLA, STOP_LIMIT_SECONDS, run
-from nodes import COUNT, Cluster, Node
+from nodes import CONTROLLER_PORT, COUNT, KAFKA, Cluster, Node, address, wait_for
+from wire import Wire
 from writer import Writer
 
-KAFKA = str(pathlib.Path(__file__).resolve().parents[1] / "kafka" / "kafka.sh")
+# What Kafka finalizes by default, and Ottla does not serve.
+LOWERED = ("--feature", "share.version=0", "--feature", "streams.version=0")
 ELECTION_LIMIT_SECONDS = 30
 SNAPSHOT_AFTER_BYTES = 3000
 TOPICS = 20
@@ -52,12 +57,12 @@ class OttlaNode(Node):
 class KafkaNode(Node):
     READY = re.compile("Transition from STARTING to STARTED")
     START_LIMIT = 240
+    LEVELS = LOWERED
 
     def settings(self):
-        own = few_records(super().settings()) | {
+        own = few_records(super().settings()) | chaos.FEW_PARTITIONS | {
             "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
             "advertised.listeners": f"PLAINTEXT://{self.address}",
-            "auto.create.topics.enable": "false",  # A question about a topic would make it.
         }
         self.cluster_id = own.pop("cluster.id")
         return own
@@ -67,9 +72,7 @@ class KafkaNode(Node):
         pathlib.Path(properties).write_text(
             "".join(f"{name}={value}\n" for name, value in self.settings().items()), encoding="utf-8")
         if not os.path.exists(os.path.join(self.data, "meta.properties")):
-            # What Ottla does not serve yet must not be finalized by whoever founds the cluster.
-            run(KAFKA, "run", "kafka.tools.StorageTool", "format", "--release-version", "4.0", "-t", self.cluster_id,
-                "-c", properties)
+            suite.tool("kafka.tools.StorageTool", "format", *self.LEVELS, "-t", self.cluster_id, "-c", properties)
         return ["ip", "netns", "exec", self.space, "env", "JAVA_TOOL_OPTIONS=-Dbroker.level=INFO",
                 "TOOL_HEAP=-Xmx512m", KAFKA, "run", "kafka.Kafka", properties]
 
@@ -92,7 +95,7 @@ class ReplacedNode(KafkaNode):
     def command(self):
         return Node.command(self) if self.successor is not None else super().command()
 
-    def give_way(self, new_disk=False):
+    def give_way(self, new_disk):
         self.stop()
         self.successor = {}
         if new_disk:
@@ -102,27 +105,82 @@ class ReplacedNode(KafkaNode):
 
 
 class Swap(unittest.TestCase):
-    def test_a_cluster_is_replaced_node_by_node(self):
-        run(KAFKA, "jars", timeout=600)
+    """Under the clients of a chaos run: idempotent and transactional producers, and a consumer group."""
+
+    def replace(self, new_disk):
+        def story(one):
+            for node in one.cluster.nodes:
+                node.give_way(new_disk)
+                one.wait_in_sync()
+
         with Cluster((ReplacedNode,) * COUNT) as cluster:
-            create(cluster, "kept", replicas=COUNT)
-            cluster.wait_in_sync("kept")
-            writers = [Writer(cluster, "kept", partition) for partition in range(COUNT)]
-            for writer in writers:
-                writer.start()
-            for node in cluster.nodes:
-                # The last one gets everything over the wire, the others take over what they find.
-                node.give_way(new_disk=node is cluster.nodes[-1])
-                cluster.wait_in_sync("kept")
-            for writer in writers:
-                writer.finish()
-            print(f"         {sum(writer.check() for writer in writers)} records are there, once and in order")
+            self.assertEqual(len(chaos.under_workload(cluster, story, load.SEED)), 0)
+
+    def test_over_the_wire(self):
+        self.replace(new_disk=True)
+
+    def test_on_the_same_disks(self):
+        self.replace(new_disk=False)
+
+
+def under_node_1(kind):
+    """Node 1 is the only controller."""
+    class Member(kind):
+        LEVELS = ()
+
+        def settings(self):
+            own = super().settings() | {"controller.quorum.voters": f"1@{address(1)}:{CONTROLLER_PORT}"}
+            broker = {"process.roles": "broker", "listeners": f"PLAINTEXT://{self.address}"}
+            return own if self.number == 1 else own | broker
+    return Member
+
+
+class Brokers(unittest.TestCase):
+    def leads_dies_and_returns(self, cluster, guest):
+        create(cluster, "shared", replicas=COUNT)
+        cluster.wait_in_sync("shared")
+        writers = [Writer(cluster, "shared", partition, pace=0.1) for partition in range(COUNT)]
+        for writer in writers:
+            writer.start()
+
+        def write_while(leads):
+            wait_for(lambda: (guest in [cluster.leader_of("shared", index) for index in range(COUNT)]) == leads,
+                     f"node {guest.number} leads: {leads}")
+            goals = {writer: len(writer.offsets) + 10 for writer in writers}
+            wait_for(lambda: all(len(writer.offsets) > goal for writer, goal in goals.items()), "records are taken")
+
+        write_while(leads=True)
+        guest.kill()
+        write_while(leads=False)
+        guest.start()
+        cluster.wait_in_sync("shared")
+        cluster.ask(Wire.elect_preferred_leaders)
+        write_while(leads=True)
+        for writer in writers:
+            writer.finish()
+            writer.check()
+
+    def test_kafka_under_a_controller_of_ottla(self):
+        with Cluster([under_node_1(kind) for kind in (Node, Node, KafkaNode)]) as cluster:
+            self.leads_dies_and_returns(cluster, cluster.nodes[2])
+
+    def test_ottla_under_a_controller_of_kafka_once_its_levels_are_lowered(self):
+        with Cluster([under_node_1(KafkaNode)]) as cluster:
+            features = ("org.apache.kafka.tools.FeatureCommand", "--bootstrap-server", cluster.bootstrap)
+            cluster.nodes += [under_node_1(Node)(number) for number in (2, 3)]
+            with self.assertRaisesRegex(AssertionError, "downgrade " + " ".join(LOWERED)):
+                cluster.nodes[1].start()
+            suite.tool(*features, "downgrade", *LOWERED)
+            for node in cluster.nodes[1:]:
+                node.start()
+            with self.assertRaisesRegex(AssertionError, "Broker [23] (only supports|does not support)"):
+                suite.tool(*features, "upgrade", "--feature", "share.version=1")
+            self.leads_dies_and_returns(cluster, cluster.nodes[2])
 
 
 class Quorum(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        run(KAFKA, "jars", timeout=600)
         cls.cluster = Cluster((OttlaNode, OttlaNode, KafkaNode))
         cls.cluster.__enter__()
         cls.addClassCleanup(cls.cluster.__exit__, None)

@@ -6,13 +6,17 @@ a real network, and connections stay open. All of it lives in the namespaces of 
 """
 import contextlib
 import os
+import pathlib
 import signal
 import subprocess
+import sys
 import time
 
 from harness import OTTLA, Broker, run
 from wire import Wire
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+KAFKA = str(ROOT / "tests/kafka/kafka.sh")
 COUNT = 3
 CLIENT_PORT, CONTROLLER_PORT = 9092, 9093
 NOBODY = "02:00:00:00:00:ff"
@@ -24,6 +28,7 @@ SETTINGS = {
     "cluster.id": "4L6g3nShT-eMCtK--X86sw",
     "default.replication.factor": 3,
     "min.insync.replicas": 2,
+    "auto.create.topics.enable": "false",  # A question about a topic would make it.
     "offsets.topic.replication.factor": 3,
     "transaction.state.log.replication.factor": 3,
     "transaction.state.log.min.isr": 2,
@@ -36,6 +41,16 @@ def address(number):
 
 def ip(*words):
     run("ip", *words)
+
+
+def wait_for(condition, what, limit=60):
+    """The first true value of `condition()`."""
+    end = time.monotonic() + limit
+    while not (found := condition()):
+        if time.monotonic() > end:
+            raise AssertionError(f"not within {limit} s: {what}")
+        time.sleep(0.1)
+    return found
 
 
 class Node(Broker):
@@ -109,6 +124,14 @@ class Cluster:
             ip("netns", "del", node.space)
         ip("link", "del", "switch")
 
+    def others(self, node):
+        return [other for other in self.nodes if other is not node]
+
+    def create_topic(self, topic, partitions, configs=(), replicas=COUNT):
+        with contextlib.closing(self.nodes[0].wire(60)) as wire:
+            wire.create_topic(topic, partitions, configs, replicas)
+        self.wait_in_sync(topic)
+
     def ask(self, question, of=None):
         """The first answer that some node gives; `question` takes a Wire."""
         for node in of or self.nodes:
@@ -137,8 +160,8 @@ class Cluster:
         while time.monotonic() < until:
             found = [self.ask(lambda wire: wire.partitions(topic), [node]) for node in self.nodes]
             first = found[0]
-            if first and found.count(first) == COUNT and all(
-                    leader > 0 and len(in_sync) == COUNT for leader, _, in_sync in first.values()):
+            if first and found.count(first) == len(found) and all(
+                    leader > 0 and len(in_sync) == len(replicas) for leader, replicas, in_sync in first.values()):
                 return
             time.sleep(0.1)
         raise AssertionError(f"{limit} s later replicas of {topic} are not in sync: {found}")
@@ -147,8 +170,11 @@ class Cluster:
 def enter_own_network():
     """This program again, in a network and a mount table of its own, which end with it."""
     if os.environ.get("OTTLA_OWN_NETWORK"):
-        subprocess.run(["mount", "-t", "tmpfs", "none", "/run"], check=True)
+        for folder in ("/run", "/dev/shm"):  # Names of namespaces; what libfaketime leaves behind.
+            subprocess.run(["mount", "-t", "tmpfs", "none", folder], check=True)
         return
+    # From there no registry can be reached.
+    subprocess.run([ROOT / "dev", "install", "iproute2", "kcat", "libfaketime"], check=True)
+    subprocess.run([KAFKA, "install"], check=True)
     os.environ["OTTLA_OWN_NETWORK"] = "1"
-    import sys
     os.execvp("unshare", ["unshare", "--net", "--mount", sys.executable, *sys.argv])

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Transactions over partitions of three nodes, with librdkafka, while each node is killed: all or nothing, once."""
 import collections
-import importlib.util
 import random
 import threading
 import time
 import unittest
 
 import load
+from librdkafka import kafka
 from nodes import Cluster
 
 PARTITIONS = 6
@@ -20,10 +20,9 @@ class Transactions(threading.Thread):
 
     def __init__(self, cluster, topic, name):
         super().__init__(daemon=True)
-        from confluent_kafka import Producer
         self.topic, self.name_of, self.chance = topic, name, random.Random(f"{load.SEED} {name}")
-        self.make = lambda: Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": name,
-                                      "linger.ms": 0, "transaction.timeout.ms": 20000, "log_level": 0})
+        self.make = lambda: kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": name,
+                                            "linger.ms": 0, "transaction.timeout.ms": 20000, "log_level": 0})
         self.ending, self.failure = threading.Event(), None
         self.outcomes, self.longest = {}, 0.0  # number: (True, False or None when nobody can tell, partitions)
 
@@ -44,7 +43,6 @@ class Transactions(threading.Thread):
 
     def transact(self, producer, number):
         """False: this producer is of no use any more."""
-        from confluent_kafka import KafkaException
         partitions = self.chance.sample(range(PARTITIONS), self.chance.randint(1, PARTITIONS))
         commits = self.chance.random() < 0.8
         self.outcomes[number] = False, partitions
@@ -61,10 +59,10 @@ class Transactions(threading.Thread):
                     producer.commit_transaction(60)
                     self.outcomes[number] = True, partitions
                     return True
-                except KafkaException as error:
+                except kafka.KafkaException as error:
                     if not error.args[0].retriable():
                         raise
-        except KafkaException as error:
+        except kafka.KafkaException as error:
             why = error.args[0]
             if why.fatal():
                 return False
@@ -81,7 +79,6 @@ class Transactions(threading.Thread):
             raise self.failure
 
 
-@unittest.skipUnless(importlib.util.find_spec("confluent_kafka"), "needs librdkafka for Python: pip install confluent-kafka")
 class Atomicity(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -91,10 +88,9 @@ class Atomicity(unittest.TestCase):
 
     def read_committed(self, topic):
         """How often each (producer, number) is in each partition."""
-        from confluent_kafka import Consumer, TopicPartition
-        consumer = Consumer({"bootstrap.servers": self.cluster.bootstrap, "group.id": "reader",
-                             "isolation.level": "read_committed", "enable.partition.eof": True})
-        consumer.assign([TopicPartition(topic, partition, 0) for partition in range(PARTITIONS)])
+        consumer = kafka.Consumer({"bootstrap.servers": self.cluster.bootstrap, "group.id": "reader",
+                                   "isolation.level": "read_committed", "enable.partition.eof": True})
+        consumer.assign([kafka.TopicPartition(topic, partition, 0) for partition in range(PARTITIONS)])
         found, ended, until = collections.Counter(), set(), time.monotonic() + 60
         while len(ended) < PARTITIONS:
             self.assertLess(time.monotonic(), until, f"only {sorted(ended)} were read to their ends")
