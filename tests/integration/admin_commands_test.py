@@ -13,6 +13,9 @@ from harness import OTTLA, Broker, cli
 from messages import Connection
 from wire import batch
 
+# With eligible leader replicas it is a setting of the cluster, as in Kafka.
+FOUNDED_WITH = {"min.insync.replicas": "1"}
+
 
 def ask(broker, *words):
     return json.loads(cli(broker, *words, "--output", "json").stdout)
@@ -36,7 +39,7 @@ class AdminCommands(unittest.TestCase):
             cli(broker, "topic", "alter", "t", "--partitions", "3", "--config", "segment.ms=60000", "--delete-config",
                 "retention.ms")
             self.assertEqual(ask(broker, "topic", "list")[0]["partitions"], 3)
-            self.assertEqual(settings(broker, "topic", "t"), {"segment.ms": "60000"})
+            self.assertEqual(settings(broker, "topic", "t"), FOUNDED_WITH | {"segment.ms": "60000"})
             fewer = cli(broker, "topic", "alter", "t", "--partitions", "2", check=False)
             self.assertEqual(fewer.returncode, 1)
             self.assertIn(b"topic t: INVALID_PARTITIONS: ", fewer.stderr)
@@ -51,15 +54,15 @@ class AdminCommands(unittest.TestCase):
                         check=False)
             self.assertEqual(wrong.returncode, 1)
             self.assertIn(b"retention.ms", wrong.stderr)
-            self.assertEqual(settings(broker, "topic", "t"), {})
+            self.assertEqual(settings(broker, "topic", "t"), FOUNDED_WITH)
             cli(broker, "config", "alter", "brokers", "--set", "log.retention.ms=5000")
-            self.assertEqual(settings(broker, "brokers"), {"log.retention.ms": "5000"})
+            self.assertEqual(settings(broker, "brokers"), FOUNDED_WITH | {"log.retention.ms": "5000"})
             words = ("--alter", "--topic", "t", "--add-config", "cleanup.policy=[compact,delete],segment.ms=60000")
             self.assertEqual(as_tool("kafka-configs.sh", broker, *words),
                              (0, "Completed updating config for topic t.\n", ""))
             self.assertEqual(as_tool("kafka-configs.sh", broker, "--alter", "--topic", "t", "--delete-config", "segment.ms")[0], 0)
             # What all brokers are set to is no default either.
-            self.assertEqual(settings(broker, "topic", "t"), {"cleanup.policy": "compact,delete", "retention.ms": "5000"})
+            self.assertEqual(settings(broker, "topic", "t"), FOUNDED_WITH | {"cleanup.policy": "compact,delete", "retention.ms": "5000"})
 
     def test_quotas_are_set_listed_and_removed(self):
         with Broker() as broker:
