@@ -9,6 +9,7 @@
 #include <string>
 
 #include "app/inspect/printers.h"
+#include "base/crc32c.h"
 #include "base/uuid.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/meta_properties.h"
@@ -28,6 +29,8 @@ constexpr std::array kPropertyColumns = {Column{"key", 14}, Column{"value"}};
 constexpr std::array kShutdownColumns = {Column{"version"}, Column{"broker_epoch"}};
 constexpr std::array kRetiredColumns = {Column{"journal_id"}};
 constexpr std::array kMovedColumns = {Column{"moves"}, Column{"generation", 22}};
+constexpr std::array kIncarnationColumns = {Column{"incarnation", 22},
+                                            Column{"previous_broker_epoch"}, Column{"boot_id"}};
 constexpr std::array kQuorumColumns = {Column{"leader_epoch"}, Column{"leader_id"},
                                        Column{"voted_id"},     Column{"voted_directory_id", 22},
                                        Column{"data_version"}, Column{"content", 0, true}};
@@ -191,6 +194,17 @@ void print_moved(std::string_view text, Report& report) {
     }
 }
 
+void print_incarnation(std::string_view text, Report& report) {
+    report.begin(kIncarnationColumns);
+    const std::string_view line = text.substr(0, text.rfind(' '));
+    const auto words = words_of<4>(line);
+    if (!words || text != fmt::format("{} {:08x}\n", line, crc32c(0, as_bytes(line)))) {
+        return report.damage(0, "not four words and their checksum");
+    }
+    const auto& [version, incarnation, previous, boot_id] = *words;
+    report.row({std::string(incarnation), number(previous).value_or(-1), std::string(boot_id)});
+}
+
 /// For a file under another name: what its first lines look like.
 std::optional<TextKind> guess_kind(std::string_view text) {
     if (text.starts_with("OTTLACAT")) return TextKind::catalogue;
@@ -240,6 +254,7 @@ void print_checkpoint(Source& source, const InspectOptions& options, Report& rep
         case TextKind::catalogue: return print_catalogue(*text, options, report);
         case TextKind::retired_journal: return print_retired(*text, report);
         case TextKind::moved: return print_moved(*text, report);
+        case TextKind::incarnation: return print_incarnation(*text, report);
     }
 }
 
