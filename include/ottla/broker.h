@@ -12,9 +12,10 @@
 //             unfenced, serves. Waits as long as other nodes are needed and missing. An error is one
 //             clear sentence for the person who started it; what it began has been undone as far as
 //             other processes can tell (stop() is still to be called).
-//   stop()    others take over what this broker leads, for a few seconds at most; no new connections, connections closed, waiting requests failed, logs flushed and
-//             synced, checkpoints and the clean-shutdown file written, locks released. An error: all
-//             ended, but not cleanly, and the next start replays.
+//   stop()    others take over what this broker leads, for a few seconds at most; no new
+//             connections, connections closed, waiting requests failed, logs flushed and synced,
+//             checkpoints and the clean-shutdown file written, locks released. An error: all ended,
+//             but not cleanly, and the next start replays.
 //   failed()  completes when the node cannot continue (its metadata log could not be written): end
 //             the process.
 #pragma once
@@ -37,7 +38,7 @@
 namespace ottla {
 
 class ExternalAuth;  // base/external_auth.h
-class KeyRenewal;  // base/tls_profile.h
+class KeyRenewal;    // base/tls_profile.h
 
 struct BrokerParts {
     Settings settings;

@@ -148,13 +148,13 @@ void Replicas::role_changed(Partition& partition) {
         }
     }
     const bool leads = now.leader == shard_.facts().id && now.replicas.size() > 1;
-    unsettled_.erase(key);
+    under_replicated_.erase(key);
     if (!leads) {
         led_.erase(key);
         return;
     }
     led_.insert(key);
-    if (!partition.replicas().is_settled()) unsettled_.insert(key);
+    if (!partition.replicas().has_full_isr()) under_replicated_.insert(key);
     if (std::exchange(is_reviewing_, true)) return;
     shard_.runtime().spawn(review_loop());
 }
@@ -206,7 +206,8 @@ Task<> Replicas::review_loop() {
         const Instant soon = runtime.now() + kSoon;
         if (!brokers_changed_) {
             auto news = changed_.wait();
-            auto time = runtime.sleep_until(unsettled_.empty() ? all_at : std::min(all_at, soon));
+            auto time =
+                runtime.sleep_until(under_replicated_.empty() ? all_at : std::min(all_at, soon));
             (void)co_await when_any(news, time);
         }
         const bool all = std::exchange(brokers_changed_, false) || runtime.now() >= all_at;
@@ -218,16 +219,16 @@ Task<> Replicas::review_loop() {
 }
 
 Task<> Replicas::review(bool all) {
-    const std::set<PartitionKey>& keys = all ? led_ : unsettled_;
+    const std::set<PartitionKey>& keys = all ? led_ : under_replicated_;
     size_t done = 0;
     for (auto at = keys.begin(); at != keys.end();) {
         const PartitionKey key = *at;
         if (Partition* const partition = shard_.find(key)) {
             partition->review_replicas();
-            if (partition->replicas().is_settled()) {
-                unsettled_.erase(key);
+            if (partition->replicas().has_full_isr()) {
+                under_replicated_.erase(key);
             } else {
-                unsettled_.insert(key);
+                under_replicated_.insert(key);
             }
         }
         if (++done % kReviewsInTurn == 0) co_await shard_.runtime().yield();
@@ -314,7 +315,8 @@ bool Replicas::take_answers(const Proposals& sent, const AlterPartitionResponse&
             partition->isr_answered(proposal, answer->second);
         }
         decided = decided && !proposing_.contains(key);
-        if (!partition->replicas().is_settled() && led_.contains(key)) unsettled_.insert(key);
+        if (!partition->replicas().has_full_isr() && led_.contains(key))
+            under_replicated_.insert(key);
     }
     return decided;
 }

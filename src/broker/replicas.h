@@ -80,7 +80,7 @@ private:
     [[nodiscard]] ReplicaFetcher& fetcher_for(BrokerId leader);
     void follow_leader(const PartitionKey& key, const Followed& now);
     Task<> review_loop();
-    /// All of them, or those that are not settled.
+    /// All of them, or those whose ISR is incomplete or changing.
     Task<> review(bool all);
     Task<> propose_loop();
     [[nodiscard]] Proposals take_proposals();
@@ -98,7 +98,7 @@ private:
     /// Led here, with replicas elsewhere.
     std::set<PartitionKey> led_;
     /// Of them, those whose ISR is not complete: time may change that soon.
-    std::set<PartitionKey> unsettled_;
+    std::set<PartitionKey> under_replicated_;
     std::set<PartitionKey> proposing_;
     std::set<std::string> open_directories_;
     Brokers known_;

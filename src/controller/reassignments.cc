@@ -69,10 +69,10 @@ Result<PartitionGoal> reassigned(const metadata::MetadataImage& image,
                                 replicas.size()));
     }
     // Against those that were there before a reassignment that is still under way.
-    const std::vector<BrokerId> settled = without(partition.replicas, partition.adding_replicas);
+    const std::vector<BrokerId> original = without(partition.replicas, partition.adding_replicas);
     PartitionGoal goal(partition);
     goal.removing = without(partition.replicas, replicas);
-    goal.adding = without(replicas, settled);
+    goal.adding = without(replicas, original);
     goal.replicas = replicas;
     std::ranges::copy(goal.removing, std::back_inserter(goal.replicas));
     return goal;

@@ -34,9 +34,9 @@ bool Ballot::is_won() const {
 
 bool Ballot::is_over() const {
     const auto refused = [](const Vote& vote) { return vote.granted == false; };
-    const auto settled = [](const Vote& vote) { return vote.granted || !vote.reachable; };
+    const auto is_decided = [](const Vote& vote) { return vote.granted || !vote.reachable; };
     const auto refusals = static_cast<size_t>(std::ranges::count_if(votes_, refused));
-    return !is_won() && (2 * refusals >= votes_.size() || std::ranges::all_of(votes_, settled));
+    return !is_won() && (2 * refusals >= votes_.size() || std::ranges::all_of(votes_, is_decided));
 }
 
 std::vector<VoterKey> Ballot::silent() const {

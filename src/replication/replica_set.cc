@@ -46,7 +46,7 @@ ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership, const OwnLog&
         // Who was in sync under the last leader has as long as anybody else to report here.
         if (fresh && is_in_sync(replica)) at->second.caught_up = now;
     }
-    return settle(now);
+    return reconsider(now);
 }
 
 void ReplicaSet::resign() {
@@ -95,7 +95,7 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
     follower.seen_end = log_end;
     follower.seen_at = now;
     follower.is_near = is_recent(follower, now);
-    return settle(now);
+    return reconsider(now);
 }
 
 ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
@@ -106,7 +106,7 @@ ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
     }
     refused_at_.reset();
     const bool leaves = propose_leaving(log_end, now);
-    Effects effects = settle(now);
+    Effects effects = reconsider(now);
     effects.proposes = effects.proposes || leaves;
     return effects;
 }
@@ -121,13 +121,13 @@ ReplicaSet::Effects ReplicaSet::answered(const IsrProposal& sent,
                 return {};
             }
             take_isr(answer.in_sync_replicas, answer.partition_epoch);
-            return settle(now);
+            return reconsider(now);
         case ErrorCode::ineligible_replica:
         case ErrorCode::operation_not_attempted:
             // The only two that say for certain: it was not carried out, and nobody will do so later.
             proposal_.reset();
             refused_at_ = now;
-            return settle(now);
+            return reconsider(now);
         case ErrorCode::unknown_topic_or_partition:
         case ErrorCode::unknown_topic_id:
         case ErrorCode::fenced_leader_epoch:
@@ -183,7 +183,7 @@ std::vector<ReplicaSet::Observed> ReplicaSet::observe() const {
     return all;
 }
 
-ReplicaSet::Effects ReplicaSet::settle(Instant now) {
+ReplicaSet::Effects ReplicaSet::reconsider(Instant now) {
     // First who joins: the high watermark may not pass them any more.
     const bool proposes = propose_joining(now);
     return {advance(), proposes};

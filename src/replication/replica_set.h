@@ -152,7 +152,7 @@ public:
     /// Expected and observed state of all replicas but the leader.
     [[nodiscard]] std::vector<Observed> observe() const;
     /// Neither a follower is missing nor a change under way.
-    [[nodiscard]] bool is_settled() const {
+    [[nodiscard]] bool has_full_isr() const {
         return !proposal_ && isr_.size() == followers_.size() + 1;
     }
 
@@ -172,7 +172,7 @@ private:
         bool is_near = false;
     };
 
-    Effects settle(Instant now);
+    Effects reconsider(Instant now);
     std::optional<Offset> advance();
     bool propose_joining(Instant now);
     bool propose_leaving(Offset log_end, Instant now);

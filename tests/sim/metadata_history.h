@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the nodes of a quorum took for settled, and whether another node, or the same one later, ever said otherwise
+// What the nodes of a quorum took for committed, and whether another node, or the same one later, ever said otherwise
 // (DESIGN 5, invariant 1): an epoch has one leader, and what is committed in the metadata log never changes.
 // pure
 #pragma once
