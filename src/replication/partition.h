@@ -264,6 +264,7 @@ private:
     void begin_reshaping() { is_reshaping_ = true; }
     void end_reshaping();
     void follow_high_watermark();
+    Task<> report_start();
     void note_high_watermark(Offset end);
     [[nodiscard]] WitnessedReplica witnessed() const {
         return {self_, topic_id(), log_name(), leadership_.epoch};
@@ -297,6 +298,7 @@ private:
     /// The leader's, while it follows.
     Offset leaders_high_watermark_{0};
     bool is_reshaping_ = false;
+    uint32_t unsynced_starts_ = 0;
     ReplicaSet replicas_;
     OffsetWaiters durable_waiters_;
     OffsetWaiters committed_waiters_;

@@ -13,7 +13,7 @@ bool Partition::may_fetch() const {
     const bool is_synced =
         log_.durable_end() == log_.log_end() || surroundings_.terms.faults.fetch_before_sync;
     return is_following() && !is_reshaping_ && !gate_.is_closed() && !log_.is_offline() &&
-           is_synced;
+           is_synced && unsynced_starts_ == 0;
 }
 
 FollowerPosition Partition::position() const {
@@ -56,8 +56,17 @@ void Partition::learn_ends(LeaderEpoch epoch, Offset high_watermark, Offset log_
     if (deletes) (void)log_.delete_before(start);
     leaders_high_watermark_ = high_watermark;
     follow_high_watermark();
-    // The leader waits for it (DeleteRecords).
-    if (deletes && may_fetch()) tell_link(&ReplicaLink::follower_moved);
+    if (deletes) runtime_.spawn(report_start());
+}
+
+/// The leader answers DeleteRecords when its followers report the new start: no crash may take it back then.
+Task<> Partition::report_start() {
+    const Gate::Pass inside = gate_.enter();
+    ++unsynced_starts_;
+    tell_link(&ReplicaLink::follower_moved);  // No fetch is parked at the leader meanwhile.
+    (void)co_await log_.sync_start();         // A log that fails is offline, and fetches no more.
+    --unsynced_starts_;
+    if (may_fetch()) tell_link(&ReplicaLink::follower_moved);
 }
 
 void Partition::follow_high_watermark() {

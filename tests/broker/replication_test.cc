@@ -135,6 +135,23 @@ TEST_F(Replication, DeletedRecordsAreGoneEverywhereBeforeTheAnswer) {
     for (const int32_t id : {1, 2, 3}) EXPECT_EQ(partition(id).log().log_start(), Offset{3}) << id;
 }
 
+TEST_F(Replication, DeletedRecordsStayDeletedOnAFollowerThatLosesPower) {
+    start_all();
+    create_topic();
+    run_for(100ms);
+    auto raw = client(1);
+    for (int i = 0; i < 5; ++i) ASSERT_EQ(produce(*raw, "a"), 0);
+    process(2).machine().disk().faults.sync = 50ms;
+    protocol::DeleteRecordsRequest request;
+    request.timeout_ms = 5000;
+    request.topics.push_back({"t", {{0, 3}}});
+    ASSERT_EQ(ask(*raw, 2, request).topics.at(0).partitions.at(0).error_code, 0);
+    process(1).kill();
+    process(2).machine().power_cut(sim::Survival{.kind = sim::Survival::Kind::nothing});
+    start(2);
+    EXPECT_EQ(partition(2).log().log_start(), Offset{3});
+}
+
 TEST_F(Replication, AFollowerWhoseEndTheLeaderHasDeletedBeginsAnewAndJoins) {
     start_all();
     create_topic();
