@@ -31,8 +31,8 @@ inline constexpr int16_t kMinMetadataVersion = 21;      // 3.9-IV0: kraft.versio
 inline constexpr int16_t kElrRecordsVersion = 23;       // 4.0-IV1: ELR fields in partition records
 inline constexpr int16_t kCordonedRecordsVersion = 30;  // 4.3-IV0: cordoned directories of brokers
 inline constexpr int16_t kNewestMetadataVersion = 33;   // 4.4-IV2: the last with records we have
-/// 4.0-IV3: every Kafka 4 opens such a cluster, and later levels would give us nothing that we serve.
-inline constexpr int16_t kNewClusterMetadataVersion = 25;
+/// 4.3-IV0, as Apache Kafka 4.3 formats a cluster.
+inline constexpr int16_t kNewClusterMetadataVersion = 30;
 
 struct Feature {
     std::string_view name;

@@ -147,16 +147,17 @@ def features(broker):
 
 
 def change_features(broker):
-    """Up as far as the broker goes, back, and no further."""
+    """Down and up again, and no further than the broker goes."""
     def tool(*words, check=True):
         return suite.tool(FEATURES, "--bootstrap-server", broker.address, *words, check=check)
 
     before = features(broker)["metadata.version"]
-    output = tool("upgrade", "--feature", "metadata.version=29")
-    assert "metadata.version was upgraded to 29" in output, output
-    suite.equal("4.2-IV1", features(broker)["metadata.version"], "level")
-    output = tool("downgrade", "--feature", "metadata.version=25")
-    assert "metadata.version was downgraded to 25" in output, output
+    suite.equal("4.3-IV0", before, "level of a new cluster")
+    output = tool("downgrade", "--feature", "transaction.version=1")
+    assert "transaction.version was downgraded to 1" in output, output
+    suite.equal("1", features(broker)["transaction.version"], "level")
+    output = tool("upgrade", "--feature", "transaction.version=2")
+    assert "transaction.version was upgraded to 2" in output, output
     output = tool("downgrade", "--feature", "metadata.version=22", check=False)
     assert "Could not downgrade metadata.version to 22" in output, output
     output = tool("upgrade", "--feature", "share.version=1", check=False)
