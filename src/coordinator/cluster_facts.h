@@ -52,7 +52,7 @@ public:
     void remove_hidden(const Asker& who, std::set<std::string>& topics) const;
     /// Was this matched, for some member, after the last change of topics and rules? Then it stands:
     /// members with different permissions must not replace each other's result in turns.
-    [[nodiscard]] bool is_settled(Offset matched_at) const {
+    [[nodiscard]] bool is_up_to_date(Offset matched_at) const {
         return access_ != nullptr && matched_at >= last_change_;
     }
 

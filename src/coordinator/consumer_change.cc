@@ -98,7 +98,7 @@ Status ConsumerChange::resolve_expressions(const Asker& who, const ConsumerMembe
     for (const auto& [expression, subscribers] : expression_subscribers_) {
         const auto known = std::as_const(*this).expressions().find(expression);
         const bool is_known = known != std::as_const(*this).expressions().end();
-        if (is_known && cluster_.is_settled(Offset{known->second.version})) continue;
+        if (is_known && cluster_.is_up_to_date(Offset{known->second.version})) continue;
         const int64_t age =
             is_known ? terms_.now.value() - known->second.resolved.value() : kExpressionPauseMs;
         if (age >= 0 && age < kExpressionPauseMs) {
