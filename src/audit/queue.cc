@@ -47,7 +47,10 @@ bool is_administrative(protocol::ApiKey api) {
 void Queue::record(const Decision& decision, const security::Authorizer* authorizer, WallTime now) {
     const bool is_change = is_administrative(decision.api);
     if (is_change || limits_.window_ms == 0) {
-        const size_t limit = is_change && decision.allowed ? limits_.bytes : unreserved();
+        // Every user can send what needs no permission, so that gets nothing of the reserve.
+        const bool is_granted =
+            decision.allowed && decision.operation != security::Operation::unknown;
+        const size_t limit = is_change && is_granted ? limits_.bytes : unreserved();
         if (admit(limit)) push(describe(decision, authorizer), now);
         return;
     }

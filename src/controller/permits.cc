@@ -37,7 +37,7 @@ struct Judge {
     const Asker& asker;
     Auditing auditing;
     ApiKey api;
-    std::string summary;
+    std::vector<std::string> summary;
 
     [[nodiscard]] bool allows(Operation operation,
                               ResourceType type,
@@ -61,15 +61,19 @@ struct Judge {
     }
     void record(Operation operation, ResourceType type, std::string_view name, bool allowed) const {
         if (auditing.queue == nullptr) return;
-        auditing.queue->record({.actor = {principal(), asker.host},
-                                .client_id = asker.client_id,
-                                .api = api,
-                                .operation = operation,
-                                .type = type,
-                                .resource = name,
-                                .request = summary,
-                                .allowed = allowed},
-                               rules.authorizer(), auditing.now);
+        // A decision about one resource names it itself; one about the cluster covers all that was asked.
+        const size_t parts = allowed && type == ResourceType::cluster ? summary.size() : 1;
+        for (const std::string& part : std::span(summary).first(parts)) {
+            auditing.queue->record({.actor = {principal(), asker.host},
+                                    .client_id = asker.client_id,
+                                    .api = api,
+                                    .operation = operation,
+                                    .type = type,
+                                    .resource = name,
+                                    .request = part,
+                                    .allowed = allowed},
+                                   rules.authorizer(), auditing.now);
+        }
     }
 };
 
@@ -305,8 +309,9 @@ Result<Permitted> permit(const AccessRules& rules,
         // A request that was forgotten here is nobody's.
         return fail(ErrorCode::cluster_authorization_failed, "nobody may ask the controller that");
     }
-    const Judge judge{rules,    image,   asker,
-                      auditing, ask.key, is_audited ? summarize(image, ask) : std::string()};
+    const Judge judge{rules,   image,
+                      asker,   auditing,
+                      ask.key, is_audited ? summarize(image, ask) : std::vector<std::string>()};
     return row->permit(judge, row->needed, std::move(ask));
 }
 

@@ -28,21 +28,27 @@ public:
     explicit Summary(const metadata::MetadataImage& image) : image_(image) {}
 
     template <class Request>
-    std::string of(const ControllerAsk& ask) {
+    std::vector<std::string> of(const ControllerAsk& ask) {
         const auto request = protocol::decode<Request>(ask.body, ask.version);
-        if (!request) return {};
+        if (!request) return parts_;
         if constexpr (requires { request->validate_only; }) {
             if (request->validate_only) add("validate only");
         }
         describe(*request);
-        return std::move(text_);
+        return std::move(parts_);
     }
 
 private:
     void add(std::string_view item) {
-        if (text_.size() > audit::kMaxValueBytes) return;
-        if (!text_.empty()) text_ += "; ";
-        text_ += item;
+        constexpr std::string_view kSeparator = "; ";
+        std::string& last = parts_.back();
+        if (last.empty()) {
+            last = item;
+        } else if (last.size() + kSeparator.size() + item.size() <= audit::kMaxValueBytes) {
+            last.append(kSeparator).append(item);
+        } else {
+            parts_.emplace_back(item);
+        }
     }
 
     void describe(const protocol::CreateTopicsRequest& request) {
@@ -99,12 +105,12 @@ private:
     }
 
     const metadata::MetadataImage& image_;
-    std::string text_;
+    std::vector<std::string> parts_{""};
 };
 
 }  // namespace
 
-std::string summarize(const metadata::MetadataImage& image, const ControllerAsk& ask) {
+std::vector<std::string> summarize(const metadata::MetadataImage& image, const ControllerAsk& ask) {
     using enum protocol::ApiKey;
     Summary summary(image);
     switch (ask.key) {
@@ -118,7 +124,7 @@ std::string summarize(const metadata::MetadataImage& image, const ControllerAsk&
         case delete_topics: return summary.of<protocol::DeleteTopicsRequest>(ask);
         case incremental_alter_configs:
             return summary.of<protocol::IncrementalAlterConfigsRequest>(ask);
-        default: return {};
+        default: return {""};
     }
 }
 

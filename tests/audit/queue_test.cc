@@ -64,6 +64,15 @@ TEST_F(AuditQueue, AFloodIsCountedAndLeavesRoomForAnAdministrativeChange) {
     EXPECT_TRUE(queue_.take(WallTime{0}).empty());
 }
 
+TEST_F(AuditQueue, RequestsThatNeedNoPermissionCannotHideAnAdministrativeChange) {
+    Decision renewal = writing("", ApiKey::renew_delegation_token);
+    renewal.operation = security::Operation::unknown;
+    for (int i = 0; i < 500; ++i) queue_.record(renewal, nullptr, WallTime{0});
+    queue_.record(writing("a", ApiKey::delete_topics), nullptr, WallTime{0});
+    const auto events = queue_.take(WallTime{0});
+    EXPECT_EQ(parsed(events.at(events.size() - 2)).text("api"), "DeleteTopics");
+}
+
 TEST(AuditEvent, HostileNamesStayInsideOneShortLineOfJson) {
     const std::string name = "\",\"result\":\"allowed\"}\n\xff" + std::string(100'000, '\0');
     Decision decision = writing(name);

@@ -62,6 +62,7 @@ def act(node, authority):
         admin.make_topic(topic)
     rules = [acl("alice", "topic.write", resource="orders"), acl("*", "topic.write", DENY, "payments")]
     admin.must("CreateAcls", 3, creations=rules)
+    admin.must("CreateAcls", 3, creations=[acl(f"user-{n}", "topic.write", resource="other") for n in range(60)])
     admin.must("AlterUserScramCredentials", 0, upsertions=[
         dict(name="bob", mechanism=1, iterations=4096, salt=b"secret", salted_password=b"secret" * 5 + b"12")])
     for _ in range(100):
@@ -97,6 +98,8 @@ def check_contents(checks, lines):
         one(api="DeleteTopics", result="denied", resource="orders", rule="no rule allows it", **alice)
         one(api="AlterUserScramCredentials", request="set bob")
         assert any("allow User:alice" in event.get("request", "") for event in matching(lines, api="CreateAcls"))
+    with checks.check("the last rule of a long request is recorded too"):
+        assert any("User:user-59" in event.get("request", "") for event in matching(lines, api="CreateAcls"))
     with checks.check("what a listing leaves out is no denial, and no line has a secret"):
         equal([], matching(lines, resource="hidden") + [line for line in lines if "secret" in line], "lines")
 
