@@ -28,7 +28,8 @@ Task<Result<std::string>> ask_cluster_id(Ports ports,
     if (!answer) co_return std::unexpected(answer.error());
     const bool is_known = answer->error_code == 0 && !answer->cluster_id.empty();
     if (is_known) co_return answer->cluster_id;
-    co_return fail(ErrorCode::not_controller, "it has no cluster yet");
+    co_return fail(answer->error_code == 0 ? ErrorCode::not_controller
+                                           : ErrorCode{answer->error_code});
 }
 
 }  // namespace
@@ -36,10 +37,11 @@ Task<Result<std::string>> ask_cluster_id(Ports ports,
 Task<Result<std::string>> learn_cluster_id(Ports ports,
                                            std::vector<Endpoint> controllers,
                                            client::ConnectionOptions options,
+                                           std::optional<std::string> configured,
                                            Patience& patience) {
     std::vector<std::string> names;
     for (const Endpoint& one : controllers) names.push_back(to_string(one));
-    const std::string awaited = fmt::format(
+    std::string awaited = fmt::format(
         "one of the controllers {} to say which cluster this node joins; a new cluster is founded "
         "by one node "
         "that names no other controller, or by all that controller.quorum.voters lists",
@@ -48,6 +50,13 @@ Task<Result<std::string>> learn_cluster_id(Ports ports,
         for (const Endpoint& one : controllers) {
             const Result<std::string> id = co_await ask_cluster_id(ports, one, options);
             if (id) co_return id;
+            if (id.error().code == ErrorCode::cluster_authorization_failed) {
+                if (configured) co_return *configured;
+                awaited = fmt::format(
+                    "{} to tell the cluster's id, which it refuses: set cluster.id, or allow this "
+                    "node ALTER on the cluster",
+                    to_string(one));
+            }
             if (patience.is_over()) break;
         }
         const bool go_on = co_await patience.wait_for(awaited);

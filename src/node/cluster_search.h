@@ -12,10 +12,12 @@
 
 namespace ottla::node {
 
-/// Asks one after the other until one knows. cancelled when the node stops.
+/// Asks one after the other until one knows. Controllers tell only who may ALTER the cluster: others go by `configured`,
+/// which the quorum checks with every request. cancelled when the node stops.
 Task<Result<std::string>> learn_cluster_id(Ports ports,
                                            std::vector<Endpoint> controllers,
                                            client::ConnectionOptions options,
+                                           std::optional<std::string> configured,
                                            Patience& patience);
 
 }  // namespace ottla::node

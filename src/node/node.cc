@@ -133,8 +133,8 @@ Task<Status> Node::open(storage::StorageSettings storage) {
 Task<Status> Node::format_directories() {
     CO_TRY(std::optional<std::string> cluster, directories_->wanted_cluster_id());
     if (directories_->are_new() && setup_.beginning == raft::Beginning::joins) {
-        auto learning =
-            learn_cluster_id(ports_, setup_.others, options_for(facts_.to_controllers), patience_);
+        auto learning = learn_cluster_id(ports_, setup_.others, options_for(facts_.to_controllers),
+                                         cluster, patience_);
         const Result<std::string> learned = co_await std::move(learning);
         if (!learned) {
             co_await directories_->leave_as_found();
