@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // How far groups have read: OffsetCommit, OffsetFetch, OffsetDelete. Coordinators know topics by name;
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
+#include "broker/transaction_coordinators.h"
 #include "coordinator/leadership_check.h"
 #include "server/handlers/common.h"
 #include "server/handlers/coordinator_call.h"
@@ -50,7 +51,8 @@ Task<FetchedGroup> fetch_group(Context context, OffsetsAsked asked) {
     const bool allowed =
         context.may(security::Operation::describe, security::ResourceType::group, asked.group);
     if (!allowed) co_return refused;
-    if (asked.require_stable) {
+    // Without transactions an old offset only repeats records, which consumers expect.
+    if (asked.require_stable && context.image().topic(broker::kTransactionTopic) != nullptr) {
         const Status confirmed = co_await confirm_coordinator(context, asked.group);
         if (!confirmed) {
             refused.error_code = to_wire(confirmed.error().code);
