@@ -164,6 +164,10 @@ TEST_F(ConfigsTest, BrokersChangeWhatMayChangeWhileTheyRun) {
     EXPECT_EQ(set(ResourceType::broker, "-1", "message.max.bytes", "1"), bad);
     EXPECT_EQ(set(ResourceType::broker, "2", "message.max.bytes", "1"),
               ErrorCode::broker_id_not_registered);
+    protocol::FeatureLevelRecord older;
+    older.name = metadata::kMetadataVersion;
+    older.feature_level = 29;
+    apply({older});
     EXPECT_EQ(set(ResourceType::broker, "1", "cordoned.log.dirs", "/d"), ErrorCode::invalid_config)
         << "needs metadata.version 30";
 }

@@ -16,6 +16,7 @@ protected:
 
     void SetUp() override {
         ControllerTest::SetUp();
+        finalize("metadata.version", 25);  // As earlier builds founded a cluster.
         join(1);
     }
     static UpdateFeaturesRequest request_for(
