@@ -209,10 +209,7 @@ Result<Context> make_context(const TlsProfile& profile, TlsSide side) {
     SSL_CTX_set_verify(made.get(), verify_mode(profile, side), nullptr);
     TRY_STATUS(limit_protocols(*made, profile.protocols));
     TRY_STATUS(limit_ciphers(*made, profile.ciphers));
-    // In TLS 1.2 the list would also refuse clients whose certificate is on another curve.
-    const bool is_anonymous = profile.client_certificate == ClientCertificate::none;
-    if (side == TlsSide::server && profile.ciphers.empty() && is_anonymous)
-        TRY_STATUS(limit_groups(*made));
+    if (side == TlsSide::server && profile.ciphers.empty()) TRY_STATUS(limit_groups(*made));
     TRY_STATUS(use_own_key(*made, profile));
     TRY_STATUS(trust(*made, profile.trusted));
     return made;
