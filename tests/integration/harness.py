@@ -46,7 +46,12 @@ class Broker:
         self.lines = []
 
     def __enter__(self):
-        self.start()
+        try:
+            self.start()
+        except BaseException:
+            if self.process is not None:
+                self.kill()
+            raise
         return self
 
     def __exit__(self, kind, *_):
