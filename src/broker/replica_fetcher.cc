@@ -152,6 +152,7 @@ Task<> ReplicaFetcher::run() {
 }
 
 Task<> ReplicaFetcher::fail_for_now(Error why) {
+    if (connection_ && !has_failed_) lost_at_ = shard_.runtime().now();
     if (!std::exchange(has_failed_, true) && !is_closing_) {
         shard_.log().write(
             LogLevel::warning,
@@ -183,6 +184,7 @@ Task<Status> ReplicaFetcher::connect() {
     auto opening = client::Connection::open(ports, endpoint, std::move(options),
                                             shard_.runtime().now() + kConnectPatience);
     CO_TRY(connection_, co_await std::move(opening));
+    lost_at_.reset();
     CO_TRY(const int16_t version, connection_->version_of(FetchRequest::kApiKey));
     if (version < kFirstWithIds) {
         co_return fail(ErrorCode::unsupported_version, "it is older than Kafka 3.1");

@@ -49,6 +49,8 @@ public:
     /// The leader may have another address, or know more: nobody rests any longer.
     void metadata_changed();
     Task<> close();
+    /// When the connection to the leader failed, unless there is a new one.
+    [[nodiscard]] const std::optional<Instant>& lost_at() const { return lost_at_; }
 
 private:
     struct Followed {
@@ -124,6 +126,7 @@ private:
     std::unique_ptr<client::Connection> connection_;
     bool is_running_ = false;
     bool is_closing_ = false;
+    std::optional<Instant> lost_at_;
     bool has_failed_ = false;  ///< and the log says so
     Event changed_;
     Gate inside_;

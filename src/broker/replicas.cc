@@ -27,6 +27,8 @@ constexpr size_t kMostProposals = 2000;
 constexpr Duration kAskAgain = 50ms;
 /// Between two looks at partitions whose ISR is not complete.
 constexpr Duration kSoon = 500ms;
+/// From the death of a broker until others lead for it, also if it was the active controller.
+constexpr Duration kLongestElection = 600ms;
 constexpr size_t kReviewsInTurn = 256;
 
 PartitionKey key_of(const Partition& partition) {
@@ -74,6 +76,16 @@ Replicas::Replicas(Shard& shard)
 }
 
 Replicas::~Replicas() = default;
+
+bool Replicas::expects_election() const {
+    for (const auto& [leader, fetcher] : fetchers_) {
+        const std::optional<Instant>& lost = fetcher->lost_at();
+        if (!lost || shard_.runtime().now() - *lost >= kLongestElection) continue;
+        const metadata::MetadataImage& image = shard_.image();
+        if (image.is_alive(leader) && !image.broker(leader)->in_controlled_shutdown) return true;
+    }
+    return false;
+}
 
 void Replicas::begin_following(const std::string& log_dir) {
     open_directories_.insert(log_dir);

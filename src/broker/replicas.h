@@ -60,6 +60,9 @@ public:
     [[nodiscard]] Duration pause_of(const replication::Partition& partition);
     /// So much came from its leader.
     void fetched(const replication::Partition& partition, size_t bytes);
+    /// A leader's connection has just failed and the image still shows that broker: an election is likely to follow
+    /// in a moment. True for well under a second.
+    [[nodiscard]] bool expects_election() const;
     /// Nothing is fetched or proposed any more, and nothing of it runs when it returns.
     Task<> close();
 

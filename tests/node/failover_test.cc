@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a silent active controller costs, in simulated time. It covers base/rhythm.
 #include "protocol/init_producer_id.h"
+#include "protocol/metadata.h"
 #include "tests/node/cluster_world.h"
 
 namespace ottla::test {
@@ -46,6 +47,17 @@ TEST_F(Failover, AControllerThatIsCutOffCostsLessThanASecond) {
         for (int32_t id = 1; id <= kObserver; ++id)
             world_.network().block_both(host(lost), host(id));
     });
+}
+
+TEST_F(Failover, AClientThatAsksRightAfterAKillIsToldTheNewLeader) {
+    const int32_t lost = quorum().leader_id;
+    create("t", {lost, kObserver, lost % 3 + 1});
+    ASSERT_EQ(write(lost, "t", {"a"}), 0);
+    process(lost).kill();
+    world_.run_for(1ms);
+    protocol::MetadataRequest request;
+    request.topics.reset();
+    EXPECT_EQ(ask_node(kObserver, 12, request).topics.at(0).partitions.at(0).leader_id, kObserver);
 }
 
 TEST_F(Failover, ARequestToAPausedControllerGoesToItsSuccessor) {

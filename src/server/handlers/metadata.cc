@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "broker/replicas.h"
 #include "broker/topic_config.h"
 #include "server/handlers/common.h"
 #include "server/handlers/handlers.h"
@@ -143,11 +144,21 @@ MetadataResponse refuse_all(const MetadataRequest& request) {
     return response;
 }
 
+/// A client asks as soon as its leader dies. Told the dead one again, librdkafka waits a second before it asks next.
+Task<Status> wait_for_election(broker::Shard& shard) {
+    constexpr Duration kBetweenLooks = std::chrono::milliseconds(10);
+    while (shard.replicas().expects_election())
+        CO_TRY_STATUS(co_await shard.runtime().sleep_for(kBetweenLooks));
+    co_return Status();
+}
+
 }  // namespace
 
 Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request) {
     const int16_t version = context.version();
     if (asks_too_much(version, request)) co_return refuse_all(request);
+    auto work = [](broker::Shard& here) { return wait_for_election(here); };
+    (void)co_await context.on(context.runtime().shard(), work);
     MetadataResponse response;
     for (const metadata::Broker* broker : context.image().live_brokers()) {
         const auto endpoint = endpoint_for(context, *broker);
