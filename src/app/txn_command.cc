@@ -136,8 +136,8 @@ private:
 
 class AbortHanging final : public Command {
 public:
-    AbortHanging(TopicPartition partition, int64_t start)
-        : partitions_{std::move(partition)}, start_(start) {}
+    AbortHanging(TopicPartition partition, int64_t start, bool is_forced)
+        : partitions_{std::move(partition)}, start_(start), is_forced_(is_forced) {}
 
     Task<Status> run(Session session) override {
         Transactions transactions(session.client);
@@ -153,6 +153,14 @@ public:
                                        "coordinator knows is aborted with `ottla txn abort ID`",
                                        start_));
         }
+        const std::vector producers(1, open.front().producer.producer_id);
+        CO_TRY(const auto known, co_await transactions.list(producers, session.deadline()));
+        if (known.empty() && !is_forced_) {
+            co_return fail(ErrorCode::invalid_txn_state,
+                           "no coordinator shows this producer: its id has expired, or you may not "
+                           "describe it and the transaction is alive. If you may describe all "
+                           "transactional ids, add --force");
+        }
         CO_TRY_STATUS(co_await transactions.write_abort_marker(open.front(), session.deadline()));
         print_open(session, open);
         co_return Status{};
@@ -161,6 +169,7 @@ public:
 private:
     std::vector<TopicPartition> partitions_;
     int64_t start_;
+    bool is_forced_;
 };
 
 Result<std::unique_ptr<Command>> read_abort_hanging(Arguments& arguments) {
@@ -171,7 +180,8 @@ Result<std::unique_ptr<Command>> read_abort_hanging(Arguments& arguments) {
     if (!topic || !index || !start)
         return fail(ErrorCode::invalid_argument, std::string(kTxnUsage));
     return std::make_unique<AbortHanging>(
-        TopicPartition{*topic, PartitionIndex{static_cast<int32_t>(*index)}}, *start);
+        TopicPartition{*topic, PartitionIndex{static_cast<int32_t>(*index)}}, *start,
+        arguments.flag("--force"));
 }
 
 Result<std::unique_ptr<Command>> read_txn_command(Arguments& arguments) {

@@ -65,6 +65,14 @@ class TxnCommands(unittest.TestCase):
         commit = {"transactional_id": "lives", "producer_id": self.live, "committed": True}
         self.assertEqual(self.connection.call("EndTxn", 5, commit)["error_code"], PRODUCER_FENCED)
 
+    def test_a_producer_that_no_coordinator_shows_is_aborted_only_by_force(self):
+        records = seal(1, record(0, b"value"), 0, (4711, 0, 0), TRANSACTIONAL)
+        data = [{"name": "t", "partition_data": [{"index": 0, "records": records}]}]
+        self.connection.succeed("Produce", 11, dict(transactional_id="x", acks=-1, timeout_ms=30_000, topic_data=data))
+        abort = "abort --topic t --partition 0 --start-offset 0"
+        self.refused(abort, 1, "add --force")
+        self.assertEqual(self.rows(abort + " --force", "producer_id"), [(4711,)])
+
 
 if __name__ == "__main__":
     unittest.main()
