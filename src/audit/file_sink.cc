@@ -87,6 +87,7 @@ Task<Result<Link>> FileSink::head_of_rotated() {
 Task<Status> FileSink::flush() {
     while (!pending_.empty()) {
         if (file_ && size_ >= options_.rotate_bytes) CO_TRY_STATUS(co_await rotate());
+        if (file_) CO_TRY_STATUS(co_await check_in_place());
         if (!file_) CO_TRY_STATUS(co_await open_current());
         // After a failed write or sync the same bytes are written to the same place again.
         const Buffer lines = Buffer::copy_of(next_write());
@@ -95,6 +96,16 @@ Task<Status> FileSink::flush() {
         pending_.erase(0, lines.size());
     }
     co_return Status();
+}
+
+/// Fails once, so that the node warns; the next flush goes on in whatever has the name then.
+Task<Status> FileSink::check_in_place() {
+    const auto found = co_await files_.status(options_.path);
+    if (found && found->size >= size_) co_return Status();
+    if (!found && found.error().code != ErrorCode::not_found)
+        co_return std::unexpected(found.error());
+    file_.reset();
+    co_return fail(ErrorCode::not_found, "somebody has removed or shortened the file");
 }
 
 Task<Status> FileSink::rotate() {

@@ -38,6 +38,7 @@ private:
     Task<Status> open_current();
     Task<Result<Link>> head_of_rotated();
     Task<Status> rotate();
+    Task<Status> check_in_place();
 
     FileSystem& files_;
     const FileOptions options_;

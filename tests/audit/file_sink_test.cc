@@ -62,6 +62,19 @@ TEST(AuditFile, RotationDeletesTheOldestFilesAndTheChainRunsThroughTheRest) {
     EXPECT_EQ(writer.verify().last, 100U);
 }
 
+TEST(AuditFile, AFileThatSomebodyRemovesIsReportedAndMadeAgain) {
+    Writer writer(1);
+    ASSERT_TRUE(writer.open());
+    writer.add_ten();
+    ASSERT_TRUE(writer.bench.run(writer.sink->flush()));
+    ASSERT_TRUE(writer.bench.run(storage::remove_file(writer.bench.files(), kPath)));
+    writer.add_ten();
+    EXPECT_FALSE(writer.bench.run(writer.sink->flush()));
+    ASSERT_TRUE(writer.bench.run(writer.sink->flush()));
+    EXPECT_EQ(writer.verify().first, 11U);
+    EXPECT_EQ(writer.verify().last, 20U);
+}
+
 TEST(AuditFile, AFailedWriteIsRepeatedAndLeavesNoGap) {
     Writer writer(1);
     ASSERT_TRUE(writer.open());
