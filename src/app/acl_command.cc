@@ -5,6 +5,7 @@
 #include "app/acl_words.h"
 #include "app/cli.h"
 #include "app/usage.h"
+#include "base/ip_address.h"
 #include "client/access.h"
 #include "client/configs.h"
 
@@ -73,9 +74,9 @@ private:
         security::Authorizer::Policy policy;
         CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
         if (brokers.empty()) co_return policy;
-        auto asking = client::describe_configs(session.client, client::ConfigOf::broker,
-                                               std::to_string(brokers.front().value()),
-                                               session.deadline());
+        auto asking =
+            client::describe_configs(session.client, client::ConfigOf::broker,
+                                     std::to_string(brokers.front().value()), session.deadline());
         CO_TRY(const auto settings, co_await std::move(asking));
         for (const auto& setting : settings) {
             const std::string value = setting.value.value_or("");
@@ -102,6 +103,25 @@ Result<std::unique_ptr<Command>> read_check(Arguments& arguments) {
     return check;
 }
 
+/// Brokers store such rules, as Kafka does, and then a denial protects nothing.
+Status check_can_match(const Acl& rule) {
+    const auto never = [](std::string_view what, std::string_view why) {
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("{} would never match: {}", what, why));
+    };
+    if (!rule.principal.starts_with("User:"))
+        return never(rule.principal, "a user is NAME or User:NAME");
+    if (rule.host != security::kEverything && !security::is_range(rule.host) &&
+        !parse_ip_address(rule.host)) {
+        return never(rule.host, "--host takes an address or a range, not a name");
+    }
+    if (rule.resource == security::ResourceType::topic && rule.name != security::kEverything &&
+        rule.name.contains('*')) {
+        return never(rule.name, "* stands alone or at the end of a name");
+    }
+    return {};
+}
+
 Result<std::unique_ptr<Command>> read_add(Arguments& arguments, security::Effect effect) {
     auto add = std::make_unique<Add>();
     const auto user = arguments.word();
@@ -116,6 +136,7 @@ Result<std::unique_ptr<Command>> read_add(Arguments& arguments, security::Effect
         rule.principal = principal_named(*user);
         rule.host = host;
         rule.effect = effect;
+        TRY_STATUS(check_can_match(rule));
         for (const security::Operation operation : operations) {
             rule.operation = operation;
             add->rules.push_back(rule);

@@ -44,6 +44,9 @@ def run(checks, folder):
             equal("denied: no rule allows it\n", ottla("acl check uma write topic:orders.eu"), "explanation")
             ottla("acl deny uma read topic:orders.eu")
             assert "denied by the rule: deny User:uma" in ottla("acl check uma read topic:orders.eu")
+        with checks.check("a rule that can match nobody is refused"):
+            for rule in ("user:uma read topic:t", "uma read topic:t --host localhost", "uma read topic:*.eu"):
+                assert "would never match" in ottla("acl deny " + rule), rule
         with checks.check("kafka-acls and kafka-configs are here too"):
             assert "permissionType=DENY" in ottla("--list --topic orders.eu", name="kafka-acls")
             assert "SCRAM-SHA-512=iterations=4096" in ottla("--describe --entity-type users --entity-name uma",
