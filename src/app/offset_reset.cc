@@ -28,7 +28,7 @@ NewOffset in_range(Offset wanted, const KnownOffsets& known) {
     const Offset offset = std::clamp(wanted, known.start, known.end);
     if (offset == wanted) return {.offset = offset, .note = ""};
     const std::string_view side =
-        wanted < known.start ? "before the first offset" : "behind the end";
+        wanted < known.start ? "before the first offset" : "beyond the end";
     return {.offset = offset,
             .note = fmt::format("{} is {}, {}", wanted.value(), side, offset.value())};
 }

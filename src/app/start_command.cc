@@ -76,8 +76,7 @@ void warn_of_settings_without_effect(const Configured& configured, Logger& log) 
                              const std::vector<std::string>& names) {
         if (!names.empty()) log.write(level, fmt::format("{}: {}", why, fmt::join(names, ", ")));
     };
-    tell(LogLevel::warning,
-         "without effect, because nothing is encrypted, authenticated or authorized here",
+    tell(LogLevel::warning, "without effect, because the protection that they tune is off",
          configured.without_effect);
     // Kafka's own files are full of them.
     tell(LogLevel::info, "set, but without effect in this version", configured.not_yet);

@@ -101,7 +101,7 @@ class GroupCommands(unittest.TestCase):
             self.assertEqual(done, [{"topic": "t", "partition": 0, "offset": 10, "new_offset": 6}])
             self.assertEqual(consume(broker, 4), ["6", "7", "8", "9"])
             late = cli(broker, "group", "reset-offsets", "g", "--topic", "t", "--to-offset", "99")
-            self.assertIn(b"t-0: 99 is behind the end, 10 is taken", late.stderr)
+            self.assertIn(b"t-0: 99 is beyond the end, 10 is taken", late.stderr)
             future = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 3600))
             self.assertEqual(rows(broker, "reset-offsets", "g", "--topic", "t:0", "--to-datetime", future)[0]["new_offset"],
                              10)
@@ -134,10 +134,11 @@ class ConfigCommand(unittest.TestCase):
                 found = json.loads(cli(broker, "config", "describe", *words, "--output", "json").stdout)
                 return {row["setting"]: (row["value"], row["set_by"]) for row in found}
 
-            self.assertEqual(described("topic", "t"), {"retention.ms": ("1000", "topic")})
+            self.assertEqual(described("topic", "t"),
+                             {"retention.ms": ("1000", "topic"), "min.insync.replicas": ("1", "brokers")})
             self.assertEqual(described("topic", "t", "--all")["cleanup.policy"], ("delete", "default"))
             self.assertEqual(described("broker", "1")["log.dirs"], (broker.data, "file"))
-            self.assertEqual(described("brokers"), {})
+            self.assertEqual(described("brokers"), {"min.insync.replicas": ("1", "brokers")})
             for words, code in [(("topic", "nope"), 1), (("topic",), 2), (("broker", "x"), 2), (("planet", "x"), 2)]:
                 self.assertEqual(cli(broker, "config", "describe", *words, check=False).returncode, code, words)
 
