@@ -80,7 +80,9 @@ public record Workload(String bootstrap, String topic, int partitions, int rate,
     }
 
     private void produce(String name, Random chance) {
-        try (var producer = producer(name, Map.of("delivery.timeout.ms", 300_000))) {
+        // With more in flight a batch at a deposed leader falls out of the last five: docs/CLIENTS.md.
+        try (var producer = producer(name, Map.of("delivery.timeout.ms", 300_000,
+                                                  "max.in.flight.requests.per.connection", 1))) {
             boolean last = false;
             for (int sequence = 1; !last; sequence++) {
                 last = stopping;
