@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "ottla/runtime.h"
 
+#include <vector>
+
 namespace ottla {
 
 namespace detail {
@@ -20,9 +22,12 @@ void YieldOp::start() { runtime_.ready(*this); }
 void Runtime::spawn(Task<> task) { detail::run_root(*this, std::move(task)); }
 
 void Runtime::destroy_roots() {
-    while (!roots_.empty()) {
-        std::coroutine_handle<detail::Root::promise_type>::from_promise(roots_.front()).destroy();
-    }
+    // A root may use what lives in the frame that spawned it, such as the loops of a connection that is being opened.
+    using Promise = detail::Root::promise_type;
+    std::vector<Promise*> roots;
+    roots_.for_each([&roots](Promise& root) { roots.push_back(&root); });
+    for (; !roots.empty(); roots.pop_back())
+        std::coroutine_handle<Promise>::from_promise(*roots.back()).destroy();
 }
 
 }  // namespace ottla

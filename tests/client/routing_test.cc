@@ -64,6 +64,10 @@ Task<> serve(Ports ports, std::string host, Belief belief) {
 
 class Routing : public testing::Test {
 protected:
+    /// Coroutines end before the client that they refer to.
+    void TearDown() override {
+        for (const auto& machine : world_.machines()) machine->stop_all();
+    }
     void start(int32_t id, Belief belief) {
         const std::string host = "broker-" + std::to_string(id);
         auto& process = world_.add_machine(host).add_process("broker", 1);

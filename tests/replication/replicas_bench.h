@@ -32,6 +32,7 @@ struct Replica {
     }
     void close() {
         if (!partition) return;
+        bench.bench.process.kill();  // Coroutines end before what they refer to.
         log->observe(nullptr);
         partition.reset();
     }
