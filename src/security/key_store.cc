@@ -177,10 +177,11 @@ Result<Pkcs12Content> open_pkcs12(std::string_view store, const std::string& pas
     X509* own = nullptr;
     STACK_OF(X509)* others = nullptr;
     int opened = PKCS12_parse(container.get(), password.c_str(), &key, &own, &others);
+    std::unique_ptr<OSSL_PROVIDER, decltype(&OSSL_PROVIDER_unload)> legacy(nullptr,
+                                                                           OSSL_PROVIDER_unload);
     if (opened != 1) {
         // Older keytools use ciphers that OpenSSL keeps apart.
-        OSSL_PROVIDER_load(nullptr, "legacy");
-        OSSL_PROVIDER_load(nullptr, "default");
+        legacy.reset(OSSL_PROVIDER_try_load(nullptr, "legacy", /*retain_fallbacks=*/1));
         opened = PKCS12_parse(container.get(), password.c_str(), &key, &own, &others);
     }
     if (opened != 1) return bad("the password of the store is wrong, or the store is damaged");
