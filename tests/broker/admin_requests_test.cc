@@ -254,7 +254,7 @@ void AdminRequestsTest::update_features(int16_t version) {
     protocol::UpdateFeaturesRequest request;
     auto& update = request.feature_updates.emplace_back();
     update.feature = "metadata.version";
-    update.max_version_level = static_cast<int16_t>(27 + version);
+    update.max_version_level = static_cast<int16_t>(31 + version);
     const auto response = ask(*raw_, version, request);
     EXPECT_EQ(response.error_code, 0) << response.error_message.value_or("");
     EXPECT_EQ(response.results.size(), version < 2 ? 1U : 0U);

@@ -62,7 +62,8 @@ public:
         is_refused(version, request, ErrorCode::duplicate_voter);
     }
     void remove_raft_voter(int16_t version) {
-        is_refused(version, protocol::RemoveRaftVoterRequest{.voter_id = 7},
+        is_refused(version,
+                   protocol::RemoveRaftVoterRequest{.voter_id = 7, .voter_directory_id = Uuid{{7}}},
                    ErrorCode::voter_not_found);
     }
 
