@@ -81,6 +81,9 @@ def transact(name, chance):
                 continue
         except (kafka.KafkaException, SystemError) as problem:  # The latter: a fatal error inside a callback.
             print(name, number, problem, file=sys.stderr)
+            if isinstance(problem, SystemError) or problem.args[0].fatal():
+                producer = None  # It cannot abort any more; its successor does.
+                continue
         try:
             retry(producer.abort_transaction)
             say("aborted", name, number)
