@@ -114,7 +114,7 @@ def main():
     options = parser.parse_args()
     files = options.consumers + 1000
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, max(files, resource.getrlimit(resource.RLIMIT_NOFILE)[1])))
-    broker = Limited(options.consumers + 20_000, *options.override)
+    broker = Limited(min(options.consumers + 20_000, resource.getrlimit(resource.RLIMIT_NOFILE)[1]), *options.override)
     with broker:
         rows = measure(broker, options)
     if options.output == "json":
