@@ -62,6 +62,9 @@ func kminion(bootstrap []string, shown *overview) {
 		fetches := client.PollFetches(ctx)
 		check(fetches.Err())
 		for _, record := range fetches.Records() {
+			if record.Value == nil { // A tombstone, which kminion does not decode.
+				continue
+			}
 			switch binary.BigEndian.Uint16(record.Key) {
 			case 0, 1:
 				key, value := kmsg.NewOffsetCommitKey(), kmsg.NewOffsetCommitValue()

@@ -59,6 +59,9 @@ func burrow(bootstrap []string, shown *overview) {
 		readLatest(client, partition, latest)
 	}
 	for key, value := range latest {
+		if value == nil { // A tombstone.
+			continue
+		}
 		switch binary.BigEndian.Uint16([]byte(key)) {
 		case 0, 1:
 			name, commit := kmsg.NewOffsetCommitKey(), kmsg.NewOffsetCommitValue()
