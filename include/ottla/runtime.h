@@ -104,7 +104,7 @@ public:
     /// Starts a root: runs at once until its first wait; the Runtime owns it until it ends.
     void spawn(Task<> task);
     [[nodiscard]] bool has_roots() const { return !roots_.empty(); }
-    /// Simulation only: the process is gone. Destroys every root, oldest first.
+    /// Simulation only: the process is gone. Destroys every root, newest first.
     void destroy_roots();
 
 private:
