@@ -90,11 +90,14 @@ Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
     CO_TRY(const auto watermarks, co_await read_checkpoint(kHighWatermarkFile));
     CO_TRY(const auto cleaned, co_await read_checkpoint(kCleanerOffsetFile));
     has_cleaner_offsets_ = has_cleaner_offsets_ || !cleaned.empty();
+    // After a clean stop only the sums vouch for the catalogues.
+    const bool is_unvouched =
+        clean_ && std::ranges::count(damage_, file(kDirectorySumsFile), &Damage::path) != 0;
     for (FoundLog* const found : unknown) {
         // Without the catalogue nobody knows about truncations since: nothing is below a recovery point.
         if (!guarded_ || !known_.is_damaged())
             found->recovery_point = value_of(points, found->name);
-        found->picture_lost = known_.is_damaged();
+        found->picture_lost = known_.is_damaged() || is_unvouched;
         found->log_start = value_of(starts, found->name);
         found->high_watermark = value_of(watermarks, found->name);
         found->cleaned = known_.is_damaged() ? kNoOffset : value_of(cleaned, found->name);
