@@ -77,6 +77,7 @@ ottla_found_by(damage 1300023045 epochs-come-from-the-batches-when-the-catalogue
 ottla_found_by(damage 1300027323 a-damaged-length-hides-no-sound-batch)
 ottla_found_by(damage 1500002132 epochs-come-from-the-batches-when-the-sums-are-damaged)
 ottla_found_by(storage 1300002907 a-transaction-whose-marker-was-skipped-does-not-stay-open)
+ottla_found_by(damage 1600002867 retention-may-move-the-start-of-a-log-that-starts-over)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)

@@ -193,6 +193,8 @@ bool LogModel::explains(const LogState& state, size_t done, const LogState& foun
         if (ahead.exists && found.start > ahead.start && found.start <= start_limit_) {
             LogState moved = ahead;
             moved.start = found.start;
+            // Retention came before a truncation to the start.
+            moved.end = std::max(moved.end, moved.start);
             if (is_alike(moved, found)) return true;
         }
         while (done < changes_.size() && changes_[done].kind != LogChange::Kind::move_start) {
