@@ -34,6 +34,7 @@ public:
     void visit(const BatchView& batch, uint64_t) override {
         const LeaderEpoch own = batch.leader_epoch();
         // Two sources against one: this batch is damaged, which whoever reads it finds out.
+        has_outvoted = has_outvoted || (own != kNoLeaderEpoch && own < confirmed_);
         if (own < confirmed_) return;
         went_back = went_back || own < newest_;
         newest_ = std::max(newest_, own);
@@ -60,6 +61,8 @@ public:
     }
     /// No log does that: one of them is not what was written, and no CRC covers it.
     bool went_back = false;
+    /// A batch was passed over as damaged: readers have to hold the epochs against it.
+    bool has_outvoted = false;
     std::optional<LeaderEpoch> first_epoch;
     /// Only the last batch itself says that its epoch began there.
     bool began_last = false;
@@ -189,6 +192,7 @@ private:
         }
         if (epochs.first_epoch && std::exchange(began_last_, epochs.began_last))
             drop_outlier(before, *epochs.first_epoch);
+        if (epochs.has_outvoted) log_.epochs.set_certain(true);
         damaged_ = end.damage.has_value();
         end_ = last && known_end_ && !damaged_ ? *known_end_ : end.offset;
         // Its indexes are written when its aborted transactions are known too.
@@ -238,6 +242,7 @@ private:
                 epochs.visit(cursor.batch(), 0);
             }
         }
+        if (epochs.has_outvoted) log_.epochs.set_certain(true);
         segment->adopt_indexes(scratch, segment->size(), walk.offset(), true);
         segment->lose_transactions();
         log_.epochs.file_outdated();
