@@ -180,6 +180,8 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     if (found.log_start > entry.end && log.producers.first_open_transaction()) {
         co_return std::unexpected(misfit(log, "knows a transaction whose end may be gone"));
     }
+    // Nor the batches there: sequences have gone on.
+    if (found.log_start > entry.end) log.producers.forget_below(found.log_start);
     CO_TRY(Offset log_end, co_await load_segments(log, held, found.log_start));
     Segment& active = log.segments.active();
     if (!active.has_indexes()) CO_TRY_STATUS(co_await active.load_indexes());
