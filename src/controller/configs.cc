@@ -256,6 +256,24 @@ private:
     NewValues written_;
 };
 
+/// Without a leader nothing is committed, so who was eligible still has everything. Forgotten, they would leave the
+/// partition offline until an unclean election.
+void restore_leaderless(const metadata::Topic& topic, Records& records) {
+    for (const auto& [index, partition] : topic.partitions) {
+        if (partition->leader != kNoBroker) continue;
+        protocol::PartitionChangeRecord change;
+        change.topic_id = topic.id;
+        change.partition_id = index.value();
+        std::ranges::transform(partition->eligible,
+                               std::back_inserter(change.eligible_leader_replicas.emplace()),
+                               &BrokerId::value);
+        std::ranges::transform(partition->last_known_eligible,
+                               std::back_inserter(change.last_known_elr.emplace()),
+                               &BrokerId::value);
+        records.emplace_back(std::move(change));
+    }
+}
+
 /// Who was eligible was judged by another number.
 void forget_eligible(const MetadataImage& image, Records& records) {
     if (!image.keeps_eligible_replicas()) return;
@@ -266,6 +284,9 @@ void forget_eligible(const MetadataImage& image, Records& records) {
         const bool of_topic = config.resource_type == static_cast<int8_t>(ResourceType::topic);
         forgotten.emplace_back(
             protocol::ClearElrRecord{of_topic ? config.resource_name : std::string()});
+        for (const auto& [name, topic] : image.topics) {
+            if (!of_topic || name == config.resource_name) restore_leaderless(*topic, forgotten);
+        }
     }
     std::ranges::move(forgotten, std::back_inserter(records));
 }

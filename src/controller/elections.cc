@@ -195,9 +195,12 @@ std::optional<protocol::PartitionChangeRecord> change_partition(
     finish_reassignment(goal);
     Target target{partition.leader, goal.isr, partition.eligible, partition.last_known_eligible,
                   goal.leader_recovery_state};
-    if (elr) update_eligible(view, partition, needed_in_sync(view, topic, partition), target);
+    const size_t needed = needed_in_sync(view, topic, partition);
+    if (elr) update_eligible(view, partition, needed, target);
     std::erase_if(target.eligible, [&goal](BrokerId one) { return !holds(goal.replicas, one); });
     choose_leader(view, partition, goal, target);
+    // A leader that is enough by itself commits without the other eligible ones.
+    if (target.isr.size() >= needed) target.eligible.clear();
     if (elr) update_last_known(partition, target);
 
     protocol::PartitionChangeRecord record;
