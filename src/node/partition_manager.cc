@@ -389,6 +389,7 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
 }
 
 Task<> PartitionManager::publish(metadata::ImagePtr image) {
+    image_ = image;
     for (uint32_t index = 0; index < shards_.size(); ++index) {
         auto show = [image, effective = effective_](broker::Shard& there) {
             return there.show(image, effective);
@@ -406,6 +407,30 @@ Task<> PartitionManager::forget_topics(std::set<std::string> names) {
     }
 }
 
+void PartitionManager::plan_unclaimed(FileWork::Kind kind,
+                                      storage::FoundLog log,
+                                      FilesByShard& works) const {
+    FileWork work;
+    work.kind = kind;
+    work.key = {log.topic_id, log.name.partition};
+    work.name = log.name;
+    work.found = std::move(log);
+    works[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
+}
+
+/// A clean stop writes checkpoints and indexes of open logs only, so a node that stops before it has joined opens them.
+Task<> PartitionManager::close() {
+    if (image_ == nullptr) {
+        FilesByShard works;
+        for (const auto& [name, log] : unclaimed_) {
+            if (unclaimed_.count(name) == 1) plan_unclaimed(FileWork::Kind::open, log, works);
+        }
+        work_behind(std::move(works));
+    }
+    while (turns_.batches() != 0) co_await turn_ended_.wait();
+    co_await behind_.close();
+}
+
 void PartitionManager::finish_deletions(const std::set<Uuid>& deleted_topics) {
     FilesByShard works;
     for (auto at = unclaimed_.begin(); at != unclaimed_.end();) {
@@ -413,12 +438,7 @@ void PartitionManager::finish_deletions(const std::set<Uuid>& deleted_topics) {
             ++at;
             continue;
         }
-        FileWork work;
-        work.kind = FileWork::Kind::discard;
-        work.key = {at->second.topic_id, at->first.partition};
-        work.name = at->first;
-        work.found = std::move(at->second);
-        works[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
+        plan_unclaimed(FileWork::Kind::discard, std::move(at->second), works);
         at = unclaimed_.erase(at);
     }
     work_behind(std::move(works));

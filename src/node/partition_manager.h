@@ -48,7 +48,7 @@ public:
     /// The next one.
     Task<Status> apply(metadata::ImagePtr image, metadata::MetadataChanges changes);
     /// Returns when no work on files is left; those that wait for space have to be told before.
-    Task<> close() { return behind_.close(); }
+    Task<> close();
     /// A log is in another directory now.
     void moved(const broker::AssignedLog& log);
     /// Logs that were opened since the last call in another directory than the metadata says.
@@ -89,6 +89,7 @@ private:
                   RoleChange& role,
                   Plan& plan);
     [[nodiscard]] bool is_lost(const TopicPartition& name, const Uuid& directory) const;
+    void plan_unclaimed(FileWork::Kind kind, storage::FoundLog log, FilesByShard& works) const;
     void claim_log(FileWork& work);
     void take_copies(FileWork& work);
     void note_misplaced(const metadata::Partition& partition, const FileWork& work);
@@ -104,6 +105,8 @@ private:
     Task<> forget_topics(std::set<std::string> names);
 
     const broker::NodeFacts& facts_;
+    /// What the shards show; null until `load` has ended.
+    metadata::ImagePtr image_;
     metadata::EffectiveSettingsPtr effective_;
     std::vector<broker::Shard*> shards_;
     Logger& log_;

@@ -81,6 +81,7 @@ ottla_found_by(damage 1600002867 retention-may-move-the-start-of-a-log-that-star
 ottla_found_by(damage 1600005087 a-batch-with-a-lowered-epoch-is-not-served)
 ottla_found_by(quorum 1600000195 a-log-that-started-over-expects-no-old-sequence)
 ottla_found_by(quorum 1600000171 a-change-of-min-isr-leaves-no-partition-offline)
+ottla_found_by(quorum-groups 1600000393 a-stop-before-joining-keeps-the-checkpoints)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)
