@@ -134,8 +134,8 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
     }
     const metadata::Broker* known = image_.broker(BrokerId{request.broker_id});
     const bool another = known != nullptr && known->incarnation != request.incarnation_id;
-    if (another && !known->fenced && !known->in_controlled_shutdown &&
-        old == OldIncarnation::may_live && fate_of(*known, request) == OldIncarnation::may_live) {
+    if (another && !known->fenced && old == OldIncarnation::may_live &&
+        fate_of(*known, request) == OldIncarnation::may_live) {
         return fail(ErrorCode::duplicate_broker_registration,
                     fmt::format("broker {} is registered by another process", request.broker_id));
     }

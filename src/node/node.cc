@@ -321,7 +321,7 @@ Task<Status> Node::register_controller() {
 Task<Status> Node::register_broker(std::vector<AdvertisedListener> listeners) {
     auto request = broker_registration(facts_, *quorum_->image(), std::move(listeners));
     request.log_dirs = directories_->directory_ids();
-    request.incarnation_id = next_id(ports_.runtime);
+    request.incarnation_id = incarnation_id_ = next_id(ports_.runtime);
     const BrokerEpoch clean = directories_->previous_broker_epoch();
     const BrokerEpoch previous =
         incarnation_.previous_epoch(*quorum_->image(), request.log_dirs, clean);
@@ -341,11 +341,22 @@ Task<Status> Node::load_image() {
     }
     metadata::ImagePtr image = published_.back().image;
     published_.clear();
+    CO_TRY_STATUS(check_not_replaced(*image));
     applied_end_ = image->end;
     CO_TRY_STATUS(co_await note_durability(image));
     CO_TRY_STATUS(co_await partitions_.load(image));
     membership_.applied(*image);
     co_return Status();
+}
+
+/// Shards take roles and the broker epoch from the image: they must never see those of another process (KIP-903).
+Status Node::check_not_replaced(const metadata::MetadataImage& image) const {
+    const metadata::Broker* const self = image.broker(facts_.id);
+    if (!facts_.is_broker || self == nullptr || self->incarnation == incarnation_id_) return {};
+    return fail(ErrorCode::duplicate_broker_registration,
+                fmt::format("another process has registered as broker {}: this one was replaced, "
+                            "or two nodes have the same node.id",
+                            facts_.id.value()));
 }
 
 Task<Status> Node::note_durability(metadata::ImagePtr image) {
@@ -378,8 +389,8 @@ Task<> Node::apply_loop() {
         Published next = std::move(published_.front());
         published_.pop_front();
         const metadata::ImagePtr image = next.image;
-        Status applied;
-        if (!next.changes.configs.empty()) applied = co_await note_durability(image);
+        Status applied = check_not_replaced(*image);
+        if (applied && !next.changes.configs.empty()) applied = co_await note_durability(image);
         if (applied) applied = co_await partitions_.apply(image, std::move(next.changes));
         if (!applied) {
             fail_with(applied.error());

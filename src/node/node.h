@@ -113,6 +113,7 @@ private:
     Task<Status> register_controller();
     Task<Status> register_broker(std::vector<AdvertisedListener> listeners);
     Task<Status> load_image();
+    [[nodiscard]] Status check_not_replaced(const metadata::MetadataImage& image) const;
     /// Before partitions act on this image.
     Task<Status> note_durability(metadata::ImagePtr image);
     /// Everybody who has to know where controllers are.
@@ -137,6 +138,7 @@ private:
     PartitionManager partitions_;
     std::unique_ptr<LogDirectories> directories_;
     IncarnationFiles incarnation_;
+    Uuid incarnation_id_;  ///< of this process as a broker
     const QuorumSetup setup_;
     WireQuorumLink link_;
     std::unique_ptr<controller::ControllerDriver> quorum_;
