@@ -276,8 +276,10 @@ Replicas::Proposals Replicas::take_proposals() {
     return proposals;
 }
 
-void Replicas::tell_log(const Proposals& proposals) const {
+void Replicas::tell_log(const Proposals& proposals) {
     const auto& [key, first] = *proposals.begin();
+    if (logged_.first == key && logged_.second == first) return;
+    logged_ = {key, first};
     const Partition* const partition = shard_.find(key);
     if (partition == nullptr) return;
     std::vector<int32_t> wanted;

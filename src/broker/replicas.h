@@ -87,7 +87,7 @@ private:
     Task<> review(bool all);
     Task<> propose_loop();
     [[nodiscard]] Proposals take_proposals();
-    void tell_log(const Proposals& proposals) const;
+    void tell_log(const Proposals& proposals);
     /// False: something is undecided, ask again later.
     Task<bool> propose(Proposals proposals);
     bool take_answers(const Proposals& sent, const protocol::AlterPartitionResponse& response);
@@ -103,6 +103,8 @@ private:
     /// Of them, those whose ISR is not complete: time may change that soon.
     std::set<PartitionKey> under_replicated_;
     std::set<PartitionKey> proposing_;
+    /// The first of the request that was logged last: one that is refused again and again is logged once.
+    std::pair<PartitionKey, replication::IsrProposal> logged_;
     std::set<std::string> open_directories_;
     Brokers known_;
     Brokers brokers_;  ///< whom fetchers were told about

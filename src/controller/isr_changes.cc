@@ -5,7 +5,6 @@
 
 #include "controller/placement.h"
 #include "metadata/delta.h"
-#include "metadata/directory_ids.h"
 
 namespace ottla::controller {
 namespace {
@@ -49,8 +48,8 @@ bool is_eligible(const ElectionView& view,
     if (state.broker_epoch != kAnyEpoch && state.broker_epoch != broker->epoch.value()) {
         return false;
     }
-    // A replica under repair has dropped records that its leader may still count on.
-    const bool is_online = now.directory_of(broker->id) != metadata::kLostDirectory;
+    // A replica on a failed disk, or under repair, lacks records that its leader may still count on.
+    const bool is_online = serves(*broker, now.directory_of(broker->id));
     return (is_online && is_active(view.image, broker->id)) || now.in_isr(broker->id);
 }
 

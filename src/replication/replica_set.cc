@@ -101,7 +101,7 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
 ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
     if (!leading_) return {};
     for (auto& [id, follower] : followers_) {
-        if (follower.end >= log_end) follower.caught_up = now;
+        if (follower.end >= log_end && counts(id)) follower.caught_up = now;
         follower.is_near = is_recent(follower, now);
     }
     refused_at_.reset();
@@ -127,6 +127,13 @@ ReplicaSet::Effects ReplicaSet::answered(const IsrProposal& sent,
             // The only two that say for certain: it was not carried out, and nobody will do so later.
             proposal_.reset();
             refused_at_ = now;
+            // Their disk may have failed: producers do not wait for them until they report again.
+            for (auto& [id, follower] : followers_) {
+                if (is_in_sync(id)) continue;
+                follower.caught_up.reset();
+                follower.seen_end = kNoOffset;
+                follower.is_near = false;
+            }
             return reconsider(now);
         case ErrorCode::unknown_topic_or_partition:
         case ErrorCode::unknown_topic_id:
