@@ -4,6 +4,7 @@
 
 #include "controller/controller.h"
 #include "controller/placement.h"
+#include "metadata/directory_ids.h"
 
 namespace ottla::controller {
 namespace {
@@ -20,6 +21,21 @@ metadata::Partition with_directory(metadata::Partition partition,
     return partition;
 }
 
+/// A replica that begins anew on another disk stays offline while nobody leads and others may have the records: as the
+/// last known leader it would be elected empty, and they would truncate theirs.
+bool awaits_leader(const metadata::MetadataImage& image,
+                   const metadata::Partition& partition,
+                   BrokerId replica) {
+    const auto has_disk = [&](BrokerId one) {
+        const metadata::Broker* const broker = image.broker(one);
+        const Uuid directory = partition.directory_of(one);
+        const bool is_under_repair = directory == metadata::kLostDirectory;
+        return broker != nullptr && (is_under_repair || serves(*broker, directory));
+    };
+    return partition.leader == kNoBroker && !has_disk(replica) &&
+           std::ranges::any_of(partition.replicas, has_disk);
+}
+
 }  // namespace
 
 ErrorCode Controller::assign_directory(const metadata::Broker& broker,
@@ -34,6 +50,7 @@ ErrorCode Controller::assign_directory(const metadata::Broker& broker,
     if (partition == nullptr) return ErrorCode::unknown_topic_or_partition;
     if (!partition->has_replica(broker.id)) return ErrorCode::not_leader_or_follower;
     if (partition->directory_of(broker.id) == directory) return ErrorCode::none;
+    if (awaits_leader(image_, *partition, broker.id)) return ErrorCode::leader_not_available;
     const metadata::Partition moved = with_directory(*partition, broker.id, directory);
     const ElectionView now = serves(broker, directory) ? view() : view_of_leaving(broker.id);
     auto change = elect(now, *topic, index, moved);

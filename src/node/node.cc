@@ -514,13 +514,24 @@ void Node::assign_misplaced() {
 
 Task<> Node::assign_in_background(std::vector<broker::AssignedLog> logs) {
     const Gate::Pass pass = background_.enter();
-    if (!pass || leaving_) co_return;
-    auto assigning = assign_directories(std::move(logs));
-    const Status assigned = co_await std::move(assigning);
-    if (assigned || leaving_) co_return;
-    log_.write(LogLevel::warning,
-               fmt::format("the controller does not know yet where some logs are: {}",
-                           assigned.error().detail));
+    for (bool is_first = true; pass && !leaving_; is_first = false) {
+        const Status assigned = co_await assign_directories(logs);
+        std::erase_if(logs, [this](const auto& log) { return !partitions_.is_unplaced(log.key); });
+        if (logs.empty() || leaving_) co_return;
+        if (is_first) {
+            log_.write(
+                LogLevel::warning,
+                fmt::format(
+                    "the controller has not recorded where {} log(s) are, and is asked again: {}",
+                    logs.size(),
+                    assigned ? "a replica on a new disk stays offline until another one leads its "
+                               "partition"
+                             : assigned.error().detail));
+        }
+        auto pause = ports_.runtime.sleep_for(kShortPatience);
+        auto leaving = failed_.wait();
+        co_await when_any(pause, leaving);
+    }
 }
 
 void Node::snapshot_taken(const Status& how) {

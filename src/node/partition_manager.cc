@@ -320,6 +320,15 @@ void PartitionManager::note_misplaced(const metadata::Partition& partition, cons
     misplaced_.push_back({work.key, work.log_dir});
 }
 
+bool PartitionManager::is_unplaced(const broker::PartitionKey& key) const {
+    const metadata::TopicPtr topic = image_->topic(key.topic_id);
+    const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
+    if (partition == nullptr || !hosted_.contains(key)) return false;
+    const Uuid known = partition->directory_of(facts_.id);
+    return known != metadata::kLostDirectory &&
+           std::ranges::count(directories_, known, &storage::ServedDirectory::directory_id) == 0;
+}
+
 void PartitionManager::moved(const broker::AssignedLog& log) {
     const auto here = hosted_.find(log.key);
     if (here == hosted_.end()) return;

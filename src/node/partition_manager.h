@@ -55,6 +55,8 @@ public:
     [[nodiscard]] std::vector<broker::AssignedLog> take_misplaced() {
         return std::exchange(misplaced_, {});
     }
+    /// It is hosted, and the metadata names none of the directories that are served.
+    [[nodiscard]] bool is_unplaced(const broker::PartitionKey& key) const;
     /// After load: a crash came between the deletion of these topics and that of their logs, which goes on.
     void finish_deletions(const std::set<Uuid>& deleted_topics);
     /// Nothing in the image knows them: call after the first apply that is up to date.
