@@ -206,6 +206,13 @@ std::vector<storage::FoundLog> LogDirectories::logs() const {
     return logs;
 }
 
+std::vector<storage::FoundLog> LogDirectories::absent_logs() const {
+    std::vector<storage::FoundLog> logs;
+    for (const auto& one : directories_)
+        std::ranges::copy(one->absent_logs(), std::back_inserter(logs));
+    return logs;
+}
+
 std::vector<storage::FoundCopy> LogDirectories::copies() const {
     std::vector<storage::FoundCopy> copies;
     for (const auto& directory : directories_) {

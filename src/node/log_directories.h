@@ -48,6 +48,8 @@ public:
     [[nodiscard]] std::vector<Uuid> directory_ids() const;
     [[nodiscard]] std::vector<storage::ServedDirectory> served() const;
     [[nodiscard]] std::vector<storage::FoundLog> logs() const;
+    /// As LogDirectory::absent_logs.
+    [[nodiscard]] std::vector<storage::FoundLog> absent_logs() const;
     [[nodiscard]] std::vector<storage::FoundCopy> copies() const;
     /// -1 unless every directory was closed cleanly by the same incarnation.
     [[nodiscard]] BrokerEpoch previous_broker_epoch() const;

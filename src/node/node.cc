@@ -323,8 +323,11 @@ Task<Status> Node::register_broker(std::vector<AdvertisedListener> listeners) {
     request.log_dirs = directories_->directory_ids();
     request.incarnation_id = incarnation_id_ = next_id(ports_.runtime);
     const BrokerEpoch clean = directories_->previous_broker_epoch();
+    const bool lacks_logs =
+        partitions_.report_missing(*quorum_->image(), directories_->absent_logs());
     const BrokerEpoch previous =
-        incarnation_.previous_epoch(*quorum_->image(), request.log_dirs, clean);
+        lacks_logs ? BrokerEpoch{-1}
+                   : incarnation_.previous_epoch(*quorum_->image(), request.log_dirs, clean);
     request.previous_broker_epoch = previous.value();
     co_await incarnation_.begin(request.incarnation_id, previous, clean.value() >= 0);
     co_return co_await membership_.enter(std::move(request), patience_);

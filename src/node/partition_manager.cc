@@ -29,6 +29,12 @@ std::string some_of(const std::vector<std::string_view>& topics) {
     return fmt::format("{} topic(s): {}{}", topics.size(), fmt::join(shown, ", "), more);
 }
 
+const metadata::Partition* partition_in(const metadata::MetadataImage& image,
+                                        const broker::PartitionKey& key) {
+    const metadata::TopicPtr topic = image.topic(key.topic_id);
+    return topic ? topic->partition(key.index) : nullptr;
+}
+
 }  // namespace
 
 PartitionManager::PartitionManager(const broker::NodeFacts& facts,
@@ -80,6 +86,26 @@ Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) c
                 id, logs.size(), logs.front().topic, logs.front().partition.value()));
     }
     return {};
+}
+
+bool PartitionManager::report_missing(const metadata::MetadataImage& image,
+                                      const std::vector<storage::FoundLog>& absent) const {
+    bool any = false;
+    for (const storage::FoundLog& log : absent) {
+        const metadata::Partition* const partition =
+            partition_in(image, {log.topic_id, log.name.partition});
+        if (partition == nullptr || unclaimed_.contains(log.name)) continue;
+        // Any other replica may have been taken away and given back.
+        if (!partition->in_isr(facts_.id) &&
+            std::ranges::count(partition->eligible, facts_.id) == 0)
+            continue;
+        any = true;
+        log_.write(LogLevel::warning,
+                   fmt::format("{}/{}-{} had records and is missing: it begins empty, and other "
+                               "replicas lead first",
+                               log.log_dir, log.name.topic, log.name.partition.value()));
+    }
+    return any;
 }
 
 Task<Status> PartitionManager::load(metadata::ImagePtr image) {
@@ -321,8 +347,7 @@ void PartitionManager::note_misplaced(const metadata::Partition& partition, cons
 }
 
 bool PartitionManager::is_unplaced(const broker::PartitionKey& key) const {
-    const metadata::TopicPtr topic = image_->topic(key.topic_id);
-    const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
+    const metadata::Partition* const partition = partition_in(*image_, key);
     if (partition == nullptr || !hosted_.contains(key)) return false;
     const Uuid known = partition->directory_of(facts_.id);
     return known != metadata::kLostDirectory &&

@@ -43,6 +43,9 @@ public:
     /// invalid_argument when the metadata has logs of this node in a directory that is not served, and they
     /// are nowhere else: they would begin empty. ottla.lost.directories gives such a directory up.
     [[nodiscard]] Status check_lost_logs(const metadata::MetadataImage& image) const;
+    /// Before `load`: logs those of `absent` that the cluster counts on and no directory has. False: there is none.
+    [[nodiscard]] bool report_missing(const metadata::MetadataImage& image,
+                                      const std::vector<storage::FoundLog>& absent) const;
     /// The first image of this process: every partition of this broker, open when it returns.
     Task<Status> load(metadata::ImagePtr image);
     /// The next one.

@@ -42,6 +42,7 @@ Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
     }
     std::sort(logs_.begin(), logs_.end(),
               [](const FoundLog& a, const FoundLog& b) { return a.name < b.name; });
+    note_absent_logs();
     std::vector<FoundLog*> unknown;
     for (FoundLog& log : logs_) {
         if (!look_up(log, recovery)) unknown.push_back(&log);
@@ -56,6 +57,15 @@ Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
         log.cleaned = std::min(log.cleaned, *replayed->cut);
     }
     co_return Status();
+}
+
+void LogDirectory::note_absent_logs() {
+    for (const TopicPartition& name : known_.names()) {
+        if (std::ranges::binary_search(logs_, name, {}, &FoundLog::name)) continue;
+        const KnownLogs::Entry known = known_.of_quiet(name, recovery_->gone());
+        if (known == nullptr || known->recovery_point <= known->log_start) continue;
+        absent_.push_back({.name = name, .topic_id = known->topic_id, .log_dir = path_});
+    }
 }
 
 /// What catalogue and journal say about it; false: neither does.

@@ -65,6 +65,13 @@ KnownLogs::Entry KnownLogs::of_declared(const Declared& log) const {
     return same ? recovered->second : nullptr;
 }
 
+std::set<TopicPartition> KnownLogs::names() const {
+    std::set<TopicPartition> all;
+    for (const auto& [name, candidates] : written_) all.insert(name);
+    for (const auto& [name, entry] : recovered_) all.insert(name);
+    return all;
+}
+
 KnownLogs::Entry KnownLogs::of_quiet(const TopicPartition& name,
                                      const std::set<uint64_t>& gone) const {
     const auto written = written_.find(name);

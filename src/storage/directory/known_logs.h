@@ -60,6 +60,7 @@ public:
     [[nodiscard]] Entry of_declared(const Declared& log) const;
     /// ... that no journal describes. `gone`: instances that were deleted.
     [[nodiscard]] Entry of_quiet(const TopicPartition& name, const std::set<uint64_t>& gone) const;
+    [[nodiscard]] std::set<TopicPartition> names() const;
 
 private:
     struct Candidate {

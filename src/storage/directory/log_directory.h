@@ -96,6 +96,8 @@ public:
     /// What is there after replay(), in order of names; without `__cluster_metadata` and
     /// leftovers.
     [[nodiscard]] const std::vector<FoundLog>& logs() const { return logs_; }
+    /// Logs with records that a catalogue names and that have no folder: deleted or moved since, or lost.
+    [[nodiscard]] const std::vector<FoundLog>& absent_logs() const { return absent_; }
     /// Copies that somebody, Kafka perhaps, was making of logs of other directories (log_move.h): to be
     /// begun anew, and then removed.
     [[nodiscard]] const std::vector<FoundCopy>& copies() const { return copies_; }
@@ -121,6 +123,7 @@ private:
     Task<Result<OffsetCheckpoint>> read_checkpoint(std::string_view name);
     void note_damage(std::string_view name, std::string_view what);
     Task<Status> find_logs(std::vector<DirectoryEntry> entries);
+    void note_absent_logs();
     void note_journals(const FoundJournals& found);
     [[nodiscard]] bool look_up(FoundLog& found, const Recovery& recovery) const;
     Task<Status> read_checkpoints(std::vector<FoundLog*> unknown);
@@ -143,6 +146,7 @@ private:
     std::unique_ptr<FileLock> lock_;
     std::optional<MetaProperties> meta_;
     std::vector<FoundLog> logs_;
+    std::vector<FoundLog> absent_;
     std::vector<FoundCopy> copies_;
     DirectorySums sums_;
     std::vector<Damage> damage_;
