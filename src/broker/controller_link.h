@@ -30,6 +30,8 @@ public:
     virtual Task<Status> assign_directories(std::vector<AssignedLog> logs) = 0;
     /// A log of this node is in that directory now.
     virtual void log_moved(const AssignedLog& log) = 0;
+    /// A follower outside the ISR gets a new, empty log, unless the leader epoch changes first.
+    virtual void recreate_log(const PartitionKey& key, LeaderEpoch epoch) = 0;
 };
 
 }  // namespace ottla::broker

@@ -26,6 +26,12 @@ constexpr size_t kLogsAtOnce = 16;  ///< that are cut
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 
+/// After an unclean election the leader may write offsets that were deleted here, and a log's start never goes back.
+bool needs_new_log(replication::Partition& partition, BrokerId self, Offset common_end) {
+    return common_end < partition.log().log_start() &&
+           std::ranges::count(partition.leadership().in_sync_replicas, self) == 0;
+}
+
 }  // namespace
 
 replication::Partition* ReplicaFetcher::find(const PartitionKey& key) const {
@@ -139,6 +145,15 @@ Task<> ReplicaFetcher::part(std::vector<Parting> partings) {
 
 Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
     replication::Partition* const partition = find(parting.key);
+    if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
+        needs_new_log(*partition, shard_.facts().id, parting.leaders.end)) {
+        shard_.log().write(LogLevel::warning,
+                           fmt::format("{} is deleted and copied again: it differs from its leader "
+                                       "from offset {} on, before its own start",
+                                       partition->log().path(), parting.leaders.end.value()));
+        leave(parting.key);
+        co_return co_await shard_.recreate_log(parting.key, parting.epoch);
+    }
     if (partition != nullptr) {
         const Offset before = partition->log().log_end();
         auto parts = partition->part_at(parting.epoch, parting.leaders);

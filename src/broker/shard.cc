@@ -191,6 +191,15 @@ Task<Status> Shard::tell_moved(AssignedLog log) {
     co_return co_await on(ShardIndex{0}, std::move(work));
 }
 
+Task<Status> Shard::recreate_log(PartitionKey key, LeaderEpoch epoch) {
+    if (runtime().shard() != ShardIndex{0}) {
+        auto work = [key, epoch](Shard& there) { return there.recreate_log(key, epoch); };
+        co_return co_await on(ShardIndex{0}, std::move(work));
+    }
+    controller_->recreate_log(key, epoch);
+    co_return Status();
+}
+
 Task<Status> Shard::note_moved(AssignedLog log) {
     controller_->log_moved(log);
     co_return Status();

@@ -160,6 +160,8 @@ public:
     Task<Result<int64_t>> next_producer_id();
     Task<Status> assign_directories(std::vector<AssignedLog> logs);
     Task<Status> tell_moved(AssignedLog log);
+    /// ControllerLink::recreate_log, from any shard.
+    Task<Status> recreate_log(PartitionKey key, LeaderEpoch epoch);
     [[nodiscard]] RequestedMoves& moves() { return moves_; }
     [[nodiscard]] Replicas& replicas() { return *replicas_; }
     /// Groups whose partition of `__consumer_offsets` is led here.

@@ -385,6 +385,10 @@ void Node::published(metadata::ImagePtr image, metadata::MetadataChanges changes
 Task<> Node::apply_loop() {
     const Gate::Pass pass = background_.enter();
     while (pass && !leaving_) {
+        if (!to_recreate_.empty()) {
+            co_await partitions_.recreate(std::exchange(to_recreate_, {}));
+            continue;
+        }
         if (published_.empty()) {
             co_await published_changed_.wait();
             continue;
@@ -504,6 +508,11 @@ Task<Status> Node::assign_directories(std::vector<broker::AssignedLog> logs) {
         co_return fail(code, fmt::format("the controller answers {}", name_of(code)));
     }
     co_return co_await show_committed();
+}
+
+void Node::recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) {
+    to_recreate_[key] = epoch;
+    published_changed_.notify_all();
 }
 
 void Node::log_moved(const broker::AssignedLog& log) { partitions_.moved(log); }

@@ -81,6 +81,7 @@ public:
     Task<Result<Buffer>> ask(controller::ControllerAsk ask) override;
     [[nodiscard]] BrokerEpoch broker_epoch() const override { return membership_.epoch(); }
     Task<Status> assign_directories(std::vector<broker::AssignedLog> logs) override;
+    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) override;
     void log_moved(const broker::AssignedLog& log) override;
     // ControllerOffice
     [[nodiscard]] BrokerId active_controller() const override { return active_controller_; }
@@ -160,6 +161,8 @@ private:
     bool leaving_ = false;
     std::optional<Error> failure_;
     std::set<std::string> lost_directories_;
+    /// Waiting for their turn between two images.
+    std::map<broker::PartitionKey, LeaderEpoch> to_recreate_;
     Event published_changed_;
     Event applied_;
     Event failed_;

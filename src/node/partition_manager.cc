@@ -219,29 +219,52 @@ Task<> PartitionManager::plan_all(metadata::ImagePtr image, Plan& plan) {
     }
 }
 
+Task<> PartitionManager::recreate(std::map<broker::PartitionKey, LeaderEpoch> logs) {
+    Plan plan;
+    for (const auto& [key, epoch] : logs) {
+        const metadata::Partition* const partition = partition_in(*image_, key);
+        if (partition == nullptr || partition->leader_epoch != epoch) continue;
+        const metadata::TopicPtr topic = image_->topic(key.topic_id);
+        plan_removal(*topic, key.index,
+                     {ErrorCode::not_leader_or_follower, "this replica is copied again"}, plan);
+        plan_partition(*image_, *topic, key.index, plan);
+    }
+    co_await change_roles_of(plan, image_);
+    work_behind(std::move(plan.removals));
+    work_behind(std::move(plan.openings));
+}
+
 void PartitionManager::plan_removals(const metadata::TopicChange& change, Plan& plan) {
     const metadata::Topic& topic = change.after ? *change.after : *change.before;
+    const Error why = change.after
+                          ? Error{ErrorCode::not_leader_or_follower,
+                                  "this broker has no replica of the partition any more"}
+                          : Error{ErrorCode::unknown_topic_or_partition, "the topic was deleted"};
     for (const PartitionIndex index : change.partitions) {
         const metadata::Partition* now = change.after ? change.after->partition(index) : nullptr;
-        const auto here = hosted_.find({topic.id, index});
-        if (here == hosted_.end() || (now != nullptr && now->has_replica(facts_.id))) continue;
-        --logs_in_directory_[here->second];
-        RoleChange role;
-        role.key = here->first;
-        role.gone = change.after
-                        ? Error{ErrorCode::not_leader_or_follower,
-                                "this broker has no replica of the partition any more"}
-                        : Error{ErrorCode::unknown_topic_or_partition, "the topic was deleted"};
-        FileWork files;
-        files.kind = FileWork::Kind::remove;
-        files.key = here->first;
-        files.name = {topic.name, index};
-        const ShardIndex owner = broker::owner_of(here->first, facts_.shard_count);
-        plan.names_in_use.insert(files.name);
-        plan.roles[owner].push_back(std::move(role));
-        plan.removals[owner].push_back(std::move(files));
-        hosted_.erase(here);
+        if (now == nullptr || !now->has_replica(facts_.id)) plan_removal(topic, index, why, plan);
     }
+}
+
+void PartitionManager::plan_removal(const metadata::Topic& topic,
+                                    PartitionIndex index,
+                                    Error why,
+                                    Plan& plan) {
+    const auto here = hosted_.find({topic.id, index});
+    if (here == hosted_.end()) return;
+    --logs_in_directory_[here->second];
+    RoleChange role;
+    role.key = here->first;
+    role.gone = std::move(why);
+    FileWork files;
+    files.kind = FileWork::Kind::remove;
+    files.key = here->first;
+    files.name = {topic.name, index};
+    const ShardIndex owner = broker::owner_of(here->first, facts_.shard_count);
+    plan.names_in_use.insert(files.name);
+    plan.roles[owner].push_back(std::move(role));
+    plan.removals[owner].push_back(std::move(files));
+    hosted_.erase(here);
 }
 
 void PartitionManager::plan_topic(const metadata::MetadataImage& image,

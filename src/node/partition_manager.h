@@ -50,6 +50,8 @@ public:
     Task<Status> load(metadata::ImagePtr image);
     /// The next one.
     Task<Status> apply(metadata::ImagePtr image, metadata::MetadataChanges changes);
+    /// Between two applies: deletes these logs and makes them anew, where the leader epoch is still that one.
+    Task<> recreate(std::map<broker::PartitionKey, LeaderEpoch> logs);
     /// Returns when no work on files is left; those that wait for space have to be told before.
     Task<> close();
     /// A log is in another directory now.
@@ -82,6 +84,7 @@ private:
     void warn_of_topics(const metadata::MetadataImage& image,
                         std::span<const std::string> topics) const;
     void plan_removals(const metadata::TopicChange& change, Plan& plan);
+    void plan_removal(const metadata::Topic& topic, PartitionIndex index, Error why, Plan& plan);
     Task<> plan_all(metadata::ImagePtr image, Plan& plan);
     void plan_topic(const metadata::MetadataImage& image, const metadata::Topic& topic, Plan& plan);
     void plan_partition(const metadata::MetadataImage& image,

@@ -114,6 +114,7 @@ public:
     Task<Status> assign_directories(std::vector<broker::AssignedLog>) override {
         co_return Status();
     }
+    void recreate_log(const broker::PartitionKey&, LeaderEpoch) override {}
     void log_moved(const broker::AssignedLog&) override {}
     void directory_lost(const std::string&, const Error&) override {}
 

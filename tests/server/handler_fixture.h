@@ -67,6 +67,7 @@ public:
     Task<Status> assign_directories(std::vector<broker::AssignedLog>) override {
         co_return Status();
     }
+    void recreate_log(const broker::PartitionKey&, LeaderEpoch) override {}
     void log_moved(const broker::AssignedLog&) override {}
     std::vector<std::string> created;
     std::vector<controller::Asker> askers;
