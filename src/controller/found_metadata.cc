@@ -20,7 +20,7 @@ bool is_read(int16_t type) {
            type == protocol::RegisterBrokerRecord::kRecordType ||
            type == protocol::BrokerRegistrationChangeRecord::kRecordType ||
            type == protocol::ConfigRecord::kRecordType ||
-           type == protocol::RemoveTopicRecord::kRecordType;
+           type == protocol::TopicRecord::kRecordType;
 }
 
 }  // namespace
@@ -33,8 +33,8 @@ void FoundMetadata::keep(const protocol::MetadataRecord& record) {
     if (change != nullptr && !change->log_dirs.empty()) {
         log_dirs_[BrokerId{change->broker_id}] = change->log_dirs;
     }
-    const auto* removal = std::get_if<protocol::RemoveTopicRecord>(&record);
-    if (removal != nullptr) deleted_topics_.insert(removal->topic_id);
+    const auto* topic = std::get_if<protocol::TopicRecord>(&record);
+    if (topic != nullptr) topics_.insert(topic->topic_id);
     const auto* config = std::get_if<protocol::ConfigRecord>(&record);
     const auto brokers = static_cast<int8_t>(metadata::ResourceType::broker);
     if (config == nullptr || config->resource_type != brokers) return;

@@ -2,8 +2,8 @@
 // FoundMetadata: looks at a metadata log that was found, whoever wrote it, and refuses it by name
 // before anything in the directory changes: a finalized level or feature that this version does not
 // have, a record of a type or version that it cannot read. It also keeps what a node must know
-// about itself before it goes on: the directories and settings of brokers, and which topics were
-// deleted. Other bodies are not decoded here: that is what replay does, and errors there mean
+// about itself before it goes on: the directories and settings of brokers, and which topics there
+// were. Other bodies are not decoded here: that is what replay does, and errors there mean
 // damage, not another version. Errors: unsupported_version, and corrupt for batches that are none.
 // pure
 #pragma once
@@ -35,8 +35,8 @@ public:
     [[nodiscard]] std::vector<Uuid> log_dirs_of(BrokerId broker) const;
     /// Dynamic settings: of one broker, or with an empty name of all.
     [[nodiscard]] metadata::ConfigValues settings_of(const std::string& broker) const;
-    /// Since the snapshot. Whether that was committed the image tells.
-    [[nodiscard]] const std::set<Uuid>& deleted_topics() const { return deleted_topics_; }
+    /// Of the snapshot and all that were created since. One that the image lacks was deleted.
+    [[nodiscard]] const std::set<Uuid>& topics() const { return topics_; }
 
 private:
     Status found(const protocol::MetadataRecord& record);
@@ -46,7 +46,7 @@ private:
     metadata::FeatureLevels levels_;
     std::map<BrokerId, std::vector<Uuid>> log_dirs_;
     std::map<std::string, metadata::ConfigValues> settings_;
-    std::set<Uuid> deleted_topics_;
+    std::set<Uuid> topics_;
     /// Somebody registered or made a topic.
     bool used_ = false;
 };

@@ -159,12 +159,14 @@ Task<Status> Node::format_directories() {
 Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     // Before the metadata forgets where they were.
     CO_TRY_STATUS(partitions_.check_lost_logs(*quorum_->image()));
+    // A quorum that never knew this broker may have been founded anew: these logs may be the last copies.
+    const bool is_known = quorum_->image()->broker(facts_.id) != nullptr;
     if (facts_.is_broker) CO_TRY_STATUS(co_await register_broker(std::move(listeners)));
     CO_TRY_STATUS(co_await load_image());
+    if (is_known) partitions_.finish_deletions(quorum_->found().topics());
     ports_.runtime.spawn(apply_loop());
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(patience_));
     assign_misplaced();
-    partitions_.finish_deletions(quorum_->found().deleted_topics());
     partitions_.report_strays();
     co_return Status();
 }

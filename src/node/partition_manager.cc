@@ -488,10 +488,16 @@ Task<> PartitionManager::close() {
     co_await behind_.close();
 }
 
-void PartitionManager::finish_deletions(const std::set<Uuid>& deleted_topics) {
+void PartitionManager::finish_deletions(const std::set<Uuid>& former_topics) {
+    const auto is_obsolete = [&](const storage::FoundLog& log) {
+        if (image_->topic(log.topic_id) == nullptr) return former_topics.contains(log.topic_id);
+        const metadata::Partition* const now =
+            partition_in(*image_, {log.topic_id, log.name.partition});
+        return now != nullptr && !now->has_replica(facts_.id) && now->leader != kNoBroker;
+    };
     FilesByShard works;
     for (auto at = unclaimed_.begin(); at != unclaimed_.end();) {
-        if (!deleted_topics.contains(at->second.topic_id)) {
+        if (!is_obsolete(at->second)) {
             ++at;
             continue;
         }

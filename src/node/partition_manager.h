@@ -13,7 +13,7 @@
 // The first image alone waits for its files: a broker that is starting serves nobody yet.
 //
 // A log on the disk that the image does not know is left alone and named in the log, unless the metadata
-// tells that its topic was deleted, or its name is needed. A partition whose log cannot be opened is logged
+// tells that its topic was deleted or its replica moved away, or its name is needed. A partition whose log cannot be opened is logged
 // and answers kafka_storage_error.
 #pragma once
 
@@ -62,8 +62,8 @@ public:
     }
     /// It is hosted, and the metadata names none of the directories that are served.
     [[nodiscard]] bool is_unplaced(const broker::PartitionKey& key) const;
-    /// After load: a crash came between the deletion of these topics and that of their logs, which goes on.
-    void finish_deletions(const std::set<Uuid>& deleted_topics);
+    /// After load: deletes the logs of `former_topics` that are gone, and of partitions that other brokers serve now.
+    void finish_deletions(const std::set<Uuid>& former_topics);
     /// Nothing in the image knows them: call after the first apply that is up to date.
     void report_strays() const;
 
