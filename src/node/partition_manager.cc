@@ -35,6 +35,13 @@ const metadata::Partition* partition_in(const metadata::MetadataImage& image,
     return topic ? topic->partition(key.index) : nullptr;
 }
 
+/// Apache Kafka looks for no topics there.
+bool is_only_for_metadata(const Settings& settings, const std::string& path) {
+    if (settings.find("metadata.log.dir") != path) return false;
+    return std::ranges::count(settings.list("log.dirs"), path) == 0 &&
+           std::ranges::count(settings.list("log.dir"), path) == 0;
+}
+
 }  // namespace
 
 PartitionManager::PartitionManager(const broker::NodeFacts& facts,
@@ -323,7 +330,8 @@ std::string PartitionManager::choose_directory(const metadata::MetadataImage& im
     const metadata::Broker* self = image.broker(facts_.id);
     const auto burden = [&](const storage::ServedDirectory& directory) {
         const bool cordoned = self != nullptr && self->is_cordoned(directory.directory_id);
-        return std::pair{cordoned, logs_in_directory_[directory.path]};
+        return std::tuple{is_only_for_metadata(facts_.settings, directory.path), cordoned,
+                          logs_in_directory_[directory.path]};
     };
     const storage::ServedDirectory* chosen = nullptr;
     for (const storage::ServedDirectory& directory : directories_) {
