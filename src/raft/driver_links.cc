@@ -183,6 +183,12 @@ Task<Result<Voter>> RaftDriver::ask_versions(Voter voter, Instant deadline) {
     CO_TRY(Buffer body, co_await std::move(asking));
     CO_TRY(const auto answer,
            protocol::decode<protocol::ApiVersionsResponse>(std::move(body), kVersion));
+    const auto is_vote = [](const auto& api) {
+        return api.api_key == static_cast<int16_t>(protocol::ApiKey::vote);
+    };
+    if (std::ranges::none_of(answer.api_keys, is_vote)) {
+        co_return fail(ErrorCode::invalid_request, to_string(to) + " is no controller listener");
+    }
     voter.max_kraft_version = 0;
     for (const auto& feature : answer.supported_features) {
         if (feature.name != "kraft.version") continue;
