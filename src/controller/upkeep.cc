@@ -25,10 +25,7 @@ Duration balance_interval(const Settings& settings) {
     return std::chrono::seconds(settings.number("leader.imbalance.check.interval.seconds"));
 }
 
-bool is_balanced(const Controller& controller) {
-    return controller.settings().flag("auto.leader.rebalance.enable") &&
-           controller.image().brokers.size() > 1;
-}
+bool has_choice(const Controller& controller) { return controller.image().brokers.size() > 1; }
 
 /// Who has the fewest replicas of the topic comes first.
 std::vector<BrokerId> least_loaded(const metadata::MetadataImage& image,
@@ -114,11 +111,12 @@ Records grow_internal_topics(const ElectionView& view, const Settings& settings)
     return records;
 }
 
-Records balance_leaders(const ElectionView& view) {
+Records balance_leaders(const ElectionView& view, bool moves_leaders) {
     Records records;
     for (const auto& [name, topic] : view.image.topics) {
         for (const auto& [index, partition] : topic->partitions) {
             if (records.size() >= kMaxRecordsPerRequest) return records;
+            if (!moves_leaders && partition->leader != kNoBroker) continue;
             if (auto change = better_leader(view, *topic, index, *partition)) {
                 records.emplace_back(*std::move(change));
             }
@@ -133,10 +131,11 @@ Records Upkeep::next(const Controller& controller, Instant now) {
     if (Records records = grow_internal_topics(view, controller.settings()); !records.empty()) {
         return records;
     }
-    if (!is_balanced(controller) || now < balanced_ + balance_interval(controller.settings())) {
+    if (!has_choice(controller) || now < balanced_ + balance_interval(controller.settings())) {
         return {};
     }
-    Records records = balance_leaders(view);
+    Records records =
+        balance_leaders(view, controller.settings().flag("auto.leader.rebalance.enable"));
     // A full batch may have left some.
     if (records.size() < kMaxRecordsPerRequest) balanced_ = now;
     return records;
@@ -144,7 +143,7 @@ Records Upkeep::next(const Controller& controller, Instant now) {
 
 Instant Upkeep::due(const Controller& controller, Instant now) const {
     const Instant turn = controller.watches_brokers() ? now + BrokerSessions::kTurn : kNever;
-    if (!is_balanced(controller)) return turn;
+    if (!has_choice(controller)) return turn;
     return std::min(turn, balanced_ + balance_interval(controller.settings()));
 }
 

@@ -36,6 +36,7 @@ private:
 std::vector<protocol::MetadataRecord> grow_internal_topics(const ElectionView& view,
                                                            const Settings& settings);
 /// Preferred leaders where they are in sync, any leader where there is none; as many as fit into one batch.
-std::vector<protocol::MetadataRecord> balance_leaders(const ElectionView& view);
+/// Without `moves_leaders` only partitions that have none.
+std::vector<protocol::MetadataRecord> balance_leaders(const ElectionView& view, bool moves_leaders);
 
 }  // namespace ottla::controller
