@@ -21,7 +21,8 @@ void ClusterView::count(const metadata::Topic& topic, BrokerId self) {
             !partition->adding_replicas.empty() || !partition->removing_replicas.empty();
         ++partitions;
         offline += partition->leader == kNoBroker ? 1 : 0;
-        under_replicated += partition->isr.size() < partition->replicas.size() ? 1 : 0;
+        const size_t factor = partition->replicas.size() - partition->adding_replicas.size();
+        under_replicated += partition->isr.size() < factor ? 1 : 0;
         reassigning += moves ? 1 : 0;
         if (!partition->has_replica(self)) continue;
         ++replicas;
