@@ -105,6 +105,7 @@ void Authorizer::erase(Entries& entries, const Acl& acl) {
 }
 
 void Authorizer::add(const Acl& acl) {
+    decisions_.clear();
     const auto type = static_cast<size_t>(acl.resource);
     if (type >= std::tuple_size_v<Subject>) return;  // Of a version to come: nobody asks for it.
     insert(subjects_[acl.principal][type], acl, policy_.ranges);
@@ -114,6 +115,7 @@ void Authorizer::add(const Acl& acl) {
 }
 
 void Authorizer::remove(const Acl& acl) {
+    decisions_.clear();
     const auto type = static_cast<size_t>(acl.resource);
     if (type >= std::tuple_size_v<Subject>) return;
     const auto subject = subjects_.find(acl.principal);
@@ -202,11 +204,12 @@ bool Authorizer::allows(const Actor& actor,
                         ResourceType type,
                         std::string_view name) const {
     if (!policy_.super_users.empty() && policy_.super_users.contains(actor.principal)) return true;
-    const Masks found = masks(actor, type, name);
-    const int32_t bit = bit_of(operation);
-    if ((found.denied & bit) != 0) return false;
-    if ((found.allowed & bit) != 0) return true;
-    return policy_.allow_without_rules && !is_ruled(type, name);
+    const int32_t allowed = decisions_.find_or({actor.principal, actor.host, type, name}, [&] {
+        if (policy_.allow_without_rules && !is_ruled(type, name)) return ~0;
+        const Masks found = masks(actor, type, name);
+        return found.allowed & ~found.denied;
+    });
+    return (allowed & bit_of(operation)) != 0;
 }
 
 bool Authorizer::says(const Entry& entry,

@@ -8,8 +8,9 @@
 //   altering configs includes describing them (a denial includes nothing)
 //   without a rule that covers the resource, for anybody, `allow_without_rules` decides; else the answer is no
 //
-// Rules are filed by principal, so that a decision costs a few lookups however many there are: well under a
-// microsecond with 10,000. A shard has one of its own and keeps it up with the metadata (broker/access_rules.h). pure
+// Rules are filed by principal, so that a decision costs a few lookups however many there are, and decisions are
+// cached until a rule changes. Not for two threads, const or not: a shard has one of its own and keeps it up with the
+// metadata (controller/access_rules.h). pure
 #pragma once
 
 #include <array>
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "security/acl.h"
+#include "security/decision_cache.h"
 #include "security/host_pattern.h"
 
 namespace ottla::security {
@@ -139,6 +141,7 @@ private:
 
     Policy policy_;
     ByName<Subject> subjects_;
+    mutable DecisionCache decisions_;
 };
 
 }  // namespace ottla::security
