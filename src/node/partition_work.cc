@@ -58,9 +58,10 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
     if (work.replaces) CO_TRY_STATUS(co_await discard(shard, *std::move(work.replaces)));
     const storage::LogConfig* const config = shard.hosted().config_of_opening(work.key);
     if (work.found) {
-        // Also where the partition has left since: its removal comes next, and wants a log.
-        auto opening = shard.store().open_log(*std::move(work.found),
-                                              config == nullptr ? storage::LogConfig{} : *config);
+        // Also without a partition: its removal or the node's stop comes next, and wants a log.
+        const storage::LogConfig untouched{.deletes = false};
+        auto opening =
+            shard.store().open_log(*std::move(work.found), config == nullptr ? untouched : *config);
         co_return co_await std::move(opening);
     }
     if (config == nullptr) co_return nullptr;

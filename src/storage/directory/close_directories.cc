@@ -42,7 +42,7 @@ Task<Status> serve_and_close(Ports ports, Opened& opened, StorageSettings settin
     CO_TRY_STATUS(co_await store.open(std::move(served)));
     Status done;
     for (const FoundLog& found : directory.logs()) {
-        const auto log = co_await store.open_log(found, LogConfig{});
+        const auto log = co_await store.open_log(found, LogConfig{.deletes = false});
         if (!log) done = std::unexpected(log.error());
         if (!log) break;
     }
