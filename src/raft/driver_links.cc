@@ -218,9 +218,12 @@ Task<Result<Reply>> RaftDriver::change_voters(VoterRequest request) {
             auto asking = ask_versions(request.voter, deadline);
             voter = co_await std::move(asking);
         }
+        if (!voter && voter.error().code != ErrorCode::invalid_request) {
+            voter = fail(ErrorCode::request_timed_out,
+                         "the new voter does not answer: " + voter.error().detail);
+        }
         end = voter ? raft_.add_voter(ports_.runtime.now(), wall, *voter, !request.when_committed)
-                    : fail(ErrorCode::request_timed_out,
-                           "the new voter does not answer: " + voter.error().detail);
+                    : std::unexpected(voter.error());
     } else if (request.kind == VoterRequest::Kind::remove) {
         end = raft_.remove_voter(now, wall, request.voter.key);
     } else {
