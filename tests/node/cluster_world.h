@@ -19,10 +19,7 @@ protected:
     static constexpr int32_t kObserver = 4;
 
     void SetUp() override {
-        for (int32_t id = 1; id <= kObserver; ++id) {
-            processes_.push_back(&world_.add_machine(host(id)).add_process("broker", 1));
-            set_boot_id(id, "first");
-        }
+        for (int32_t id = 1; id <= kObserver; ++id) add_machine();
         for (int32_t id = 1; id <= kObserver; ++id) boot(id);
         world_.run_for(5s);
     }
@@ -39,12 +36,27 @@ protected:
         disk(id).prepare_directory("/proc/sys/kernel/random");
         disk(id).put("/proc/sys/kernel/random/boot_id", boot_id);
     }
-    void boot(int32_t id) {
+    Broker& broker_of(int32_t id) {
+        return *static_cast<BrokerProgram*>(process(id).program())->broker;
+    }
+    void shut_down(int32_t id) {
+        ASSERT_TRUE(sim::run(world_, process(id).runtime(0), broker_of(id).stop()));
+        process(id).kill();
+    }
+    /// A machine with an empty disk; returns its number.
+    int32_t add_machine() {
+        const auto number = static_cast<int32_t>(processes_.size()) + 1;
+        processes_.push_back(&world_.add_machine(host(number)).add_process("broker", 1));
+        set_boot_id(number, "first");
+        return number;
+    }
+    void boot(int32_t id) { boot_on(id, id); }
+    void boot_on(int32_t machine, int32_t id) {
         Settings own = settings_;
         const auto set = [&own](std::string_view name, const std::string& value) {
             ASSERT_TRUE(own.set(name, value, Settings::Source::file));
         };
-        const bool votes = id != kObserver;
+        const bool votes = id < kObserver;
         set("node.id", std::to_string(id));
         set("cluster.id", "4L6g3nShT-eMCtK--X86sw");
         set("process.roles", votes ? "broker,controller" : "broker");
@@ -52,9 +64,9 @@ protected:
         set("controller.quorum.voters", "1@node-1:9093,2@node-2:9093,3@node-3:9093");
         set("listeners", votes ? "PLAINTEXT://:9092,CONTROLLER://:9093" : "PLAINTEXT://:9092");
         set("min.insync.replicas", "2");
-        process(id).start([&](sim::Process& self) {
+        process(machine).start([&](sim::Process& self) {
             BrokerParts parts{own, self.all_ports(), log_, {}};
-            parts.host_name = host(id);
+            parts.host_name = host(machine);
             auto program = std::make_unique<BrokerProgram>();
             program->broker = make_broker(std::move(parts)).value();
             self.runtime(0).spawn(serve(*program->broker));

@@ -17,9 +17,7 @@ protected:
         const std::string value(kRecordBytes, 'x');
         for (int i = 0; i < 6; ++i) ASSERT_EQ(write(1, "t", {value, value}), 0);
         for (const int32_t id : replicas) {
-            Broker& running = *static_cast<BrokerProgram*>(process(id).program())->broker;
-            ASSERT_TRUE(sim::run(world_, process(id).runtime(0), running.stop()));
-            process(id).kill();
+            shut_down(id);
             boot(id);
             world_.run_for(2s);
         }

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// Brokers that come back with less than they had, or to a cluster that has changed meanwhile.
+#include "protocol/alter_partition_reassignments.h"
+#include "protocol/delete_records.h"
+#include "protocol/delete_topics.h"
+#include "protocol/elect_leaders.h"
+#include "protocol/incremental_alter_configs.h"
+#include "tests/node/cluster_world.h"
+
+namespace ottla::test {
+namespace {
+
+/// Topic "t" is on two more brokers, 5 and 6, so that the quorum stays.
+class ReturningBroker : public ClusterWorld {
+protected:
+    void begin(const char* min_in_sync) {
+        come_back(add_machine());
+        come_back(add_machine());
+        create("t", {5, 6}, {{"min.insync.replicas", min_in_sync}, {"retention.ms", "-1"}});
+        ASSERT_EQ(write(5, "t", {"a", "b", "c"}), 0);
+    }
+    void come_back(int32_t id) {
+        boot(id);
+        world_.run_for(5s);
+    }
+    void configure_nodes(std::string_view name, const std::string& value) {
+        ASSERT_TRUE(settings_.set(name, value, Settings::Source::file));
+    }
+    /// On machine 7.
+    void replace(int32_t id) {
+        constexpr std::string_view kKey = "directory.id=";
+        const std::string meta = disk(id).contents("/data/meta.properties").value();
+        configure_nodes("ottla.lost.directories", meta.substr(meta.find(kKey) + kKey.size(), 22));
+        boot_on(add_machine(), id);
+        world_.run_for(5s);
+    }
+    void elect_unclean() {
+        protocol::ElectLeadersRequest request;
+        request.election_type = 1;
+        request.topic_partitions = std::nullopt;
+        ask_node(kObserver, 2, request);
+        world_.run_for(5s);
+    }
+    void configure_topic(const char* name, const char* value) {
+        protocol::IncrementalAlterConfigsRequest request;
+        request.resources.push_back({2, "t", {{name, 0, value}}});
+        ASSERT_EQ(ask_node(kObserver, 1, request).responses.at(0).error_code, 0);
+    }
+    void delete_before(int64_t offset) {
+        protocol::DeleteRecordsRequest request;
+        request.timeout_ms = 5000;
+        request.topics.push_back({"t", {{0, offset}}});
+        ASSERT_EQ(ask_node(5, 2, request).topics.at(0).partitions.at(0).error_code, 0);
+    }
+    /// Both are in sync, and the one on this machine has the offsets from 0 to `end`.
+    void expect_complete(int32_t machine, int64_t end) {
+        EXPECT_EQ(state("t").isr_nodes.size(), 2U);
+        const auto answer = ask_node(machine, 12, fetch_request(12, "t", {}, {{0, 0}}));
+        EXPECT_EQ(answer.responses.at(0).partitions.at(0).error_code, 0);
+        EXPECT_EQ(answer.responses.at(0).partitions.at(0).high_watermark, end);
+    }
+    void diverge_below_log_start(int64_t start) {
+        begin("1");
+        shut_down(6);
+        for (int i = 0; i < 5; ++i) ASSERT_EQ(write(5, "t", {"lost"}), 0);
+        delete_before(start);
+        shut_down(5);
+        come_back(6);
+        elect_unclean();
+        ASSERT_EQ(write(6, "t", {"d"}), 0);
+        come_back(5);
+    }
+};
+
+TEST_F(ReturningBroker, AReplacedProcessDoesNotFetchForItsReplacement) {
+    begin("1");
+    process(6).pause();
+    world_.run_for(15s);
+    replace(6);
+    process(6).resume();
+    world_.run_for(10s);
+    EXPECT_EQ(lines_with("another process has registered as broker 6"), 1);
+    expect_complete(7, 3);
+}
+
+TEST_F(ReturningBroker, WithoutThePartitionsFolderItIsNotEligible) {
+    begin("2");
+    shut_down(6);
+    shut_down(5);
+    for (const std::string& path : disk(5).files()) {
+        if (path.starts_with("/data/t-0/")) ASSERT_TRUE(disk(5).unlink(path));
+    }
+    ASSERT_TRUE(disk(5).remove_directory("/data/t-0"));
+    come_back(5);
+    EXPECT_EQ(state("t").leader_id, -1);
+    come_back(6);
+    expect_complete(5, 3);
+}
+
+TEST_F(ReturningBroker, TheLastLeaderIsNotElectedWithAnEmptyDisk) {
+    begin("1");
+    shut_down(6);
+    shut_down(5);
+    come_back(6);
+    replace(5);
+    EXPECT_EQ(state("t").leader_id, -1);
+    elect_unclean();
+    expect_complete(7, 3);
+}
+
+TEST_F(ReturningBroker, ALogThatDivergesBelowItsStartIsCopiedAgain) {
+    diverge_below_log_start(6);
+    expect_complete(5, 4);
+}
+
+TEST_F(ReturningBroker, AnEmptyLogBeyondItsLeadersEndIsCopiedAgain) {
+    diverge_below_log_start(8);
+    expect_complete(5, 4);
+}
+
+TEST_F(ReturningBroker, ItIsStillEligibleAfterMinIsrChangedAndThenTheOnlyOne) {
+    begin("2");
+    shut_down(6);
+    shut_down(5);
+    configure_topic("min.insync.replicas", "1");
+    come_back(6);
+    ASSERT_EQ(write(6, "t", {"d"}), 0);
+    shut_down(6);
+    come_back(5);
+    EXPECT_EQ(state("t").leader_id, -1) << "5 lacks an acknowledged record";
+    come_back(6);
+    expect_complete(5, 4);
+}
+
+TEST_F(ReturningBroker, UncleanElectionsNeedNoBalancingOfLeaders) {
+    configure_nodes("auto.leader.rebalance.enable", "false");
+    configure_nodes("leader.imbalance.check.interval.seconds", "2");
+    for (const int32_t id : {1, 2, 3}) {
+        shut_down(id);
+        come_back(id);
+    }
+    begin("1");
+    shut_down(6);
+    shut_down(5);
+    come_back(6);
+    configure_topic("unclean.leader.election.enable", "true");
+    world_.run_for(5s);
+    EXPECT_EQ(state("t").leader_id, 6);
+}
+
+TEST_F(ReturningBroker, ItDeletesWhatWasDeletedOrMovedAway) {
+    begin("1");
+    create("gone", {5, 6});
+    create("kept", {5, 6});
+    shut_down(6);
+    ASSERT_TRUE(disk(6).exists("/data/gone-0"));
+    protocol::DeleteTopicsRequest deletion;
+    deletion.topic_names = {"gone"};
+    ask_node(kObserver, 4, deletion);
+    protocol::AlterPartitionReassignmentsRequest move;
+    move.topics.push_back({"t", {{0, Ids{5, 4}}}});
+    ask_node(kObserver, 0, move);
+    world_.run_for(2s);
+    come_back(6);
+    EXPECT_FALSE(disk(6).exists("/data/gone-0"));
+    EXPECT_FALSE(disk(6).exists("/data/t-0"));
+    EXPECT_TRUE(disk(6).exists("/data/kept-0"));
+}
+
+TEST_F(ReturningBroker, NobodyWaitsForItsReplicaOnAFailedDisk) {
+    configure_nodes("log.dirs", "/data,/second");
+    configure_nodes("metadata.log.dir", "/metadata");
+    begin("1");
+    world_.run_for(10s);
+    ASSERT_TRUE(disk(6).exists("/data/t-0")) << "no topic is placed with the metadata";
+    disk(6).faults.only_under = "/data";
+    disk(6).faults.write_error = 1'000'000;
+    for (const char* topic : {"u", "v"}) create(topic, {6});
+    world_.run_for(3s);
+    EXPECT_EQ(state("t").isr_nodes, Ids{5});
+    const Duration before = world_.now();
+    EXPECT_EQ(write(5, "t", {"d"}), 0);
+    EXPECT_LT(world_.now() - before, 1s);
+}
+
+}  // namespace
+}  // namespace ottla::test
