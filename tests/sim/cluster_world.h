@@ -33,6 +33,7 @@ struct ClusterOptions {
     uint32_t producers = 3;
     uint32_t partitions = 2;  ///< of each producer's topic
     uint32_t batches = 120;   ///< of each lane
+    uint32_t transactions = 40;  ///< of each chain, committed or aborted
     Duration rest{};          ///< most of it between two turns of a lane; none: it always has work
     TestFaults bugs;
     ClusterMood::Settings wrong_settings;  ///< that act whatever the mood says

@@ -88,6 +88,11 @@ std::span<const Scenario> scenarios() {
                  .about = "chains that read, write and commit in transactions, under every fault",
                  .run = run_transactions_scenario,
                  .bugs = kTransactionBugNames},
+        Scenario{.name = "transaction-points",
+                 .about = "three transactions, with a fault after every event in turn",
+                 .run = run_transaction_points_scenario,
+                 .bugs = kTransactionBugNames,
+                 .only_by_name = true},
     };
     return kScenarios;
 }

@@ -27,7 +27,6 @@ namespace {
 constexpr const char* kTopic = "chain-topic";
 constexpr const char* kGroup = "chain-group";
 constexpr int32_t kPartitions = 3;
-constexpr uint32_t kTransactions = 40;  // of each chain, committed or aborted
 
 /// Codes after which a producer begins anew, as clients do.
 bool begins_anew(ErrorCode code) {
@@ -69,7 +68,7 @@ public:
 
 private:
     Task<> run() {
-        while (goes_on() && done_ < kTransactions) {
+        while (goes_on() && done_ < world_.options.transactions) {
             const Status lived = co_await live();
             if (lived) continue;
             const ErrorCode code = lived.error().code;
@@ -90,7 +89,7 @@ private:
         CO_TRY_STATUS(co_await init());
         CO_TRY(int64_t position, co_await position_of_group());
         tell(history_.resumed(number_, position));
-        while (goes_on() && done_ < kTransactions) {
+        while (goes_on() && done_ < world_.options.transactions) {
             const bool forgets = random_.below(12) == 0;
             CO_TRY(position, co_await transact(position, forgets));
             if (forgets) co_return Status();
