@@ -323,15 +323,17 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     plan.openings[broker::owner_of(files.key, facts_.shard_count)].push_back(std::move(files));
 }
 
-/// The directory that the metadata names, else the one with the fewest logs. Cordoned ones come last.
+/// The directory that the metadata names, else the one with the fewest logs. Cordoned and failed ones come last.
 std::string PartitionManager::choose_directory(const metadata::MetadataImage& image,
                                                const metadata::Partition& partition) {
     const Uuid wanted = partition.directory_of(facts_.id);
     const metadata::Broker* self = image.broker(facts_.id);
     const auto burden = [&](const storage::ServedDirectory& directory) {
         const bool cordoned = self != nullptr && self->is_cordoned(directory.directory_id);
-        return std::tuple{is_only_for_metadata(facts_.settings, directory.path), cordoned,
-                          logs_in_directory_[directory.path]};
+        const bool has_failed =
+            self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0;
+        return std::tuple{has_failed, is_only_for_metadata(facts_.settings, directory.path),
+                          cordoned, logs_in_directory_[directory.path]};
     };
     const storage::ServedDirectory* chosen = nullptr;
     for (const storage::ServedDirectory& directory : directories_) {
