@@ -193,8 +193,6 @@ bool LogModel::explains(const LogState& state, size_t done, const LogState& foun
         if (ahead.exists && found.start > ahead.start && found.start <= start_limit_) {
             LogState moved = ahead;
             moved.start = found.start;
-            // Retention came before a truncation to the start.
-            moved.end = std::max(moved.end, moved.start);
             if (is_alike(moved, found)) return true;
         }
         while (done < changes_.size() && changes_[done].kind != LogChange::Kind::move_start) {
@@ -246,6 +244,11 @@ std::optional<std::string> LogModel::is_explained_with_a_hole(const LogState& fo
 }
 
 std::optional<std::string> LogModel::recovered(const LogState& found) {
+    // A log that starts over is first truncated to its start, which retention may have moved meanwhile.
+    const bool starts_over = announced_.size() > 1 && announced_[1].kind == LogChange::Kind::leap;
+    if (starts_over && found.start <= start_limit_) {
+        announced_[0].offset = std::max(announced_[0].offset, found.start);
+    }
     for (const LogChange& change : std::exchange(announced_, {})) add(change);
     const size_t promised = unsynced_lost_ ? durable_ : acknowledged();
     LogState state = base_;
