@@ -51,7 +51,8 @@ constexpr ApiHandler kRows[] = {
     {ApiKey::produce, 3, 13, 0, pipelined, {write, topic}, serve_produce},
     row<handle_fetch>(4, 18, one_at_a_time, {read, topic}),
     row<handle_list_offsets>(1, 11, pipelined, {describe, topic}),
-    row<handle_metadata>(0, 13, pipelined, {describe, topic}),
+    // Alone: behind a produce that waits for a dead follower its answer would be out of date when it is sent.
+    row<handle_metadata>(0, 13, alone, {describe, topic}),
     row<handle_offset_commit>(2, 10, pipelined, {read, group}),
     row<handle_offset_fetch>(1, 10, pipelined, {describe, group}),
     row<handle_find_coordinator>(0, 6, pipelined, {describe, any}),
