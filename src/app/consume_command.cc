@@ -2,8 +2,8 @@
 // ottla consume TOPIC: prints the values of records, one per line, or whole records as JSON lines: of all
 // partitions, or as a member of a group of those that it is given. A broker that restarts is waited for.
 //
-// In a group, what was printed is committed before anything else is read; a crash in between, and only that,
-// has records printed again.
+// In a group, what was printed is committed before anything else is read; a crash in between
+// has records printed again. When the output fails it leaves the group, and commits nothing of that round.
 #include <fmt/format.h>
 
 #include "app/cli.h"
@@ -82,7 +82,8 @@ private:
             const bool idle = idle_limit && runtime.now() - last_record >= *idle_limit;
             if (records.empty() && idle) break;
             Positions next = consumer.positions();
-            show(std::move(records), next, session.format);
+            CO_TRY(const bool has_reader, show(std::move(records), next, session.format));
+            if (!has_reader) break;
             if (member != nullptr) CO_TRY_STATUS(co_await commit(*member, std::move(next)));
         }
         co_return Status{};
@@ -131,16 +132,20 @@ private:
     }
 
     /// Prints them, but no more than were asked for; `next` is where reading goes on.
-    void show(std::vector<client::ConsumedRecord> records, Positions& next, OutputFormat format) {
+    /// False when the reader has left.
+    Result<bool> show(std::vector<client::ConsumedRecord> records,
+                      Positions& next,
+                      OutputFormat format) {
         const size_t most = max_records ? static_cast<size_t>(*max_records - printed_) : SIZE_MAX;
         for (size_t i = most; i < records.size(); ++i) {
             Offset& position = next[records[i].partition];
             position = std::min(position, records[i].offset);
         }
         records.resize(std::min(records.size(), most));
-        for (const auto& record : records) print_later(line_of(record, format));
-        print({});
+        std::string lines;
+        for (const auto& record : records) lines += line_of(record, format);
         printed_ += static_cast<int64_t>(records.size());
+        return try_print(lines);
     }
 
     /// One line for an outage, and none for what passes before anybody would read it.

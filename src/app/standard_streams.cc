@@ -15,10 +15,13 @@ namespace ottla::app {
 
 namespace {
 
+std::string why_unwritten(int error) {
+    return fmt::format("standard output cannot be written: {}", std::strerror(error));
+}
+
 [[noreturn]] void end_without_reader(int error) {
     if (error == EPIPE) std::_Exit(0);
-    print_error(
-        fmt::format("ottla: standard output cannot be written: {}\n", std::strerror(error)));
+    print_error(fmt::format("ottla: {}\n", why_unwritten(error)));
     std::_Exit(1);
 }
 
@@ -41,6 +44,13 @@ void print_later(std::string_view text) {
 void print(std::string_view text) {
     print_later(text);
     if (std::fflush(stdout) != 0) end_without_reader(errno);
+}
+
+Result<bool> try_print(std::string_view text) {
+    const bool is_taken = std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
+    if (is_taken && std::fflush(stdout) == 0) return true;
+    if (errno == EPIPE) return false;
+    return fail(ErrorCode::io_error, why_unwritten(errno));
 }
 
 void print_error(std::string_view text) { (void)std::fwrite(text.data(), 1, text.size(), stderr); }

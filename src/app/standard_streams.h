@@ -9,6 +9,8 @@
 
 #include <string_view>
 
+#include "ottla/result.h"
+
 namespace ottla::app {
 
 /// First of all: a standard stream that the caller closed must not become the number of a socket or of
@@ -19,6 +21,8 @@ void hold_standard_streams();
 void print(std::string_view text);
 void print_later(std::string_view text);
 void print_error(std::string_view text);
+/// `print` for a command that has to clean up before it ends. False when the reader has left.
+Result<bool> try_print(std::string_view text);
 
 /// Whether a person's terminal takes the output, and obeys what control characters in it say.
 bool output_is_terminal();

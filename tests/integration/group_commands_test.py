@@ -4,6 +4,7 @@
 It covers app/group_command, app/group_view, app/consume_command and client/group_member.
 """
 import json
+import os
 import signal
 import subprocess
 import time
@@ -88,6 +89,20 @@ class GroupCommands(unittest.TestCase):
             member.stdout.close()
             member.stderr.close()
             self.assertEqual(rows(broker, "list")[0]["state"], "Empty")
+
+    def test_a_member_whose_output_fails_leaves_its_group_and_commits_nothing_unwritten(self):
+        reader, writer = os.pipe()
+        os.close(reader)
+        with Broker(*SETTINGS) as broker, open(writer, "wb") as unread, open("/dev/full", "wb") as full:
+            produce(broker, "a", "b")
+            self.assertEqual(consume(broker, 1), ["a"])
+            words = [OTTLA, "consume", "t", "--group", "g", "--bootstrap-server", broker.address]
+            for output, code, said in [(unread, 0, b"^$"), (full, 1, b"No space left")]:
+                done = subprocess.run(words, stdout=output, stderr=subprocess.PIPE, timeout=60)
+                self.assertEqual(done.returncode, code)
+                self.assertRegex(done.stderr, said)
+                self.assertEqual(rows(broker, "list")[0]["state"], "Empty")
+            self.assertEqual(consume(broker, 1), ["b"])
 
     def test_offsets_are_shown_first_and_set_with_execute(self):
         with Broker(*SETTINGS) as broker:
