@@ -10,6 +10,7 @@
 #include "app/topics.h"
 #include "base/uuid.h"
 #include "client/configs.h"
+#include "ottla/settings.h"
 #include "protocol/describe_topic_partitions.h"
 
 namespace ottla::app {
@@ -26,9 +27,16 @@ public:
     Choice(std::optional<std::string> text, bool without_internal)
         : text_(std::move(text)), without_internal_(without_internal) {}
 
+    /// As in Kafka an id wins over a name, unless it is all zeros.
+    void prefer(Uuid id) { id_ = id; }
+
     [[nodiscard]] Result<std::vector<Described>> among(std::vector<Described> topics) const {
         if (without_internal_) std::erase_if(topics, &Described::is_internal);
         std::ranges::sort(topics, {}, [](const Described& topic) { return topic.name; });
+        if (has_id()) {
+            std::erase_if(topics, [this](const Described& topic) { return topic.topic_id != id_; });
+            return topics;
+        }
         if (!text_) return topics;
         const auto is_it = [this](const Described& topic) { return topic.name == text_; };
         if (std::ranges::any_of(topics, is_it)) {
@@ -51,12 +59,19 @@ public:
     }
     /// Of what must be there.
     [[nodiscard]] Status nothing_found() const {
+        if (has_id()) {
+            return fail(ErrorCode::unknown_topic_id,
+                        fmt::format("TopicId '{}' does not exist", to_string(id_)));
+        }
         return fail(ErrorCode::unknown_topic_or_partition,
                     fmt::format("Topic '{}' does not exist", text_.value_or("")));
     }
-    [[nodiscard]] bool is_of_some() const { return text_.has_value(); }
+    [[nodiscard]] bool is_of_some() const { return text_ || has_id(); }
 
 private:
+    [[nodiscard]] bool has_id() const { return id_ != Uuid{}; }
+
+    Uuid id_{};
     std::optional<std::string> text_;
     bool without_internal_;
 };
@@ -115,10 +130,21 @@ class Alter final : public Command {
 public:
     Alter(Choice choice, bool if_exists, int32_t partitions)
         : choice_(std::move(choice)), if_exists_(if_exists), partitions_(partitions) {}
+    ReplicaAssignment assignment;  ///< empty, or of all partitions: those that exist stay put
+
     Task<Status> run(Session session) override {
         CO_TRY(const auto topics, co_await find_topics(session, choice_));
         if (topics.empty()) co_return if_exists_ ? Status{} : choice_.nothing_found();
-        co_return co_await add_partitions(session, names_of(topics), partitions_);
+        if (assignment.empty()) {
+            co_return co_await add_partitions(session, names_of(topics), partitions_);
+        }
+        for (const Described& topic : topics) {
+            const auto existing = std::min(std::ssize(topic.partitions), std::ssize(assignment));
+            const ReplicaAssignment of_new(assignment.begin() + existing, assignment.end());
+            const std::vector names{topic.name.value_or("")};
+            CO_TRY_STATUS(co_await add_partitions(session, names, partitions_, of_new));
+        }
+        co_return Status{};
     }
 
 private:
@@ -149,7 +175,9 @@ struct Filter {
 /// the broker tells them.
 using Eligible = std::map<int32_t, std::string>;
 
-Task<Result<Eligible>> ask_eligible(Session session, std::string topic) {
+Task<Result<Eligible>> ask_eligible(Session session,
+                                    std::string topic,
+                                    std::optional<int64_t> page_size) {
     CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
     Eligible eligible;
     if (!connection->version_of(protocol::ApiKey::describe_topic_partitions)) co_return eligible;
@@ -158,6 +186,7 @@ Task<Result<Eligible>> ask_eligible(Session session, std::string topic) {
     };
     protocol::DescribeTopicPartitionsRequest request;
     request.topics.push_back({topic});
+    if (page_size) request.response_partition_limit = static_cast<int32_t>(*page_size);
     while (true) {
         CO_TRY(auto answer, co_await connection->call(request, session.deadline()));
         for (const auto& found : answer.topics) {
@@ -178,6 +207,7 @@ public:
     Describe(Choice choice, bool if_exists) : choice_(std::move(choice)), if_exists_(if_exists) {}
     Filter filter;
     bool only_with_overrides = false;
+    std::optional<int64_t> page_size;
 
     Task<Status> run(Session session) override {
         CO_TRY(const auto topics, co_await find_topics(session, choice_));
@@ -187,7 +217,8 @@ public:
             CO_TRY(const auto configs,
                    co_await client::describe_configs(session.client, client::ConfigOf::topic,
                                                      topic.name.value_or(""), session.deadline()));
-            CO_TRY(const auto eligible, co_await ask_eligible(session, topic.name.value_or("")));
+            CO_TRY(const auto eligible,
+                   co_await ask_eligible(session, topic.name.value_or(""), page_size));
             print(text_of(topic, configs, eligible));
         }
         co_return Status{};
@@ -235,13 +266,69 @@ private:
     bool if_exists_;
 };
 
-std::unique_ptr<Command> read_describe(Arguments& arguments, Choice choice) {
+/// "1:2,2:3"; empty without the option. Whether these brokers will do is the controller's to say.
+Result<ReplicaAssignment> take_assignment(Arguments& arguments) {
+    TRY(const auto text, arguments.option("--replica-assignment"));
+    ReplicaAssignment assignment;
+    if (!text) return assignment;
+    const auto wrong = fail(ErrorCode::invalid_argument,
+                            fmt::format("--replica-assignment {}: must be like 1:2,2:3", *text));
+    for (std::string partition : split_list(*text)) {
+        std::ranges::replace(partition, ':', ',');
+        auto& brokers = assignment.emplace_back();
+        for (const std::string& broker : split_list(partition)) {
+            const auto id = parse_node_id(broker);
+            if (!id) return wrong;
+            brokers.push_back(*id);
+        }
+    }
+    if (assignment.empty()) return wrong;
+    return assignment;
+}
+
+Result<std::unique_ptr<Command>> read_create(Arguments& arguments, std::string name) {
+    auto create = std::make_unique<Create>();
+    TRY(create->topic, take_topic_to_create(arguments, std::move(name)));
+    TRY(const ReplicaAssignment assignment, take_assignment(arguments));
+    auto& topic = create->topic.topic;
+    if (!assignment.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1)) {
+        return fail(ErrorCode::invalid_argument,
+                    "--replica-assignment excludes --partitions and --replication-factor");
+    }
+    for (const auto& brokers : assignment) {
+        topic.assignments.push_back({static_cast<int32_t>(topic.assignments.size()), brokers});
+    }
+    return create;
+}
+
+Result<std::unique_ptr<Command>> read_alter(Arguments& arguments, Choice choice) {
+    TRY(const auto count, arguments.number("--partitions", 1, 1'000'000));
+    if (!count) return fail(ErrorCode::invalid_argument, "--alter needs --partitions");
+    auto alter = std::make_unique<Alter>(std::move(choice), arguments.flag("--if-exists"),
+                                         static_cast<int32_t>(*count));
+    TRY(alter->assignment, take_assignment(arguments));
+    if (alter->assignment.empty() || std::ssize(alter->assignment) == *count) return alter;
+    return fail(ErrorCode::invalid_argument,
+                fmt::format("--replica-assignment must name all {} partitions", *count));
+}
+
+Result<std::unique_ptr<Command>> read_describe(Arguments& arguments, Choice choice) {
+    TRY(const auto text, arguments.option("--topic-id"));
+    if (text) {
+        const auto id = parse_uuid(*text);
+        if (!id) {
+            return fail(ErrorCode::invalid_argument,
+                        fmt::format("--topic-id {}: must be 22 characters of base64", *text));
+        }
+        choice.prefer(*id);
+    }
     auto describe = std::make_unique<Describe>(std::move(choice), arguments.flag("--if-exists"));
     describe->filter = {.under_replicated = arguments.flag("--under-replicated-partitions"),
                         .unavailable = arguments.flag("--unavailable-partitions"),
                         .under_min_isr = arguments.flag("--under-min-isr-partitions"),
                         .at_min_isr = arguments.flag("--at-min-isr-partitions")};
     describe->only_with_overrides = arguments.flag("--topics-with-overrides");
+    TRY(describe->page_size, arguments.number("--partition-size-limit-per-response", 1, INT32_MAX));
     return describe;
 }
 
@@ -253,21 +340,12 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
     if (!topic && action != "--list" && action != "--describe") {
         return fail(ErrorCode::invalid_argument, fmt::format("{} needs --topic", action));
     }
-    if (action == "--create") {
-        auto create = std::make_unique<Create>();
-        TRY(create->topic, take_topic_to_create(arguments, *topic));
-        return create;
-    }
+    if (action == "--create") return read_create(arguments, *topic);
     const bool lists = action == "--list" || action == "--describe";
     Choice choice(topic, lists && arguments.flag("--exclude-internal"));
     if (action == "--list") return std::make_unique<List>(std::move(choice));
     if (action == "--describe") return read_describe(arguments, std::move(choice));
-    if (action == "--alter") {
-        TRY(const auto count, arguments.number("--partitions", 1, 1'000'000));
-        if (!count) return fail(ErrorCode::invalid_argument, "--alter needs --partitions");
-        return std::make_unique<Alter>(std::move(choice), arguments.flag("--if-exists"),
-                                       static_cast<int32_t>(*count));
-    }
+    if (action == "--alter") return read_alter(arguments, std::move(choice));
     return std::make_unique<Delete>(std::move(choice), arguments.flag("--if-exists"));
 }
 

@@ -79,11 +79,19 @@ Task<Result<std::optional<CreatedTopic>>> create_topic(Session session, TopicToC
     co_return std::unexpected(refused(topic.name, topic.error_code, topic.error_message).error());
 }
 
-Task<Status> add_partitions(Session session, std::vector<std::string> names, int32_t count) {
+Task<Status> add_partitions(Session session,
+                            std::vector<std::string> names,
+                            int32_t count,
+                            ReplicaAssignment of_new) {
     CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
     protocol::CreatePartitionsRequest request;
     request.timeout_ms = timeout_ms(session);
-    for (const std::string& name : names) request.topics.push_back({.name = name, .count = count});
+    for (const std::string& name : names) {
+        request.topics.push_back({.name = name, .count = count});
+        if (of_new.empty()) continue;
+        auto& assignments = request.topics.back().assignments.emplace();
+        for (const auto& brokers : of_new) assignments.push_back({brokers});
+    }
     CO_TRY(const auto answer, co_await connection->call(std::move(request), session.deadline()));
     for (const auto& topic : answer.results) {
         if (topic.error_code == 0) continue;

@@ -27,8 +27,14 @@ using CreatedTopic = protocol::CreateTopicsResponse::CreatableTopicResult;
 /// Nothing when it was there already and may be.
 Task<Result<std::optional<CreatedTopic>>> create_topic(Session session, TopicToCreate wanted);
 
-/// To that many in all; a topic never gets fewer.
-Task<Status> add_partitions(Session session, std::vector<std::string> names, int32_t count);
+/// The brokers of consecutive partitions.
+using ReplicaAssignment = std::vector<std::vector<int32_t>>;
+
+/// To that many in all; a topic never gets fewer. `of_new`: empty lets the controller place them.
+Task<Status> add_partitions(Session session,
+                            std::vector<std::string> names,
+                            int32_t count,
+                            ReplicaAssignment of_new = {});
 
 struct DeletedTopics {
     std::vector<std::string> names;

@@ -85,13 +85,15 @@ inline constexpr std::string_view kConfigUsage =
 inline constexpr std::string_view kKafkaTopicsUsage =
     "usage: kafka-topics --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION\n"
     "  --list [--topic NAME|REGEX] [--exclude-internal]\n"
-    "  --describe [--topic NAME|REGEX] [--exclude-internal] [--if-exists]\n"
+    "  --describe [--topic NAME|REGEX | --topic-id ID] [--exclude-internal] [--if-exists]\n"
+    "      [--partition-size-limit-per-response N]\n"
     "      [--under-replicated-partitions] [--unavailable-partitions]\n"
     "      [--under-min-isr-partitions] [--at-min-isr-partitions] [--topics-with-overrides]\n"
     "  --create --topic NAME [--partitions N] [--replication-factor N]\n"
-    "      [--config key=value]... [--if-not-exists]\n"
-    "  --alter --topic NAME|REGEX --partitions N [--if-exists]\n"
-    "  --delete --topic NAME|REGEX [--if-exists]";
+    "      [--replica-assignment BROKERS] [--config key=value]... [--if-not-exists]\n"
+    "  --alter --topic NAME|REGEX --partitions N [--replica-assignment BROKERS] [--if-exists]\n"
+    "  --delete --topic NAME|REGEX [--if-exists]\n"
+    "  BROKERS: of every partition from 0 on, such as 1:2,2:3";
 inline constexpr std::string_view kKafkaConfigsUsage =
     "usage: kafka-configs --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION WHAT\n"
     "  --describe [--all]\n"

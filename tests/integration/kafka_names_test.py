@@ -52,6 +52,26 @@ class KafkaNames(unittest.TestCase):
             self.assertEqual(topics("--delete", "--topic", "a.b", "--if-exists"), "")
             self.assertEqual(topics("--delete", "--topic", "a.b", check=False).returncode, 1)
 
+    def test_topics_are_placed_by_hand_and_described_by_id_and_in_pages(self):
+        with Broker() as broker:
+            def topics(line, **options):
+                return self.tool("kafka-topics", broker, *line.split(), **options)
+
+            topics("--create --topic other")
+            topics("--create --topic t --replica-assignment 1,1")
+            topics("--alter --topic t --partitions 3 --replica-assignment 7,7,1")
+            said = topics("--describe --topic t")
+            self.assertIn("PartitionCount: 3", said)
+            self.assertEqual(topics(f"--describe --topic-id {said.split()[3]}"), said)
+            self.assertEqual(topics("--describe --topic t --partition-size-limit-per-response 1"), said)
+            for line, why in [("--create --topic u --replica-assignment 1:7", b"INVALID_REPLICA_ASSIGNMENT"),
+                              ("--create --topic u --replica-assignment 1:x", b"must be like"),
+                              ("--create --topic u --replica-assignment 1 --partitions 1", b"excludes"),
+                              ("--alter --topic t --partitions 4 --replica-assignment 1,1,1,7", b"INVALID_REPLICA"),
+                              ("--alter --topic t --partitions 4 --replica-assignment 1", b"all 4 partitions"),
+                              ("--describe --topic-id 4L6g3nShT-eMCtK--X86sw", b"does not exist")]:
+                self.assertIn(why, topics(line, check=False).stderr)
+
     def test_groups(self):
         with Broker(*SETTINGS) as broker:
             def groups(*words, **options):
