@@ -150,7 +150,9 @@ Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
     client::Groups groups(client);
     CO_TRY(const GroupOffsets committed, co_await groups.committed(group, deadline));
     std::vector<TopicPartition> partitions;
-    if (wish.topics.empty()) {
+    if (!wish.listed.empty()) {
+        for (const auto& [partition, offset] : wish.listed) partitions.push_back(partition);
+    } else if (wish.topics.empty()) {
         for (const auto& [partition, offset] : committed) partitions.push_back(partition);
     } else {
         CO_TRY(partitions, co_await partitions_of(client, std::move(wish.topics), deadline));
@@ -172,7 +174,9 @@ Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
                                  .end = std::max(starts.at(partition), ends.at(partition)),
                                  .committed = find(committed, partition),
                                  .at_time = find(at_time, partition)};
-        auto offset = new_offset(to, known);
+        const auto listed = find(wish.listed, partition);
+        auto offset =
+            new_offset(listed ? ResetTo{ResetTo::Kind::offset, listed->value()} : to, known);
         if (!offset) {
             co_return fail(offset.error().code,
                            fmt::format("{}-{}: {}", partition.topic, partition.partition.value(),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-consumer-groups --list|--describe|--delete|--reset-offsets|--delete-offsets
+// kafka-consumer-groups --list|--describe|--delete|--reset-offsets|--delete-offsets|--validate-regex
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -9,6 +9,9 @@
 
 #include "app/group_view.h"
 #include "app/kafka_tools.h"
+#include "app/offset_csv.h"
+#include "app/text_file.h"
+#include "coordinator/topic_pattern.h"
 #include "ottla/settings.h"
 
 namespace ottla::app {
@@ -45,6 +48,9 @@ std::string table(const std::vector<Line>& lines, std::vector<size_t> least) {
 /// The groups that an action is about: those named, or all of consumers.
 struct GroupChoice {
     std::vector<std::string> names;  ///< empty: all
+    [[nodiscard]] std::optional<std::string> only_one() const {
+        return names.size() == 1 ? std::optional(names.front()) : std::nullopt;
+    }
 };
 Result<GroupChoice> take_groups(Arguments& arguments) {
     GroupChoice choice;
@@ -249,33 +255,67 @@ public:
     }
 };
 
+/// A group that cannot be reset, an active one for instance, does not hold up the others.
 class Reset final : public Command {
 public:
     GroupChoice choice;
     ResetWish wish;
+    std::optional<OffsetsByGroup> from_file;
+    bool exports = false;
 
     Task<Status> run(Session session) override {
         CO_TRY(const auto names, co_await names_of(session, choice));
-        std::vector<Line> lines{{"GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"}};
+        Status last_failure;
         for (const std::string& name : names) {
-            CO_TRY(const auto plan,
-                   co_await plan_reset(session.client, name, wish, session.deadline()));
-            if (wish.execute) {
-                CO_TRY_STATUS(co_await commit_plan(session.client, name, plan, session.deadline()));
-            }
-            for (const PlannedOffset& one : plan) {
-                lines.push_back({name, one.partition.topic,
-                                 std::to_string(one.partition.partition.value()),
-                                 std::to_string(one.to.value())});
-                if (one.note.empty()) continue;
-                print_error(fmt::format("{}-{}: {} is taken\n", one.partition.topic,
-                                        one.partition.partition.value(), one.note));
-            }
+            if (from_file && choice.names.empty() && !from_file->contains(name)) continue;
+            Status done = co_await reset(session, name);
+            if (done) continue;
+            if (!last_failure) complain(last_failure.error());
+            last_failure = std::move(done);
         }
-        print(table(lines, {30, 30, 10, 15}));
+        if (!last_failure && planned_.empty()) co_return last_failure;
+        print(exports ? offset_csv(planned_, !choice.only_one()) : planned_table());
         if (!wish.execute) print_error("Nothing was changed: --execute does what is shown.\n");
+        co_return last_failure;
+    }
+
+private:
+    Task<Status> reset(Session session, std::string group) {
+        ResetWish own = wish;
+        if (from_file) {
+            const auto found = from_file->find(group);
+            if (found == from_file->end()) {
+                co_return fail(ErrorCode::not_found,
+                               fmt::format("--from-file has no offsets of group {}", group));
+            }
+            own.listed = found->second;
+        }
+        CO_TRY(const auto plan,
+               co_await plan_reset(session.client, group, own, session.deadline()));
+        if (wish.execute) {
+            CO_TRY_STATUS(co_await commit_plan(session.client, group, plan, session.deadline()));
+        }
+        for (const PlannedOffset& one : plan) {
+            planned_[group][one.partition] = one.to;
+            if (one.note.empty()) continue;
+            print_error(fmt::format("{}-{}: {} is taken\n", one.partition.topic,
+                                    one.partition.partition.value(), one.note));
+        }
         co_return Status{};
     }
+
+    [[nodiscard]] std::string planned_table() const {
+        std::vector<Line> lines{{"GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"}};
+        for (const auto& [group, offsets] : planned_) {
+            for (const auto& [where, offset] : offsets) {
+                lines.push_back({group, where.topic, std::to_string(where.partition.value()),
+                                 std::to_string(offset.value())});
+            }
+        }
+        return table(lines, {30, 30, 10, 15});
+    }
+
+    OffsetsByGroup planned_;
 };
 
 class DeleteOffsets final : public Command {
@@ -324,7 +364,18 @@ Result<std::unique_ptr<Command>> read_describe(Arguments& arguments) {
 Result<std::unique_ptr<Command>> read_reset(Arguments& arguments) {
     auto reset = std::make_unique<Reset>();
     TRY(reset->choice, take_groups(arguments));
-    TRY(reset->wish, take_reset_wish(arguments));
+    reset->exports = arguments.flag("--export");
+    TRY(const auto file, arguments.option("--from-file"));
+    if (!file) {
+        TRY(reset->wish, take_reset_wish(arguments));
+        return reset;
+    }
+    // As in Kafka these may stand there, but the file alone says which partitions are meant.
+    arguments.flag("--all-topics");
+    TRY_STATUS(take_topic_choices(arguments));
+    TRY(reset->wish.execute, take_execute(arguments));
+    TRY(const std::string text, read_text_file(*file));
+    TRY(reset->from_file, parse_offset_csv(text, reset->choice.only_one()));
     return reset;
 }
 
@@ -355,10 +406,24 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
     return forget;
 }
 
+/// By RE2, as coordinators read subscriptions (KIP-848). A broker may be named, but is not asked.
+Status validate_regex(const std::string& text, Arguments& arguments) {
+    TRY_STATUS(arguments.option("--bootstrap-server"));
+    TRY_STATUS(arguments.option("--command-config"));
+    TRY_STATUS(arguments.finish());
+    TRY_STATUS(coordinator::TopicPattern::parse(text));
+    print(fmt::format("The regular expression `{}` is valid.\n", text));
+    return {};
+}
+
 }  // namespace
 
 int kafka_consumer_groups(Arguments arguments) {
-    return run_kafka_tool(std::move(arguments), read_command);
+    const auto regex = arguments.option("--validate-regex");
+    if (!regex) return complain(regex.error());
+    if (!*regex) return run_kafka_tool(std::move(arguments), read_command);
+    const Status valid = validate_regex(**regex, arguments);
+    return valid ? 0 : complain(valid.error());
 }
 
 }  // namespace ottla::app

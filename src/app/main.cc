@@ -60,7 +60,13 @@ std::string overview() {
            "`ottla version`.\n";
 }
 
+int print_version() {
+    print(fmt::format("ottla {}\n", OTTLA_VERSION));
+    return 0;
+}
+
 int run_as(const KafkaTool& tool, std::vector<std::string> words) {
+    if (std::ranges::find(words, "--version") != words.end()) return print_version();
     const bool asked = words.empty() || std::ranges::any_of(words, asks_for_help);
     if (!asked) return tool.run(Arguments(std::move(words)));
     print(fmt::format("{}\n", tool.usage));
@@ -89,10 +95,7 @@ int run(std::vector<std::string> words) {
         print(fmt::format("{}\n", verb.usage));
         return 0;
     }
-    if (name == "version" || name == "--version") {
-        print(fmt::format("ottla {}\n", OTTLA_VERSION));
-        return 0;
-    }
+    if (name == "version" || name == "--version") return print_version();
     if (!name.empty()) print_error(fmt::format("ottla: {} is no verb\n", quoted(name)));
     print_error(overview());
     return 2;

@@ -89,6 +89,14 @@ Result<std::vector<TopicChoice>> take_topic_choices(Arguments& arguments) {
     return topics;
 }
 
+Result<bool> take_execute(Arguments& arguments) {
+    const bool execute = arguments.flag("--execute");
+    if (arguments.flag("--dry-run") && execute) {
+        return fail(ErrorCode::invalid_argument, "--dry-run and --execute exclude each other");
+    }
+    return execute;
+}
+
 Result<ResetWish> take_reset_wish(Arguments& arguments) {
     ResetWish wish;
     TRY(wish.topics, take_topic_choices(arguments));
@@ -98,10 +106,7 @@ Result<ResetWish> take_reset_wish(Arguments& arguments) {
             "which offsets must be said: --all-topics, or --topic TOPIC[:0,1,2] once or more");
     }
     TRY(wish.to, take_reset_to(arguments));
-    wish.execute = arguments.flag("--execute");
-    if (arguments.flag("--dry-run") && wish.execute) {
-        return fail(ErrorCode::invalid_argument, "--dry-run and --execute exclude each other");
-    }
+    TRY(wish.execute, take_execute(arguments));
     return wish;
 }
 

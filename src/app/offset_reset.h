@@ -7,6 +7,7 @@
 // pure
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,7 +41,11 @@ struct ResetWish {
     std::vector<TopicChoice> topics;  ///< empty: all that the group has committed
     ResetTo to;
     bool execute = false;  ///< otherwise it is only shown
+    /// An offset for each partition; unless empty, it stands in for `topics` and `to`.
+    std::map<TopicPartition, Offset> listed;
 };
+/// --execute or --dry-run, which is the default.
+Result<bool> take_execute(Arguments& arguments);
 /// The whole command: --topic or --all-topics, one of the goals, and --execute or --dry-run.
 Result<ResetWish> take_reset_wish(Arguments& arguments);
 

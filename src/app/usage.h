@@ -112,7 +112,10 @@ inline constexpr std::string_view kKafkaConsumerGroupsUsage =
     "  --delete-offsets --group G --topic TOPIC[:0,1,2]...\n"
     "  --reset-offsets GROUPS --all-topics | --topic TOPIC[:0,1,2]...  [--dry-run | --execute]\n"
     "      --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |\n"
-    "      --to-datetime TIME | --by-duration SPAN\n"
+    "      --to-datetime TIME | --by-duration SPAN  [--export]\n"
+    "  --reset-offsets GROUPS --from-file CSV [--dry-run | --execute] [--export]\n"
+    "  --validate-regex REGEX, --version: these need no broker\n"
+    "  CSV: lines of GROUP,TOPIC,PARTITION,OFFSET; with one --group also without GROUP\n"
     "  GROUPS: --group G... | --all-groups";
 
 inline constexpr std::string_view kKafkaDelegationTokensUsage =

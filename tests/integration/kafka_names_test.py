@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The program under the names of Kafka's tools, as scripts, health checks and init containers call them.
 
-It covers app/kafka_tools, app/kafka_topics, app/kafka_configs, app/kafka_consumer_groups and app/kafka_probes.
+It covers app/kafka_tools, app/kafka_topics, app/kafka_configs, app/kafka_consumer_groups, app/offset_csv and app/kafka_probes.
 """
 import os
+import subprocess
 import tempfile
 import unittest
 
@@ -98,6 +99,57 @@ class KafkaNames(unittest.TestCase):
                              "Deletion of requested consumer groups ('g') was successful.\n")
             gone = groups("--describe", "--group", "g", check=False)
             self.assertEqual((gone.returncode, gone.stderr), (1, b"ottla: Consumer group 'g' does not exist.\n"))
+
+    def test_offsets_are_exported_and_read_back_from_a_file(self):
+        with Broker(*SETTINGS) as broker:
+            def reset(*words, **options):
+                return self.tool("kafka-consumer-groups", broker, "--reset-offsets", *words, **options)
+
+            def load(text, *words, **options):
+                path = os.path.join(broker.directory, "offsets.csv")
+                with open(path, "w", encoding="utf-8") as file:
+                    file.write(text)
+                return reset("--from-file", path, *words, **options)
+
+            def current(*groups):
+                return reset(*groups, "--all-topics", "--to-current", "--export")
+
+            cli(broker, "topic", "create", "t", "--partitions", "2")
+            cli(broker, "produce", "t", "--partition", "0", stdin=b"a\nb\nc\n")
+            saved = '"a,""b",t,0,1\ng,t,0,2\ng,t,1,0\n'
+            load(saved, "--group", 'a,"b', "--group", "g", "--execute")
+            load("t,0,0\n", "--group", "g")
+            self.assertEqual(current("--all-groups"), saved)
+            load('"t",0,99\r\n\n', "--group", "g", "--execute")
+            self.assertEqual(current("--group", "g"), "t,0,3\nt,1,0\n")
+            load("g,t,0,2", "--all-groups", "--execute")
+            self.assertIn(b"line 2", load("g,t,0,0\nt,0,0\n", "--all-groups", "--execute", check=False).stderr)
+            self.assertIn(b"no offsets of group g", load("", "--group", "g", "--execute", check=False).stderr)
+            self.assertIn(b"no partition 9", load("t,9,0", "--group", "g", "--execute", check=False).stderr)
+            self.assertEqual(current("--all-groups"), saved)
+
+    def test_a_reset_of_all_groups_goes_on_past_an_active_one(self):
+        with Broker(*SETTINGS) as broker:
+            cli(broker, "produce", "t", stdin=b"a\n")
+            read = ("consume", "t", "--from-beginning", "--group")
+            cli(broker, *read, "idle", "--max-messages", "1")
+            with subprocess.Popen([OTTLA, *read, "active", "--bootstrap-server", broker.address],
+                                  stdout=subprocess.PIPE) as member:
+                try:
+                    member.stdout.readline()
+                    done = self.tool("kafka-consumer-groups", broker, "--reset-offsets", "--all-groups", "--all-topics",
+                                     "--to-earliest", "--execute", "--export", check=False)
+                finally:
+                    member.kill()
+            self.assertEqual((done.returncode, done.stdout), (1, b"idle,t,0,0\n"))
+            self.assertIn(b"group active is Stable", done.stderr)
+            self.assertEqual(cli(broker, *read, "idle", "--max-messages", "1").stdout, b"a\n")
+
+    def test_what_needs_no_broker(self):
+        groups = os.path.join(self.folder.name, "kafka-consumer-groups")
+        self.assertEqual(run(groups, "--version").stdout, run(OTTLA, "version").stdout)
+        self.assertEqual(run(groups, "--validate-regex", "a.*").stdout, b"The regular expression `a.*` is valid.\n")
+        self.assertIn(b"`[a` is not a valid", run(groups, "--validate-regex", "[a", check=False).stderr)
 
     def test_configs(self):
         with Broker() as broker:
