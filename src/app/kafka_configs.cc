@@ -14,6 +14,7 @@
 #include "app/topics.h"
 #include "client/configs.h"
 #include "client/groups.h"
+#include "protocol/list_config_resources.h"
 
 namespace ottla::app {
 
@@ -85,6 +86,20 @@ Result<Entity> take_entity(Arguments& arguments) {
     return named.front();
 }
 
+Task<Result<std::vector<std::string>>> metrics_subscriptions(Session session) {
+    CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
+    protocol::ListConfigResourcesRequest request;
+    request.resource_types = {static_cast<int8_t>(ConfigOf::client_metrics)};
+    CO_TRY(const auto answer, co_await connection->call(std::move(request), session.deadline()));
+    const auto code = static_cast<ErrorCode>(answer.error_code);
+    if (code != ErrorCode::none) {
+        co_return fail(code, fmt::format("client metrics: {}", name_of(code)));
+    }
+    std::vector<std::string> names;
+    for (const auto& resource : answer.config_resources) names.push_back(resource.resource_name);
+    co_return names;
+}
+
 class Describe final : public Command {
 public:
     explicit Describe(Entity entity) : entity_(std::move(entity)) {}
@@ -121,6 +136,10 @@ private:
                 CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
                 for (const BrokerId id : brokers) names.push_back(std::to_string(id.value()));
                 names.emplace_back();
+                break;
+            }
+            case ConfigOf::client_metrics: {
+                CO_TRY(names, co_await metrics_subscriptions(session));
                 break;
             }
             default:

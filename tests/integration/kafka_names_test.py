@@ -167,6 +167,13 @@ class KafkaNames(unittest.TestCase):
                              "  min.insync.replicas=1 sensitive=false "
                              "synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=1}\n")
 
+    def test_client_metrics_are_described_without_a_name(self):
+        with Broker() as broker:
+            for name in "ba":
+                self.tool("kafka-configs", broker, "--alter", "--client-metrics", name, "--add-config", "interval.ms=500")
+            said = self.tool("kafka-configs", broker, "--describe", "--entity-type", "client-metrics")
+            self.assertRegex(said, r"(?s)^Dynamic configs for client-metric a are:.*=500.*client-metric b are:")
+
     def test_what_health_checks_ask(self):
         with Broker() as broker:
             said = self.tool("kafka-broker-api-versions.sh", broker)
