@@ -315,6 +315,8 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
 
 }  // namespace
 
-int kafka_acls(Arguments arguments) { return run_kafka_tool(std::move(arguments), read_command); }
+int kafka_acls(Arguments arguments) {
+    return run_kafka_tool_at_any_node(std::move(arguments), read_command);
+}
 
 }  // namespace ottla::app

@@ -24,10 +24,11 @@ constexpr std::array kTools = {
     KafkaTool{"kafka-cluster", kafka_cluster, kKafkaClusterUsage},
 };
 
-Result<SessionOptions> take_options(Arguments& arguments) {
-    TRY(const auto servers, arguments.option("--bootstrap-server"));
+Result<SessionOptions> take_options(Arguments& arguments, std::string_view bootstrap_option) {
+    TRY(const auto servers, arguments.option(bootstrap_option));
     if (!servers) {
-        return fail(ErrorCode::invalid_argument, "--bootstrap-server HOST:PORT must be given");
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("{} HOST:PORT must be given", bootstrap_option));
     }
     SessionOptions options;
     TRY(options.bootstrap, client::parse_bootstrap(*servers));
@@ -70,7 +71,16 @@ const KafkaTool* find_kafka_tool(std::string_view program) {
 }
 
 int run_kafka_tool(Arguments arguments, ReadCommand read) {
-    const auto options = take_options(arguments);
+    const auto options = take_options(arguments, "--bootstrap-server");
+    if (!options) return complain(options.error());
+    return run_read(*options, std::move(arguments), read);
+}
+
+int run_kafka_tool_at_any_node(Arguments arguments, ReadCommand read) {
+    constexpr std::string_view kController = "--bootstrap-controller";
+    const bool names_controller = Arguments(arguments).flag_or_option(kController).has_value();
+    if (!names_controller) return run_kafka_tool(std::move(arguments), read);
+    const auto options = take_options(arguments, kController);
     if (!options) return complain(options.error());
     return run_read(*options, std::move(arguments), read);
 }

@@ -38,6 +38,8 @@ int kafka_cluster(Arguments arguments);
 /// As run_parsed, with the options of Kafka's tools: --bootstrap-server, which must be given, and --command-config
 /// FILE (client_file.h).
 int run_kafka_tool(Arguments arguments, ReadCommand read);
+/// The same for a tool whose requests controllers answer too: --bootstrap-controller may stand in (KIP-919).
+int run_kafka_tool_at_any_node(Arguments arguments, ReadCommand read);
 
 /// invalid_argument unless exactly one of the actions stands there; returns it.
 Result<std::string_view> take_action(Arguments& arguments,

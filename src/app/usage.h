@@ -127,10 +127,13 @@ inline constexpr std::string_view kKafkaDelegationTokensUsage =
     "  P is User:NAME; an MS of -1 is the cluster's default, and with --expire: at once";
 inline constexpr std::string_view kKafkaAclsUsage =
     "usage: kafka-acls --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION\n"
+    "  or with --bootstrap-controller HOST:PORT, which for changes must be the active controller\n"
     "  --list [RESOURCE]... [--principal TYPE:NAME]...\n"
-    "  --add RESOURCE... WHO... [--operation OPERATION]... | [--producer [--idempotent]] [--consumer]\n"
+    "  --add RESOURCE... WHO... [--operation OPERATION]... | [--producer [--idempotent]] "
+    "[--consumer]\n"
     "  --remove RESOURCE... [WHO...] [--operation OPERATION]... [--force]\n"
-    "  WHO: --allow-principal TYPE:NAME [--allow-host H], --deny-principal TYPE:NAME [--deny-host H]\n"
+    "  WHO: --allow-principal TYPE:NAME [--allow-host H], --deny-principal TYPE:NAME [--deny-host "
+    "H]\n"
     "  RESOURCE: --topic T, --group G, --cluster, --transactional-id I, --delegation-token D,\n"
     "            --user-principal P; [--resource-pattern-type literal|prefixed|match|any]";
 inline constexpr std::string_view kKafkaBrokerApiVersionsUsage =

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import OTTLA, Broker, cli, run
+from harness import OTTLA, Broker, cli, free_port, run
 
 SETTINGS = ("group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3")
 
@@ -19,7 +19,7 @@ class KafkaNames(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(cls.folder.cleanup)
         for name in ("kafka-topics.sh", "kafka-topics", "kafka-configs", "kafka-consumer-groups",
-                     "kafka-broker-api-versions.sh", "kafka-cluster", "kafka-features.sh"):
+                     "kafka-broker-api-versions.sh", "kafka-cluster", "kafka-acls", "kafka-features.sh"):
             os.symlink(os.path.abspath(OTTLA), os.path.join(cls.folder.name, name))
 
     def tool(self, name, broker, *words, check=True):
@@ -173,6 +173,18 @@ class KafkaNames(unittest.TestCase):
                 self.tool("kafka-configs", broker, "--alter", "--client-metrics", name, "--add-config", "interval.ms=500")
             said = self.tool("kafka-configs", broker, "--describe", "--entity-type", "client-metrics")
             self.assertRegex(said, r"(?s)^Dynamic configs for client-metric a are:.*=500.*client-metric b are:")
+
+    def test_acls_are_changed_at_a_controller(self):
+        controller = f"127.0.0.1:{free_port()}"
+        broker = Broker("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                        "super.users=User:ANONYMOUS", "controller.listener.names=CONTROLLER")
+        broker.overrides.append(f"listeners=PLAINTEXT://{broker.address},CONTROLLER://{controller}")
+        with broker:
+            acls = (os.path.join(self.folder.name, "kafka-acls"), "--bootstrap-controller", controller)
+            run(*acls, "--add", "--topic", "t", "--allow-principal", "User:alice")
+            self.assertIn(b"User:alice", run(*acls, "--list").stdout)
+            run(*acls, "--remove", "--topic", "t", "--force")
+            self.assertNotIn(b"User:alice", run(*acls, "--list").stdout)
 
     def test_what_health_checks_ask(self):
         with Broker() as broker:
