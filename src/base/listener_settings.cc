@@ -51,14 +51,18 @@ bool is_listener_store_setting(std::string_view name) {
             row->name == "ssl.key.password");
 }
 
+std::string listener_prefix(std::string_view listener) {
+    return fmt::format("{}{}.", kPrefix, lower(listener));
+}
+
 bool has_own_text(const Settings& settings, std::string_view listener, std::string_view name) {
-    return settings.is_set(fmt::format("{}{}.{}", kPrefix, lower(listener), name));
+    return settings.is_set(listener_prefix(listener).append(name));
 }
 
 std::optional<std::string> listener_text(const Settings& settings,
                                          std::string_view listener,
                                          std::string_view name) {
-    const std::string own = fmt::format("{}{}.{}", kPrefix, lower(listener), name);
+    const std::string own = listener_prefix(listener).append(name);
     return settings.find(settings.is_set(own) ? std::string_view(own) : name);
 }
 

@@ -19,6 +19,9 @@ const Setting* find_listener_setting(std::string_view name);
 /// Does it name the key store or trust store of one listener? Those may change while a node runs (KIP-226).
 bool is_listener_store_setting(std::string_view name);
 
+/// "listener.name.inside." for INSIDE.
+std::string listener_prefix(std::string_view listener);
+
 /// Is it set for this listener alone?
 bool has_own_text(const Settings& settings, std::string_view listener, std::string_view name);
 

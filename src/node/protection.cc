@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/external_auth.h"
+#include "base/listener_settings.h"
 #include "controller/access_rules.h"
 #include "controller/scram_credentials.h"
 #include "ottla/log.h"
@@ -35,10 +36,78 @@ Status check_policies(const Settings& settings) {
     return {};
 }
 
+constexpr std::string_view kPrincipalBuilder = "principal.builder.class";
+constexpr std::string_view kJwtValidator = "sasl.oauthbearer.jwt.validator.class";
+constexpr std::string_view kCallbackHandler = "sasl.server.callback.handler.class";
+constexpr std::string_view kEngineFactory = "ssl.engine.factory.class";
+
+/// Those of Kafka's own classes whose work is built in here.
+bool is_stock_class(std::string_view name) {
+    constexpr std::string_view kPackage = "org.apache.kafka.common.security.";
+    static constexpr std::string_view kClasses[] = {
+        "authenticator.DefaultKafkaPrincipalBuilder",
+        "authenticator.SaslServerCallbackHandler",
+        "oauthbearer.BrokerJwtValidator",
+        "oauthbearer.DefaultJwtValidator",
+        "oauthbearer.OAuthBearerValidatorCallbackHandler",
+        "oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler",
+        "oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
+        "plain.internals.PlainServerCallbackHandler",
+        "scram.internals.ScramServerCallbackHandler",
+        "ssl.DefaultSslEngineFactory"};
+    return name.starts_with(kPackage) &&
+           std::ranges::find(kClasses, name.substr(kPackage.size())) != std::end(kClasses);
+}
+
+/// All that may stand before the name of a setting of this node's listeners, nothing included.
+std::vector<std::string> setting_prefixes(const Settings& settings) {
+    std::vector<std::string> prefixes{""};
+    for (const std::string& listener : listeners_in_use(settings)) {
+        const std::string own = listener_prefix(listener);
+        for (const char* mechanism :
+             {"", "gssapi.", "oauthbearer.", "plain.", "scram-sha-256.", "scram-sha-512."}) {
+            prefixes.push_back(own + mechanism);
+        }
+    }
+    return prefixes;
+}
+
+/// Java classes that decide who comes in, and under which name.
+Status check_plugins(const Settings& settings) {
+    for (const std::string& prefix : setting_prefixes(settings)) {
+        for (const std::string_view setting :
+             {kPrincipalBuilder, kJwtValidator, kCallbackHandler, kEngineFactory}) {
+            const std::string name = prefix + std::string(setting);
+            if (!settings.is_set(name)) continue;
+            const std::string plugin = settings.text(name);
+            if (plugin.empty() || is_stock_class(plugin)) continue;
+            return fail(
+                ErrorCode::invalid_config,
+                fmt::format("{}={}: Java classes cannot run here, and whom this one keeps out "
+                            "might come in; remove the setting if Kafka's default is what you want",
+                            name, plugin));
+        }
+    }
+    return {};
+}
+
 }  // namespace
+
+std::vector<std::string> listeners_in_use(const Settings& settings) {
+    std::vector<std::string> names;
+    if (const auto served = broker::parse_listeners(settings.text("listeners"))) {
+        for (const broker::ListenerConfig& listener : *served) names.push_back(listener.name);
+    }
+    const broker::PeerListeners peers = broker::peer_listeners(settings);
+    for (const std::string& name : {peers.broker, peers.controller}) {
+        if (!name.empty() && std::ranges::find(names, name) == names.end()) names.push_back(name);
+    }
+    return names;
+}
 
 Status check_protection(const Settings& settings,
                         std::span<const broker::ListenerConfig> listeners) {
+    TRY_STATUS(check_plugins(settings));
     const std::string authorizer = settings.text("authorizer.class.name");
     if (!authorizer.empty() && authorizer != controller::kStandardAuthorizer) {
         return fail(

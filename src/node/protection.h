@@ -14,6 +14,9 @@
 
 namespace ottla::node {
 
+/// Those that this node serves, and those at which it reaches other nodes.
+std::vector<std::string> listeners_in_use(const Settings& settings);
+
 /// invalid_config names the setting, what would be missing and what to do. `listeners`: those that are served.
 Status check_protection(const Settings& settings,
                         std::span<const broker::ListenerConfig> listeners);

@@ -239,6 +239,9 @@ class Refusals(unittest.TestCase):
 
     def test_protection_that_would_be_missing_is_refused_by_name(self):
         for setting, named in [("authorizer.class.name=com.example.Authorizer", "authorizer.class.name"),
+                               ("principal.builder.class=com.example.Names", "principal.builder.class"),
+                               ("listener.name.plaintext.plain.sasl.server.callback.handler.class=com.example.Ldap",
+                                "plain.sasl.server.callback.handler.class=com.example.Ldap"),
                                ("listeners=SASL_PLAINTEXT://127.0.0.1:0", "GSSAPI"),
                                ("listeners=SSL://127.0.0.1:0", "ssl.keystore.location=/no/such/store")]:
             why = self.refused("--override", setting, "--override", "ssl.keystore.location=/no/such/store")

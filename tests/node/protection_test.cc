@@ -94,6 +94,31 @@ TEST(Protection, CapitalsMakeNoDifference) {
                          {"listener.security.protocol.map", "INSIDE:plaintext"}}));
 }
 
+TEST(Protection, OnlyKafkasOwnClassesMayDecideWhoComesIn) {
+    const std::map<std::string, std::string> stock = {
+        {"principal.builder.class", "authenticator.DefaultKafkaPrincipalBuilder"},
+        {"sasl.oauthbearer.jwt.validator.class", "oauthbearer.BrokerJwtValidator"},
+        {"sasl.server.callback.handler.class", "oauthbearer.OAuthBearerValidatorCallbackHandler"},
+        {"ssl.engine.factory.class", "ssl.DefaultSslEngineFactory"}};
+    const auto starts = [](const std::string& name, const std::string& plugin) {
+        return checked({{"controller.listener.names", "CONTROLLER"},
+                        {name, "org.apache.kafka.common.security." + plugin}})
+            .has_value();
+    };
+    for (const char* prefix : {"", "listener.name.plaintext.", "listener.name.controller.",
+                               "listener.name.plaintext.scram-sha-512."}) {
+        for (const auto& [name, plugin] : stock) {
+            EXPECT_TRUE(starts(prefix + name, plugin)) << prefix << name;
+            EXPECT_FALSE(starts(prefix + name, "Custom")) << prefix << name;
+        }
+    }
+}
+
+TEST(Protection, AJavaClassInTheClustersDynamicSettingsIsRefusedToo) {
+    EXPECT_TRUE(check_found_protection({}, {}));
+    EXPECT_FALSE(check_found_protection({}, configured({{"principal.builder.class", "a.B"}})));
+}
+
 TEST(Protection, KafkasOwnAuthorizerIsServed) {
     const std::map<std::string, std::string> values = {
         {"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
