@@ -2,12 +2,15 @@
 #include "app/configuration.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "app/config_providers.h"
 #include "app/mounted_secrets.h"
+#include "base/listener_settings.h"
 #include "node/protection.h"
 
 namespace ottla::app {
@@ -120,6 +123,7 @@ public:
     Status take(const KeyValues& values, Settings::Source source, std::string_view from) {
         for (const auto& [key, value] : values) {
             const Status done = configured_.settings.set(key, value, source);
+            if (find_listener_setting(key) != nullptr) of_listeners_.insert(key);
             if (done) continue;
             if (done.error().code != ErrorCode::not_found) {
                 return fail(ErrorCode::invalid_config,
@@ -142,12 +146,17 @@ public:
                 zookeeper_in_));
     }
     Configured finish() && {
-        for (std::string& name : node::tuned_protection(configured_.settings)) {
-            configured_.without_effect.push_back(std::move(name));
-        }
+        configured_.without_effect = node::tuned_protection(configured_.settings);
         for (const Setting& row : broker_settings()) {
-            if (is_in_vain(row)) configured_.not_yet.emplace_back(row.name);
+            if (!is_in_vain(row)) continue;
+            if (!node::tunes_protection(row.name)) {
+                configured_.not_yet.emplace_back(row.name);
+            } else if (!std::ranges::binary_search(configured_.without_effect, row.name)) {
+                configured_.warnings.push_back(
+                    fmt::format("{} is without effect in this version", row.name));
+            }
         }
+        warn_of_unknown_listeners();
         return std::move(configured_);
     }
 
@@ -157,13 +166,21 @@ private:
         const bool does_nothing = !row.honoured() && row.moot.empty();
         if (!does_nothing || !configured_.settings.is_set(row.name)) return false;
         const auto asked = configured_.settings.find(row.name);
-        return asked != row.default_value && !node::tunes_protection(row.name);
+        return asked != row.default_value;
+    }
+    /// No error: nodes with different listeners may share a file.
+    void warn_of_unknown_listeners() {
+        std::vector<std::string> prefixes = node::listeners_in_use(configured_.settings);
+        std::ranges::transform(prefixes, prefixes.begin(), listener_prefix);
+        for (const std::string& key : of_listeners_) {
+            const auto fits = [&key](const std::string& prefix) { return key.starts_with(prefix); };
+            if (std::ranges::any_of(prefixes, fits)) continue;
+            configured_.warnings.push_back(
+                fmt::format("{} names no listener of this node, ignored (it reads {}*)", key,
+                            fmt::join(prefixes, "*, ")));
+        }
     }
     void warn_unknown(std::string_view key, std::string_view from) {
-        if (node::tunes_protection(key)) {
-            configured_.without_effect.emplace_back(key);
-            return;
-        }
         const std::string_view near = nearest_broker_setting(key);
         configured_.warnings.push_back(
             near.empty() ? fmt::format("{}: unknown setting {}, ignored", from, key)
@@ -171,6 +188,7 @@ private:
                                        key, near));
     }
     Configured configured_;
+    std::set<std::string> of_listeners_;
     std::string zookeeper_in_;  ///< where zookeeper.connect stands
 };
 

@@ -251,12 +251,6 @@ Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, L
 }
 
 bool tunes_protection(std::string_view name) {
-    // Of one listener, and perhaps of one mechanism: listener.name.x.scram-sha-256.sasl.jaas.config.
-    if (name.starts_with("listener.name.")) {
-        return name.contains(".ssl.") || name.contains(".sasl.") ||
-               name.ends_with(".principal.builder.class") ||
-               name.ends_with(".connections.max.reauth.ms");
-    }
     if (name.starts_with("ssl.") || name.starts_with("sasl.")) return true;
     static constexpr std::array<std::string_view, 9> kOthers = {
         "allow.everyone.if.no.acl.found",
@@ -275,24 +269,27 @@ std::vector<std::string> tuned_protection(const Settings& settings) {
     const bool has_authorizer = !settings.text("authorizer.class.name").empty();
     bool has_tls = false;
     bool has_sasl = false;
-    const auto listeners = broker::parse_listeners(settings.text("listeners"));
-    for (const broker::ListenerConfig& listener :
-         listeners.value_or(std::vector<broker::ListenerConfig>())) {
-        const auto protocol = broker::protocol_of(settings, listener.name);
+    for (const std::string& listener : listeners_in_use(settings)) {
+        const auto protocol = broker::protocol_of(settings, listener);
         if (!protocol) continue;
         const std::string_view name = broker::name_of(*protocol);
         has_tls = has_tls || name.ends_with("SSL");
         has_sasl = has_sasl || name.starts_with("SASL");
     }
+    const auto is_on = [&](std::string_view name) {
+        if (name == "super.users" || name == "allow.everyone.if.no.acl.found") {
+            return has_authorizer;
+        }
+        if (name == kPrincipalBuilder || name.starts_with("security.")) {
+            return has_tls || has_sasl;
+        }
+        if (name.starts_with("client.quota.")) return true;
+        return name.starts_with("ssl.") ? has_tls : has_sasl;
+    };
     std::vector<std::string> names;
     for (const Setting& row : broker_settings()) {
         if (!settings.is_set(row.name) || !tunes_protection(row.name)) continue;
-        const bool of_authorizer =
-            row.name == "super.users" || row.name == "allow.everyone.if.no.acl.found";
-        const bool is_on = (of_authorizer && has_authorizer) ||
-                           (row.name.starts_with("ssl.") && has_tls) ||
-                           (!row.name.starts_with("ssl.") && !of_authorizer && has_sasl);
-        if (!is_on || !row.honoured()) names.emplace_back(row.name);
+        if (!is_on(row.name)) names.emplace_back(row.name);
     }
     return names;
 }

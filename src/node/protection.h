@@ -34,11 +34,10 @@ Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files);
 /// After read_protection: gives listeners and logins what they need of the process, and checks the keytabs.
 Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, Logger& log);
 
-/// ssl.*, sasl.*, an authorizer's own settings and the like, also for one listener
-/// (listener.name.NAME.ssl.client.auth).
+/// ssl.*, sasl.*, an authorizer's own settings and the like.
 bool tunes_protection(std::string_view name);
 
-/// Those of them that are set explicitly, in order.
+/// Those of them that are set explicitly although what they tune is off, in order.
 std::vector<std::string> tuned_protection(const Settings& settings);
 
 }  // namespace ottla::node

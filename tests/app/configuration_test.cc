@@ -98,5 +98,30 @@ TEST(Configure, SettingsThatOnlyTuneProtectionAreKeptApartFromUnknownOnes) {
               (std::vector<std::string>{"ssl.keystore.location", "super.users"}));
 }
 
+TEST(ConfiguredProtection, ASettingOfNoListenerIsNamed) {
+    for (const std::string listener : {"typo", "SSL"}) {
+        const std::string key = "listener.name." + listener + ".ssl.client.auth";
+        const auto configured =
+            configure({.overrides = {key + "=required", "listener.name.ssl.ssl.client.auth=none",
+                                     "listeners=SSL://:9093"}});
+        ASSERT_TRUE(configured);
+        ASSERT_EQ(configured->warnings.size(), 1U);
+        EXPECT_TRUE(configured->warnings[0].starts_with(key + " names no listener"));
+    }
+}
+
+TEST(ConfiguredProtection, WhatIsOnIsNeverSaidToBeOff) {
+    const auto configured =
+        configure({.overrides = {"listeners=SSL://:9093", "ssl.keystore.type=PEM",
+                                 "ssl.client.aut=required", "client.quota.callback.class=a.B"}});
+    ASSERT_TRUE(configured);
+    EXPECT_TRUE(configured->without_effect.empty());
+    EXPECT_EQ(
+        configured->warnings,
+        (std::vector<std::string>{
+            "--override: unknown setting ssl.client.aut, ignored (did you mean ssl.client.auth?)",
+            "client.quota.callback.class is without effect in this version"}));
+}
+
 }  // namespace
 }  // namespace ottla::app

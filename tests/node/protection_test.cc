@@ -137,9 +137,6 @@ TEST(Protection, WhatOnlyTunesItIsNamedAndLetsANodeStart) {
               (std::vector<std::string>{"sasl.enabled.mechanisms", "ssl.client.auth",
                                         "ssl.keystore.location"}));
     EXPECT_TRUE(tunes_protection("super.users"));
-    EXPECT_TRUE(tunes_protection("listener.name.inside.ssl.keystore.location"));
-    EXPECT_TRUE(tunes_protection("listener.name.inside.scram-sha-256.sasl.jaas.config"));
-    EXPECT_FALSE(tunes_protection("listener.name.inside.max.connections"));
     EXPECT_FALSE(tunes_protection("num.partitions"));
     // The stock configuration maps them, and uses none.
     EXPECT_TRUE(checked(
