@@ -134,6 +134,15 @@ public:
         }
         return {};
     }
+    /// In addition to those that the operator has named.
+    Status mark_sensitive(std::set<std::string> keys) {
+        if (keys.empty()) return {};
+        constexpr std::string_view kSensitive = "ottla.sensitive.settings";
+        Settings& settings = configured_.settings;
+        for (std::string& key : settings.list(kSensitive)) keys.insert(std::move(key));
+        return settings.set(kSensitive, fmt::to_string(fmt::join(keys, ",")),
+                            Settings::Source::command_line);
+    }
     /// Kafka 4 passes over what is left of ZooKeeper's time in a configuration that names its roles.
     Status check_quorum() const {
         if (zookeeper_in_.empty() || configured_.settings.is_set("process.roles")) return {};
@@ -210,18 +219,22 @@ Result<KeyValues> read_file_text(const Sources& sources) {
                     name));
 }
 
-/// What belongs to the providers has done its duty.
-Status resolve(const ConfigProviders& providers, KeyValues& values, std::string_view from) {
+/// What belongs to the providers has done its duty. Returns the keys whose values they gave.
+Result<std::vector<std::string>> resolve(const ConfigProviders& providers,
+                                         KeyValues& values,
+                                         std::string_view from) {
     std::erase_if(values, [](const auto& pair) { return is_about_one_provider(pair.first); });
+    std::vector<std::string> provided;
     for (auto& [key, value] : values) {
         auto resolved = providers.resolve(value);
         if (!resolved) {
             return fail(ErrorCode::invalid_config,
                         fmt::format("{}: {}={}", from, key, resolved.error().detail));
         }
+        if (*resolved != value) provided.push_back(key);
         value = *std::move(resolved);
     }
-    return {};
+    return provided;
 }
 
 }  // namespace
@@ -290,10 +303,13 @@ Result<Configured> configure(const Sources& sources) {
     TRY(const ConfigProviders providers,
         ConfigProviders::make(all, sources.environment, sources.read_file));
     Collector collector;
+    std::set<std::string> provided;
     for (Layer& layer : layers) {
-        TRY_STATUS(resolve(providers, layer.values, layer.name));
+        TRY(const auto keys, resolve(providers, layer.values, layer.name));
+        provided.insert(keys.begin(), keys.end());
         TRY_STATUS(collector.take(layer.values, layer.source, layer.name));
     }
+    TRY_STATUS(collector.mark_sensitive(std::move(provided)));
     TRY_STATUS(collector.check_quorum());
     return std::move(collector).finish();
 }

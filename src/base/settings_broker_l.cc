@@ -254,6 +254,9 @@ constexpr Setting kRows[] = {
      "all; 0: never."},
     {"ottla.scrub.interval.ms", int64, "604800000", "1000..", kStatic,
      "From the beginning of one such reading of everything to the beginning of the next."},
+    {"ottla.sensitive.settings", list, "", "", kStatic,
+     "Broker settings whose configured values DescribeConfigs hides like passwords. Those that "
+     "refer to config.providers are added at the start."},
     {"ottla.shards", int32, "0", "0..64", kStatic,
      "Threads that own partitions and connections; 0 is one for each core, at most 8."},
     {"ottla.votes.without.log", boolean, "false", "", kStatic,

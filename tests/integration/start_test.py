@@ -9,6 +9,7 @@ import os
 import re
 import signal
 import socket
+import subprocess
 import tempfile
 import time
 import unittest
@@ -43,6 +44,18 @@ def partitions_by_default(broker):
 
 
 class Settings(unittest.TestCase):
+    def test_what_a_provider_gave_is_described_as_sensitive(self):
+        content = ("config.providers=env\n"
+                   "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"
+                   "sasl.oauthbearer.token.endpoint.url=https://u:${env:SECRET}@h/t\n"
+                   "sasl.oauthbearer.scope=hunter2\nottla.sensitive.settings=sasl.oauthbearer.scope\n")
+        with Configured("server.properties", content, {"SECRET": "hunter2"}) as broker:
+            words = ["kafka-configs", "--bootstrap-server", broker.address, "--describe", "--broker", "1", "--all"]
+            said = subprocess.check_output(words, executable=OTTLA, text=True)
+            self.assertNotIn("hunter2", said)
+            self.assertIn("sasl.oauthbearer.token.endpoint.url=null sensitive=true", said)
+            self.assertIn("config.providers=env sensitive=false", said)
+
     def test_the_command_line_is_stronger_than_variables_and_they_than_the_file(self):
         yaml, properties = "num.partitions: 2\n", "num.partitions=2\n"
         variable = {"KAFKA_NUM_PARTITIONS": "3"}

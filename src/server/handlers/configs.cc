@@ -39,7 +39,7 @@ void finish(ConfigAnswer& answer,
             std::vector<Synonym> synonyms) {
     answer.name = setting.name;
     answer.config_type = static_cast<int8_t>(setting.type);
-    answer.is_sensitive = setting.type == SettingType::password;
+    if (setting.type == SettingType::password) answer.is_sensitive = true;
     answer.config_source = synonyms.empty() ? kFromDefault : synonyms.front().source;
     if (answer.is_sensitive) {
         answer.value.reset();
@@ -61,6 +61,13 @@ std::vector<std::string_view> fallbacks(std::string_view name) {
     return {name};
 }
 
+/// Nothing where it may hold a secret although it is no password: a URL from config.providers.
+std::optional<std::string> shown_value(const Settings& configured, std::string_view name) {
+    const std::vector<std::string> hidden = configured.list("ottla.sensitive.settings");
+    if (std::ranges::find(hidden, name) != hidden.end()) return std::nullopt;
+    return configured.find(name);
+}
+
 /// A broker setting's synonyms as Kafka lists them: by source, within it by name. What stands
 /// before the first mention of `name` itself is left out, so a setting that is nowhere set and has
 /// no default has no synonym, even while a weaker one is in force.
@@ -80,7 +87,7 @@ std::vector<Synonym> broker_setting_synonyms(const Context& context, std::string
     add_dynamic(metadata::Scope::all_brokers, kFromAllBrokers);
     for (const std::string_view each : names) {
         if (!settings.is_set(each)) continue;
-        synonyms.push_back({std::string(each), settings.find(each), kFromFile});
+        synonyms.push_back({std::string(each), shown_value(settings, each), kFromFile});
     }
     for (const std::string_view each : names) {
         const Setting* row = find_broker_setting(each);
@@ -189,7 +196,10 @@ void describe_broker(const Context& context,
         auto synonyms = broker_setting_synonyms(context, setting.name);
         ConfigAnswer& config = answer.configs.emplace_back();
         config.read_only = setting.update == Update::read_only;
-        if (!synonyms.empty()) config.value = synonyms.front().value;
+        if (!synonyms.empty()) {
+            config.value = synonyms.front().value;
+            config.is_sensitive = !config.value;  // Only a hidden synonym has none.
+        }
         finish(config, setting, request, std::move(synonyms));
     }
     for (const auto& [name, value] : context.effective().dynamic(metadata::Scope::this_broker)) {
