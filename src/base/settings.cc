@@ -430,6 +430,13 @@ std::string settings_document() {
         "key=value`; the "
         "later one wins.\n\n## Broker\n\n";
     describe_rows(broker_settings(), out);
+    out +=
+        "\nOf these, a dynamic change of `cordoned.log.dirs` is refused unless it is empty.\n"
+        "`replica.alter.log.dirs.io.max.bytes.per.second` is accepted because "
+        "`kafka-reassign-partitions` sets it, but moves between directories are not throttled.\n"
+        "`max.connections` and `max.connection.creation.rate` hold for the whole broker: with "
+        "`listener.name.NAME.` in front they are ignored with a warning at the start, and refused "
+        "as a dynamic change.\n";
     out += "\n## Topic\n\n";
     describe_rows(topic_settings(), out);
     out += "\n## Group\n\n";

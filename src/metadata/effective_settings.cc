@@ -10,6 +10,8 @@
 namespace ottla::metadata {
 namespace {
 
+constexpr std::string_view kCordonedDirectories{"cordoned.log.dirs"};
+
 Settings::Source source_of(Scope scope) {
     return scope == Scope::all_brokers ? Settings::Source::all_brokers
                                        : Settings::Source::this_broker;
@@ -37,6 +39,12 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
     if (setting->update == Update::per_broker && scope == Scope::all_brokers) {
         return fail(ErrorCode::invalid_config,
                     fmt::format("{} can be changed for one broker at a time only", name));
+    }
+    if (name == kCordonedDirectories && !split_list(value).empty()) {
+        // Whoever sets it is about to take a disk away.
+        return fail(
+            ErrorCode::invalid_config,
+            fmt::format("{} is not supported: new partitions would still be placed there", name));
     }
     if (is_listener_store_setting(name)) return check_value(*setting, value);
     if (const std::string own = fmt::format("listener.name.NAME.{}", name);
