@@ -195,7 +195,8 @@ constexpr Setting kRows[] = {
     {"offsets.topic.num.partitions", int32, "50", "1..", kStatic,
      "Partitions of __consumer_offsets when it is created."},
     {"offsets.topic.replication.factor", int16, "3", "1..", kStatic,
-     "Replicas of __consumer_offsets when it is created; fewer if there are fewer brokers."},
+     "Replicas of __consumer_offsets when it is created; fewer if fewer brokers are registered. "
+     "While there are also fewer brokers than controllers, its creation waits up to 5 seconds."},
     {"offsets.topic.segment.bytes", int32, "104857600", "1..", kStatic,
      "segment.bytes of __consumer_offsets when it is created."},
     {"ottla.audit.file", string, "", "", kStatic,
@@ -577,8 +578,8 @@ constexpr Setting kRows[] = {
     {"transaction.state.log.num.partitions", int32, "50", "1..", kStatic,
      "Partitions of __transaction_state when it is created."},
     {"transaction.state.log.replication.factor", int16, "3", "1..", kStatic,
-     "Replicas of __transaction_state when it is created; as many as there are brokers, if that is "
-     "less."},
+     "Replicas of __transaction_state when it is created; fewer as with "
+     "offsets.topic.replication.factor."},
     {"transaction.state.log.segment.bytes", int32, "104857600", "1..", kStatic,
      "segment.bytes of __transaction_state when it is created."},
     {"transaction.two.phase.commit.enable", boolean, "false", "", kStatic, {}},

@@ -2,11 +2,14 @@
 // Topics that the broker makes by itself: what a client asked for and nobody had created, and the
 // topics of the coordinators, which have settings of their own.
 //
-// An internal topic is created with as many replicas as are configured or as there are live brokers,
-// whichever is less: a cluster of one node has groups. Nothing raises it afterwards.
+// An internal topic is created with as many replicas as are configured or as brokers are registered,
+// whichever is less: a cluster of one node has groups, and a broker that is down just then still gets
+// its replicas. Nothing raises the number afterwards, so in a cluster that is still assembling the
+// creation waits a little.
 // pure
 #pragma once
 
+#include <chrono>
 #include <string>
 
 #include "metadata/image.h"
@@ -18,5 +21,13 @@ namespace ottla::broker {
 protocol::CreateTopicsRequest::CreatableTopic automatic_topic(const std::string& name,
                                                               const Settings& settings,
                                                               const metadata::MetadataImage& image);
+
+/// Whether the topic would get more replicas once as many brokers are registered as the configuration
+/// names controllers. Never on a lone node.
+bool expects_more_brokers(const std::string& name,
+                          const Settings& settings,
+                          const metadata::MetadataImage& image);
+/// They may never come: controllers need not be brokers.
+inline constexpr std::chrono::seconds kWaitForBrokers{5};
 
 }  // namespace ottla::broker

@@ -239,6 +239,12 @@ void Shard::auto_create(const std::string& topic) {
 Task<> Shard::auto_create_now(std::string topic) {
     const Gate::Pass inside = background_.enter();
     if (!inside) co_return;
+    constexpr std::chrono::milliseconds kBetweenLooks{50};
+    const Instant deadline = runtime().now() + kWaitForBrokers;
+    while (runtime().now() < deadline && expects_more_brokers(topic, facts_.settings, *image_)) {
+        co_await runtime().sleep_for(kBetweenLooks);
+        if (stopping_) co_return;
+    }
     protocol::CreateTopicsRequest request;
     request.topics.push_back(automatic_topic(topic, facts_.settings, *image_));
     auto creating = ask_controller(std::move(request), this_node());

@@ -18,8 +18,11 @@ protected:
     using Configs = std::vector<protocol::CreateTopicsRequest::CreatableTopicConfig>;
     static constexpr int32_t kObserver = 4;
 
-    void SetUp() override {
+    void add_machines() {
         for (int32_t id = 1; id <= kObserver; ++id) add_machine();
+    }
+    void SetUp() override {
+        add_machines();
         for (int32_t id = 1; id <= kObserver; ++id) boot(id);
         world_.run_for(5s);
     }
