@@ -119,5 +119,33 @@ TEST(TlsSettings, StoresOfEveryFormatMakeAProfile) {
     EXPECT_TRUE(connecting_profile(configured({}), "SSL", {}));
 }
 
+TEST(TlsSettings, ProtocolsAndCiphersHoldInBothDirections) {
+    const Settings settings =
+        configured({{"ssl.keystore.location", "/k.jks"},
+                    {"ssl.keystore.password", test::kStorePassword},
+                    {"ssl.key.password", test::kKeyPassword},
+                    {"ssl.cipher.suites", "TLS_AES_256_GCM_SHA384, TLS_AES_128_GCM_SHA256"},
+                    {"ssl.enabled.protocols", "TLSv1.2"},
+                    {"listener.name.inside.ssl.enabled.protocols", "TLSv1.3"}});
+    const KeyFiles files = {{"/k.jks", test::kOwnJks}};
+    for (const auto& [listener, version] : Values{{"SSL", "TLSv1.2"}, {"INSIDE", "TLSv1.3"}}) {
+        for (const auto& profile :
+             {serving_profile(settings, listener, SecurityProtocol::ssl, files),
+              connecting_profile(settings, listener, files)}) {
+            ASSERT_TRUE(profile) << profile.error().detail;
+            EXPECT_EQ((*profile)->protocols, std::vector{version});
+            EXPECT_EQ((*profile)->ciphers, (std::vector<std::string>{"TLS_AES_256_GCM_SHA384",
+                                                                     "TLS_AES_128_GCM_SHA256"}));
+        }
+    }
+}
+
+TEST(TlsSettings, HostNamesAreCheckedUnlessThatIsTurnedOff) {
+    const Settings settings =
+        configured({{"listener.name.inside.ssl.endpoint.identification.algorithm", ""}});
+    EXPECT_TRUE(connecting_profile(settings, "SSL", {}).value()->checks_host);
+    EXPECT_FALSE(connecting_profile(settings, "INSIDE", {}).value()->checks_host);
+}
+
 }  // namespace
 }  // namespace ottla::broker

@@ -251,6 +251,7 @@ protected:
         record.broker_epoch = metadata_.image->end.value();
         record.end_points.push_back({"PLAINTEXT", "broker-" + std::to_string(id), 9092, 0});
         record.fenced = false;
+        record.rack = "rack-" + std::to_string(id);
         metadata_.commit({record});
     }
     void create_topic(int32_t partitions = 1) {

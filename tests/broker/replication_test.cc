@@ -187,6 +187,41 @@ TEST_F(Replication, WhereConsumersReadFromFollowersTheseHearOfACommitAtOnce) {
     EXPECT_EQ(partition(3).high_watermark(), Offset{1});
 }
 
+/// KIP-392.
+TEST_F(Replication, AConsumerIsSentToTheFollowerInItsRackAndReadsThere) {
+    (void)settings_.set("replica.selector.class", "RackAwareReplicaSelector",
+                        Settings::Source::file);
+    start_all();
+    create_topic();
+    run_for(100ms);
+    auto leader = client(1);
+    ASSERT_EQ(produce(*leader, "payload"), 0);
+    run_for(20ms);
+    // The preferred replica, and whether the record came.
+    const auto fetch = [this](RawClient& from, const std::string& rack) {
+        protocol::FetchRequest request;
+        request.rack_id = rack;
+        auto& topic = request.topics.emplace_back();
+        topic.topic_id = kReplicatedTopic;
+        topic.partitions.emplace_back().partition_max_bytes = 1 << 20;
+        const auto response = ask(from, 17, request);
+        const auto& answer = response.responses.at(0).partitions.at(0);
+        EXPECT_EQ(answer.error_code, 0);
+        const bool came =
+            answer.records && as_text(answer.records->flatten().span()).contains("payload");
+        return std::pair(answer.preferred_read_replica, came);
+    };
+    EXPECT_EQ(fetch(*leader, "rack-3"), std::pair(3, false));
+    auto follower = client(3);
+    EXPECT_EQ(fetch(*follower, "rack-3"), std::pair(-1, true));
+    EXPECT_EQ(fetch(*leader, "rack-1"), std::pair(-1, true));
+    EXPECT_EQ(fetch(*leader, "elsewhere"), std::pair(-1, true));
+    process(3).kill();
+    elect(1, {1, 2});
+    run_for(100ms);
+    EXPECT_EQ(fetch(*leader, "rack-3"), std::pair(-1, true)) << "it is not in sync";
+}
+
 /// KIP-73: what it lacks comes slowly, and neither it nor anybody else keeps producers waiting.
 TEST_F(Replication, AThrottledFollowerCatchesUpAtItsRate) {
     (void)settings_.set("leader.replication.throttled.rate", "100000", Settings::Source::file);
