@@ -7,6 +7,7 @@ import copy
 import http.server
 import json
 import re
+import ssl
 import threading
 import time
 
@@ -28,19 +29,16 @@ def encoded(data):
 
 class Issuer:
     """GET /keys tells its public key, POST /token gives a token to NAME with the secret NAME-secret; `write` puts a
-    token where clients look for theirs."""
+    token where clients look for theirs. With a certificate (and its key, as PEM) it speaks https."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, certificate=None):
         self.key = f"{folder}/issuer.key"
-        world.run("openssl", "genpkey", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048", "-out", self.key)
-        modulus = world.run("openssl", "rsa", "-in", self.key, "-noout", "-modulus").stdout.decode().split("=")[1]
-        keys = {"keys": [{"kty": "RSA", "kid": "one", "use": "sig", "e": "AQAB", "n": encoded(bytes.fromhex(modulus))}]}
-
+        self.change_key("one")
         self.lifetime, self.granted, issuer = 3600, [], self
 
         class Pages(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                self.answer(keys)
+                self.answer(issuer.keys)
 
             def do_POST(self):
                 form = self.rfile.read(int(self.headers["Content-Length"]))
@@ -62,17 +60,28 @@ class Issuer:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Pages)
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(certificate)
+            self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
-        self.url = f"http://127.0.0.1:{self.server.server_port}/keys"
+        self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server.server_port}/keys"
         self.token_url = self.url.replace("/keys", "/token")
         self.settings = {"sasl.oauthbearer.jwks.endpoint.url": self.url, "sasl.oauthbearer.expected.audience": "ottla",
                          "sasl.oauthbearer.expected.issuer": "https://issuer.test"}
+
+    def change_key(self, name):
+        self.key_name = name
+        world.run("openssl", "genpkey", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048", "-out", self.key)
+        modulus = world.run("openssl", "rsa", "-in", self.key, "-noout", "-modulus").stdout.decode().split("=")[1]
+        self.keys = {"keys": [{"kty": "RSA", "kid": name, "use": "sig", "e": "AQAB", "n": encoded(bytes.fromhex(modulus))}]}
 
     def sign(self, **claims):
         now = int(time.time())
         usual = {"iss": "https://issuer.test", "aud": "ottla", "sub": "tom", "scope": "kafka", "iat": now,
                  "exp": now + self.lifetime}
-        signed = ".".join(encoded(json.dumps(part).encode()) for part in ({"alg": "RS256", "kid": "one"}, usual | claims))
+        head = {"alg": "RS256", "kid": self.key_name}
+        signed = ".".join(encoded(json.dumps(part).encode()) for part in (head, usual | claims))
         proof = world.run("openssl", "dgst", "-sha256", "-sign", self.key, stdin=signed.encode()).stdout
         return f"{signed}.{encoded(proof)}"
 
