@@ -4,8 +4,8 @@
 //
 // An internal topic is created with as many replicas as are configured or as brokers are registered,
 // whichever is less: a cluster of one node has groups, and a broker that is down just then still gets
-// its replicas. Nothing raises the number afterwards, so in a cluster that is still assembling the
-// creation waits a little.
+// its replicas. Our controller raises the number when brokers join (controller/upkeep.h) and Kafka's
+// does not, so in a cluster that is still assembling the creation waits a little.
 // pure
 #pragma once
 

@@ -49,9 +49,11 @@ Task<> TokenKeys::watch() {
         if (keys) {
             keys_ = std::make_shared<const security::WebKeys>(*std::move(keys));
         } else if (!stopping_) {
-            shard_.log().write(LogLevel::warning,
-                               fmt::format("listener {}: no keys for tokens from {}: {}", listener_,
-                                           rules_.keys_url, keys.error().detail));
+            shard_.log().write(
+                LogLevel::warning,
+                fmt::format(
+                    "listener {}: no keys for tokens from sasl.oauthbearer.jwks.endpoint.url: {}",
+                    listener_, keys.error().detail));
         }
         auto pausing = rest(kBetweenFetches, false);
         co_await std::move(pausing);
