@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """What consumers cost that have nothing to read: each has a connection and one partition, and polls it as Java's
 consumer does, half a second at a time. `./dev bench consumers [--consumers 5000] [--partitions 1000] [--seconds 20]
-[--override max.incremental.fetch.session.cache.slots=5000] [--output json]`; OTTLA=<binary> measures another one.
+[--override max.incremental.fetch.session.cache.slots=5000] [--output json]`; OTTLA=<binary> measures another one,
+`--system kafka` Apache Kafka.
 
 The clients are one Python process that sends what it prepared; only the broker's own time and memory are told.
 """
@@ -12,10 +13,16 @@ import pathlib
 import resource
 import select
 import struct
+import subprocess
 import sys
+import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parent / "versus_kafka"))
+import brokers  # noqa: E402
+import machine  # noqa: E402
+from encryption import running  # noqa: E402
 from many import Limited  # noqa: E402
 from wire import Wire, text  # noqa: E402
 
@@ -78,28 +85,31 @@ def poll_for(seconds, consumers):
 
 
 def measure(broker, options):
-    broker.start()
+    def memory():
+        return machine.memory_mib(broker.process.pid)[0]
+
     wire = Wire(broker.port, 600)
     wire.create_topic(TOPIC, options.partitions)
-    broker.wait_until_idle()
-    before = broker.memory()
+    while any(wire.list_offset(TOPIC, partition, -1)[0] for partition in range(options.partitions)):
+        time.sleep(0.5)
+    before = memory()
     all_consumers = [Consumer(broker.port, number % options.partitions, options.wait) for number in range(options.consumers)]
-    connected = broker.memory()
+    connected = memory()
     for consumer in all_consumers:
         consumer.open()
         consumer.next()
     consumers = {consumer.wire.socket.fileno(): consumer for consumer in all_consumers}
-    poll_for(3, consumers)
-    cpu, began = broker.cpu(), time.monotonic()
+    poll_for(options.seconds * (3 if options.system == "kafka" else 0.5), consumers)  # Kafka is compiled meanwhile.
+    cpu, began = machine.cpu_seconds(broker.process.pid), time.monotonic()
     answers = poll_for(options.seconds, consumers)
-    spent, elapsed = broker.cpu() - cpu, time.monotonic() - began
+    spent, elapsed = machine.cpu_seconds(broker.process.pid) - cpu, time.monotonic() - began
     return {
         "consumers with a session": (sum(consumer.session != 0 for consumer in all_consumers), ""),
         "fetches answered": (answers / elapsed, "/s"),
         "CPU of the broker": (100 * spent / elapsed, "% of a core"),
         "CPU a fetch": (1e6 * spent / answers, "us"),
         "memory a connection": (1024 * (connected - before) / options.consumers, "KiB"),
-        "memory a polling consumer": (1024 * (broker.memory() - before) / options.consumers, "KiB"),
+        "memory a polling consumer": (1024 * (memory() - before) / options.consumers, "KiB"),
     }
 
 
@@ -109,14 +119,21 @@ def main():
     parser.add_argument("--partitions", type=int, default=1000)
     parser.add_argument("--seconds", type=int, default=20)
     parser.add_argument("--wait", type=int, default=500, help="fetch.max.wait.ms of the consumers")
+    parser.add_argument("--system", choices=["ottla", "kafka"], default="ottla")
     parser.add_argument("--override", action="append", default=[])
     parser.add_argument("--output", choices=["text", "json"], default="text")
     options = parser.parse_args()
     files = options.consumers + 1000
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, max(files, resource.getrlimit(resource.RLIMIT_NOFILE)[1])))
-    broker = Limited(min(options.consumers + 20_000, resource.getrlimit(resource.RLIMIT_NOFILE)[1]), *options.override)
-    with broker:
-        rows = measure(broker, options)
+    if options.system == "kafka":
+        jars = subprocess.check_output([brokers.KAFKA, "jars"], text=True).strip()
+        with running(brokers.make("kafka", tempfile.gettempdir(), {"jars": jars})) as broker:
+            rows = measure(broker, options)
+    else:
+        most = min(options.consumers + 20_000, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
+        with Limited(most, *options.override) as broker:
+            broker.start()
+            rows = measure(broker, options)
     if options.output == "json":
         print(json.dumps({name: value for name, (value, _) in rows.items()}, indent=2))
         return
