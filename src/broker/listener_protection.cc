@@ -209,7 +209,7 @@ Result<SecurityProtocol> protocol_of(const Settings& settings, std::string_view 
     }
     return bad(
         fmt::format("listener {}: {} is no security protocol; listener.security.protocol.map "
-                    "says which one it has",
+                    "says which one it has (a controller's belongs in controller.listener.names)",
                     listener, name));
 }
 
