@@ -304,6 +304,7 @@ Status MetadataDelta::replay_one(const protocol::ClearElrRecord& record) {
 
 ImagePtr MetadataDelta::finish(Offset end, LeaderEpoch epoch, WallTime timestamp) const {
     CHECK(end >= before_.end && epoch >= before_.epoch, "the metadata log only grows");
+    CHECK(after_.topics.size() == after_.topics_by_id.size(), "a topic has one name and one id");
     auto image = std::make_shared<MetadataImage>(after_);
     image->end = end;
     image->epoch = epoch;

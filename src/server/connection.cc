@@ -219,6 +219,8 @@ Task<Status> Connection::start(Buffer frame) {
     CO_TRY_STATUS(co_await wait_for_turn(request->flow));
     CO_TRY_STATUS(co_await take_bytes(bytes));
     const uint64_t sequence = first_sequence_ + answers_.size();
+    CHECK(answers_.size() < services_.limits.in_flight, "requests in flight are bounded");
+    CHECK(!alone_, "nothing starts beside a request that runs alone");
     answers_.emplace_back();
     count(request->flow, true);
     services_.runtime.spawn(serve(sequence, *std::move(request), bytes));
