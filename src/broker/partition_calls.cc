@@ -24,6 +24,20 @@ AppendOutcome refuse(Error why) {
     return std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
 }
 
+/// For acks=all.
+Status check_not_isolated(Shard& shard, const replication::Partition& partition) {
+    const bool needs_followers = partition.leadership().in_sync_replicas.size() > 1;
+    if (!needs_followers || !shard.replicas().isolation().is_isolated()) return {};
+    return fail(ErrorCode::not_leader_or_follower,
+                "this broker hears neither the controllers nor its followers");
+}
+
+bool is_idempotent(const AppendItem& item) {
+    if (!item.records) return false;
+    const Result<BatchView> batch = parse_batch(item.records->span());
+    return batch && batch->has_producer();
+}
+
 /// One append; would_block when the log or room in the journal is not there yet, and nothing happened.
 AppendOutcome append_now(Shard& shard, const AppendItem& item, const AppendTerms& terms) {
     replication::Partition* partition = shard.find(item.key);
@@ -31,6 +45,11 @@ AppendOutcome append_now(Shard& shard, const AppendItem& item, const AppendTerms
         const bool soon = shard.hosted().is_opening(item.key);
         return refuse(soon ? Error{ErrorCode::would_block, {}}
                            : shard.hosted().why_missing(item.key));
+    }
+    // Every retry would be stored. Idempotent batches are stored once, and keep their order that way.
+    if (Status reached = check_not_isolated(shard, *partition);
+        !reached && terms.acks == -1 && !is_idempotent(item)) {
+        return refuse(std::move(reached).error());
     }
     replication::AppendAsk ask{item.records, terms.acks, terms.zstd_allowed};
     ask.must_be_admitted = shard.transactions().limits().verifies_all;
@@ -180,11 +199,19 @@ Task<Status> wait_for_acks(Shard& shard,
                            const replication::Appended& what,
                            int16_t acks,
                            Instant deadline) {
-    replication::Partition* partition = shard.find(key);
-    if (partition == nullptr) co_return std::unexpected(shard.hosted().why_missing(key));
-    auto waiting = acks == -1 ? partition->wait_committed(what.end, what.epoch, deadline)
-                              : partition->wait_durable(what.end, what.epoch);
-    co_return co_await std::move(waiting);
+    while (true) {
+        replication::Partition* partition = shard.find(key);
+        if (partition == nullptr) co_return std::unexpected(shard.hosted().why_missing(key));
+        if (acks != -1) co_return co_await partition->wait_durable(what.end, what.epoch);
+        CO_TRY_STATUS(check_not_isolated(shard, *partition));
+        const bool is_replicated = partition->leadership().replicas.size() > 1;
+        const Instant stalled = shard.runtime().now() + replication::Isolation::kStall;
+        const Instant until = is_replicated ? std::min(deadline, stalled) : deadline;
+        const Status done = co_await partition->wait_committed(what.end, what.epoch, until);
+        if (done || done.error().code != ErrorCode::request_timed_out || until == deadline)
+            co_return done;
+        shard.replicas().isolation().produce_stalled(shard.runtime().now());
+    }
 }
 
 }  // namespace

@@ -214,6 +214,7 @@ std::map<int32_t, ReplicaFeeds::Known>::iterator ReplicaFeeds::open() {
 }
 
 Task<FeedAnswers> ReplicaFeeds::fetch(FeedAsk ask) {
+    shard_.replicas().isolation().follower_heard(shard_.runtime().now());
     auto known = feeds_.find(ask.session_id);
     if (ask.epoch == 0) {
         if (known != feeds_.end()) {

@@ -185,6 +185,8 @@ void Replicas::isr_proposed(Partition& partition) {
 
 Task<replication::FetchAnswer> Replicas::read(Partition& partition, replication::FetchAsk ask) {
     const Runtime& runtime = shard_.runtime();
+    // A parked fetch is read again when records come: only one that has caught up proves that its follower is there.
+    if (ask.from == partition.log().log_end()) isolation_.follower_heard(runtime.now());
     const bool is_throttled = partition.config().is_throttled_leader;
     const bool may_wait = is_throttled && !is_in_sync(partition, ask.replica);
     if (may_wait && rates_.pause(ReplicationSide::leader, runtime.now()) > Duration{}) {

@@ -22,6 +22,7 @@
 #include "metadata/image.h"
 #include "ottla/settings.h"
 #include "ottla/sync.h"
+#include "replication/isolation.h"
 #include "replication/partition.h"
 
 namespace ottla::protocol {
@@ -53,6 +54,7 @@ public:
     /// What followers fetch here.
     [[nodiscard]] ReplicaFeeds& feeds() { return feeds_; }
     [[nodiscard]] ReplicaRepairs& repairs() { return repairs_; }
+    [[nodiscard]] replication::Isolation& isolation() { return isolation_; }
     /// What a follower reads here. It gets nothing for now of a throttled partition that is over its rate.
     Task<replication::FetchAnswer> read(replication::Partition& partition,
                                         replication::FetchAsk ask);
@@ -96,6 +98,7 @@ private:
     ReplicaFeeds feeds_;
     ReplicaRepairs repairs_;
     ReplicationRates rates_;
+    replication::Isolation isolation_;
     std::map<BrokerId, std::unique_ptr<ReplicaFetcher>> fetchers_;
     std::map<PartitionKey, Followed> followed_;
     /// Led here, with replicas elsewhere.

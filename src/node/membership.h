@@ -47,6 +47,8 @@ public:
     Task<Status> enter(protocol::BrokerRegistrationRequest broker, Patience& patience);
     /// Of this incarnation; -1 until it is registered.
     [[nodiscard]] BrokerEpoch epoch() const { return epoch_; }
+    /// When an active controller last answered a heartbeat.
+    [[nodiscard]] Instant last_answer() const { return last_judged_; }
     /// Returns when clients are told of this broker. Until then heartbeats follow each other quickly.
     Task<Status> wait_until_live(Patience& patience);
 

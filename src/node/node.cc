@@ -166,6 +166,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     if (is_known) partitions_.finish_deletions(quorum_->found().topics());
     ports_.runtime.spawn(apply_loop());
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(patience_));
+    if (facts_.is_broker) ports_.runtime.spawn(watch_quorum());
     assign_misplaced();
     partitions_.report_strays();
     co_return Status();

@@ -121,6 +121,8 @@ private:
     void follow_controllers();
     Task<> close_quorum();
     Task<> apply_loop();
+    /// Tells the shards whether the quorum is heard (replication/isolation.h).
+    Task<> watch_quorum();
     void assign_misplaced();
     Task<> assign_in_background(std::vector<broker::AssignedLog> logs);
     /// As this node itself, without waiting for what the answer says to be applied here.

@@ -177,6 +177,10 @@ public:
     [[nodiscard]] uint64_t promises() const { return promises_; }
     [[nodiscard]] Role role() const { return role_; }
     [[nodiscard]] bool is_leader() const { return role_ == Role::leader; }
+    /// Of a leader: when a majority of the voters had last fetched.
+    [[nodiscard]] Instant majority_heard(Instant now) const {
+        return followers_.heard_majority(voters(), self_, now);
+    }
     /// Resigned, and somebody may still hear of it.
     [[nodiscard]] bool is_saying_goodbye() const {
         return role_ == Role::resigned && !untold_.empty();

@@ -61,9 +61,24 @@ class PacedProducer(threading.Thread):
         return taken
 
 
+@contextlib.contextmanager
+def absent(cluster, node, how):
+    if how != "cut":
+        getattr(node, how)()
+        yield
+        node.start()
+        return
+    time.sleep(10)  # Timeouts follow the rhythm of the last seconds.
+    for other in cluster.others(node):
+        node.stop_talking_to(other)
+    yield
+    for other in cluster.others(node):
+        node.talk_to(other)
+
+
 def stalls(how, times, partitions):
-    """The longest wait of a record for each time that a node ends (`how`: kill or stop), comes back and leads again.
-    Every third time it is the active controller."""
+    """The longest wait of a record for each time that a node ends (`how`: kill, stop, or cut off from the other nodes),
+    comes back and leads again. Every third time it is the active controller."""
     found = collections.defaultdict(list)
     with Cluster() as cluster:
         cluster.create_topic("many", partitions)
@@ -71,9 +86,8 @@ def stalls(how, times, partitions):
             for number in range(times):
                 controller = cluster.active_controller()
                 node = [controller, *cluster.others(controller)][number % 3]
-                getattr(node, how)()
-                latencies = producer.take_latencies()
-                node.start()
+                with absent(cluster, node, how):
+                    latencies = producer.take_latencies()
                 cluster.wait_in_sync("many")
                 cluster.ask(Wire.elect_preferred_leaders)
                 latencies += producer.take_latencies()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a silent active controller costs, in simulated time. It covers base/rhythm.
+// What a silent active controller costs, in simulated time. It covers base/rhythm and replication/isolation.
 #include "protocol/init_producer_id.h"
 #include "protocol/metadata.h"
 #include "tests/node/cluster_world.h"
@@ -47,6 +47,30 @@ TEST_F(Failover, AControllerThatIsCutOffCostsLessThanASecond) {
         for (int32_t id = 1; id <= kObserver; ++id)
             world_.network().block_both(host(lost), host(id));
     });
+}
+
+TEST_F(Failover, ALeaderThatIsCutOffSendsItsProducersAwayWithinASecond) {
+    for (const int32_t lost : {quorum().leader_id, kObserver}) {
+        create(host(lost), {lost, lost % 3 + 1, (lost + 1) % 3 + 1});
+        for (int32_t id = 1; id <= kObserver; ++id)
+            world_.network().block_both(host(lost), host(id));
+        const Duration began = world_.now();
+        EXPECT_EQ(write(lost, host(lost), {"a"}), wire_code(ErrorCode::not_leader_or_follower));
+        EXPECT_LT((world_.now() - began) / 1ms, 1000) << lost;
+        world_.network().heal_all();
+        world_.run_for(15s);
+    }
+}
+
+TEST_F(Failover, ALeaderWithFollowersServesWithoutAQuorum) {
+    const int32_t kept = quorum().leader_id % 3 + 1;
+    create("t", {kObserver, kept});
+    for (const int32_t id : {1, 2, 3}) {
+        if (id != kept) process(id).kill();
+    }
+    world_.run_for(5s);
+    disk(kept).faults.sync = 150ms;
+    EXPECT_EQ(write(kObserver, "t", {"a"}), 0);
 }
 
 TEST_F(Failover, AClientThatAsksRightAfterAKillIsToldTheNewLeader) {
