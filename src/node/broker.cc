@@ -92,20 +92,9 @@ public:
     }
 
     Task<Status> start() override {
-        CO_TRY_STATUS(admin_->listen());
-        CO_TRY_STATUS(co_await node_->open(broker::storage_settings(facts_.settings, facts_)));
-        CO_TRY_STATUS(co_await audit_->start(node_->metadata_directory()));
-        co_await certificates_->start(node_->found_settings());
-        auto serving = server_->serve_controllers(*node_, facts_.controller_listeners);
-        CO_TRY(controllers_bound_, co_await std::move(serving));
-        CO_TRY_STATUS(co_await node_->join_quorum());
-        // Not before: a client that connects while the others are looked for would wait with this node.
-        CO_TRY(bound_, co_await server_->listen(facts_.listeners));
-        CO_TRY_STATUS(co_await node_->join(advertise()));
-        co_await server_->serve();
-        phase_ = admin::Phase::serving;
-        node_->start_finishing_recovery();
-        co_return Status();
+        const Status started = co_await start_parts();
+        if (!started && node_->failure()) co_return std::unexpected(*node_->failure());
+        co_return started;
     }
 
     void give_up_start() override { node_->give_up_waiting(); }
@@ -136,6 +125,23 @@ public:
     }
 
 private:
+    Task<Status> start_parts() {
+        CO_TRY_STATUS(admin_->listen());
+        CO_TRY_STATUS(co_await node_->open(broker::storage_settings(facts_.settings, facts_)));
+        CO_TRY_STATUS(co_await audit_->start(node_->metadata_directory()));
+        co_await certificates_->start(node_->found_settings());
+        auto serving = server_->serve_controllers(*node_, facts_.controller_listeners);
+        CO_TRY(controllers_bound_, co_await std::move(serving));
+        CO_TRY_STATUS(co_await node_->join_quorum());
+        // Not before: a client that connects while the others are looked for would wait with this node.
+        CO_TRY(bound_, co_await server_->listen(facts_.listeners));
+        CO_TRY_STATUS(co_await node_->join(advertise()));
+        co_await server_->serve();
+        phase_ = admin::Phase::serving;
+        node_->start_finishing_recovery();
+        co_return Status();
+    }
+
     // admin::NodeView
     admin::Phase phase() const override { return phase_; }
     BrokerId active_controller() const override { return node_->heard_controller(); }

@@ -341,6 +341,7 @@ Task<Status> Node::register_broker(std::vector<AdvertisedListener> listeners) {
 Task<Status> Node::load_image() {
     const Instant deadline = ports_.runtime.now() + kStartLimit;
     while (published_.empty() || published_.back().image->end.value() <= broker_epoch().value()) {
+        if (failure_) co_return std::unexpected(*failure_);
         auto wait = published_changed_.wait();
         auto timed = with_deadline(ports_.runtime, wait, deadline);
         CO_TRY_STATUS(co_await timed);
@@ -577,6 +578,8 @@ void Node::fail_with(Error why) {
     if (failure_) return;
     log_.write(LogLevel::error, fmt::format("this node cannot continue: {}", why.detail));
     failure_ = std::move(why);
+    patience_.end();  // A start that is under way ends too.
+    published_changed_.notify_all();
     failed_.notify_all();
 }
 

@@ -74,6 +74,8 @@ public:
     Task<Status> leave();
     /// Until the node cannot go on, or leave() has begun (cancelled).
     Task<Error> failed();
+    /// Why it cannot go on, if so.
+    [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
     /// The active controller, as long as this node leads or follows it: not one that fell silent.
     [[nodiscard]] BrokerId heard_controller() const;
 
