@@ -498,7 +498,9 @@ Task<Status> Recovery::look_behind(const Instance& log,
 bool Recovery::has_unknown_files(const Instance& log) {
     if (!log.pictured) return true;
     const bool rolled = log.placed && log.segment_base > log.known->segments.back().base;
-    return rolled || !log.cuts.empty() || log.log_start >= Offset{0};
+    // The end of a move writes a snapshot.
+    const bool moved = !log.former_name.empty();
+    return rolled || moved || !log.cuts.empty() || log.log_start >= Offset{0};
 }
 
 /// One that was closed when the picture was taken, and synced, is as it should be.
@@ -509,7 +511,7 @@ bool Recovery::is_complete(const Instance& log, Offset segment_base) {
 
 Task<Status> Recovery::finish(Instance& log) {
     CO_TRY_STATUS(co_await flush_run(log));
-    const bool moved = log.pictured && log.log_start >= Offset{0};
+    const bool moved = log.pictured && (log.log_start >= Offset{0} || !log.former_name.empty());
     if (log.erased || log.copy || (!log.placed && !moved)) co_return Status();
     if (has_unknown_files(log)) CO_TRY_STATUS(co_await remove_behind(log));
     for (auto at = log.ends.begin(); at != log.ends.end(); ++at) {
