@@ -86,6 +86,7 @@ ottla_found_by(quorum-groups 1600000393 a-stop-before-joining-keeps-the-checkpoi
 ottla_found_by(storage 17974942209 the-checker-knows-the-last-stable-offset)
 ottla_found_by(cluster 1800005566 a-start-ends-when-the-metadata-log-fails)
 ottla_found_by(storage 1800069601 the-snapshot-of-a-move-does-not-outlive-a-truncation)
+ottla_found_by(storage 2000024320 a-segment-stays-until-the-roll-behind-it-is-durable)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)

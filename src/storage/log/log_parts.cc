@@ -97,7 +97,8 @@ void LogParts::roll_to(Offset offset) {
 void LogParts::release_head() {
     FileEffect effect;
     effect.kind = FileEffect::Kind::remove_head;
-    effect.offset = ends.start();
+    // As the segments are now: a truncation or roll that follows may not be durable when this entry is.
+    effect.offset = segments[segments.index_of(ends.start())]->base();
     if (!home.settings().faults.forget_log_start) {
         JournalGroup& group = journal.add(EntryKind::log_start, ends.start(), segments.active());
         journal.mark(group, ends.end());

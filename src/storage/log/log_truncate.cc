@@ -35,9 +35,8 @@ void LogParts::cut(const BatchPlace& place) {
     effect.group = &group;
     effects.add(std::move(effect));
     if (move.current != nullptr) move.current->log_was_cut(ends.end());
-    // An emptied log goes on in another segment, and a move of the log's start that waits in the
-    // lane then takes this one along. The journal has to know that for as long as it knows about the
-    // cut.
+    // An emptied log goes on in another segment, and this one then lies below its start. The journal
+    // has to know that for as long as it knows about the cut.
     if (ends.end() == ends.start() && segments.front()->base() < ends.start()) release_head();
 }
 
