@@ -135,7 +135,8 @@ Task<Status> LogLane::finish_segments() {
         if (segment.is_finished()) continue;
         const TailBatch* const unwritten = log_.flush.next();
         const bool unflushed = unwritten != nullptr && unwritten->segment_base <= segment.base();
-        if (unflushed) co_return Status();
+        // The file is trimmed to the size in memory, which a truncation cuts before it is durable.
+        if (unflushed || log_.effects.has_truncation()) co_return Status();
         log_.folder.names_changed();
         // One that a leap of offsets left empty has no file yet, and its indexes alone are nothing.
         if (segment.size() == 0) {
