@@ -177,6 +177,11 @@ std::string first_difference(const LogState& found, const LogState& wanted) {
     return "more behind the end";
 }
 
+bool has_open_transaction_below(const LogState& state, Offset start) {
+    const std::set<Offset> open = still_open(state.batches);
+    return !open.empty() && *open.begin() < start;
+}
+
 }  // namespace
 
 bool LogModel::is_alike(const LogState& wanted, const LogState& found) const {
@@ -202,6 +207,16 @@ bool LogModel::explains(const LogState& state, size_t done, const LogState& foun
         }
         if (done == changes_.size() || changes_[done].offset > state.end) return false;
         ahead.start = changes_[done].offset;
+    }
+}
+
+/// States that differ only below the start read alike. If a transaction is open there in any of them, it may be in
+/// the log that was found: that state is taken, else `first`, the one behind `done` changes.
+LogState LogModel::most_open(LogState first, size_t done, const LogState& found) const {
+    for (LogState state = first;; apply(state, changes_[done++])) {
+        const bool is_open = has_open_transaction_below(state, found.start);
+        if (is_open && explains(state, done, found)) return state;
+        if (done == changes_.size()) return first;
     }
 }
 
@@ -265,6 +280,7 @@ std::optional<std::string> LogModel::recovered(const LogState& found) {
                                            : first_difference(found, state));
         }
         matched = explains(state, done, found);
+        if (matched && !compacted_) state = most_open(std::move(state), done, found);
     }
     // What lies below the start is not read any more, but transactions began there.
     base_ = found;

@@ -100,6 +100,7 @@ private:
     [[nodiscard]] bool is_alike(const LogState& wanted, const LogState& found) const;
     [[nodiscard]] bool has_all_but_one(const LogState& wanted, const LogState& found) const;
     [[nodiscard]] bool explains(const LogState& state, size_t done, const LogState& found) const;
+    [[nodiscard]] LogState most_open(LogState first, size_t done, const LogState& found) const;
 
     const bool compacted_;
     LogState base_;
