@@ -60,9 +60,6 @@ class Inspect(unittest.TestCase):
         appended = [(row["offset"], row["last_offset"]) for row in entries if row["kind"] == "append"]
         self.assertEqual(set(range(len(values))), {at for first, last in appended for at in range(first, last + 1)})
         self.assertIn((TOPIC, 0), {(row["topic"], row["partition"]) for row in entries})
-        listed = {row["name"]: row["kind"] for row in inspect(broker.data)[0]}
-        self.assertEqual((listed[".ottla"], listed[f"{TOPIC}-0"], listed["meta.properties"]),
-                         ("guard", "log", "checkpoint"))
         # The flusher follows the journal; what it has written so far is always whole batches from the beginning.
         deadline = time.monotonic() + FLUSH_LIMIT_SECONDS
         flushed = 0
@@ -72,6 +69,9 @@ class Inspect(unittest.TestCase):
             self.assertEqual([row["base_offset"] for row in rows],
                              [0, *(row["last_offset"] + 1 for row in rows)][:len(rows)])
             flushed = rows[-1]["last_offset"] + 1 if rows else 0
+        listed = {row["name"]: row["kind"] for row in inspect(broker.data)[0]}
+        self.assertEqual((listed[".ottla"], listed[f"{TOPIC}-0"], listed["meta.properties"]),
+                         ("guard", "log", "checkpoint"))
         for path in files_of(broker.data):
             # What is on its way to another name may be half written, or gone before it is looked at.
             if not path.endswith(".tmp"):
