@@ -407,7 +407,10 @@ Task<> ControllerDriver::take_snapshot(metadata::ImagePtr image) {
     auto storing = store_snapshot(std::move(image));
     const Status stored = co_await std::move(storing);
     taking_snapshot_ = false;
-    if (!gate_.is_closed()) listener_.snapshot_taken(stored);
+    if (gate_.is_closed()) co_return;
+    listener_.snapshot_taken(stored);
+    // The next may have become due meanwhile, and a quiet cluster commits nothing that would ask again.
+    if (stored && published_->end == committed_end_) consider_snapshot();
 }
 
 Task<Status> ControllerDriver::store_snapshot(metadata::ImagePtr image) {
