@@ -24,7 +24,8 @@ def arguments():
     parser.add_argument("--output", choices=["table", "json"], default="table")
     parser.add_argument("--directory", default=str(machine.ROOT / "build"), help="where the brokers' data goes")
     parser.add_argument("--touch-gib", type=float, default=3, help="memory touched and freed before each timed step")
-    parser.add_argument("--programs", default=str(machine.ROOT / "build/bench"), help="where ottla and ottla_load are")
+    parser.add_argument("--programs", type=os.path.abspath, default=str(machine.ROOT / "build/bench"),
+                        help="where ottla and ottla_load are")
     return parser.parse_args()
 
 
