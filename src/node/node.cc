@@ -209,7 +209,7 @@ Task<Status> Node::finish_recovery_of(size_t index) {
     if (took.groups == 0) co_return Status();
     log_.write(
         LogLevel::info,
-        fmt::format("log directory {}: after an unclean stop {:.1f} MiB of journals, {} groups: "
+        fmt::format("log directory {}: after an unclean stop {:.1f} MiB of journals, {} writes: "
                     "read in {:.0f} ms, replayed in {:.0f} ms, synced behind that in {:.0f} ms",
                     path, static_cast<double>(took.journal_bytes) / (1024 * 1024), took.groups,
                     milliseconds(took.finding), milliseconds(took.replaying),
