@@ -74,10 +74,12 @@ struct Fields {
     std::optional<int32_t> voted;
     std::optional<Uuid> voted_directory;
     std::optional<int32_t> version;
+    bool is_catching_up = false;
 };
 
 bool read_field(std::string_view key, std::string_view value, Fields& fields) {
     int32_t number = 0;
+    if (key == "ottlaCatchingUp") fields.is_catching_up = true;
     if (key == "votedDirectoryId") {
         fields.voted_directory = parse_uuid(value);
         return fields.voted_directory.has_value();
@@ -117,17 +119,19 @@ std::string voters_json(const VoterSet& voters) {
 }  // namespace
 
 std::string to_json(const QuorumState& state, int16_t kraft_version, const VoterSet& voters) {
+    const std::string_view ours = state.is_catching_up ? "\"ottlaCatchingUp\":true," : "";
     if (kraft_version == 0) {
         return fmt::format(
             "{{\"clusterId\":\"\",\"leaderId\":{},\"leaderEpoch\":{},\"votedId\":{},"
-            "\"appliedOffset\":0,\"currentVoters\":{},\"data_version\":0}}",
-            state.leader.value(), state.epoch.value(), state.voted.id.value(), voters_json(voters));
+            "\"appliedOffset\":0,\"currentVoters\":{},{}\"data_version\":0}}",
+            state.leader.value(), state.epoch.value(), state.voted.id.value(), voters_json(voters),
+            ours);
     }
     return fmt::format(
         "{{\"leaderId\":{},\"leaderEpoch\":{},\"votedId\":{},\"votedDirectoryId\":\"{}\","
-        "\"data_version\":1}}",
+        "{}\"data_version\":1}}",
         state.leader.value(), state.epoch.value(), state.voted.id.value(),
-        to_string(state.voted.directory));
+        to_string(state.voted.directory), ours);
 }
 
 Result<QuorumState> parse_quorum_state(std::string_view json) {
@@ -152,6 +156,7 @@ Result<QuorumState> parse_quorum_state(std::string_view json) {
     state.epoch = LeaderEpoch{*fields.epoch};
     state.leader = BrokerId{*fields.leader};
     state.voted = {BrokerId{*fields.voted}, fields.voted_directory.value_or(Uuid{})};
+    state.is_catching_up = fields.is_catching_up;
     return state;
 }
 

@@ -26,6 +26,9 @@ struct QuorumState {
     BrokerId leader = kNoBroker;
     /// id kNoBroker: no vote in this epoch. A leader's own vote is implied by `leader`.
     VoterKey voted;
+    /// A static voter that began without a log has only a part of it yet (ADR 93). Written as `ottlaCatchingUp`, only
+    /// while it is true.
+    bool is_catching_up = false;
     bool operator==(const QuorumState&) const = default;
 };
 

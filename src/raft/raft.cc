@@ -132,18 +132,22 @@ std::optional<VoterEndpoint> Raft::endpoint_of(BrokerId id) const {
 }
 
 /// Every change of the epoch, the vote and the leader goes through here.
-void Raft::become(Role role, const QuorumState& state) {
+void Raft::become(Role role, QuorumState state) {
     CHECK(state.epoch >= state_.epoch, "the epoch never goes back");
     CHECK(state.epoch > state_.epoch || state_.voted.id == kNoBroker || state.voted == state_.voted,
           "there is one vote in an epoch");
-    if (state != state_) {
-        state_ = state;
-        output_.quorum_state = state_;
-        ++promises_;
-    }
+    state.is_catching_up = state_.is_catching_up && role != Role::leader;
+    store(state);
     role_ = role;
     contacts_.reset();
     if (role != Role::leader) tell_leadership();
+}
+
+void Raft::store(const QuorumState& state) {
+    if (state == state_) return;
+    state_ = state;
+    output_.quorum_state = state_;
+    ++promises_;
 }
 
 void Raft::tell_leadership() {
@@ -205,6 +209,7 @@ void Raft::persisted(Offset end) {
     if (output_.truncate_to) end = std::min(end, *output_.truncate_to);
     CHECK(end >= durable_end_ && end <= log_end_, "the durable end moves forward inside the log");
     durable_end_ = end;
+    check_caught_up();
     if (is_leader()) commit_by_majority();
     if (role_ == Role::follower) commit_to(std::min(leaders_high_watermark_, durable_end_));
 }

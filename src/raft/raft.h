@@ -216,7 +216,8 @@ private:
 
     // raft.cc: the log, and who this node is.
     void pass(Instant now) { now_ = std::max(now_, now); }
-    void become(Role role, const QuorumState& state);
+    void become(Role role, QuorumState state);
+    void store(const QuorumState& state);
     void tell_leadership();
     void note(std::string what) { output_.notes.push_back(std::move(what)); }
     Status append(Buffer batch);
@@ -238,7 +239,8 @@ private:
     void ask_for_votes();
     void compare_logs(const VoteRequest& request);
     /// Nobody should count on its vote.
-    [[nodiscard]] bool has_lost_log() const { return others_have_log_ && log_end_ == Offset{0}; }
+    [[nodiscard]] bool has_lost_log() const;
+    [[nodiscard]] bool has_partial_log() const;
     void voted(const VoteRequest& asked, BrokerId voter, const VoteAnswer* answer);
     void look_for_leader();
     [[nodiscard]] bool grants(const VoteRequest& request) const;
@@ -268,6 +270,8 @@ private:
     void fetch_from_leader();
     Status fetched(const FetchRequest& asked, const FetchAnswer& answer);
     Status replicate(const std::vector<Buffer>& batches, Offset high_watermark);
+    void begin_catching_up();
+    void check_caught_up();
     Status truncate(Offset end);
     [[nodiscard]] Offset where_logs_part(const LogEnd& diverging) const;
     void take_piece(const SnapshotRequest& asked, const SnapshotAnswer& answer);
@@ -335,6 +339,8 @@ private:
     int troubles_ = 0;
     /// It had none when somebody showed one.
     bool others_have_log_ = false;
+    /// Once the log is durable up to here, it holds everything that was committed when it began.
+    std::optional<Offset> caught_up_at_;
     /// As the leader said; what of it is not durable here yet is not applied yet.
     Offset leaders_high_watermark_ = kNoOffset;
     /// The own disk was busy: the leader's silence counts from when it is done.

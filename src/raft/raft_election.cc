@@ -63,7 +63,7 @@ void Raft::time_is_up() {
         case Role::follower:
             if (hears_leader_) leader_timed_out();
             // Who has no vote (any more) looks for another leader, which somebody else may have elected.
-            if (may_stand()) {
+            if (may_stand() && !has_partial_log()) {
                 become_prospective();
             } else {
                 become(Role::unattached, state_);
@@ -150,6 +150,12 @@ void Raft::compare_logs(const VoteRequest& request) {
     if (role_ != Role::prospective && role_ != Role::candidate) return;
     become(Role::unattached, state_);
     deadline_ = now_ + election_timeout();
+}
+
+bool Raft::has_partial_log() const { return state_.is_catching_up && !votes_without_log_; }
+
+bool Raft::has_lost_log() const {
+    return has_partial_log() || (others_have_log_ && log_end_ == Offset{0});
 }
 
 bool Raft::grants(const VoteRequest& request) const {

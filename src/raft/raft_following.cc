@@ -60,6 +60,7 @@ void Raft::follow(const KnownLeader& leader) {
     was_introduced_ = false;
     next_introduction_ = now_;
     leaders_high_watermark_ = kNoOffset;
+    caught_up_at_.reset();
     wanted_.reset();
 }
 
@@ -258,6 +259,7 @@ Status Raft::fetched(const FetchRequest& asked, const FetchAnswer& answer) {
 
 /// Takes what follows the own log, up to the first batch that does not.
 Status Raft::replicate(const std::vector<Buffer>& batches, Offset high_watermark) {
+    const bool was_empty = log_end_ == Offset{0};
     for (const Buffer& batch : batches) {
         const BatchView view{batch.span()};
         // A batch of an epoch that this node does not know yet comes again from its leader (KAFKA-18723).
@@ -268,7 +270,24 @@ Status Raft::replicate(const std::vector<Buffer>& batches, Offset high_watermark
     }
     leaders_high_watermark_ = std::max(leaders_high_watermark_, high_watermark);
     commit_to(std::min(leaders_high_watermark_, durable_end_));
+    // Founders need each other's votes: they have at most the first record of each leader.
+    const bool is_founding = std::max(log_end_, high_watermark).value() <= state_.epoch.value();
+    if (was_empty && !is_founding) begin_catching_up();
+    const bool is_complete = last_epoch() == state_.epoch && log_end_ >= high_watermark;
+    if (is_complete && !caught_up_at_) caught_up_at_ = log_end_;
+    check_caught_up();
     return {};
+}
+
+/// Nobody can tell a static voter from the one that had its id before, and acknowledged what this one lacks.
+void Raft::begin_catching_up() {
+    if (quorum_.kraft_version() > 0 || !is_voter()) return;
+    store({state_.epoch, state_.leader, state_.voted, true});
+}
+
+void Raft::check_caught_up() {
+    if (!state_.is_catching_up || !caught_up_at_ || durable_end_ < *caught_up_at_) return;
+    store({state_.epoch, state_.leader, state_.voted, false});
 }
 
 /// Everything before it is the same in both logs, as far as one answer can tell.
@@ -334,6 +353,7 @@ void Raft::install(const SnapshotId& id, Buffer bytes) {
     output_.truncate_to.reset();
     quorum_ = {};
     quorum_.read_snapshot(id, *content);
+    if (log_end_ == Offset{0}) begin_catching_up();
     durable_end_ = std::max(snapshot_.end, std::max(high_watermark_, Offset{0}));
     snapshot_ = id;
     log_start_ = id;

@@ -129,6 +129,48 @@ INSTANTIATE_TEST_SUITE_P(Stories,
                          testing::ValuesIn(stories_in(kStories)),
                          story_name);
 
+/// Only nodes 1 and 2 have the last records. Node 2 loses its disk, and node 1 dies when it has sent its snapshot.
+TEST(RaftQuorum, AVoterThatHasOnlyAPartOfItsLostLogElectsNobody) {
+    QuorumWorld world({});
+    const auto commit = [&world] {
+        for (int i = 0; i < 5; ++i) ASSERT_TRUE(world.propose());
+        world.run_for(100ms);
+    };
+    for (const int32_t id : world.ids()) world.start(id);
+    world.run_for(300ms);
+    ASSERT_EQ(world.leader(), 1);
+    commit();
+    world.compact(1);
+    world.kill(3);
+    commit();
+    const Offset committed = world.applied(1);
+    world.kill(2);
+    world.lose_disk(2);
+    world.start(2);
+    ASSERT_TRUE(world.run_until([&] { return world.raft(2).log_end() > Offset{0}; }, 1s));
+    world.kill(1);
+    world.start(3);
+    world.run_for(5s);
+    EXPECT_EQ(world.leader(), 0);
+    world.kill(2);
+    world.start(2);
+    world.run_for(5s);
+    EXPECT_EQ(world.leader(), 0) << "a restart does not forget it";
+    world.start(1);
+    world.run_for(5s);
+    world.kill(1);
+    world.run_for(5s);
+    EXPECT_NE(world.leader(), 0);
+    EXPECT_GT(world.applied(2), committed);
+}
+
+TEST(RaftQuorum, CatchingUpIsWrittenOnlyWhileItLasts) {
+    QuorumState state;
+    EXPECT_FALSE(to_json(state, 0, {}).contains("ottla"));
+    state.is_catching_up = true;
+    EXPECT_EQ(parse_quorum_state(to_json(state, 0, {})).value(), state);
+}
+
 /// Whatever happens to nodes, disks and network, in any order.
 class History {
 public:
