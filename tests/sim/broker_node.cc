@@ -91,6 +91,18 @@ void BrokerNode::start() {
         shards);
 }
 
+void BrokerNode::replace_disk() {
+    machine.power_cut();
+    constexpr std::string_view kKey = "directory.id=";
+    for (const std::string& path : machine.disk().files()) {
+        if (!path.ends_with("/meta.properties")) continue;
+        const std::string text = machine.disk().contents(path).value();
+        const size_t begin = text.find(kKey) + kKey.size();
+        lost_directories.push_back(text.substr(begin, text.find('\n', begin) - begin));
+    }
+    machine.disk().wipe("/data");
+}
+
 bool BrokerNode::is_serving() const {
     const BrokerProgram* program = program_of(process);
     return program != nullptr && program->is_serving() && !program->is_stopping();
@@ -128,6 +140,7 @@ void BrokerNode::stop() {
 }
 
 void BrokerNode::look() {
+    has_served = has_served || is_serving();
     const BrokerProgram* program = program_of(process);
     const bool is_stopping = program != nullptr && program->is_stopping();
     if (!is_stopping || process.is_paused()) stopping_since_ = cluster_.world.now();

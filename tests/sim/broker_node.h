@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "ottla/log.h"
 #include "tests/sim/machine.h"
@@ -29,6 +30,8 @@ public:
     bool begin_stop();
     /// Between two events: buries a broker that has ended, and sees to it that it comes back.
     void look();
+    /// The machine dies and gets an empty disk; the next starts give the old directories up, as an operator would.
+    void replace_disk();
     [[nodiscard]] bool is_serving() const;
     void write(LogLevel level, std::string_view line) override;
 
@@ -36,6 +39,8 @@ public:
     const std::string host;
     Machine& machine;
     Process& process;
+    bool has_served = false;                    ///< in any of its lives
+    std::vector<std::string> lost_directories;  ///< by directory.id
 
 private:
     ClusterWorld& cluster_;

@@ -3,15 +3,23 @@
 
 #include <fmt/format.h>
 
+#include <bitset>
+
+#include "records/batch.h"
+
 namespace ottla::sim {
 
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",      "kill-all",    "power-cut",  "power-cut-all", "pause",
-    "deaf",      "mute",        "isolate",    "cut-pair",      "cut-client",
-    "slow-link", "reset",       "step-clock", "stop",          "rolling-restart",
-    "slow-disk", "disk-errors", "disk-full",  "lose-rack",     "cut-rack"};
+    "kill",       "kill-all", "power-cut",       "power-cut-all", "pause",          "deaf",
+    "mute",       "isolate",  "cut-pair",        "cut-client",    "slow-link",      "reset",
+    "step-clock", "stop",     "rolling-restart", "slow-disk",     "disk-errors",    "disk-full",
+    "lose-rack",  "cut-rack", "replace-disk",    "flip-bit",      "misdirect-write"};
+
+/// Each takes one copy of acknowledged records away. A new disk counts twice: it asks the most.
+constexpr std::array kDestroying = {Fault::replace_disk, Fault::replace_disk, Fault::flip_bit,
+                                    Fault::misdirect_write};
 
 std::chrono::milliseconds in_ms(uint64_t count) {
     return std::chrono::milliseconds(static_cast<int64_t>(count));
@@ -33,7 +41,7 @@ bool ClusterFaults::may_happen(Fault fault) const {
     if (fault == Fault::disk_errors || fault == Fault::disk_full) return mood.disk_may_fail;
     if (fault == Fault::lose_rack || fault == Fault::cut_rack)
         return cluster_.options.layout.racks > 1;
-    return true;
+    return std::ranges::count(kDestroying, fault) == 0;
 }
 
 void ClusterFaults::choose() {
@@ -49,6 +57,9 @@ void ClusterFaults::choose() {
 void ClusterFaults::strike() {
     if (allowed_.empty()) return;
     begin(allowed_.at(random_.below(allowed_.size())));
+    if (has_destroyed_ || !cluster_.can_spare_a_disk() || random_.below(4) != 0) return;
+    has_destroyed_ = true;
+    begin(kDestroying.at(random_.below(kDestroying.size())));
 }
 
 Duration ClusterFaults::draw_length() {
@@ -107,6 +118,9 @@ void ClusterFaults::begin_at_node(Fault fault, BrokerNode& node, Duration lasts)
         case Fault::kill: node.process.kill(); return revive_later(node, lasts);
         case Fault::power_cut: node.machine.power_cut(); return revive_later(node, lasts);
         case Fault::pause: node.process.pause(); return revive_later(node, lasts);
+        case Fault::replace_disk: node.replace_disk(); return revive_later(node, lasts);
+        case Fault::flip_bit:
+        case Fault::misdirect_write: return damage_segment(fault, node.machine.disk());
         case Fault::kill_all:
         case Fault::power_cut_all:
             // They come back one after the other.
@@ -143,6 +157,36 @@ void ClusterFaults::begin_at_node(Fault fault, BrokerNode& node, Duration lasts)
             return end_later(fault, lasts, [&full] { full.set_capacity(kEnoughSpace); });
         }
         default: return;
+    }
+}
+
+/// Within what the checksum of one batch covers: the scenario `damage` has the rest.
+void ClusterFaults::damage_segment(Fault fault, SimDisk& disk) {
+    std::vector<std::string> segments = disk.files();
+    std::erase_if(segments, [](const std::string& path) {
+        return !path.ends_with(".log") || path.contains("__cluster_metadata");
+    });
+    if (segments.empty()) return;
+    const std::string& path = segments[random_.below(segments.size())];
+    const std::string bytes = disk.contents(path).value();
+    std::vector<std::pair<uint64_t, uint64_t>> batches;
+    BatchCursor cursor(as_bytes(bytes));
+    while (cursor.next() == BatchStep::batch) {
+        batches.emplace_back(cursor.position(), cursor.position() + cursor.batch().size());
+    }
+    if (batches.empty()) return;
+    const auto [begin, end] = batches[random_.below(batches.size())];
+    const uint64_t at = random_.between(begin + batch_layout::kAttributes, end - 1);
+    cluster_.world.note(fmt::format("{} is damaged at byte {}", path, at));
+    if (fault == Fault::flip_bit) {
+        disk.flip_bit(path, at, static_cast<unsigned>(random_.below(8)));
+        return;
+    }
+    for (uint64_t i = at; i < end; ++i) {
+        const std::bitset<8> differs(static_cast<uint8_t>(bytes[i] ^ bytes[i - at]));
+        for (unsigned bit = 0; bit < differs.size(); ++bit) {
+            if (differs[bit]) disk.flip_bit(path, i, bit);
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 // What happens to a cluster of several brokers: faults that begin at any moment, last a while, overlap and end by
 // themselves. Which kinds may happen is drawn anew now and then; sometimes it is none. Every fault heals, so none
 // of them excuses a broken promise: a broker that was killed or lost its power is started again on what its disk
-// kept. Which kinds met in one run is counted (`pairs`), for who wonders what was tried.
+// kept. Of the faults that destroy a copy, a run has one at most. Which kinds met in one run is counted (`pairs`).
 #pragma once
 
 #include <array>
@@ -32,12 +32,15 @@ enum class Fault : uint8_t {
     stop,
     rolling_restart,
     slow_disk,
-    disk_errors,  ///< of one broker, which is started again when they end
-    disk_full,    ///< somebody else takes all free space, and gives it back
-    lose_rack,    ///< all its nodes die at once
-    cut_rack,     ///< from the other racks
+    disk_errors,      ///< of one broker, which is started again when they end
+    disk_full,        ///< somebody else takes all free space, and gives it back
+    lose_rack,        ///< all its nodes die at once
+    cut_rack,         ///< from the other racks
+    replace_disk,     ///< a node comes back with nothing
+    flip_bit,         ///< in a segment of one replica
+    misdirect_write,  ///< a piece of such a segment also lands at another place of it
 };
-inline constexpr size_t kFaults = 20;
+inline constexpr size_t kFaults = 23;
 std::string_view name_of(Fault fault);
 
 class ClusterFaults {
@@ -61,6 +64,7 @@ private:
     void begin_at_node(Fault fault, BrokerNode& node, Duration lasts);
     void begin_in_network(Fault fault, BrokerNode& node, Duration lasts);
     void begin_at_rack(Fault fault, uint32_t rack, Duration lasts);
+    void damage_segment(Fault fault, SimDisk& disk);
     void end_later(Fault fault, Duration after, std::function<void()> end);
     void revive(BrokerNode& node);
     void cut(const std::string& from, const std::string& to, Duration lasts);
@@ -76,6 +80,7 @@ private:
     std::vector<Fault> allowed_;
     std::array<uint32_t, kFaults> active_{};
     std::set<std::string> pairs_;
+    bool has_destroyed_ = false;
     uint64_t round_ = 0;  ///< what began in an earlier one has ended
 };
 

@@ -23,6 +23,10 @@ constexpr uint64_t kMostSpace = uint64_t{24} << 20U;
 constexpr uint16_t kClientPort = 9092;
 constexpr int16_t kReplicas = 3;
 
+std::string joined(const std::vector<std::string>& words) {
+    return fmt::to_string(fmt::join(words, ","));
+}
+
 /// For who reads a trace: each record once, when the first node applies it.
 void note_records(World& world, const BatchView& batch) {
     if (!world.verbose() || batch.is_control()) return;
@@ -46,8 +50,8 @@ ClusterWorld::ClusterWorld(const ClusterOptions& given)
       random(world.random_for("scenario")),
       options(given),
       mood(draw_mood(world.random_for("mood"))) {
-    const bool is_alone = given.layout.brokers == 1;
-    for (int32_t id = 1; id <= static_cast<int32_t>(given.layout.brokers); ++id) {
+    const bool is_alone = given.layout.nodes == 1;
+    for (int32_t id = 1; id <= static_cast<int32_t>(given.layout.nodes); ++id) {
         const std::string host = is_alone ? "broker" : fmt::format("broker-{}", id);
         nodes.push_back(std::make_unique<BrokerNode>(*this, id, host));
         nodes.back()->machine.clock().drift_per_million =
@@ -77,16 +81,24 @@ Settings ClusterWorld::settings_of(const BrokerNode& node) const {
     if (layout.has_dynamic_quorum && node.id == 1 && metadata.end() == 0) controllers.resize(1);
     set(layout.has_dynamic_quorum ? "controller.quorum.bootstrap.servers"
                                   : "controller.quorum.voters",
-        fmt::to_string(fmt::join(controllers, ",")));
-    std::string listeners = fmt::format("PLAINTEXT://{}:{}", node.host, kClientPort);
+        joined(controllers));
+    std::vector<std::string> roles;
+    std::vector<std::string> listeners;
+    if (layout.is_broker(node.id)) {
+        roles.emplace_back("broker");
+        listeners.push_back(fmt::format("PLAINTEXT://{}:{}", node.host, kClientPort));
+    }
     if (layout.is_controller(node.id)) {
-        listeners += fmt::format(",CONTROLLER://{}:{}", node.host, kControllerPort);
+        roles.emplace_back("controller");
+        listeners.push_back(fmt::format("CONTROLLER://{}:{}", node.host, kControllerPort));
         if (layout.has_dynamic_quorum) set("controller.quorum.auto.join.enable", "true");
     }
-    set("process.roles", layout.is_controller(node.id) ? "broker,controller" : "broker");
+    set("process.roles", joined(roles));
+    if (!node.lost_directories.empty())
+        set("ottla.lost.directories", joined(node.lost_directories));
     set("node.id", std::to_string(node.id));
     set("controller.listener.names", "CONTROLLER");
-    set("listeners", listeners);
+    set("listeners", joined(listeners));
     if (layout.racks > 1) set("broker.rack", fmt::format("rack-{}", layout.rack_of(node.id)));
     if (is_replicated()) {
         set("cluster.id", "4L6g3nShT-eMCtK--X86sw");
@@ -110,10 +122,19 @@ Settings ClusterWorld::settings_of(const BrokerNode& node) const {
 
 std::vector<Endpoint> ClusterWorld::bootstrap(const std::string& client) const {
     std::vector<Endpoint> all;
-    for (const auto& node : nodes) all.push_back({.host = node->host, .port = kClientPort});
+    for (const auto& node : brokers()) all.push_back({.host = node->host, .port = kClientPort});
     const auto first = static_cast<std::ptrdiff_t>(hash_of(client) % all.size());
     std::ranges::rotate(all, all.begin() + first);
     return all;
+}
+
+bool ClusterWorld::can_spare_a_disk() const {
+    // An operator takes voters away; relaxed logs and failing disks have used the spare copy up.
+    if (mood.has_operator || !mood.power_may_fail || mood.disk_may_fail) return false;
+    const raft::VoterSet* const voters = quorum_.voters();
+    const bool has_grown = voters != nullptr && voters->voters.size() == options.layout.controllers;
+    if (options.layout.has_dynamic_quorum && !has_grown) return false;
+    return std::ranges::all_of(nodes, [](const auto& node) { return node->has_served; });
 }
 
 int16_t ClusterWorld::replicas() const {
@@ -159,7 +180,11 @@ void ClusterWorld::leads_quorum(BrokerId node, LeaderEpoch epoch) {
 void ClusterWorld::metadata_committed(BrokerId node, std::span<const Buffer> batches) {
     for (const Buffer& batch : batches) {
         const BatchView view(batch.span());
-        if (view.base_offset().value() >= metadata.end()) note_records(world, view);
+        if (view.base_offset().value() >= metadata.end()) {
+            note_records(world, view);
+            if (view.is_control() && !quorum_.read(view))
+                history.fail("a control record is unreadable");
+        }
         const std::string wrong =
             metadata.committed(node.value(), view.base_offset().value(), view.offset_end().value(),
                                hash_of(batch.span()));

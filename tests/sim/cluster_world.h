@@ -8,10 +8,12 @@
 #include <cstdint>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "ottla/broker.h"
+#include "raft/quorum_history.h"
 #include "tests/sim/broker_node.h"
 #include "tests/sim/cluster_layout.h"
 #include "tests/sim/cluster_mood.h"
@@ -64,6 +66,11 @@ public:
     [[nodiscard]] Settings settings_of(const BrokerNode& node) const;
     /// What clients know of the brokers; each begins with another one.
     [[nodiscard]] std::vector<Endpoint> bootstrap(const std::string& client) const;
+    [[nodiscard]] std::span<const std::unique_ptr<BrokerNode>> brokers() const {
+        return std::span(nodes).subspan(options.layout.only_controllers);
+    }
+    /// Whatever was promised so far is on two disks at least, and the quorum can spare a voter.
+    [[nodiscard]] bool can_spare_a_disk() const;
     /// Of every topic.
     [[nodiscard]] int16_t replicas() const;
     /// What one replica alone has acknowledged may go with it.
@@ -90,6 +97,8 @@ public:
 
 private:
     bool step();
+
+    raft::QuorumHistory quorum_;  ///< as it is committed
 };
 
 }  // namespace ottla::sim

@@ -377,6 +377,14 @@ void SimDisk::power_cut(std::optional<Survival> fixed) {
     recount(root_);
 }
 
+void SimDisk::wipe(const std::string& directory) {
+    const NodeRef node = find(directory);
+    node->names.clear();
+    node->durable_names.clear();
+    used_pages_ = 0;
+    recount(root_);
+}
+
 void SimDisk::recount(const NodeRef& node) {
     node->links = 1;
     node->opens = 0;

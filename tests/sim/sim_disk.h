@@ -150,6 +150,8 @@ public:
     // For machines and tests.
     /// The machine loses power: what survives is drawn, unless `survival` says it.
     void power_cut(std::optional<Survival> survival = {});
+    /// After a power cut: nothing is left in the directory, as if a new disk were mounted there.
+    void wipe(const std::string& directory);
     void set_capacity(uint64_t bytes) { capacity_pages_ = bytes / FileContent::kPage; }
     [[nodiscard]] uint64_t free_space() const;
     [[nodiscard]] uint64_t capacity() const { return capacity_pages_ * FileContent::kPage; }

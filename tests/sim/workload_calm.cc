@@ -33,7 +33,8 @@ private:
     }
 
     [[nodiscard]] bool is_calm(const protocol::MetadataResponse& metadata) const {
-        if (metadata.brokers.size() != world_.nodes.size() || metadata.topics.empty()) return false;
+        if (metadata.brokers.size() != world_.brokers().size() || metadata.topics.empty())
+            return false;
         // Those that come back are in sync on paper until the controller hears that they were away.
         const auto serves = [](const auto& node) { return node->is_serving(); };
         if (!std::ranges::all_of(world_.nodes, serves)) return false;

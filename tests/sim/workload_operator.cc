@@ -86,10 +86,10 @@ private:
 
     Task<Status> reassign() {
         CO_TRY(client::PartitionReplicas wanted, co_await any_partition());
-        const size_t count = std::min<size_t>(random_.between(2, 4), world_.nodes.size());
+        const size_t count = std::min<size_t>(random_.between(2, 4), world_.brokers().size());
         std::vector<int32_t>& replicas = wanted.replicas.emplace();
         while (replicas.size() < count) {
-            const int32_t id = any_of(world_.nodes)->id;
+            const int32_t id = world_.brokers()[random_.below(world_.brokers().size())]->id;
             if (std::ranges::count(replicas, id) == 0) replicas.push_back(id);
         }
         world_.world.note(
