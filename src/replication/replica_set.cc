@@ -19,6 +19,13 @@ bool holds(const std::vector<BrokerId>& brokers, BrokerId broker) {
     return std::ranges::find(brokers, broker) != brokers.end();
 }
 
+/// The high watermark passes this follower until it has caught up anew.
+void stop_waiting_for(auto& follower) {
+    follower.caught_up.reset();
+    follower.seen_end = kNoOffset;
+    follower.is_near = false;
+}
+
 }  // namespace
 
 ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership, const OwnLog& log, Instant now) {
@@ -129,10 +136,7 @@ ReplicaSet::Effects ReplicaSet::answered(const IsrProposal& sent,
             refused_at_ = now;
             // Their disk may have failed: producers do not wait for them until they report again.
             for (auto& [id, follower] : followers_) {
-                if (is_in_sync(id)) continue;
-                follower.caught_up.reset();
-                follower.seen_end = kNoOffset;
-                follower.is_near = false;
+                if (!is_in_sync(id)) stop_waiting_for(follower);
             }
             return reconsider(now);
         case ErrorCode::unknown_topic_or_partition:
@@ -262,6 +266,10 @@ BrokerEpoch ReplicaSet::epoch_of(BrokerId replica) const {
 }
 
 void ReplicaSet::take_isr(const std::vector<BrokerId>& members, int32_t partition_epoch) {
+    // Else producers would wait for one that returns soon, until it has copied all that it missed.
+    for (auto& [id, follower] : followers_) {
+        if (is_in_sync(id) && !holds(members, id)) stop_waiting_for(follower);
+    }
     isr_ = members;
     partition_epoch_ = partition_epoch;
     proposal_.reset();

@@ -79,6 +79,23 @@ TEST_F(ReplicaSetTest, AReplicaThatCopiesItsLogAgainIsNotWaitedFor) {
     EXPECT_EQ(fetch(kTwo, 12).high_watermark, Offset{12});
 }
 
+TEST_F(ReplicaSetTest, ABrokerThatReturnsSoonIsNotWaitedForWhileItCatchesUp) {
+    (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo, kThree}), 10, 10);
+    (void)fetch(kThree, 10);
+    auto fenced = terms.active.extract(kThree);
+    Leadership without = led({kSelf, kTwo, kThree}, {kSelf, kTwo});
+    without.partition_epoch = 1;
+    (void)lead(without, 10, 10);
+    (void)append(1000);
+    (void)fetch(kTwo, 1000);
+    now = now + 5s;
+    terms.active.insert(std::move(fenced));
+    (void)fetch(kThree, 10);
+    (void)append(1001);
+    EXPECT_EQ(fetch(kTwo, 1001).high_watermark, Offset{1001});
+    EXPECT_TRUE(fetch(kThree, 1001).proposes);
+}
+
 TEST_F(ReplicaSetTest, TheLeadersOwnDurableEndCounts) {
     (void)lead(led({kSelf, kTwo}, {kSelf, kTwo}), 3, 0);
     EXPECT_EQ(fetch(kTwo, 8).high_watermark, Offset{3});
