@@ -29,6 +29,11 @@ Duration milliseconds(const Settings& settings, std::string_view name) {
     return std::chrono::milliseconds(std::max<int64_t>(settings.number(name), 0));
 }
 
+bool is_fenced(Shard& shard) {
+    const metadata::Broker* const self = shard.image().broker(shard.facts().id);
+    return self == nullptr || self->fenced;
+}
+
 }  // namespace
 
 /// One request that is under way; lives in the frame of `ask` until it is answered.
@@ -228,8 +233,11 @@ Task<std::optional<ReplicaFetcher::Answer>> ReplicaFetcher::ask(FetchRequest req
                              milliseconds(shard_.settings(), "replica.socket.timeout.ms");
     Exchange with(runtime);
     runtime.spawn(exchange(*connection_, std::move(request), deadline, with));
+    const bool was_live = !is_fenced(shard_);
     while (!with.answer && !is_closing_) {
-        const bool gives_up = is_parked && !news_.empty();
+        // After a cut TCP may wait as long again before it resends; a new connection does not.
+        const bool was_cut_off = was_live && is_fenced(shard_);
+        const bool gives_up = was_cut_off || (is_parked && !news_.empty());
         auto done = with.done.wait();
         if (gives_up) {
             auto others = runtime.sleep_for(kGathering);
