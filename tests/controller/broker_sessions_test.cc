@@ -67,9 +67,9 @@ TEST_F(BrokerSessionsTest, WhoWasAwayForLongIsNotSlowForThat) {
     pass(30s, {1, 2});
     pass(12s, {2});
     pass(1s, {1, 2});
-    pass(1s, {2});
+    pass(400ms, {2});
     EXPECT_FALSE(is_silent(1));
-    pass(1s, {2});
+    pass(600ms, {2});
     EXPECT_TRUE(is_silent(1));
 }
 
