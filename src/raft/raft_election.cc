@@ -159,7 +159,9 @@ bool Raft::has_lost_log() const {
 }
 
 bool Raft::grants(const VoteRequest& request) const {
-    if (has_lost_log()) return false;
+    // Who names this very directory got its voters from a leader that knew it, and so has all that came before.
+    const bool knows_disk = request.voter.directory != Uuid{} && request.voter == self_;
+    if (has_lost_log() && !knows_disk) return false;
     const bool knows_enough = request.log >= LogEnd{last_epoch(), log_end_};
     if (request.pre_vote) {
         const bool is_content = is_leader() || (role_ == Role::follower && hears_leader_);
