@@ -10,6 +10,7 @@ using protocol::ApiKey;
 WireQuorumLink::WireQuorumLink(Ports ports, const client::ConnectionOptions& options)
     : runtime_(ports.runtime),
       polls_(ports, options),
+      questions_(ports, options),
       others_(ports, options),
       hangs_up_(ports.runtime),
       inside_(ports.runtime) {}
@@ -44,7 +45,8 @@ Task<> WireQuorumLink::carry_out(std::shared_ptr<Call> call,
 Task<Result<Buffer>> WireQuorumLink::exchange(
     Endpoint to, ApiKey key, int16_t version, Buffer body, Instant deadline) {
     const bool polls = key == ApiKey::fetch || key == ApiKey::fetch_snapshot;
-    auto reaching = (polls ? polls_ : others_).to(std::move(to), deadline);
+    client::Connections& others = key == ApiKey::describe_quorum ? questions_ : others_;
+    auto reaching = (polls ? polls_ : others).to(std::move(to), deadline);
     CO_TRY(client::Connection* const connection, co_await std::move(reaching));
     CO_TRY(const int16_t common, connection->version_of(key, version));
     // Without its newest field a question whether one would vote becomes a request for the vote.
@@ -64,6 +66,7 @@ void WireQuorumLink::hang_up() {
 Task<> WireQuorumLink::close() {
     hang_up();
     co_await polls_.close();
+    co_await questions_.close();
     co_await others_.close();
     co_await inside_.close();
 }

@@ -41,6 +41,8 @@ private:
 
     Runtime& runtime_;
     client::Connections polls_;
+    /// DescribeQuorum waits for an active controller, and so for votes and fetches: none may stand behind it.
+    client::Connections questions_;
     client::Connections others_;
     bool hung_up_ = false;
     Event hangs_up_;
