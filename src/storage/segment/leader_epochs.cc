@@ -38,9 +38,7 @@ bool LeaderEpochs::allows(LeaderEpoch epoch, Offset last) const {
     const auto after = std::ranges::upper_bound(entries_, last, {}, &EpochStart::start);
     // The first entry may have begun earlier: it moved up with the log's start.
     if (after == entries_.begin()) return epoch >= LeaderEpoch{0} && epoch <= after->epoch;
-    const LeaderEpoch known = std::prev(after)->epoch;
-    if (after == entries_.end()) return epoch == known;
-    return epoch >= known && epoch < after->epoch;
+    return epoch == std::prev(after)->epoch;
 }
 
 EpochEnd LeaderEpochs::end_of(LeaderEpoch requested, Offset log_end) const {
