@@ -58,7 +58,9 @@ std::optional<bool> precedes_next(std::span<const std::byte> bytes,
                                   uint64_t room) {
     if (end == room) return true;  // The limit was looked at.
     if (end + sizeof(int64_t) > bytes.size()) return std::nullopt;
-    return last < Offset{field<int64_t>(bytes.subspan(end), batch_layout::kBaseOffset)};
+    const Offset next{field<int64_t>(bytes.subspan(end), batch_layout::kBaseOffset)};
+    return last < next ||
+           next == Offset{0};  // Zeros are preallocated room: this is the last batch.
 }
 
 LeaderEpoch epoch_of(std::span<const std::byte> head) {
