@@ -321,6 +321,7 @@ Task<Status> rewrite_topic_id(LogParts& log) {
 /// From the batches: a long walk, but nothing else knows them.
 Task<Status> rebuild_epochs(LogParts& log) {
     log.epochs.loading() = LeaderEpochs();
+    log.epochs.set_certain(false);  // The walk must not hold batches against half a table.
     EpochFeeder feeder(log.epochs.loading(), false, log.ends.start());
     CO_TRY_STATUS(co_await visit_batches(log, log.ends.start(), log.ends.end(), feeder));
     log.epochs.set_certain(true);
