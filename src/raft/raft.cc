@@ -28,7 +28,9 @@ Raft::Raft(RaftStart start)
       durable_end_(start.log_end),
       contacts_(start.timeouts.retry_backoff) {
     // A log of a later epoch than the quorum state: that was lost, and with it whom this node voted for.
-    if (state_.epoch < last_epoch()) state_ = {last_epoch(), kNoBroker, VoterKey{}};
+    if (state_.epoch < last_epoch()) {
+        state_ = {last_epoch(), kNoBroker, VoterKey{}, state_.is_catching_up};
+    }
     const bool others = state_.leader != kNoBroker && state_.leader != self_.id;
     if (others && endpoint_of(state_.leader)) role_ = Role::follower;
 }

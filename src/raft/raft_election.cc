@@ -139,14 +139,15 @@ void Raft::voted(const VoteRequest& asked, BrokerId voter, const VoteAnswer* ans
 /// Founders have at most the first records of some leaders, one for each epoch.
 void Raft::compare_logs(const VoteRequest& request) {
     const bool is_founder = request.log.end.value() <= request.log.epoch.value();
-    const bool may_be_new =
-        quorum_.kraft_version() > 0 || votes_without_log_ || log_end_ > Offset{0};
-    if (is_founder || may_be_new || std::exchange(others_have_log_, true)) return;
+    const bool is_empty =
+        quorum_.kraft_version() == 0 && !votes_without_log_ && log_end_ == Offset{0};
+    if (is_founder || !(is_empty || has_partial_log()) || std::exchange(others_have_log_, true))
+        return;
     note(
-        fmt::format("this node has no metadata log, but node {} has one: it votes for nobody until "
+        fmt::format("this node has {} metadata log, but node {} has one: it votes for nobody until "
                     "it has caught up "
                     "with a leader (ottla.votes.without.log)",
-                    request.candidate.id.value()));
+                    is_empty ? "no" : "no complete", request.candidate.id.value()));
     if (role_ != Role::prospective && role_ != Role::candidate) return;
     become(Role::unattached, state_);
     deadline_ = now_ + election_timeout();
@@ -159,9 +160,7 @@ bool Raft::has_lost_log() const {
 }
 
 bool Raft::grants(const VoteRequest& request) const {
-    // Who names this very directory got its voters from a leader that knew it, and so has all that came before.
-    const bool knows_disk = request.voter.directory != Uuid{} && request.voter == self_;
-    if (has_lost_log() && !knows_disk) return false;
+    if (has_lost_log()) return false;
     const bool knows_enough = request.log >= LogEnd{last_epoch(), log_end_};
     if (request.pre_vote) {
         const bool is_content = is_leader() || (role_ == Role::follower && hears_leader_);

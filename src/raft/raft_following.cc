@@ -179,7 +179,9 @@ void Raft::fetch_from_leader() {
         send(state_.leader, request);
         return;
     }
-    if (hears_leader_ && now_ >= next_introduction_) {
+    // The quorum becomes dynamic, and may shrink, only when all are introduced: by then each must be able to vote.
+    const bool has_log = log_end_ > Offset{0} && !state_.is_catching_up;
+    if (hears_leader_ && has_log && now_ >= next_introduction_) {
         next_introduction_ = now_ + timeouts_.fetch;
         if (const auto about_self = introduction()) return send(state_.leader, *about_self);
     }
@@ -271,7 +273,8 @@ Status Raft::replicate(const std::vector<Buffer>& batches, Offset high_watermark
     leaders_high_watermark_ = std::max(leaders_high_watermark_, high_watermark);
     commit_to(std::min(leaders_high_watermark_, durable_end_));
     // Founders need each other's votes: they have at most the first record of each leader.
-    const bool is_founding = std::max(log_end_, high_watermark).value() <= state_.epoch.value();
+    const bool is_founding =
+        log_end_.value() <= last_epoch().value() && high_watermark.value() <= state_.epoch.value();
     if (was_empty && !is_founding) begin_catching_up();
     const bool is_complete = last_epoch() == state_.epoch && log_end_ >= high_watermark;
     if (is_complete && !caught_up_at_) caught_up_at_ = log_end_;

@@ -89,7 +89,7 @@ ottla_found_by(storage 1800069601 the-snapshot-of-a-move-does-not-outlive-a-trun
 ottla_found_by(storage 2000024320 a-segment-stays-until-the-roll-behind-it-is-durable)
 ottla_found_by(storage 2200013444 a-preallocated-segment-is-not-trimmed-before-its-truncation-is-durable)
 ottla_found_by(storage 2300068587 states-that-differ-below-the-start-read-alike)
-ottla_found_by(quorum-transactions 2400001092 a-founder-without-a-log-votes-once-the-quorum-is-dynamic)
+ottla_found_by(quorum-transactions 2400001092 a-quorum-stays-static-while-a-founder-has-no-log)
 ottla_found_by(damage 2500012438 a-flipped-epoch-between-two-known-ones-is-damage)
 ottla_found_by(damage 2600004664 a-batch-between-damage-and-preallocated-room-is-served)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
