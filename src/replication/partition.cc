@@ -128,6 +128,17 @@ void keep_its_turn(storage::Log& log, const Buffer& records) {
     if (checked && !*checked) log.note_refused(*batch);
 }
 
+/// Then it is either a retry that nobody waits for, or other records, which a success would lose (docs/adr/0095).
+bool repeats_ended_transaction(const storage::Log& log,
+                               const BatchView& batch,
+                               const storage::AppendResult& stored) {
+    const bool is_duplicate = stored.verdict == storage::AppendResult::Verdict::duplicate;
+    if (!is_duplicate || !batch.is_transactional()) return false;
+    const auto producer = log.producers().find(batch.producer_id());
+    const std::optional<Offset> open = producer ? producer->transaction_start : std::nullopt;
+    return !open || stored.last_offset < *open;
+}
+
 }  // namespace
 
 AppendRefusal Partition::refusal(Error error) const {
@@ -202,6 +213,11 @@ std::expected<Appended, AppendRefusal> Partition::store(std::span<const std::byt
                                          .restamp = restamp};
     auto stored = log_.append(request);
     if (!stored) return std::unexpected(refusal(std::move(stored.error())));
+    if (repeats_ended_transaction(log_, BatchView(batch), *stored)) {
+        return std::unexpected(refusal(
+            {ErrorCode::out_of_order_sequence_number,
+             "the producer has used these sequence numbers in a transaction that has ended"}));
+    }
     const Offset end = stored->last_offset + 1;
     tell_readers(FetchIsolation::log_end);
     const bool stamped = config_.rules.timestamp_type == TimestampType::log_append_time ||

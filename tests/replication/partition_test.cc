@@ -102,6 +102,29 @@ TEST_F(PartitionTest, AnOpenTransactionDoesNotWakeWhoReadsCommittedOnes) {
     EXPECT_TRUE(committed.waiter.is_due());
 }
 
+TEST_F(PartitionTest, ASequenceOfAnAbortedTransactionIsNoDuplicateInTheNextOne) {
+    partition->apply(led_by(kSelf, 1));
+    const auto send = [this](int32_t sequence, std::string_view value) {
+        BatchOptions options;
+        options.producer_id = ProducerId{7};
+        options.producer_epoch = ProducerEpoch{0};
+        options.base_sequence = sequence;
+        options.transactional = true;
+        AppendAsk ask;
+        ask.records = storage::test::make_batch(bench.codecs, value, options);
+        const auto appended = partition->append_as_leader(ask, WallTime{1000}, bench.codecs);
+        return appended ? ErrorCode::none : appended.error().error.code;
+    };
+    ASSERT_EQ(send(0, "stored, but the answer is lost"), ErrorCode::none);
+    EXPECT_EQ(send(0, "stored, but the answer is lost"), ErrorCode::none);
+    const TransactionMarker abort{
+        .producer = ProducerId{7}, .epoch = ProducerEpoch{0}, .end = {false, 0}};
+    ASSERT_TRUE(partition->append_marker(abort, WallTime{1000}));
+    EXPECT_EQ(send(0, "a payment"), ErrorCode::out_of_order_sequence_number);
+    ASSERT_EQ(send(1, "the next one"), ErrorCode::none);
+    EXPECT_EQ(send(0, "a payment"), ErrorCode::out_of_order_sequence_number);
+}
+
 TEST_F(PartitionTest, AParkedFetchCountsTheBytesThatItsEndPassed) {
     partition->apply(led_by(kSelf, 1));
     const size_t one = storage::test::make_batch(bench.codecs, "a").size();
