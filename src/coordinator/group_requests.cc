@@ -15,6 +15,8 @@ ErrorCode coordinator_error(ErrorCode why) {
         case ErrorCode::request_timed_out: return ErrorCode::coordinator_not_available;
         case ErrorCode::not_leader_or_follower:
         case ErrorCode::fenced_leader_epoch:
+        case ErrorCode::io_error:
+        case ErrorCode::no_space:
         case ErrorCode::kafka_storage_error: return ErrorCode::not_coordinator;
         case ErrorCode::message_too_large:
         case ErrorCode::record_list_too_large:
