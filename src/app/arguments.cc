@@ -16,6 +16,12 @@ std::optional<int32_t> parse_node_id(std::string_view text) {
     return std::nullopt;
 }
 
+std::string_view without_blanks(std::string_view text) {
+    const size_t first = text.find_first_not_of(" \t");
+    if (first == std::string_view::npos) return {};
+    return text.substr(first, text.find_last_not_of(" \t") - first + 1);
+}
+
 std::optional<std::string> Arguments::word() {
     if (words_.empty() || words_.front().starts_with("--")) return std::nullopt;
     std::string first = std::move(words_.front());
@@ -43,6 +49,17 @@ Result<std::vector<std::string>> Arguments::options(std::string_view name) {
     return values;
 }
 
+Result<std::vector<std::optional<std::string>>> Arguments::options_or_flags(
+    std::string_view name, std::string_view otherwise) {
+    const std::string mark(1, '\0');  // No word of a command line has it.
+    std::ranges::replace(words_, otherwise, fmt::format("{}={}", name, mark));
+    TRY(const auto all, options(name));
+    std::vector<std::optional<std::string>> values;
+    for (const std::string& one : all)
+        values.push_back(one == mark ? std::nullopt : std::optional(one));
+    return values;
+}
+
 Result<std::optional<std::string>> Arguments::option(std::string_view name) {
     TRY(auto values, options(name));
     if (values.empty()) return std::nullopt;
@@ -61,7 +78,8 @@ Result<std::optional<int64_t>> Arguments::number(std::string_view name,
     if (!text) return std::nullopt;
     int64_t value = 0;
     const char* end = text->data() + text->size();
-    const auto [stop, error] = std::from_chars(text->data(), end, value);
+    const auto [stop, error] =
+        std::from_chars(text->data() + (text->starts_with('+') ? 1 : 0), end, value);
     if (error != std::errc{} || stop != end || value < least || value > most) {
         return fail(ErrorCode::invalid_argument,
                     fmt::format("{} {}: must be a number from {} to {}", name, *text, least, most));

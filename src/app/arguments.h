@@ -15,6 +15,7 @@ namespace ottla::app {
 
 /// The id of a node, a number from 0 on; nothing for anything else.
 std::optional<int32_t> parse_node_id(std::string_view text);
+std::string_view without_blanks(std::string_view text);
 
 class Arguments {
 public:
@@ -28,6 +29,9 @@ public:
     Result<std::string> option_or(std::string_view name, std::string_view otherwise);
     /// Every value of a repeatable option, in order.
     Result<std::vector<std::string>> options(std::string_view name);
+    /// The same for an option for which the flag `otherwise` may stand: then nothing, in its place.
+    Result<std::vector<std::optional<std::string>>> options_or_flags(std::string_view name,
+                                                                     std::string_view otherwise);
     Result<std::optional<int64_t>> number(std::string_view name, int64_t least, int64_t most);
     bool flag(std::string_view name);
     /// An option whose value may be missing: then it is "". Nothing when it does not stand there.

@@ -7,12 +7,6 @@ namespace ottla::app {
 
 namespace {
 
-std::string_view without_blanks(std::string_view text) {
-    const size_t first = text.find_first_not_of(" \t");
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(" \t") - first + 1);
-}
-
 Result<client::ConfigChange> parse_pair(std::string_view option, std::string_view text) {
     const size_t equals = text.find('=');
     const std::string_view name = without_blanks(text.substr(0, equals));
@@ -52,6 +46,8 @@ Result<std::vector<client::ConfigChange>> parse_added_configs(std::string_view t
         std::string& value = *change.value;
         if (value.starts_with('[') && value.ends_with(']'))
             value = value.substr(1, value.size() - 2);
+        std::erase_if(changes,
+                      [&change](const auto& earlier) { return earlier.name == change.name; });
         changes.push_back(std::move(change));
         text.remove_prefix(std::min(end + 1, text.size()));
     }

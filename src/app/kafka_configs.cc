@@ -86,14 +86,17 @@ Result<Entity> take_entity(Arguments& arguments) {
     return named.front();
 }
 
-Task<Result<std::vector<std::string>>> metrics_subscriptions(Session session) {
+Task<Result<std::vector<std::string>>> configured_names(Session session, ConfigOf what) {
     CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
     protocol::ListConfigResourcesRequest request;
-    request.resource_types = {static_cast<int8_t>(ConfigOf::client_metrics)};
+    CO_TRY(const int16_t version, connection->version_of(request.kApiKey));
+    if (version == 0 && what != ConfigOf::client_metrics)
+        co_return fail(ErrorCode::unsupported_version);
+    request.resource_types = {static_cast<int8_t>(what)};
     CO_TRY(const auto answer, co_await connection->call(std::move(request), session.deadline()));
     const auto code = static_cast<ErrorCode>(answer.error_code);
     if (code != ErrorCode::none) {
-        co_return fail(code, fmt::format("client metrics: {}", name_of(code)));
+        co_return fail(code, fmt::format("listing what has configs: {}", name_of(code)));
     }
     std::vector<std::string> names;
     for (const auto& resource : answer.config_resources) names.push_back(resource.resource_name);
@@ -127,6 +130,9 @@ private:
                 break;
             }
             case ConfigOf::group: {
+                // Brokers before Kafka 4.1 cannot tell of groups that have configs only.
+                if (auto configured = co_await configured_names(session, ConfigOf::group))
+                    names = *std::move(configured);
                 client::Groups groups(session.client);
                 CO_TRY(const auto listed, co_await groups.list(session.deadline()));
                 for (const auto& group : listed) names.push_back(group.id);
@@ -139,7 +145,7 @@ private:
                 break;
             }
             case ConfigOf::client_metrics: {
-                CO_TRY(names, co_await metrics_subscriptions(session));
+                CO_TRY(names, co_await configured_names(session, ConfigOf::client_metrics));
                 break;
             }
             default:
@@ -148,6 +154,7 @@ private:
                     fmt::format("--entity-type {} needs --entity-name", entity_.type->plural));
         }
         std::ranges::sort(names);
+        names.erase(std::ranges::unique(names).begin(), names.end());
         co_return names;
     }
 

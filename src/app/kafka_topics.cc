@@ -46,6 +46,7 @@ public:
         try {
             std::string pattern = *text_;
             std::ranges::replace(pattern, ',', '|');
+            std::erase(pattern, ' ');
             const std::regex regex(pattern);
             std::erase_if(topics, [&regex](const Described& topic) {
                 return !std::regex_match(topic.name.value_or(""), regex);

@@ -77,8 +77,11 @@ public:
 
 private:
     [[nodiscard]] bool is_of_types(const QuotaEntity& other) const {
-        return std::ranges::all_of(entity_,
-                                   [&other](const auto& part) { return other.contains(part.first); });
+        return other.size() == entity_.size() &&
+               std::ranges::all_of(entity_, [&other](const auto& part) {
+                   const auto same = other.find(part.first);
+                   return same != other.end() && (!part.second || same->second == part.second);
+               });
     }
     static Task<Status> describe_credentials(Session session, std::vector<std::string> names) {
         client::Users users(session.client);
@@ -145,14 +148,15 @@ public:
             CO_TRY_STATUS(co_await all.change(entity, quotas, session.deadline()));
         }
         client::Users users(session.client);
-        const std::string name = entity.begin()->second.value_or("");
+        const auto named = entity.contains("user") ? entity.find("user") : entity.begin();
+        const std::string name = named->second.value_or("");
         for (const Credential& one : credentials) {
             auto changing = one.password ? users.set({name, one.mechanism, one.iterations},
                                                      *one.password, session.deadline())
                                          : users.remove(name, one.mechanism, session.deadline());
             CO_TRY_STATUS(co_await std::move(changing));
         }
-        const auto* const type = std::ranges::find(kTypes, entity.begin()->first, &EntityType::type);
+        const auto* const type = std::ranges::find(kTypes, named->first, &EntityType::type);
         const std::string_view plural = type->plural;
         print(name.empty() ? fmt::format("Completed updating default config for {} in the cluster.\n",
                                          plural)
@@ -174,14 +178,14 @@ Result<std::optional<QuotaEntities>> take_quota_entities(Arguments& arguments) {
     }
     Arguments rest = arguments;
     TRY(const auto types, rest.options("--entity-type"));
-    TRY(const auto names, rest.options("--entity-name"));
-    const bool has_default = rest.flag("--entity-default");
+    TRY(const auto names, rest.options_or_flags("--entity-name", "--entity-default"));
     for (size_t i = 0; i < types.size(); ++i) {
         const auto* const type = std::ranges::find(kTypes, types[i], &EntityType::plural);
         if (type == std::end(kTypes)) return std::nullopt;
-        whose.is_all = whose.is_all || (i >= names.size() && !has_default);
-        entity[type->type] = i < names.size() ? std::optional(names[i]) : std::nullopt;
+        whose.is_all = whose.is_all || i >= names.size();
+        entity[type->type] = i < names.size() ? names[i] : std::nullopt;
     }
+    if (names.size() > types.size()) return bad("each --entity-name needs its --entity-type");
     arguments = std::move(rest);
     if (entity.empty()) return std::nullopt;
     return whose;

@@ -57,7 +57,8 @@ Result<TopicToCreate> take_topic_to_create(Arguments& arguments, std::string nam
                         fmt::format("--config {}: must be key=value", config));
         }
         create.topic.configs.push_back(
-            {.name = config.substr(0, equals), .value = config.substr(equals + 1)});
+            {.name = std::string(without_blanks(config.substr(0, equals))),
+             .value = std::string(without_blanks(config.substr(equals + 1)))});
     }
     create.if_not_exists = arguments.flag("--if-not-exists");
     return create;

@@ -26,6 +26,19 @@ class KafkaNames(unittest.TestCase):
         done = run(os.path.join(self.folder.name, name), "--bootstrap-server", broker.address, *words, check=check)
         return done if not check else done.stdout.decode()
 
+    def test_names_and_defaults_belong_to_the_entity_types_in_their_order(self):
+        with Broker() as broker:
+            def configs(line):
+                return self.tool("kafka-configs", broker, *line.split())
+
+            configs("--alter --entity-type users --entity-default --entity-type clients --entity-name c "
+                    "--add-config consumer_byte_rate=1,consumer_byte_rate=2048")
+            self.assertEqual(configs("--describe --entity-type users --entity-type clients"),
+                             "Quota configs for the default user-principal, client-id 'c' are consumer_byte_rate=2048.0\n")
+            self.assertEqual(configs("--describe --entity-type users"), "")
+            configs("--alter --group unused --add-config consumer.session.timeout.ms=50000")
+            self.assertIn("group unused", configs("--describe --entity-type groups"))
+
     def test_topics(self):
         with Broker() as broker:
             def topics(*words, **options):
