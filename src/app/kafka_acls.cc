@@ -113,7 +113,8 @@ public:
     Task<Status> run(Session session) override {
         client::Acls acls(session.client);
         for (const auto& [resource, rules] : resources) {
-            if (asks && !is_sure(resource, rules)) continue;
+            CO_TRY(const bool goes, asks ? is_sure(resource, rules) : Result<bool>(true));
+            if (!goes) continue;
             std::vector<security::AclFilter> filters;
             for (const Acl& rule : rules) filters.push_back(filter_of(rule, false));
             if (filters.empty()) filters.push_back(filter_of(resource, true));
@@ -123,7 +124,7 @@ public:
     }
 
 private:
-    static bool is_sure(const Acl& resource, const std::vector<Acl>& rules) {
+    static Result<bool> is_sure(const Acl& resource, const std::vector<Acl>& rules) {
         const std::string pattern = kafka_pattern(resource);
         print(rules.empty()
                   ? fmt::format("Are you sure you want to delete all ACLs for resource filter `{}`? "
@@ -133,7 +134,8 @@ private:
                                 "`{}`? (y/n)\n",
                                 entries_of(rules), pattern));
         std::string answer;
-        std::getline(std::cin, answer);
+        if (!std::getline(std::cin, answer))
+            return bad("nobody answered: --force removes without asking");
         return answer == "y" || answer == "Y";
     }
 };
@@ -173,6 +175,13 @@ private:
     }
 };
 
+/// A rule for "User:bob " would apply to nobody.
+Result<std::vector<std::string>> take_names(Arguments& arguments, std::string_view option) {
+    TRY(auto names, arguments.options(option));
+    for (std::string& name : names) name = std::string(without_blanks(name));
+    return names;
+}
+
 Result<PatternType> take_pattern(Arguments& arguments) {
     TRY(const std::string word, arguments.option_or("--resource-pattern-type", "literal"));
     for (const PatternType type :
@@ -194,7 +203,7 @@ Result<std::vector<Acl>> take_resources(Arguments& arguments, PatternType patter
         {"--user-principal", ResourceType::user}};
     std::vector<Acl> resources;
     for (const auto& [flag, type] : kFlags) {
-        TRY(const auto names, arguments.options(flag));
+        TRY(const auto names, take_names(arguments, flag));
         for (const std::string& name : names) {
             Acl resource;
             resource.resource = type;
@@ -203,7 +212,9 @@ Result<std::vector<Acl>> take_resources(Arguments& arguments, PatternType patter
             resources.push_back(std::move(resource));
         }
     }
-    if (arguments.flag("--cluster") || idempotent) {
+    // Scripts often give its name, though there is only one.
+    const bool names_cluster = arguments.flag_or_option("--cluster").has_value();
+    if ((names_cluster || idempotent) && pattern != PatternType::prefixed) {
         Acl cluster;
         cluster.resource = ResourceType::cluster;
         cluster.name = security::kCluster;
@@ -215,8 +226,8 @@ Result<std::vector<Acl>> take_resources(Arguments& arguments, PatternType patter
 Result<Who> take_who(Arguments& arguments, security::Effect effect) {
     const std::string word = effect == security::Effect::allow ? "allow" : "deny";
     Who who{.effect = effect, .principals = {}, .hosts = {}};
-    TRY(who.principals, arguments.options("--" + word + "-principal"));
-    TRY(who.hosts, arguments.options("--" + word + "-host"));
+    TRY(who.principals, take_names(arguments, "--" + word + "-principal"));
+    TRY(who.hosts, take_names(arguments, "--" + word + "-host"));
     if (who.hosts.empty()) who.hosts.emplace_back(security::kEverything);
     for (const std::string& principal : who.principals) {
         if (security::split_principal(principal)) continue;
@@ -244,6 +255,18 @@ struct Roles {
         if (consumes && type == ResourceType::group) add({read});
         return {operations.begin(), operations.end()};
     }
+    /// Half a role would look granted and not work.
+    [[nodiscard]] Status check(const std::vector<Acl>& resources) const {
+        const auto has = [&resources](ResourceType type) {
+            return std::ranges::count(resources, type, &Acl::resource) > 0;
+        };
+        if (idempotent && !produces) return bad("--idempotent needs --producer");
+        if (produces && !has(ResourceType::topic)) return bad("--producer needs --topic");
+        if (consumes && !(has(ResourceType::topic) && has(ResourceType::group))) {
+            return bad("--consumer needs --topic and --group");
+        }
+        return {};
+    }
 };
 
 Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& arguments,
@@ -268,9 +291,13 @@ Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& argu
         return bad("at least one resource must be given: --topic, --group, --cluster, "
                    "--transactional-id, --delegation-token or --user-principal");
     }
+    TRY_STATUS(roles.check(resources));
+    const bool by_role = roles.produces || roles.consumes;
+    if (by_role && !(words.empty() && whom.back().principals.empty())) {
+        return bad("--producer and --consumer go with neither --operation nor --deny-principal");
+    }
     std::vector<std::pair<Acl, std::vector<Acl>>> rules;
     for (const Acl& resource : resources) {
-        const bool by_role = roles.produces || roles.consumes;
         const auto what = by_role ? roles.operations_on(resource.resource) : operations;
         if (what.empty()) continue;
         for (const Operation operation : what) {
@@ -291,7 +318,7 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
     if (action == "--list") {
         auto list = std::make_unique<List>();
         TRY(list->resources, take_resources(arguments, pattern, false));
-        TRY(list->principals, arguments.options("--principal"));
+        TRY(list->principals, take_names(arguments, "--principal"));
         return list;
     }
     const bool is_sure = arguments.flag("--force");

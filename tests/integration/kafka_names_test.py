@@ -39,6 +39,19 @@ class KafkaNames(unittest.TestCase):
             configs("--alter --group unused --add-config consumer.session.timeout.ms=50000")
             self.assertIn("group unused", configs("--describe --entity-type groups"))
 
+    def test_acls_are_what_was_meant_or_refused(self):
+        with Broker("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                    "super.users=User:ANONYMOUS") as broker:
+            self.tool("kafka-acls", broker, "--add", "--deny-principal", "User:bob ", "--topic", " t", "--cluster", "kafka-cluster")
+            rules = self.tool("kafka-acls", broker, "--list")
+            self.assertRegex(rules, r"name=t, .*\n.*principal=User:bob,")
+            for line in ["--add --allow-principal User:x --topic q --producer --operation Read",
+                         "--add --allow-principal User:x --cluster --resource-pattern-type prefixed",
+                         "--add --allow-principal User:x --consumer --topic q",
+                         "--add --deny-principal User:x --producer --topic q", "--remove --topic t"]:
+                self.assertNotEqual(self.tool("kafka-acls", broker, *line.split(), check=False).returncode, 0, line)
+            self.assertEqual(self.tool("kafka-acls", broker, "--list"), rules)
+
     def test_topics(self):
         with Broker() as broker:
             def topics(*words, **options):
