@@ -81,7 +81,8 @@ Task<Result<GroupView>> view_group(client::Client& client, std::string group, In
     std::ranges::sort(view.group.members, {}, [](const auto& member) {
         return std::pair(-static_cast<int64_t>(member.assigned.size()), member.id);
     });
-    CO_TRY(const GroupOffsets committed, co_await groups.committed(group, deadline));
+    CO_TRY(const GroupOffsets committed,
+           co_await groups.committed(group, deadline, &view.committed_epochs));
     std::set<TopicPartition> partitions;
     for (const auto& [partition, offset] : committed) partitions.insert(partition);
     for (const auto& member : view.group.members) {

@@ -27,6 +27,7 @@ struct GroupView {
     client::DescribedGroup group;
     /// By member, those with most partitions first, then what was committed and nobody reads.
     std::vector<GroupRow> rows;
+    std::map<TopicPartition, int32_t> committed_epochs;
 };
 Task<Result<GroupView>> view_group(client::Client& client, std::string group, Instant deadline);
 

@@ -83,6 +83,10 @@ public:
     std::optional<std::string> types;
 
     Task<Status> run(Session session) override {
+        CO_TRY_STATUS(check("--state", states,
+                            "Stable, Empty, PreparingRebalance, CompletingRebalance, Assigning, "
+                            "Reconciling, Dead"));
+        CO_TRY_STATUS(check("--type", types, "Classic, Consumer"));
         CO_TRY(const auto listed, co_await consumer_groups(session));
         std::vector<Line> lines{{"GROUP"}};
         if (types) lines.front().emplace_back("TYPE");
@@ -112,6 +116,16 @@ private:
         if (!filter || filter->empty()) return true;
         const std::vector<std::string> words = split_list(lower(*filter));
         return std::ranges::find(words, lower(word)) != words.end();
+    }
+    static Status check(std::string_view option,
+                        const std::optional<std::string>& filter,
+                        const std::string& known) {
+        for (const std::string& word : split_list(filter.value_or(""))) {
+            if (lets_in(known, word)) continue;
+            return fail(ErrorCode::invalid_argument,
+                        fmt::format("{} {}: must be one of {}", option, word, known));
+        }
+        return {};
     }
     static void print_lines(const std::vector<Line>& lines) {
         std::vector<size_t> widths;
@@ -160,7 +174,7 @@ public:
     }
 
 private:
-    static std::string offsets_of(const GroupView& view) {
+    [[nodiscard]] std::string offsets_of(const GroupView& view) const {
         std::vector<Line> lines{{"GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET",
                                  "LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"}};
         for (const GroupRow& row : view.rows) {
@@ -169,9 +183,20 @@ private:
                              std::to_string(row.partition->partition.value()),
                              text_of(row.committed), text_of(row.log_end), text_of(row.lag()),
                              text_of(row.member_id), text_of(row.host), text_of(row.client_id)});
+            if (!verbose) continue;
+            const auto epoch = view.committed_epochs.find(*row.partition);
+            const bool is_known = epoch != view.committed_epochs.end();
+            lines.back().insert(lines.back().begin() + 3,
+                                text_of(is_known ? std::to_string(epoch->second) : ""));
         }
         if (lines.size() == 1) return {};
-        return table(lines, {kLeastName, kLeastName, 10, 15, 15, 15, kLeastName, kLeastName, 0});
+        std::vector<size_t> widths{kLeastName, kLeastName, 10,         15, 15,
+                                   15,         kLeastName, kLeastName, 0};
+        if (verbose) {
+            lines.front().insert(lines.front().begin() + 3, "LEADER-EPOCH");
+            widths.insert(widths.begin() + 3, 15);
+        }
+        return table(lines, std::move(widths));
     }
 
     /// "orders:0,1;payments:2"

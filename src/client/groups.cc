@@ -168,7 +168,9 @@ Task<Result<DescribedGroup>> Groups::describe_classic(std::string group, Instant
     co_return described;
 }
 
-Task<Result<GroupOffsets>> Groups::committed(std::string group, Instant deadline) {
+Task<Result<GroupOffsets>> Groups::committed(std::string group,
+                                             Instant deadline,
+                                             std::map<TopicPartition, int32_t>* epochs) {
     CO_TRY(const Coordinator coordinator,
            co_await client_.coordinator(Coordinated::group, group, deadline));
     protocol::OffsetFetchRequest request;
@@ -184,8 +186,10 @@ Task<Result<GroupOffsets>> Groups::committed(std::string group, Instant deadline
             for (const auto& partition : topic.partitions) {
                 TRY_STATUS(refused(group, partition.error_code));
                 if (partition.committed_offset < 0) continue;
-                offsets[{topic.name, PartitionIndex{partition.partition_index}}] =
-                    Offset{partition.committed_offset};
+                const TopicPartition where{topic.name, PartitionIndex{partition.partition_index}};
+                offsets[where] = Offset{partition.committed_offset};
+                if (epochs == nullptr || partition.committed_leader_epoch < 0) continue;
+                (*epochs)[where] = partition.committed_leader_epoch;
             }
         }
         return {};

@@ -66,8 +66,11 @@ public:
     Task<Result<std::vector<ListedGroup>>> list(Instant deadline);
     /// group_id_not_found when there is none.
     Task<Result<DescribedGroup>> describe(std::string group, Instant deadline);
-    /// What the group has committed; empty for a group that is not there.
-    Task<Result<GroupOffsets>> committed(std::string group, Instant deadline);
+    /// What the group has committed; empty for a group that is not there. `epochs` gets the leader epochs that
+    /// were committed with the offsets.
+    Task<Result<GroupOffsets>> committed(std::string group,
+                                         Instant deadline,
+                                         std::map<TopicPartition, int32_t>* epochs = nullptr);
     Task<Status> commit(std::string group,
                         GroupOffsets offsets,
                         Instant deadline,

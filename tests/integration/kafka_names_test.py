@@ -52,6 +52,17 @@ class KafkaNames(unittest.TestCase):
                 self.assertNotEqual(self.tool("kafka-acls", broker, *line.split(), check=False).returncode, 0, line)
             self.assertEqual(self.tool("kafka-acls", broker, "--list"), rules)
 
+    def test_verbose_offsets_have_the_leader_epoch_and_a_mistyped_state_is_refused(self):
+        with Broker(*SETTINGS) as broker:
+            def groups(line, **options):
+                return self.tool("kafka-consumer-groups", broker, *line.split(), **options)
+
+            cli(broker, "topic", "create", "t")
+            groups("--reset-offsets --group g --topic t --to-offset +0 --execute")
+            heads, row = map(str.split, groups("--describe --group g --verbose").strip().splitlines())
+            self.assertEqual((heads[3:5], row[3:5]), (["LEADER-EPOCH", "CURRENT-OFFSET"], ["-", "0"]))
+            self.assertIn(b"must be one of Stable", groups("--list --state stabel", check=False).stderr)
+
     def test_topics(self):
         with Broker() as broker:
             def topics(*words, **options):
