@@ -64,7 +64,10 @@ Result<QuotaEntity> entity_of(const AlterClientQuotasRequest::EntryData& entry) 
             "ClientId");
     }
     // Kafka asks a name server too; connections are counted by address, so that a name would limit nobody.
-    if (address->second && !parse_ip_address(*address->second)) {
+    // One that was set there can still be removed.
+    const bool sets =
+        std::ranges::any_of(entry.ops, [](const auto& change) { return !change.remove; });
+    if (sets && address->second && !parse_ip_address(*address->second)) {
         return bad(fmt::format("{} is not a valid IP address.", *address->second));
     }
     return entity;

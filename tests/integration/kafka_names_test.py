@@ -36,6 +36,7 @@ class KafkaNames(unittest.TestCase):
             self.assertEqual(configs("--describe --entity-type users --entity-type clients"),
                              "Quota configs for the default user-principal, client-id 'c' are consumer_byte_rate=2048.0\n")
             self.assertEqual(configs("--describe --entity-type users"), "")
+            configs("--alter --ip a-name-that-kafka-took --delete-config connection_creation_rate")
             configs("--alter --group unused --add-config consumer.session.timeout.ms=50000")
             self.assertIn("group unused", configs("--describe --entity-type groups"))
 
