@@ -52,9 +52,7 @@ Task<Answer> serve_within_quota(Context context,
     context.count_time_in(timer);
     auto answering = timer.run(context.runtime(), api.serve(context, std::move(body)));
     Answer answer = co_await std::move(answering);
-    const bool authenticates = api.key == protocol::ApiKey::sasl_handshake ||
-                               api.key == protocol::ApiKey::sasl_authenticate;
-    if (timer.is_exempt() || authenticates) co_return answer;
+    if (timer.is_exempt() || !api.is_charged) co_return answer;
     const double percent_seconds = 100 * std::chrono::duration<double>(timer.spent()).count();
     auto charging = charge(context, QuotaType::request_time, std::move(share), percent_seconds);
     const Duration pause = co_await std::move(charging);

@@ -46,6 +46,11 @@ constexpr ApiHandler row(int16_t min_version,
             flow,             needs,       handle<Request, Handler>};
 }
 
+constexpr ApiHandler free_of_quota(ApiHandler api) {
+    api.is_charged = false;
+    return api;
+}
+
 // clang-format off
 constexpr ApiHandler kRows[] = {
     {ApiKey::produce, 3, 13, 0, pipelined, {write, topic}, serve_produce},
@@ -62,7 +67,7 @@ constexpr ApiHandler kRows[] = {
     row<handle_sync_group>(0, 5, pipelined, {read, group}),
     row<handle_describe_groups>(0, 6, pipelined, {describe, group}),
     row<handle_list_groups>(0, 5, pipelined, {describe, group}),
-    row<handle_sasl_handshake>(0, 1, alone, kNoPermission),
+    free_of_quota(row<handle_sasl_handshake>(0, 1, alone, kNoPermission)),
     {ApiKey::api_versions, 0, 5, 0, pipelined, kNoPermission, serve_api_versions},
     row<handle_create_topics>(2, 7, alone, {create, topic}),
     row<handle_delete_topics>(1, 6, alone, {remove, topic}),
@@ -81,7 +86,7 @@ constexpr ApiHandler kRows[] = {
     row<handle_alter_configs>(0, 2, alone, {alter_configs, any}),
     row<handle_alter_replica_log_dirs>(1, 2, alone, {alter, cluster}),
     row<handle_describe_log_dirs>(1, 5, pipelined, {describe, cluster}),
-    {ApiKey::sasl_authenticate, 0, 2, 0, alone, kNoPermission, serve_sasl_authenticate},
+    free_of_quota({ApiKey::sasl_authenticate, 0, 2, 0, alone, kNoPermission, serve_sasl_authenticate}),
     row<handle_create_partitions>(0, 3, alone, {alter, topic}),
     row<handle_create_delegation_token>(1, 3, alone, kNoPermission),
     row<handle_renew_delegation_token>(1, 2, alone, kNoPermission),
@@ -183,7 +188,8 @@ constexpr ApiHandler kControllerRows[] = {
 
 const ApiHandler& raw_token_handler() {
     static constexpr ApiHandler kToken = {
-        ApiKey::sasl_authenticate, 0, 0, 0, alone, kNoPermission, serve_raw_token};
+        ApiKey::sasl_authenticate, 0, 0, 0, alone, kNoPermission, serve_raw_token,
+        /*is_charged=*/false};
     return kToken;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tables of everything this node answers: one row per API. Adding an API touches three files:
+// The tables of everything this node answers: one row per API. Adding an API that a broker answers touches
 // its schema (src/protocol/schema), its handler (handlers/*.cc) and a row in api_table.cc.
 // Who may call it (`needs`), and, by its schema, on which listeners, is part of the row.
 // ApiVersions is made from these rows, so that only what works is advertised; the one exception is
@@ -27,6 +27,8 @@ struct ApiHandler {
     /// What a caller needs for all of it; with resources of its own, for each of them.
     security::Permission needs;
     Task<Answer> (*serve)(Context context, Buffer body);
+    /// Its time counts against the request quota, unless its handler finds that another broker asks.
+    bool is_charged = true;
 };
 
 /// On the listeners of clients, in the order of the keys.
