@@ -23,7 +23,7 @@ class KafkaNames(unittest.TestCase):
             os.symlink(os.path.abspath(OTTLA), os.path.join(cls.folder.name, name))
 
     def tool(self, name, broker, *words, check=True):
-        done = run(os.path.join(self.folder.name, name), "--bootstrap-server", broker.address, *words, check=check)
+        done = run(os.path.join(self.folder.name, name), "--bootstrap-server", broker.address, *words, stdin=b"", check=check)
         return done if not check else done.stdout.decode()
 
     def test_names_and_defaults_belong_to_the_entity_types_in_their_order(self):

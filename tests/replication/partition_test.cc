@@ -111,6 +111,7 @@ TEST_F(PartitionTest, ASequenceOfAnAbortedTransactionIsNoDuplicateInTheNextOne) 
         options.base_sequence = sequence;
         options.transactional = true;
         AppendAsk ask;
+        ask.must_be_admitted = false;
         ask.records = storage::test::make_batch(bench.codecs, value, options);
         const auto appended = partition->append_as_leader(ask, WallTime{1000}, bench.codecs);
         return appended ? ErrorCode::none : appended.error().error.code;
