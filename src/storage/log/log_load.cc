@@ -23,6 +23,16 @@
 namespace ottla::storage {
 namespace {
 
+/// At the end of a segment there may be zeros or rubbish instead. Two of offset, length and magic must be plausible.
+bool looks_like_head(const BatchView& head, Offset start) {
+    constexpr int32_t kLongest = 1 << 24;
+    const auto length = load_be<int32_t>(head.bytes().data() + batch_layout::kLength);
+    const bool has_magic = head.bytes()[batch_layout::kMagic] == std::byte{kBatchMagic};
+    return int{head.base_offset() == start} + int{length > 0 && length < kLongest} +
+               int{has_magic} >=
+           2;
+}
+
 constexpr uint64_t kMostEpochs = 16ULL * 1024 * 1024;
 
 /// `in_doubt`: the checkpoint file may be older than a truncation here, and describe what was cut. It says
@@ -51,13 +61,15 @@ public:
         if (!first_epoch) first_epoch = own;
         began_last = younger || outdated;
     }
-    /// Of a damaged batch at `start`, in front of `next`: where nobody else knows it and it can be, what its
+    /// Of a damaged batch at `start`, in front of `next`, if any: where nobody else knows it and it can be, what its
     /// head says is as good as that of a sound one, which no CRC covers either.
-    void visit_damaged(const BatchView& head, Offset start, const BatchView& next) {
+    void visit_damaged(const BatchView& head, Offset start, const Buffer& next) {
         const LeaderEpoch own = head.leader_epoch();
         const auto latest = epochs_.latest();
         const bool younger = own >= LeaderEpoch{0} && (!latest || latest->epoch < own);
-        if (younger && own <= next.leader_epoch()) epochs_.assign(own, start);
+        const bool fits = next.empty() ? looks_like_head(head, start)
+                                       : own <= BatchView(next.span()).leader_epoch();
+        if (younger && fits) epochs_.assign(own, start);
     }
     /// No log does that: one of them is not what was written, and no CRC covers it.
     bool went_back = false;
@@ -228,13 +240,13 @@ private:
         for (;;) {
             const Offset offset = walk.offset();
             CO_TRY(const Buffer bytes, co_await walk.next());
-            if (bytes.empty()) break;
-            if (walk.position() > behind) {
+            if (bytes.empty() ? segment->size() > behind : walk.position() > behind) {
                 CO_TRY(const Buffer head, co_await segment->read(behind, kBatchHeaderBytes));
                 if (head.size() == kBatchHeaderBytes) {
-                    epochs.visit_damaged(BatchView(head.span()), offset, BatchView(bytes.span()));
+                    epochs.visit_damaged(BatchView(head.span()), offset, bytes);
                 }
             }
+            if (bytes.empty()) break;
             behind = walk.position() + bytes.size();
             BatchCursor cursor(bytes.span());
             while (cursor.next() == BatchStep::batch) {
