@@ -16,12 +16,13 @@ struct Place {
     LogDirectory* directory = nullptr;
     Uuid topic_id;
     uint64_t moves = 0;
+    bool is_current = false;  ///< the count is of its directory's generation
 };
 
 Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
     return {ErrorCode::corrupt,
             fmt::format("{} is in {} and in {}, and nothing says which of them is the log: a move "
-                        "between them was cut off; delete the folder in the one that failed",
+                        "between them was cut off; keep the newer folder, move the other away",
                         log_directory_name(name), one.directory->path(), other.directory->path())};
 }
 
@@ -38,15 +39,18 @@ Task<Status> resolve_interrupted_moves(FileSystem& files, std::vector<LogDirecto
         if (all.size() < 2) continue;
         for (Place& place : all) {
             const std::string folder = join_path(place.directory->path(), log_directory_name(name));
-            CO_TRY(place.moves,
-                   co_await count_moves(files, folder, place.directory->served().generation_id));
+            CO_TRY(const MoveCount count, co_await count_moves(files, folder));
+            place.moves = count.moves;
+            place.is_current = count.generation_id == place.directory->served().generation_id;
         }
         for (size_t i = 1; i < all.size(); ++i) {
             // Of another topic of that name: whoever knows the topics knows which one goes.
             if (all[i].topic_id != all[0].topic_id) continue;
-            if (all[i].moves == all[0].moves)
-                co_return std::unexpected(two_of(name, all[0], all[i]));
             if (all[i].moves > all[0].moves) std::swap(all[0], all[i]);
+            // A count of another generation proves nothing, but may be right: damaged sums begin a generation too.
+            if (all[i].moves == all[0].moves || !all[0].is_current) {
+                co_return std::unexpected(two_of(name, all[0], all[i]));
+            }
             // What brought them there is needed no more: the journals would miss the folder that goes.
             for (const Place& place : {all[0], all[i]}) {
                 CO_TRY_STATUS(co_await place.directory->finish_recovery());

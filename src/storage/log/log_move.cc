@@ -296,10 +296,9 @@ Task<Status> LogMove::finish_copy() {
     const bool durable = co_await own.home.becomes_durable(journal.newest_group());
     if (!durable) co_return std::unexpected(not_yet());
     // Behind the move before it, if this process or the one before made that.
-    CO_TRY(const uint64_t before, co_await count_moves(from().home.files(), from().identity.path,
-                                                       from().home.generation_id()));
+    CO_TRY(const MoveCount before, co_await count_moves(from().home.files(), from().identity.path));
     CO_TRY_STATUS(co_await own.lane.take());
-    const Status done = co_await finish_files(before + 1);
+    const Status done = co_await finish_files(before.moves + 1);
     own.lane.give_back();
     if (done) co_return done;
     co_return target_failed(done.error());

@@ -60,13 +60,11 @@ Result<MoveCount> parse_move_count(std::string_view text) {
     return second ? second : first;
 }
 
-Task<Result<uint64_t>> count_moves(FileSystem& files, std::string folder, Uuid generation_id) {
+Task<Result<MoveCount>> count_moves(FileSystem& files, std::string folder) {
     const auto text = co_await read_file(files, join_path(folder, kMovedFile), kMostMark);
-    if (!text && text.error().code == ErrorCode::not_found) co_return uint64_t{0};
+    if (!text && text.error().code == ErrorCode::not_found) co_return MoveCount{};
     if (!text) co_return std::unexpected(text.error());
-    const auto mark = parse_move_count(text->text());
-    if (!mark || mark->generation_id != generation_id) co_return uint64_t{0};
-    co_return mark->moves;
+    co_return parse_move_count(text->text()).value_or(MoveCount{});
 }
 
 }  // namespace ottla::storage

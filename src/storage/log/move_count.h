@@ -3,7 +3,7 @@
 // storage/directory/interrupted_moves.h.
 //
 //   1
-//   generation <uuid>  the directory's generation: counts only in the one it was written in (directory_sums.h)
+//   generation <uuid>  the directory's generation: wins only in the one it was written in (directory_sums.h)
 //   moves <n>
 //   crc <8 hex digits> CRC-32C of all lines above
 //
@@ -29,7 +29,7 @@ struct MoveCount {
 };
 /// From whichever of the two is sound. `malformed` says what is wrong with the first.
 Result<MoveCount> parse_move_count(std::string_view text);
-/// How often the log in this folder has moved, as far as that counts in that directory generation; else 0.
-Task<Result<uint64_t>> count_moves(FileSystem& files, std::string folder, Uuid generation_id);
+/// How often the log in this folder has moved; 0 without a readable mark.
+Task<Result<MoveCount>> count_moves(FileSystem& files, std::string folder);
 
 }  // namespace ottla::storage

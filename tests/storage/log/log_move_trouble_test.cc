@@ -311,21 +311,17 @@ TEST(LogMove, TheMarkOfAMovedLogIsReadBackWhateverBitOfItFlips) {
     }
 }
 
-TEST(LogMove, AMarkOfAnotherGenerationOrNoneDoesNotCount) {
+TEST(LogMove, AMarkHasItsGenerationAndNoneCountsAsZero) {
     MoveBench bench;
     bench.start();
     Uuid generation_id;
     generation_id.bytes.fill(3);
     FileSystem& files = bench.ports().files;
-    const auto count = [&](const Uuid& in) {
-        const auto moves = bench.bench.run(count_moves(files, "/data", in));
-        return moves.value_or(99);
-    };
-    EXPECT_EQ(count(generation_id), 0U) << "there is none";
+    const auto count = [&] { return bench.bench.run(count_moves(files, "/data")).value(); };
+    EXPECT_EQ(count(), MoveCount{}) << "there is none";
     const Buffer text = Buffer::copy_of(move_count_text(generation_id, 12));
     ASSERT_TRUE(bench.bench.run(write_file(files, "/data/.ottla-moved", text)));
-    EXPECT_EQ(count(generation_id), 12U);
-    EXPECT_EQ(count(Uuid{}), 0U);
+    EXPECT_EQ(count(), (MoveCount{generation_id, 12}));
 }
 
 }  // namespace
