@@ -131,8 +131,8 @@ private:
             }
             case ConfigOf::group: {
                 // Brokers before Kafka 4.1 cannot tell of groups that have configs only.
-                if (auto configured = co_await configured_names(session, ConfigOf::group))
-                    names = *std::move(configured);
+                auto configured = co_await configured_names(session, ConfigOf::group);
+                if (configured) names = *std::move(configured);
                 client::Groups groups(session.client);
                 CO_TRY(const auto listed, co_await groups.list(session.deadline()));
                 for (const auto& group : listed) names.push_back(group.id);
