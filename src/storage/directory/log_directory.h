@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+// The entrance of storage/directory: start, recovery and clean stop of a log directory.
+//
 // LogDirectory: one entry of log.dirs as the process sees it, owned by shard 0. It holds `.lock`,
 // knows meta.properties, replays what the journals hold that the segments lack, and writes the
 // checkpoint files.

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+// The entrance of storage/journal: the write path, one group commit for all logs of a shard.
+//
 // Journal: the write path of one shard in one log directory (DESIGN 7.2). Entries are placed in
 // chunk memory at once; a group is what gathered since the last write. One group at a time is on
 // its way: one direct write of whole blocks, one sync; what arrives meanwhile is the next group.

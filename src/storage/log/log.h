@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+// The entrance of storage/log: a log that is served, and the directory of a shard that serves it.
+//
 // Log: one partition's records on one shard. Synchronous over memory: an append copies the
 // validated batch once into the shard's journal chunk, assigns offsets and leader epoch there and
 // returns; the journal makes it durable, the flusher fills the segment files behind it

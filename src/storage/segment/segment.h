@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+// The entrance of storage/segment: the files of one log and their checksums.
+//
 // Segment: one `%020d.log` file and its indexes (offsets, times, aborted transactions). It owns the open
 // file and the index entries of what is appended; who may write it when is up to the caller (the log's
 // lane, or the metadata log).

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+// The entrance of storage/upkeep: what works on closed segments: cleaner, retention, scrubber.
+//
 // UpkeepWorkers: the workers behind the scenes of one directory of a shard, which starts them and tells them its
 // news through Upkeep.
 #pragma once
