@@ -219,6 +219,9 @@ Task<Status> Segment::write_direct(std::shared_ptr<File> direct, uint64_t positi
 Task<Status> Segment::truncate_file(uint64_t size) {
     CO_TRY(const std::shared_ptr<File> target, co_await file(true));
     file_.note_dirty();
+    // An earlier process has trimmed it, but its sync may have failed: the same size again would not be written.
+    const bool looks_trimmed = has_tail_ && reserved_ == 0 && target->opened_size() == size;
+    if (looks_trimmed) CO_TRY_STATUS(co_await resize_anew(*target, size));
     const auto done = co_await target->truncate(size);
     file_.note_dirty();
     if (!done) co_return std::unexpected(done.error());
