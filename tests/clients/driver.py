@@ -70,6 +70,8 @@ def create_topic(nodes, topic):
 
 
 class Scenario:
+    PROMISE = "each number is stored once, in order"
+
     def __init__(self, nodes, program, groups):
         self.nodes, self.program, self.groups = nodes, [str(word) for word in program], groups
         self.outputs = [group for group in groups if not group.startswith("read-")]
@@ -254,11 +256,11 @@ class Scenario:
                 self.wait_progress()
             if len(checks.failed) > failed:
                 return
-        with checks.check(f"{label}: the clients end; each number is stored once, in order"):
+        with checks.check(f"{label}: the clients end; {self.PROMISE}"):
             self.finish()
             self.wait_committed(self.sent // PARTITIONS)
             stored = self.read(TOPIC)
-            history.check_numbers(stored, self.sent, PARTITIONS)
+            self.check_stored(stored)
         if len(checks.failed) > failed:
             return
         for group in self.groups:
@@ -266,6 +268,9 @@ class Scenario:
                 suite.equal(self.ends(), self.committed(group), "committed offsets")
                 self.history.check_deliveries(group, stored)
                 self.check_result(group)
+
+    def check_stored(self, stored):
+        history.check_numbers(stored, self.sent, PARTITIONS)
 
     def check_result(self, group):
         # A client may fall back to the classic protocol without a word.
@@ -295,10 +300,10 @@ def brokers(topology):
 
 
 @contextlib.contextmanager
-def scenario_on(topology, program, groups, checks):
+def scenario_on(topology, program, groups, checks, kind=Scenario):
     """After a failure the logs of clients and brokers are kept."""
     with brokers(topology) as nodes:
-        scenario, failed, has_failed = Scenario(nodes, program, groups), len(checks.failed), True
+        scenario, failed, has_failed = kind(nodes, program, groups), len(checks.failed), True
         try:
             yield scenario
             has_failed = len(checks.failed) > failed
@@ -314,10 +319,10 @@ def topologies():
     return sys.argv[1:] or known
 
 
-def main(program, groups):
+def main(program, groups, kind=Scenario):
     """Returns the exit code."""
     checks = suite.Checks()
     for topology in topologies():
-        with scenario_on(topology, program, groups, checks) as scenario:
+        with scenario_on(topology, program, groups, checks, kind) as scenario:
             scenario.run(checks, topology)
     return checks.summary()

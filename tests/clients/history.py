@@ -20,6 +20,13 @@ def check_numbers(records, sent, partitions):
         check_sequence(range(partition, sent, partitions), values, f"partition {partition}")
 
 
+def check_none_lost(records, sent, partitions):
+    """Each number below `sent` in its partition, and nothing else; in any order and any number of times."""
+    wanted = {(number % partitions, str(number)) for number in range(sent)}
+    found = {(record.partition, record.value) for record in records}
+    assert wanted == found, f"lost: {sorted(wanted - found)[:10]}, never sent: {sorted(found - wanted)[:10]}"
+
+
 def check_counts(records, sent):
     """Values are `KEY COUNT`: each key counts from 1 to its total without a gap or a repeat."""
     rows = [record.value.split() for record in records]

@@ -2,7 +2,7 @@
 """The checks of the client scenario find what they are meant to find."""
 import unittest
 
-from history import History, Record, check_counts, check_numbers
+from history import History, Record, check_counts, check_none_lost, check_numbers
 
 
 def records(*values):
@@ -14,6 +14,11 @@ class Checks(unittest.TestCase):
         check_numbers(records(0, 1, 2), 3, 1)
         for values in ((0, 1), (0, 1, 2, 2), (0, 2, 1), (0, "aborted", 1, 2)):
             self.assertRaises(AssertionError, check_numbers, records(*values), 3, 1)
+
+    def test_lost_and_foreign_records_are_found_among_doubled_ones(self):
+        check_none_lost(records(0, 1, 0, 2), 3, 1)
+        for values in ((0, 1, 1), (0, 1, 2, 3)):
+            self.assertRaises(AssertionError, check_none_lost, records(*values), 3, 1)
 
     def test_wrong_counts_are_found(self):
         check_counts(records("0 1", "1 1"), 2)

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Builds the program in a client's folder into build/clients/, and returns the command that starts it."""
+"""Builds a client's program into build/clients/, or finds it installed, and returns the command that starts it."""
+import json
+import os
 import pathlib
+import shlex
 import shutil
 import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# The exit code of a suite that lacks a program. `./dev` does not count it as passed.
+NOT_RUN = 77
 
 
 def call(*words, cwd=None):
@@ -15,6 +20,20 @@ def call(*words, cwd=None):
 
 def install(*packages):
     call(ROOT / "dev", "install", *packages)
+
+
+def installed(name, home):
+    """A program that the user has installed: the command in the variable of its name, or the one on the PATH.
+
+    The command is started in another directory, so its paths must be absolute. Says so if there is none.
+    """
+    variable = name.upper().replace("-", "_")
+    if os.environ.get(variable):
+        return shlex.split(os.environ[variable])
+    if shutil.which(name):
+        return [name]
+    print(f"NOT RUN {name}: get it from {home}, and put it on the PATH or its start command in {variable}", flush=True)
+    return None
 
 
 def build_directory(folder):
@@ -33,11 +52,28 @@ def python(folder):
     return [build / "bin/python"]
 
 
-def go(folder):
+def need_go():
     if shutil.which("go") is None:
         sys.exit("this suite needs Go 1.21 or newer, which fetches the version that go.mod names: https://go.dev/dl")
+
+
+def go(folder):
+    need_go()
     program = build_directory(folder) / folder.name
     call("go", "build", "-o", program, ".", cwd=folder)
+    return [program]
+
+
+def go_module(folder, module, package):
+    """A program of a published module. `go install` refuses modules that replace some of their dependencies."""
+    need_go()
+    answer = json.loads(subprocess.run(["go", "mod", "download", "-json", module], stdout=subprocess.PIPE).stdout)
+    if "Error" in answer:
+        sys.exit(answer["Error"])
+    program = build_directory(folder) / folder.name
+    # Without optimization and debug information it is built much sooner.
+    call("env", "CGO_ENABLED=0", "GOGC=400", "go", "build", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w",
+         "-o", program, package, cwd=answer["Dir"])
     return [program]
 
 
