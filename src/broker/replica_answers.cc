@@ -74,9 +74,9 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     switch (static_cast<ErrorCode>(data.error_code)) {
         case ErrorCode::none: break;
         case ErrorCode::offset_out_of_range:
-            session_.rests(key);
+            // Whatever becomes of the search for its place, it is asked for again.
             strays_.push_back(key);
-            return;
+            return rest(key, longest);
         case ErrorCode::unknown_topic_id:
         case ErrorCode::not_leader_or_follower:
         case ErrorCode::fenced_leader_epoch:
@@ -212,10 +212,8 @@ Task<Status> ReplicaFetcher::find_places(std::vector<PartitionKey> strays) {
     for (const PartitionKey& key : strays) {
         replication::Partition* const partition = find(key);
         const auto start = starts.find(key);
-        if (partition == nullptr) continue;
-        if (start == starts.end()) {
-            rest(key, 1s);
-        } else if (start->second > partition->log().log_end()) {
+        if (partition == nullptr || start == starts.end()) continue;
+        if (start->second > partition->log().log_end()) {
             anew.push_back({key, partition->leadership().epoch, start->second, {}});
         } else {
             beyond.push_back(key);
@@ -227,9 +225,7 @@ Task<Status> ReplicaFetcher::find_places(std::vector<PartitionKey> strays) {
         for (const PartitionKey& key : beyond) {
             replication::Partition* const partition = find(key);
             const auto end = ends.find(key);
-            if (partition == nullptr) continue;
-            rest(key, 1s);  // It may be in range again by then.
-            if (end == ends.end()) continue;
+            if (partition == nullptr || end == ends.end()) continue;
             const replication::FollowerPosition own = partition->position();
             if (end->second >= own.from) continue;
             partings.push_back({key, own.current_epoch, {own.last_epoch, end->second}});
@@ -266,17 +262,12 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
     for (auto& topic : response.responses) {
         for (Data& data : topic.partitions) {
             const auto one = by_key.find({topic.topic_id, PartitionIndex{data.partition_index}});
-            if (one == by_key.end()) continue;
-            if (data.error_code != 0) {
-                rest(one->first, 1s);
-                continue;
-            }
+            if (one == by_key.end() || data.error_code != 0) continue;
             if (data.records) one->second->records = data.records->flatten();
             found.push_back(std::move(*one->second));
             by_key.erase(one);
         }
     }
-    for (const auto& [key, one] : by_key) rest(key, 1s);
     if (!found.empty()) shard_.runtime().spawn(begin_anew(std::move(found)));
     co_return Status();
 }

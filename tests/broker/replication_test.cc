@@ -195,6 +195,29 @@ TEST_F(Replication, AFollowerWhoseEndTheLeaderHasDeletedBeginsAnewAndJoins) {
     EXPECT_EQ(values(3), Values{"c"});
 }
 
+/// Simulation seed quorum 3600001426: it was never asked for again.
+TEST_F(Replication, AFollowerBeginsAnewWhereverItsConnectionBreaks) {
+    start_all();
+    create_topic();
+    run_for(100ms);
+    for (Duration delay{}; delay < 4ms && !HasFailure(); delay += 50us) {
+        auto raw = client(1);
+        process(3).kill();
+        elect(1, {1, 2});
+        run_for(100ms);
+        ASSERT_EQ(produce(*raw, "a"), 0);
+        protocol::DeleteRecordsRequest request;
+        request.timeout_ms = 100;
+        request.topics.push_back({"t", {{0, -1}}});
+        (void)ask(*raw, 2, request);
+        start(3);
+        run_for(delay);
+        world_.network().reset_connections();
+        run_for(3s);
+        EXPECT_EQ(isr(), kAll) << delay;
+    }
+}
+
 TEST_F(Replication, WhereConsumersReadFromFollowersTheseHearOfACommitAtOnce) {
     (void)settings_.set("replica.selector.class", "RackAwareReplicaSelector",
                         Settings::Source::file);
