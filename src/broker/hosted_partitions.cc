@@ -32,8 +32,8 @@ replication::Partition* HostedPartitions::opened(const PartitionKey& key, storag
     auto node = waiting_.extract(key);
     if (node.empty()) return nullptr;
     Role& role = node.mapped();
-    auto made = std::make_unique<replication::Partition>(runtime_, self_, log, role.config,
-                                                         surroundings_);
+    auto made =
+        std::make_unique<replication::Partition>(runtime_, self_, log, role.config, surroundings_);
     // The log may have been opened with older settings.
     made->configure(std::move(role.config));
     made->apply(role.leadership);
@@ -49,6 +49,13 @@ void HostedPartitions::cannot_open(const PartitionKey& key) {
     if (at == waiting_.end() || leaving_.contains(key)) return;
     at->second.failed = true;
     changed_.notify_all();
+}
+
+bool HostedPartitions::open_again(const PartitionKey& key) {
+    const auto at = waiting_.find(key);
+    if (at == waiting_.end() || leaving_.contains(key)) return false;
+    at->second.failed = false;
+    return true;
 }
 
 Task<> HostedPartitions::let_go(PartitionKey key) {

@@ -3,7 +3,7 @@
 //
 //   set_role  ->  opening  -- opened ------>  open      requests find it
 //                    |
-//                    +------- cannot_open ->  failed    requests get kafka_storage_error
+//                    +------- cannot_open ->  failed    requests get kafka_storage_error, until open_again
 //   remove    ->  out of sight at once; let_go returns when nobody is inside its log any more
 //
 // Roles change in memory, for all partitions of a change at once, and files follow behind
@@ -38,6 +38,8 @@ public:
     /// The log is there. Null if the partition was removed meanwhile: the log is to go.
     replication::Partition* opened(const PartitionKey& key, storage::Log& log);
     void cannot_open(const PartitionKey& key);
+    /// One that failed is opening again. False: it was removed meanwhile.
+    [[nodiscard]] bool open_again(const PartitionKey& key);
     /// Of a partition that was removed: nobody is inside its log any more, which may go.
     Task<> let_go(PartitionKey key);
     /// The shard stops: all of them are removed and let go.
@@ -46,7 +48,8 @@ public:
     /// Null unless its log is open.
     [[nodiscard]] replication::Partition* find(const PartitionKey& key) const;
     /// Those whose log is open.
-    [[nodiscard]] const std::map<PartitionKey, std::unique_ptr<replication::Partition>>& all() const {
+    [[nodiscard]] const std::map<PartitionKey, std::unique_ptr<replication::Partition>>& all()
+        const {
         return open_;
     }
     /// What its log has to be opened with; null if nothing has to be.

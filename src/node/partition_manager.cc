@@ -22,6 +22,8 @@ constexpr size_t kPartitionsInPiece = 4096;
 /// Batches of file work that wait for a disk; more make the metadata wait too.
 constexpr size_t kMostBatches = 1000;
 constexpr size_t kNamesInLine = 10;
+/// Between two attempts to open a log that lacks space.
+constexpr Duration kSpacePause = std::chrono::seconds(1);
 
 std::string some_of(const std::vector<std::string_view>& topics) {
     const auto shown = std::span(topics).first(std::min(topics.size(), kNamesInLine));
@@ -413,7 +415,7 @@ Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
 Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
     co_await change_roles_of(plan, image);
     FilesByShard later;
-    std::vector<Task<Status>> calls;
+    std::vector<Task<std::vector<FileWork>>> calls;
     for (auto& [owner, works] : plan.openings) {
         const auto waits = std::ranges::partition(
             works, [](const FileWork& work) { return !work.replaces.has_value(); });
@@ -422,14 +424,25 @@ Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
                                 std::make_move_iterator(waits.end()));
             works.erase(waits.begin(), waits.end());
         }
-        auto on_owner = [held = std::move(works)](broker::Shard& there) mutable {
-            return work_on_files(there, std::move(held));
-        };
-        calls.push_back(shards_[0]->on(owner, std::move(on_owner)));
+        calls.push_back(work_on(owner, std::move(works)));
     }
     auto all = when_all(shards_[0]->runtime(), std::move(calls));
-    (void)co_await std::move(all);
+    std::vector<std::vector<FileWork>> left = co_await std::move(all);
+    for (std::vector<FileWork>& lacking : left) {
+        for (FileWork& work : lacking) {
+            later[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
+        }
+    }
     work_behind(std::move(later));
+}
+
+Task<std::vector<FileWork>> PartitionManager::work_on(ShardIndex owner,
+                                                      std::vector<FileWork> works) {
+    auto on_owner = [held = std::move(works)](broker::Shard& there) mutable {
+        return work_on_files(there, std::move(held));
+    };
+    auto working = shards_[0]->on(owner, std::move(on_owner));
+    co_return co_await std::move(working);
 }
 
 void PartitionManager::work_behind(FilesByShard works) {
@@ -446,11 +459,11 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
                                       NameTurns::Ticket ticket) {
     const Gate::Pass inside = behind_.enter();
     while (!turns_.may_begin(ticket)) co_await turn_ended_.wait();
-    auto on_owner = [held = std::move(works)](broker::Shard& there) mutable {
-        return work_on_files(there, std::move(held));
-    };
-    auto working = shards_[0]->on(owner, std::move(on_owner));
-    (void)co_await std::move(working);
+    works = co_await work_on(owner, std::move(works));
+    while (!works.empty() && !is_closing_) {
+        (void)co_await shards_[0]->runtime().sleep_for(kSpacePause);
+        works = co_await work_on(owner, std::move(works));
+    }
     turns_.leave(ticket);
     turn_ended_.notify_all();
 }
@@ -487,6 +500,7 @@ void PartitionManager::plan_unclaimed(FileWork::Kind kind,
 
 /// A clean stop writes checkpoints and indexes of open logs only, so a node that stops before it has joined opens them.
 Task<> PartitionManager::close() {
+    is_closing_ = true;
     if (image_ == nullptr) {
         FilesByShard works;
         for (const auto& [name, log] : unclaimed_) {

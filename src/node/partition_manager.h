@@ -14,7 +14,7 @@
 //
 // A log on the disk that the image does not know is left alone and named in the log, unless the metadata
 // tells that its topic was deleted or its replica moved away, or its name is needed. A partition whose log cannot be opened is logged
-// and answers kafka_storage_error.
+// and answers kafka_storage_error; if it only lacks space, it is tried again every second.
 #pragma once
 
 #include <map>
@@ -108,6 +108,8 @@ private:
     /// Each batch once its names are free.
     void work_behind(FilesByShard works);
     Task<> work_in_turn(ShardIndex owner, std::vector<FileWork> works, NameTurns::Ticket ticket);
+    /// Returns those that lack space.
+    Task<std::vector<FileWork>> work_on(ShardIndex owner, std::vector<FileWork> works);
     Task<> publish(metadata::ImagePtr image);
     /// How far groups had read them is of no meaning any more.
     Task<> forget_topics(std::set<std::string> names);
@@ -127,6 +129,7 @@ private:
     std::vector<storage::FoundCopy> copies_;
     std::vector<broker::AssignedLog> misplaced_;
     NameTurns turns_;
+    bool is_closing_ = false;
     Event turn_ended_;
     Gate behind_;
 };

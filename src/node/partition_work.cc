@@ -21,14 +21,6 @@ void say(broker::Shard& shard,
                                                    name.partition.value(), what, why.detail));
 }
 
-void cannot_open(broker::Shard& shard,
-                 const broker::PartitionKey& key,
-                 const TopicPartition& name,
-                 const Error& why) {
-    shard.hosted().cannot_open(key);
-    say(shard, name, "cannot be opened", why);
-}
-
 Result<storage::Log*> create(broker::Shard& shard,
                              const broker::PartitionKey& key,
                              const TopicPartition& name,
@@ -45,7 +37,10 @@ void change_role(broker::Shard& shard, RoleChange& change) {
     hosted.set_role(change.key, *change.leadership, std::move(change.config));
     if (change.new_log_in.empty()) return;
     const Result<storage::Log*> log = create(shard, change.key, change.name, change.new_log_in);
-    if (!log) return cannot_open(shard, change.key, change.name, log.error());
+    if (!log) {
+        hosted.cannot_open(change.key);
+        return say(shard, change.name, "cannot be opened", log.error());
+    }
     shard.log_opened(change.key, **log);
 }
 
@@ -56,13 +51,13 @@ Task<Status> discard(broker::Shard& shard, storage::FoundLog found) {
 }
 
 Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
-    if (work.replaces) CO_TRY_STATUS(co_await discard(shard, *std::move(work.replaces)));
+    if (work.replaces) CO_TRY_STATUS(co_await discard(shard, *work.replaces));
+    work.replaces.reset();
     const storage::LogConfig* const config = shard.hosted().config_of_opening(work.key);
     if (work.found) {
         // Also without a partition: its removal or the node's stop comes next, and wants a log.
         const storage::LogConfig untouched{.deletes = false};
-        auto opening =
-            shard.store().open_log(*std::move(work.found), config == nullptr ? untouched : *config);
+        auto opening = shard.store().open_log(*work.found, config == nullptr ? untouched : *config);
         co_return co_await std::move(opening);
     }
     if (config == nullptr) co_return nullptr;
@@ -70,9 +65,16 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
 }
 
 Task<> open(broker::Shard& shard, FileWork& work) {
+    const bool is_retry = std::exchange(work.lacks_space, false);
+    const bool is_wanted = !is_retry || shard.hosted().open_again(work.key);
     const Result<storage::Log*> log = co_await open_log(shard, work);
     if (!log) {
-        cannot_open(shard, work.key, work.name, log.error());
+        work.lacks_space = is_wanted && log.error().code == ErrorCode::no_space;
+        shard.hosted().cannot_open(work.key);
+        if (!work.lacks_space) say(shard, work.name, "cannot be opened", log.error());
+        if (work.lacks_space && !is_retry) {
+            say(shard, work.name, "cannot be opened until there is space", log.error());
+        }
         if (work.found) shard.replicas().repairs().found_unusable(work.name);
         co_return;
     }
@@ -115,16 +117,17 @@ Task<Status> change_roles(broker::Shard& shard, std::vector<RoleChange> changes)
 }
 
 /// Many logs are opened at once: what each takes is a row of short waits for the I/O threads.
-Task<Status> work_on_files(broker::Shard& shard, std::vector<FileWork> works) {
+Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<FileWork> works) {
     for (size_t done = 0; done < works.size(); done += kWorksInTurn) {
         const std::span<FileWork> turn =
             std::span(works).subspan(done, std::min(kWorksInTurn, works.size() - done));
         auto each = [&shard, turn](size_t i) { return work_on(shard, turn[i]); };
         auto all = fan_out(shard.runtime(), turn.size(), kLogsAtOnce, each);
-        CO_TRY_STATUS(co_await std::move(all));
+        (void)co_await std::move(all);
         co_await shard.runtime().yield();
     }
-    co_return Status();
+    std::erase_if(works, [](const FileWork& work) { return !work.lacks_space; });
+    co_return works;
 }
 
 }  // namespace ottla::node

@@ -37,10 +37,13 @@ struct FileWork {
     std::optional<storage::FoundLog> replaces;
     /// open: what a move that was cut off left.
     std::vector<storage::FoundCopy> copies;
+    /// open: the last attempt met a full disk.
+    bool lacks_space = false;
 };
 
 Task<Status> change_roles(broker::Shard& shard, std::vector<RoleChange> changes);
-/// What goes wrong with one log is said, and holds up no other.
-Task<Status> work_on_files(broker::Shard& shard, std::vector<FileWork> works);
+/// What goes wrong with one log is said, and holds up no other. Returns those that are to be tried again: logs that
+/// need space to be opened, for indexes that a crash took.
+Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<FileWork> works);
 
 }  // namespace ottla::node

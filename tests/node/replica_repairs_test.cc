@@ -167,6 +167,24 @@ TEST_F(DamagedReplica, ALogThatCannotBeOpenedDoesNotLead) {
     expect_repaired();
 }
 
+/// Simulation seed quorum 3600001646: it stayed closed until the next start.
+TEST_F(DamagedReplica, ALogThatLacksSpaceForItsIndexesIsOpenedWhenThereIsSome) {
+    fill();
+    process(1).kill();
+    for (const std::string& path : disk(1).files()) {
+        if (path.contains(".ottla-catalogue") || path.ends_with("index")) {
+            ASSERT_TRUE(disk(1).unlink(path));
+        }
+    }
+    disk(1).plan({.of_file = false,
+                  .name_kind = FileSystemOp::Kind::put,
+                  .path = "/data/t-0/00000000000000000000.index",
+                  .error = ErrorCode::no_space});
+    boot(1);
+    expect_repaired();
+    EXPECT_EQ(lines_with("t-0 cannot be opened until there is space"), 1);
+}
+
 TEST_F(DamagedReplica, ALogThatCannotBeOpenedIsCopiedAgainOnceItsFolderIsDeleted) {
     fill();
     restart_without_opening();
