@@ -38,22 +38,21 @@ ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership, const OwnLog&
         high_watermark_ = log.high_watermark;
         epoch_start_ = log.end;
         partition_epoch_ = -1;
+        isr_.clear();
     }
     leading_ = true;
     epoch_ = leadership.epoch;
     own_end_ = log.durable_end;
-    if (leadership.partition_epoch > partition_epoch_) {
-        take_isr(leadership.in_sync_replicas, leadership.partition_epoch);
-    }
     std::erase_if(followers_,
                   [&](const auto& one) { return !holds(leadership.replicas, one.first); });
     for (const BrokerId replica : leadership.replicas) {
         if (replica == self_) continue;
         const auto [at, fresh] = followers_.try_emplace(replica);
         // Who was in sync under the last leader has as long as anybody else to report here.
-        if (fresh && is_in_sync(replica)) at->second.caught_up = now;
+        if (fresh && holds(leadership.in_sync_replicas, replica)) at->second.caught_up = now;
     }
-    return reconsider(now);
+    if (leadership.partition_epoch <= partition_epoch_) return reconsider(now);
+    return reconsider(now, take_isr(leadership.in_sync_replicas, leadership.partition_epoch));
 }
 
 void ReplicaSet::resign() {
@@ -127,17 +126,18 @@ ReplicaSet::Effects ReplicaSet::answered(const IsrProposal& sent,
             if (answer.leader_epoch != epoch_ || answer.partition_epoch < partition_epoch_) {
                 return {};
             }
-            take_isr(answer.in_sync_replicas, answer.partition_epoch);
-            return reconsider(now);
+            return reconsider(now, take_isr(answer.in_sync_replicas, answer.partition_epoch));
         case ErrorCode::ineligible_replica:
         case ErrorCode::operation_not_attempted:
             // The only two that say for certain: it was not carried out, and nobody will do so later.
-            proposal_.reset();
-            refused_at_ = now;
             // Their disk may have failed: producers do not wait for them until they report again.
             for (auto& [id, follower] : followers_) {
-                if (!is_in_sync(id)) stop_waiting_for(follower);
+                if (is_in_sync(id)) continue;
+                stop_waiting_for(follower);
+                if (counts(id)) ++follower.refusals;
             }
+            proposal_.reset();
+            refused_at_ = now;
             return reconsider(now);
         case ErrorCode::unknown_topic_or_partition:
         case ErrorCode::unknown_topic_id:
@@ -194,10 +194,11 @@ std::vector<ReplicaSet::Observed> ReplicaSet::observe() const {
     return all;
 }
 
-ReplicaSet::Effects ReplicaSet::reconsider(Instant now) {
+ReplicaSet::Effects ReplicaSet::reconsider(Instant now, std::optional<Offset> first) {
     // First who joins: the high watermark may not pass them any more.
     const bool proposes = propose_joining(now);
-    return {advance(), proposes};
+    const std::optional<Offset> moved = advance();
+    return {moved ? moved : first, proposes};
 }
 
 std::optional<Offset> ReplicaSet::advance() {
@@ -215,14 +216,19 @@ std::optional<Offset> ReplicaSet::advance() {
 bool ReplicaSet::propose_joining(Instant now) {
     if (!leading_ || proposal_) return false;
     if (refused_at_ && now - *refused_at_ < kAfterRefusal) return false;
-    std::vector<BrokerId> members = isr_;
+    std::vector<std::pair<uint32_t, BrokerId>> joining;
     for (const auto& [id, follower] : followers_) {
         const bool has_all =
             follower.end >= std::max(high_watermark_, epoch_start_) || terms_.faults.join_isr_early;
         const bool joins = has_all && !follower.is_silent && may_join(id, follower);
-        if (joins && !is_in_sync(id)) members.push_back(id);
+        if (joins && !is_in_sync(id)) joining.emplace_back(follower.refusals, id);
     }
-    if (members.size() == isr_.size()) return false;
+    if (joining.empty()) return false;
+    std::ranges::sort(joining);
+    std::vector<BrokerId> members = isr_;
+    for (const auto& [refusals, id] : joining) {
+        if (refusals == 0 || members.size() == isr_.size()) members.push_back(id);
+    }
     propose(members);
     return true;
 }
@@ -265,14 +271,20 @@ BrokerEpoch ReplicaSet::epoch_of(BrokerId replica) const {
     return own == terms_.active.end() ? BrokerEpoch{-1} : own->second.epoch;
 }
 
-void ReplicaSet::take_isr(const std::vector<BrokerId>& members, int32_t partition_epoch) {
-    // Else producers would wait for one that returns soon, until it has copied all that it missed.
+std::optional<Offset> ReplicaSet::take_isr(const std::vector<BrokerId>& members,
+                                           int32_t partition_epoch) {
+    bool has_shrunk = false;
     for (auto& [id, follower] : followers_) {
-        if (is_in_sync(id) && !holds(members, id)) stop_waiting_for(follower);
+        if (holds(members, id)) follower.refusals = 0;
+        if (!is_in_sync(id) || holds(members, id)) continue;
+        // Else producers would wait for one that returns soon, until it has copied all that it missed.
+        stop_waiting_for(follower);
+        has_shrunk = true;
     }
     isr_ = members;
     partition_epoch_ = partition_epoch;
     proposal_.reset();
+    return has_shrunk ? advance() : std::nullopt;
 }
 
 bool ReplicaSet::is_in_sync(BrokerId replica) const { return holds(isr_, replica); }

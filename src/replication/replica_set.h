@@ -8,7 +8,9 @@
 //                    and never goes back while this broker leads (traps 38, 39, 85)
 //   joining the ISR  whose end reached the high watermark and the start of the leader's epoch (trap 86), and
 //                    whom the metadata shows as active with the broker epoch that it fetched with (KIP-903)
-//   leaving it       who had not caught up within replica.lag.time.max.ms
+//                    After a refusal they are proposed one at a time: the controller does not say whom it meant
+//   leaving it       who had not caught up within replica.lag.time.max.ms. The high watermark moves on first: it
+//                    stood at that follower's end, which would let it join again at once
 //
 // A follower's fetch offset is its durable end (DESIGN 8), so a fetch is its report; one that has everything
 // need not report again. The controller decides about the ISR: a proposal counts until the metadata overrides
@@ -170,15 +172,19 @@ private:
         bool is_silent = false;
         /// It caught up a short while ago: the high watermark waits for it although it is not in sync yet.
         bool is_near = false;
+        /// How often the controller refused to let it join since it was in sync.
+        uint32_t refusals = 0;
     };
 
-    Effects reconsider(Instant now);
+    /// `first`: the high watermark, if it has moved just before.
+    Effects reconsider(Instant now, std::optional<Offset> first = {});
     std::optional<Offset> advance();
     bool propose_joining(Instant now);
     bool propose_leaving(Offset log_end, Instant now);
     void propose(const std::vector<BrokerId>& members);
     [[nodiscard]] BrokerEpoch epoch_of(BrokerId replica) const;
-    void take_isr(const std::vector<BrokerId>& members, int32_t partition_epoch);
+    /// The high watermark, if those who left held it back.
+    std::optional<Offset> take_isr(const std::vector<BrokerId>& members, int32_t partition_epoch);
     [[nodiscard]] bool is_in_sync(BrokerId replica) const;
     /// Committed or proposed.
     [[nodiscard]] bool counts(BrokerId replica) const;

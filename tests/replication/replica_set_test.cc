@@ -190,6 +190,31 @@ TEST_F(ReplicaSetTest, WhoLagsForTooLongLeavesAndCountsUntilThatIsCommitted) {
     EXPECT_EQ(left.high_watermark, Offset{10});
 }
 
+TEST_F(ReplicaSetTest, WhoFetchesWithoutGettingAheadStaysOutside) {
+    (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo, kThree}), 10, 4);
+    now = now + 31s;
+    (void)fetch(kTwo, 10);
+    (void)fetch(kThree, 4);
+    ASSERT_TRUE(set.review(Offset{10}, now).proposes);
+    (void)fetch(kThree, 4);
+    const auto effects = answer({ErrorCode::none, LeaderEpoch{1}, 1, {kSelf, kTwo}});
+    EXPECT_EQ(effects.high_watermark, Offset{10});
+    EXPECT_FALSE(effects.proposes);
+    EXPECT_FALSE(fetch(kThree, 4).proposes);
+}
+
+TEST_F(ReplicaSetTest, OneThatTheControllerAlwaysRefusesKeepsNoOtherOut) {
+    (void)lead(led({kSelf, kTwo, kThree}, {kSelf}), 10, 10);
+    (void)fetch(kTwo, 10);
+    (void)fetch(kThree, 10);
+    (void)answer({ErrorCode::ineligible_replica});
+    (void)set.review(Offset{10}, now);
+    EXPECT_EQ(proposed(), (Ids{kSelf, kThree}));
+    (void)answer({ErrorCode::ineligible_replica});
+    (void)set.review(Offset{10}, now);
+    EXPECT_EQ(proposed(), (Ids{kSelf, kTwo})) << "each has its turn";
+}
+
 TEST_F(ReplicaSetTest, WhoHasEverythingStaysHoweverLongNothingHappens) {
     (void)lead(led({kSelf, kTwo}, {kSelf, kTwo}), 4, 4);
     (void)fetch(kTwo, 4);
