@@ -167,6 +167,21 @@ void RaftDriver::resign() {
     progress_.notify_all();
 }
 
+void RaftDriver::resign_if_stuck() {
+    const bool is_stuck =
+        busy_since_ != kNever && ports_.runtime.now() - busy_since_ > options_.timeouts.fetch;
+    if (!is_stuck || !raft_.is_leader() || raft_.voters().is_only(raft_.self().id)) return;
+    if (options_.log != nullptr) {
+        options_.log->write(LogLevel::error,
+                            fmt::format("the disk of {} has not answered for {} ms: this node "
+                                        "gives up the lead of the metadata quorum",
+                                        options_.directory,
+                                        options_.timeouts.fetch / std::chrono::milliseconds(1)));
+    }
+    resign();
+    news_.notify_all();
+}
+
 // The loop.
 
 Task<> RaftDriver::run() {
@@ -180,8 +195,10 @@ Task<> RaftDriver::run() {
             (void)co_await with_deadline(ports_.runtime, wake_.wait(), output.next_deadline);
             continue;
         }
+        busy_since_ = ports_.runtime.now();
         auto performing = perform(std::move(output), promises);
         const Status done = co_await std::move(performing);
+        busy_since_ = kNever;
         if (!done) fail_with(done.error());
     }
 }

@@ -170,6 +170,8 @@ private:
     Task<Result<Voter>> ask_versions(Voter voter, Instant deadline);
     Task<Result<Reply>> change_voters(VoterRequest request);
     Task<Status> keep_promises();
+    /// A leader whose disk hangs commits nothing, but would go on answering fetches, and nobody would stand against it.
+    void resign_if_stuck();
     /// kNoOffset if nobody can say now.
     Task<Offset> committed_in_quorum(Instant deadline);
     void fail_with(Error why);
@@ -187,6 +189,8 @@ private:
     Proposed led_;
     /// Of Raft::promises(), those that are on the disk.
     uint64_t promises_kept_ = 0;
+    /// When the loop began what it is doing now.
+    Instant busy_since_ = kNever;
     /// For the loop: the core may have something to do.
     Event wake_;
     /// For who waits for a commit, an application or a promise.
@@ -201,6 +205,7 @@ private:
     Gate gate_;
     bool asked_stranger_ = false;
     bool heard_stranger_ = false;
+    bool heard_predecessor_ = false;
     bool started_ = false;
     bool closing_ = false;
     std::optional<Error> failure_;

@@ -17,6 +17,10 @@ namespace {
 constexpr Duration kLongestWait = std::chrono::seconds(30);
 constexpr size_t kMostWaiting = 10'000;
 constexpr int32_t kLargestPiece = 8 * 1024 * 1024;
+constexpr std::string_view kFoundedAgain =
+    "another node has metadata that this one, which founded its cluster alone, never wrote: it "
+    "has founded a second cluster with the same cluster.id. If its disk was replaced, stop it, "
+    "empty its directories, and name the others in controller.quorum.bootstrap.servers";
 
 bool is_refusal(ErrorCode code) {
     return code == ErrorCode::inconsistent_cluster_id || code == ErrorCode::invalid_request;
@@ -73,6 +77,12 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
         co_return encode_refusal(key, version, request.error().code);
     }
     if (!request) co_return std::unexpected(request.error());
+    if (raft_.is_of_another_founding(*request)) {
+        if (!std::exchange(heard_predecessor_, true) && options_.log != nullptr) {
+            options_.log->write(LogLevel::error, kFoundedAgain);
+        }
+        co_return encode_refusal(key, version, ErrorCode::inconsistent_cluster_id);
+    }
     auto serving = serve(*std::move(request));
     const Result<Reply> reply = co_await std::move(serving);
     if (reply) co_return encode_reply(key, version, *reply);
@@ -113,6 +123,7 @@ Task<Status> RaftDriver::keep_promises() {
 }
 
 Task<Result<Reply>> RaftDriver::serve_fetch(FetchRequest request) {
+    resign_if_stuck();
     const Instant now = ports_.runtime.now();
     const Offset committed = raft_.high_watermark();
     FetchAnswer answer = raft_.fetch(now, request);
@@ -120,9 +131,10 @@ Task<Result<Reply>> RaftDriver::serve_fetch(FetchRequest request) {
         wake_.notify_all();
         news_.notify_all();
     }
+    const auto end = [this] { return std::min(recent_.end(), raft_.readable_end()); };
     const auto has_nothing_new = [&] {
         return answer.error == ErrorCode::none && !answer.diverging && !answer.snapshot &&
-               request.log.end >= recent_.end() && answer.high_watermark <= request.high_watermark;
+               request.log.end >= end() && answer.high_watermark <= request.high_watermark;
     };
     const Instant deadline = now + std::min(request.max_wait, kLongestWait);
     while (has_nothing_new() && ports_.runtime.now() < deadline && !stopped()) {
@@ -134,8 +146,8 @@ Task<Result<Reply>> RaftDriver::serve_fetch(FetchRequest request) {
     }
     if (answer.error != ErrorCode::none || answer.diverging || answer.snapshot) co_return answer;
     const auto wanted = static_cast<size_t>(std::clamp(request.max_bytes, 0, kLargestPiece));
-    answer.batches = recent_.read(request.log.end, recent_.end(), wanted);
-    if (answer.batches.empty() && request.log.end < recent_.end()) {
+    answer.batches = recent_.read(request.log.end, end(), wanted);
+    if (answer.batches.empty() && request.log.end < end()) {
         CO_TRY(answer.batches, co_await read(request.log.end, wanted));
         // Meanwhile the log may have become another leader's.
         if (raft_.epoch() != request.epoch || !raft_.is_leader()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "raft/quorum_history.h"
 
+#include <algorithm>
 #include <iterator>
 
 namespace ottla::raft {
@@ -32,6 +33,13 @@ int16_t QuorumHistory::kraft_version_before(Offset end) const {
 const VoterSet* QuorumHistory::voters_before(Offset end) const {
     const auto behind = voters_.lower_bound(end);
     return behind == voters_.begin() ? nullptr : &std::prev(behind)->second;
+}
+
+bool QuorumHistory::has_only_named(BrokerId id, Offset end) const {
+    const auto behind = voters_.lower_bound(end);
+    return behind != voters_.begin() && std::all_of(voters_.begin(), behind, [id](const auto& one) {
+               return one.second.is_only(id);
+           });
 }
 
 bool QuorumHistory::has_voters_of_log() const {

@@ -36,6 +36,8 @@ public:
     }
     /// The log itself names voters, or a snapshot of it: not only the checkpoint that it was founded with.
     [[nodiscard]] bool has_voters_of_log() const;
+    /// Records before `end` name voters, and never another one than `id`.
+    [[nodiscard]] bool has_only_named(BrokerId id, Offset end) const;
 
 private:
     static constexpr Offset kNever{INT64_MAX};

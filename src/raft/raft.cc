@@ -98,6 +98,10 @@ const VoterSet& Raft::voters() const {
 
 bool Raft::is_sole_voter() const { return is_voter() && voters().is_only(self_.id); }
 
+bool Raft::was_always_alone(Offset end) const {
+    return is_voter() && snapshot_.end == Offset{0} && quorum_.has_only_named(self_.id, end);
+}
+
 bool Raft::may_stand() const {
     if (is_voter() || !may_vote_) return is_voter();
     const Offset named = quorum_.voters_offset();

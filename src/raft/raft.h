@@ -172,6 +172,15 @@ public:
     /// Who leads, and whether this node may answer with a piece of a snapshot.
     SnapshotAnswer fetch_snapshot(Instant now, const SnapshotRequest& request);
 
+    /// A founder that has always been the only voter gives out nothing before it is durable here, so nobody can have a
+    /// record or an epoch that it lacks. Who has belongs to the cluster that this node founded before it lost its disk,
+    /// and must get no answer: it would truncate what is committed there (docs/adr/0099).
+    [[nodiscard]] bool is_of_another_founding(const Request& request) const;
+    /// Others may read the log up to here.
+    [[nodiscard]] Offset readable_end() const {
+        return was_always_alone(durable_end_) ? durable_end_ : log_end_;
+    }
+
     /// What became of a request. `corrupt` is final; every other trouble is lived with.
     Status answered(Instant now, const Outgoing& asked, const Result<Reply>& reply);
 
@@ -228,6 +237,8 @@ private:
     [[nodiscard]] Instant next_deadline() const;
     [[nodiscard]] bool is_for_me(const VoterKey& voter) const;
     [[nodiscard]] bool is_sole_voter() const;
+    /// As far as the log before `end` tells, which must begin at 0.
+    [[nodiscard]] bool was_always_alone(Offset end) const;
     /// Voters do, and who was removed does until that is committed: perhaps nobody else has a log that wins.
     [[nodiscard]] bool may_stand() const;
 

@@ -147,6 +147,19 @@ void Raft::check_position(const LogEnd& replica, FetchAnswer& answer) const {
     answer.diverging = LogEnd{known.epoch, known.end};
 }
 
+bool Raft::is_of_another_founding(const Request& request) const {
+    if (!was_always_alone(log_end_)) return false;
+    const auto* const fetch = std::get_if<FetchRequest>(&request);
+    if (fetch == nullptr) {
+        // Only voters ask for votes and announce leaders.
+        return !std::holds_alternative<VoterRequest>(request) &&
+               !std::holds_alternative<SnapshotRequest>(request);
+    }
+    FetchAnswer answer;
+    check_position(fetch->log, answer);
+    return fetch->epoch > state_.epoch || answer.diverging.has_value();
+}
+
 FetchAnswer Raft::answer_fetch(const FetchRequest& request) const {
     FetchAnswer answer;
     answer.leader = known_leader();
