@@ -82,7 +82,9 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
     ProducerId batch_id = kNoProducer;
     while (true) {
         Result<Offset> result = fail(ErrorCode::none);
-        const Status ready = co_await ensure_id(deadline);
+        // A broker that is paused or cut off says nothing at all: the next attempt asks another one.
+        const Instant until = std::min(deadline, runtime.now() + options_.request_timeout);
+        const Status ready = co_await ensure_id(until);
         if (!ready) {
             result = std::unexpected(ready.error());
         } else {
@@ -99,7 +101,7 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
                 }
                 CO_TRY(batch, builder.finish());
             }
-            result = co_await try_once(topic, partition, batch, deadline);
+            result = co_await try_once(topic, partition, batch, until);
         }
         if (result) {
             Lane& own = lane(topic, partition);
@@ -135,8 +137,7 @@ Task<Result<Offset>> Producer::try_once(std::string topic,
     data.topic_id = found.id;
     data.partition_data.push_back({.index = partition, .records = std::move(batch)});
     const int16_t at_most = found.id.is_zero() ? kFirstVersionWithTopicId - 1 : 32767;
-    const Instant patience = std::min(deadline, client_.runtime().now() + options_.request_timeout);
-    CO_TRY(auto answer, co_await leader->call(std::move(request), patience, at_most));
+    CO_TRY(auto answer, co_await leader->call(std::move(request), deadline, at_most));
     if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1) {
         co_return fail(ErrorCode::malformed, "Produce answered for other partitions");
     }
