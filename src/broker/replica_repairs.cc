@@ -61,6 +61,17 @@ void ReplicaRepairs::segment_damaged(const std::string& path, bool unreadable) {
     if (entry.repair.damage() == from) entry.path = path;
 }
 
+void ReplicaRepairs::set_full(const std::string& log_dir, bool is_full) {
+    if (!is_full) return static_cast<void>(full_directories_.erase(log_dir));
+    full_directories_.insert(log_dir);
+    for (const auto& [key, partition] : shard_.hosted().all()) look_at(*partition);
+}
+
+void ReplicaRepairs::look_at(Partition& partition) {
+    const bool is_full = full_directories_.contains(partition.log().log_dir());
+    if (is_full && partition.leadership().replicas.size() > 1) (void)entry_of(partition.log_name());
+}
+
 void ReplicaRepairs::caught_up(const TopicPartition& name) {
     const auto entry = entries_.find(name);
     if (entry != entries_.end()) entry->second.repair.caught_up();
@@ -93,6 +104,7 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
         co_return true;
     }
     const int32_t min_in_sync = partition->config().min_in_sync;
+    entry.repair.set_lacks_space(full_directories_.contains(partition->log().log_dir()));
     switch (entry.repair.next(*state, self, min_in_sync, shard_.runtime().now())) {
         case Step::wait: break;
         case Step::go_offline: co_await go_offline(*partition, entry); break;
@@ -116,8 +128,8 @@ Task<bool> ReplicaRepairs::give_way(PartitionKey key, std::string topic) {
     const bool is_reported = co_await report_lost(key);
     if (!is_reported) co_return true;
     shard_.log().write(LogLevel::warning,
-                       fmt::format("the replica of {}-{} is offline: mend or delete its folder, "
-                                   "and start this node again",
+                       fmt::format("the replica of {}-{} is offline: unless it only lacks space, "
+                                   "mend or delete its folder, and start this node again",
                                    topic, key.index.value()));
     co_return false;
 }
@@ -140,7 +152,8 @@ Task<bool> ReplicaRepairs::report_lost(PartitionKey key) {
 Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
     const PartitionKey key{partition.topic_id(), partition.log_name().partition};
     const std::string path = partition.log().path();
-    if (*entry.repair.damage() + 1 < partition.log().log_start()) {
+    const std::optional<Offset> damage = entry.repair.damage();
+    if (damage && *damage + 1 < partition.log().log_start()) {
         const auto segment = co_await shard_.files().status(entry.path);
         if (!segment) co_return entry.repair.damage_deleted();
     }
@@ -148,7 +161,8 @@ Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
     const bool is_reported = co_await report_lost(key);
     if (!is_reported) co_return;
     shard_.log().write(LogLevel::warning,
-                       fmt::format("repair: {} is damaged and has left the ISR", path));
+                       damage ? fmt::format("repair: {} is damaged and has left the ISR", path)
+                              : fmt::format("{} is offline until there is space", path));
 }
 
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
@@ -187,7 +201,8 @@ Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
                                        "two other replicas, and min.insync.replicas, are in sync",
                                        path));
     } else {
-        shard_.log().write(LogLevel::info, fmt::format("repair: {} is online again", path));
+        const char* const cause = entry.path.empty() ? "" : "repair: ";
+        shard_.log().write(LogLevel::info, fmt::format("{}{} is online again", cause, path));
     }
 }
 

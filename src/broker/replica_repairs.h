@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // ReplicaRepairs: carries out the repairs (replication/repair.h) of one shard's damaged replicas: it asks the
-// controller, truncates logs and writes to the operator's log. One coroutine, which runs only while a replica is damaged
-// or offline; at most one entry for each log. Belongs to the shard; close it before it dies.
+// controller, truncates logs and writes to the operator's log. One coroutine, which runs only while a replica is damaged,
+// offline or on a full disk; at most one entry for each log. Belongs to the shard; close it before it dies.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "broker/placement.h"
@@ -24,8 +25,12 @@ public:
     void segment_damaged(const std::string& path, bool unreadable);
     /// The metadata has this replica in the lost directory, perhaps since before a restart.
     void found_offline(const TopicPartition& name) { (void)entry_of(name); }
-    /// Its log cannot be opened: it goes offline, so that others lead, until a start can open it.
+    /// Its log cannot be opened: it goes offline, so that others lead, until it can be.
     void found_unusable(const TopicPartition& name) { entry_of(name).is_unusable = true; }
+    /// This shard refuses writes there, or takes them again.
+    void set_full(const std::string& log_dir, bool is_full);
+    /// Its role has changed; it may be new on a disk that is full.
+    void look_at(replication::Partition& partition);
     void caught_up(const TopicPartition& name);
     Task<> close();
 
@@ -49,6 +54,7 @@ private:
 
     Shard& shard_;
     std::map<TopicPartition, Entry> entries_;
+    std::set<std::string> full_directories_;
     bool is_running_ = false;
     Gate inside_;
 };

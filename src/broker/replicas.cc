@@ -30,6 +30,8 @@ constexpr Duration kAskAgain = 50ms;
 constexpr Duration kSoon = 500ms;
 /// From the death of a broker until others lead for it, also if it was the active controller.
 constexpr Duration kLongestElection = 600ms;
+/// Longer than librdkafka remembers a failed connection.
+constexpr Duration kSteady = 12s;
 constexpr size_t kReviewsInTurn = 256;
 
 PartitionKey key_of(const Partition& partition) {
@@ -88,6 +90,22 @@ bool Replicas::expects_election() const {
     return false;
 }
 
+std::vector<BrokerId> Replicas::steady_brokers_lost_since(Instant then) const {
+    std::vector<BrokerId> lost;
+    for (const auto& [id, stay] : stays_) {
+        const bool is_lost = stay.until != kNever && stay.until >= then;
+        if (is_lost && stay.until - stay.from >= kSteady) lost.push_back(id);
+    }
+    return lost;
+}
+
+void Replicas::note_stays(const std::map<BrokerId, replication::ActiveBroker>& active) {
+    const Instant now = shard_.runtime().now();
+    std::erase_if(stays_, [&](const auto& one) { return one.second.until < now; });
+    for (auto& [id, stay] : stays_) stay.until = active.contains(id) ? kNever : now;
+    for (const auto& [id, broker] : active) stays_.try_emplace(id, Stay{.from = now});
+}
+
 void Replicas::begin_following(const std::string& log_dir) {
     open_directories_.insert(log_dir);
     for (auto& [leader, fetcher] : fetchers_) fetcher->look_again();
@@ -104,6 +122,7 @@ void Replicas::know_brokers(const metadata::MetadataImage& image) {
     }
     replication::ReplicaTerms& terms = shard_.hosted().surroundings().terms;
     if (active == terms.active) return;
+    note_stays(active);
     terms.active = std::move(active);
     brokers_changed_ = true;
     changed_.notify_all();
@@ -160,6 +179,7 @@ void Replicas::role_changed(Partition& partition) {
             repairs_.found_offline(partition.log_name());
         }
     }
+    repairs_.look_at(partition);
     const bool leads = now.leader == shard_.facts().id && now.replicas.size() > 1;
     under_replicated_.erase(key);
     if (!leads) {

@@ -290,12 +290,14 @@ void Shard::directory_failed(const std::string& log_dir, const Error& why) {
     if (!stopping_) runtime().spawn(spread_failure(log_dir, why));
 }
 
-void Shard::directory_full(const std::string&, const Error& why) {
+void Shard::directory_full(const std::string& log_dir, const Error& why) {
+    replicas().repairs().set_full(log_dir, true);
     log_.write(LogLevel::error, fmt::format("shard {} refuses writes until there is space: {}",
                                             runtime().shard().value(), why.detail));
 }
 
 void Shard::directory_has_room(const std::string& log_dir) {
+    replicas().repairs().set_full(log_dir, false);
     log_.write(LogLevel::info, fmt::format("shard {} writes to {} again: there is space",
                                            runtime().shard().value(), log_dir));
 }

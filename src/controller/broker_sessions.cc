@@ -16,6 +16,7 @@ constexpr Duration kSeldom = 1s;
 constexpr Duration kFirstCall = 1s;
 /// By then Apache Kafka's brokers have called too, which beat every two seconds.
 constexpr Duration kEverybodyCalls = 2500ms;
+constexpr Duration kFirstTurns = 5ms;
 /// What counts of a longer time between two looks.
 constexpr Duration kLongestTurn = 2 * BrokerSessions::kTurn;
 /// For the others to see that a stopping broker leads nothing any more. `docker compose down` kills after ten.
@@ -33,6 +34,10 @@ BrokerSessions::Session& BrokerSessions::of(BrokerId id, BrokerEpoch epoch) {
     Session& session = sessions_[id];
     if (session.epoch != epoch) session = Session{.epoch = epoch};
     return session;
+}
+
+Duration BrokerSessions::turn() const {
+    return now_ - term_began_ < kReconnect ? kFirstTurns : kTurn;
 }
 
 void BrokerSessions::advance(Instant now) {
@@ -66,7 +71,15 @@ void BrokerSessions::disconnected(BrokerId id, BrokerEpoch epoch, Instant connec
     const auto known = sessions_.find(id);
     if (known != sessions_.end() && known->second.epoch > epoch) return;
     Session& session = of(id, epoch);
-    if (!session.closed && connected >= session.last.connected) session.closed = now_;
+    if (session.closed || connected < session.last.connected) return;
+    session.closed = now_;
+    session.has_ended = false;
+}
+
+void BrokerSessions::ended(BrokerId id, BrokerEpoch epoch, Instant connected) {
+    const auto known = sessions_.find(id);
+    if (known == sessions_.end() || known->second.epoch != epoch) return;
+    if (connected >= known->second.last.connected) known->second.has_ended = true;
 }
 
 void BrokerSessions::reconnected(BrokerId id, BrokerEpoch epoch, Instant connected) {
@@ -92,6 +105,12 @@ bool BrokerSessions::is_another_heard(BrokerId id, Instant since) const {
     });
 }
 
+bool BrokerSessions::expects_first_calls() const {
+    return std::ranges::any_of(sessions_, [](const auto& one) {
+        return one.second.calls_everybody && !one.second.closed && !one.second.heard;
+    });
+}
+
 bool BrokerSessions::may_be_missed(const metadata::Broker& broker) const {
     const Session* const session = find(broker);
     return session == nullptr || !session->last.in_this_process || !session->heard;
@@ -103,6 +122,7 @@ bool BrokerSessions::is_silent(const metadata::Broker& broker) const {
     const Instant last = session == nullptr ? term_began_ : session->heard.value_or(term_began_);
     if (now_ - last >= session_) return true;
     if (session == nullptr) return false;
+    if (session->closed && session->has_ended && !expects_first_calls()) return true;
     const Duration patience = patience_with(*session);
     const Duration reconnect = session->rhythm.interval() >= kSeldom ? patience : kReconnect;
     if (session->closed && now_ - std::max(*session->closed, term_began_) >= reconnect) return true;

@@ -7,6 +7,7 @@
 //                  every two, and a busy machine's unevenly
 //   closed         the connection on which its last heartbeat came is gone: a moment to be heard on another one,
 //                  then it is silent, so that a killed process costs no whole session
+//   ended          and nothing listens at its address any more: not even that moment (ADR 97)
 //   new term       whoever is registered has a whole session to be heard; who is known to be gone, that moment.
 //                  A controller that waits for its turn knows: brokers keep a connection to it, too
 //
@@ -34,6 +35,8 @@ public:
 
     /// As often has `advance` to be called while somebody may be missed.
     static constexpr Duration kTurn = std::chrono::milliseconds(100);
+    /// The same, but sooner at the beginning of a term: who ended is silent as soon as the others have called.
+    [[nodiscard]] Duration turn() const;
     /// Everything else is about that moment. Never goes back.
     void advance(Instant now);
     /// This controller takes office. `silent_leader` led the quorum until it fell silent: its broker has had its timeout
@@ -52,6 +55,8 @@ public:
     void heard(BrokerId id, BrokerEpoch epoch, const Sign& sign);
     /// The connection was closed on which its heartbeats came; it may have another one already.
     void disconnected(BrokerId id, BrokerEpoch epoch, Instant connected);
+    /// After `disconnected`: its listener refuses connections. Void if it was heard since.
+    void ended(BrokerId id, BrokerEpoch epoch, Instant connected);
     /// A heartbeat to somebody who is not in office: its connection stands, and nothing else counts.
     void reconnected(BrokerId id, BrokerEpoch epoch, Instant connected);
 
@@ -81,6 +86,7 @@ private:
         /// In this term.
         std::optional<Instant> heard;
         std::optional<Instant> closed;
+        bool has_ended = false;  ///< only while `closed`
         std::optional<Instant> leaving;
         Sign last;
         Rhythm rhythm;
@@ -95,6 +101,8 @@ private:
     /// How long it may say nothing while others do.
     [[nodiscard]] Duration patience_with(const Session& session) const;
     [[nodiscard]] bool is_another_heard(BrokerId id, Instant since) const;
+    /// Somebody is connected and about to be heard in this term. Elections would pass it over.
+    [[nodiscard]] bool expects_first_calls() const;
 
     Duration session_;
     /// When `advance` was called last, and what this process made of the time until then.

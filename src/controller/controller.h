@@ -59,6 +59,7 @@ public:
     [[nodiscard]] ElectionView view() const;
     /// Told of every sign of a broker, and of the time before anything is decided.
     [[nodiscard]] BrokerSessions& sessions() { return sessions_; }
+    [[nodiscard]] const BrokerSessions& sessions() const { return sessions_; }
 
     /// Records of the first leader of a cluster: the feature levels of the bootstrap checkpoint, or
     /// those that this version finalizes. Nothing once there is a metadata.version.

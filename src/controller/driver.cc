@@ -167,6 +167,11 @@ void ControllerDriver::broker_disconnected(BrokerId id, BrokerEpoch epoch, Insta
     brokers_changed_.notify_all();
 }
 
+void ControllerDriver::broker_ended(BrokerId id, BrokerEpoch epoch, Instant connected) {
+    controller_.sessions().ended(id, epoch, connected);
+    brokers_changed_.notify_all();
+}
+
 /// Not for this controller to answer, but a sign that the broker's connection stands. This node may not know yet that
 /// it has registered.
 void ControllerDriver::note_heartbeat(const ControllerAsk& ask) {

@@ -121,6 +121,8 @@ public:
     /// moment to be heard on another one, then it is fenced. Brokers send heartbeats to every controller, so that the
     /// next one in office knows who died together with the last.
     void broker_disconnected(BrokerId id, BrokerEpoch epoch, Instant connected);
+    /// Its listener refuses connections, too: it is fenced without that moment.
+    void broker_ended(BrokerId id, BrokerEpoch epoch, Instant connected);
 
     /// The last published image; empty before start().
     [[nodiscard]] metadata::ImagePtr image() const { return published_; }

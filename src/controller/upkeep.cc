@@ -144,7 +144,7 @@ Records Upkeep::next(const Controller& controller, Instant now) {
 }
 
 Instant Upkeep::due(const Controller& controller, Instant now) const {
-    const Instant turn = controller.watches_brokers() ? now + BrokerSessions::kTurn : kNever;
+    const Instant turn = controller.watches_brokers() ? now + controller.sessions().turn() : kNever;
     if (!has_choice(controller)) return turn;
     return std::min(turn, balanced_ + balance_interval(controller.settings()));
 }

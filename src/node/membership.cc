@@ -19,6 +19,8 @@ constexpr Duration kRegistrationLimit = 2s;
 constexpr Duration kHurry = 50ms;
 /// To the active controller: it learns each broker's rhythm, and misses soon who falls silent.
 constexpr Duration kRhythm = 100ms;
+/// To one that is elected and not in office yet: it elects no leaders until it has heard who is there.
+constexpr Duration kTakingOffice = 10ms;
 constexpr Duration kShortestAnswer = 1s;
 /// Without a controller nobody takes over.
 constexpr Duration kNoController = 1s;
@@ -206,6 +208,9 @@ Task<> Membership::beat(BrokerId controller) {
     if (!answer) co_return;
     const bool stands_by = answer->error_code == wire_code(ErrorCode::not_controller);
     line.known_epoch = stands_by ? BrokerEpoch{request.broker_epoch} : BrokerEpoch{-1};
+    // Another one that believes to be in office is deposed, or of a cluster that was founded again.
+    const bool may_not_know = controller != quorum_.active_controller();
+    if (may_not_know && is_unknown(static_cast<ErrorCode>(answer->error_code))) co_return;
     judge(request, *answer);
 }
 
@@ -244,6 +249,7 @@ Task<> Membership::pause(const Line& line, BrokerId controller) {
     const bool is_active = controller == quorum_.active_controller();
     Duration span = is_active ? std::min(heartbeat_, kRhythm) : heartbeat_;
     if (in_a_hurry) span = kHurry;
+    if (is_active && line.known_epoch == epoch_ && live_) span = kTakingOffice;
     if (line.failures > 0) span = std::min(heartbeat_, kHurry * (1 << line.failures));
     auto over = ports_.runtime.sleep_for(span);
     if (line.connection && !line.connection->has_ended()) {

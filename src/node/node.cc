@@ -452,10 +452,6 @@ Task<Result<Buffer>> Node::answer_quorum(protocol::ApiKey key, int16_t version, 
     return quorum_->raft_answer(key, version, std::move(body));
 }
 
-void Node::heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected) {
-    if (!leaving_) quorum_->broker_disconnected(broker, epoch, connected);
-}
-
 void Node::controller_changed(BrokerId active) {
     active_controller_ = active;
     follow_controllers();

@@ -125,6 +125,8 @@ private:
     Task<> apply_loop();
     /// Tells the shards whether the quorum is heard (replication/isolation.h).
     Task<> watch_quorum();
+    /// Tells the controller if nothing listens there any more.
+    Task<> probe(Endpoint listener, BrokerId broker, BrokerEpoch epoch, Instant connected);
     void assign_misplaced();
     Task<> assign_in_background(std::vector<broker::AssignedLog> logs);
     /// As this node itself, without waiting for what the answer says to be applied here.

@@ -5,6 +5,9 @@
 //   truncate     it drops its log from the damage on; ordinary replication brings the records back
 //   go_online    the metadata names its real directory again, and it joins the ISR like any follower
 //
+// A replica whose disk is full takes the first and the last step too, while enough others are in sync to go on
+// without it (docs/adr/0098): as a leader it would refuse every record, as a follower hold up every commit.
+//
 // Invariants: nothing is truncated unless the replica is offline, neither in sync nor eligible, and at least two others
 // (and min.insync.replicas) are in sync; one of them may have damage that nobody has found yet. After a truncation it
 // stays offline until it has caught up, so no leader takes it into the ISR for what it had before. A leader with too few
@@ -26,6 +29,7 @@ public:
     void damaged(Offset offset) { damage_ = std::min(offset, damage_.value_or(offset)); }
     /// Retention took the damaged segment.
     void damage_deleted() { damage_.reset(); }
+    void set_lacks_space(bool lacks) { lacks_space_ = lacks; }
     [[nodiscard]] const std::optional<Offset>& damage() const { return damage_; }
 
     [[nodiscard]] Step next(const metadata::Partition& partition,
@@ -38,15 +42,16 @@ public:
     void truncated(Offset end);
     /// It has everything below its leader's high watermark.
     void caught_up() { lacks_records_ = false; }
-    /// From here on the controller may count on this replica. Damage that is left waits until `again`.
+    /// From here on the controller may count on this replica. Trouble that is left waits until `again`.
     void going_online(Instant again) {
         is_returning_ = true;
-        not_before_ = again;
+        if (damage_ || lacks_space_) not_before_ = again;
     }
 
 private:
     std::optional<Offset> damage_;
     bool lacks_records_ = false;
+    bool lacks_space_ = false;
     /// At first too: this process does not know what an earlier one has asked the controller for.
     bool is_returning_ = true;
     Instant not_before_;

@@ -64,6 +64,8 @@ struct Session {
     std::unique_ptr<Authentication> authentication;
     /// Tells the older of two connections of a client, on any shard.
     Instant since;
+    /// As its ApiVersions request says (handlers/failover.h).
+    bool is_librdkafka = false;
     bool is_gone = false;
     Event gone;  ///< the client left or is being shown the door: a long poll ends
     /// The last fetch, if it found nothing (handlers/standing_poll.h).

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a silent active controller costs, in simulated time. It covers base/rhythm and replication/isolation.
+// What a node costs that dies, falls silent or has trouble with its disk, in simulated time. It covers base/rhythm, replication/isolation
+// and server/handlers/failover.
+#include "protocol/api_versions.h"
 #include "protocol/init_producer_id.h"
 #include "protocol/metadata.h"
 #include "tests/node/cluster_world.h"
@@ -84,6 +86,49 @@ TEST_F(Failover, AClientThatAsksRightAfterAKillIsToldTheNewLeader) {
     EXPECT_EQ(ask_node(kObserver, 12, request).topics.at(0).partitions.at(0).leader_id, kObserver);
 }
 
+TEST_F(Failover, LibrdkafkaHearsOfNewLeadersBeforeItHearsThatABrokerIsGone) {
+    const int32_t lost = quorum().leader_id % 3 + 1;
+    // The second time the broker has only just come back.
+    for (const auto& [topic, listed] : {std::pair{"first", 4U}, std::pair{"second", 3U}}) {
+        create(topic, {lost, kObserver, lost % 3 + 1});
+        RawClient raw(laptop_.ports(0), {host(kObserver), 9092});
+        ASSERT_TRUE(run(raw.connect()));
+        const protocol::ApiVersionsRequest hello{.client_software_name = "librdkafka",
+                                                 .client_software_version = "2.16.2"};
+        ASSERT_EQ(ask(raw, 3, hello).error_code, 0);
+        world_.run_for(1s);
+        // Its request overtakes the end of the dead process's other connections.
+        world_.schedule_in(2ms, sim::EventKind::fault, [this, lost] { process(lost).kill(); });
+        protocol::MetadataRequest request;
+        request.topics.emplace().push_back({.name = topic});
+        const auto answer = ask(raw, 12, request);
+        EXPECT_EQ(answer.topics.at(0).partitions.at(0).leader_id, kObserver);
+        EXPECT_EQ(answer.brokers.size(), listed);
+        EXPECT_EQ(ask(raw, 12, request).brokers.size(), 3U);
+        raw.close();
+        boot(lost);
+        world_.run_for(2s);
+    }
+}
+
+TEST_F(Failover, AKilledLeaderIsReplacedWithinFiftyMilliseconds) {
+    const int32_t controller = quorum().leader_id;
+    for (const int32_t lost : {controller % 3 + 1, controller}) {
+        create(host(lost), {lost, kObserver, lost % 3 + 1});
+        process(lost).kill();
+        world_.run_for(50ms);
+        EXPECT_EQ(state(host(lost)).leader_id, kObserver) << lost;
+        boot(lost);
+        world_.run_for(5s);
+    }
+}
+
+TEST_F(Failover, ABrokerWhoseConnectionsAreResetIsNotTakenForDead) {
+    world_.network().reset_connections(host(kObserver));
+    world_.run_for(5s);
+    EXPECT_EQ(lines_with("is gone"), 0);
+}
+
 TEST_F(Failover, ARequestToAPausedControllerGoesToItsSuccessor) {
     process(quorum().leader_id).pause();
     const Duration began = world_.now();
@@ -120,6 +165,68 @@ TEST_F(Failover, AControllerThatOftenStallsIsGivenMoreTime) {
     }
     EXPECT_EQ(quorum().leader_epoch, before.leader_epoch);
     EXPECT_EQ(lines_with("is gone"), 0);
+}
+
+TEST_F(Failover, AControllerWhoseDiskHangsIsReplaced) {
+    const int32_t hung = quorum().leader_id;
+    disk(hung).faults.slow_under = "/data";
+    disk(hung).faults.slow_by = 1min;
+    protocol::CreateTopicsRequest request;
+    request.timeout_ms = 30'000;
+    request.topics.push_back({"first", 1, 1});
+    const Duration began = world_.now();
+    (void)ask_node(kObserver, 7, request);
+    create("t", {kObserver});
+    EXPECT_LT(world_.now() - began, 3s);
+    EXPECT_NE(quorum().leader_id, hung);
+}
+
+class FullDisk : public Failover {
+protected:
+    static constexpr uint64_t kReserve = 8U << 20U;
+    void SetUp() override {
+        const std::string reserve = std::to_string(kReserve);
+        ASSERT_TRUE(settings_.set("ottla.disk.reserve.bytes", reserve, Settings::Source::file));
+        Failover::SetUp();
+        create("t", {1, 2, 3});
+        ASSERT_EQ(write(1, "t", {"a"}), 0);
+    }
+    /// Up to the middle of the reserve.
+    void fill(int32_t id) {
+        disk(id).set_capacity(disk(id).capacity() - disk(id).free_space() + kReserve / 2);
+    }
+    /// For ten seconds, to whoever leads; the longest time without an acknowledgement.
+    Duration keep_writing() {
+        Duration longest{};
+        for (Duration last = world_.now(), end = last + 10s; world_.now() < end;) {
+            const int32_t leader = state("t").leader_id;
+            const bool is_taken = leader > 0 && write(leader, "t", {"b"}) == 0;
+            longest = std::max(longest, world_.now() - last);
+            if (is_taken) last = world_.now();
+            world_.run_for(20ms);
+        }
+        return longest;
+    }
+};
+
+TEST_F(FullDisk, OfTheLeaderOrOfAFollowerCostsWritersLessThanASecond) {
+    for (const int32_t full : {1, 3}) {
+        fill(full);
+        EXPECT_LT(keep_writing(), 1s) << full;
+        EXPECT_EQ(state("t").offline_replicas, Ids{full});
+        disk(full).set_capacity(uint64_t{1} << 40U);
+        EXPECT_LT(keep_writing(), 1s) << full;
+        EXPECT_EQ(state("t").isr_nodes.size(), 3U);
+    }
+}
+
+TEST_F(FullDisk, OnEveryNodeLeavesEnoughReplicasInSync) {
+    for (const int32_t id : {1, 2, 3}) fill(id);
+    EXPECT_GT(keep_writing(), 5s);
+    EXPECT_GE(state("t").isr_nodes.size(), 2U);
+    for (const int32_t id : {1, 2, 3}) disk(id).set_capacity(uint64_t{1} << 40U);
+    EXPECT_LT(keep_writing(), 3s);
+    EXPECT_EQ(state("t").isr_nodes.size(), 3U);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include "metadata/features.h"
 #include "server/handlers/api_table.h"
 #include "server/handlers/common.h"
+#include "server/handlers/failover.h"
 #include "server/handlers/handlers.h"
 
 namespace ottla::server {
@@ -68,6 +69,7 @@ Task<protocol::ApiVersionsResponse> handle_api_versions(Context context,
         response.error_code = to_wire(refusal);
         co_return response;
     }
+    context.session.is_librdkafka = is_librdkafka(request.client_software_name);
     for (const ApiHandler& api : handlers_behind(context.office)) {
         response.api_keys.push_back(
             {static_cast<int16_t>(api.key), api.advertised_min, api.max_version});

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas.h"
 #include "broker/topic_config.h"
 #include "controller/placement.h"
 #include "server/handlers/common.h"
+#include "server/handlers/failover.h"
 #include "server/handlers/handlers.h"
 
 namespace ottla::server {
@@ -143,23 +143,15 @@ MetadataResponse refuse_all(const MetadataRequest& request) {
     return response;
 }
 
-/// A client asks as soon as its leader dies. Told the dead one again, librdkafka waits a second before it asks next.
-Task<Status> wait_for_election(broker::Shard& shard) {
-    constexpr Duration kBetweenLooks = std::chrono::milliseconds(10);
-    while (shard.replicas().expects_election())
-        CO_TRY_STATUS(co_await shard.runtime().sleep_for(kBetweenLooks));
-    co_return Status();
-}
-
 }  // namespace
 
 Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request) {
     const int16_t version = context.version();
     if (asks_too_much(version, request)) co_return refuse_all(request);
-    auto work = [](broker::Shard& here) { return wait_for_election(here); };
-    (void)co_await context.on(context.runtime().shard(), work);
+    const std::vector<BrokerId> just_lost = co_await wait_for_election(context);
     MetadataResponse response;
-    for (const metadata::Broker* broker : context.image().live_brokers()) {
+    for (const auto& [id, broker] : context.image().brokers) {
+        if (broker->fenced && std::ranges::count(just_lost, id) == 0) continue;
         const auto endpoint = endpoint_for(context, *broker);
         if (!endpoint) continue;
         response.brokers.push_back(
