@@ -10,7 +10,8 @@ add_library(ottla_simulator OBJECT
     storage_checks.cc storage_damage.cc storage_driver.cc storage_hurt.cc
     storage_points.cc storage_program.cc storage_scenario.cc storage_world.cc transaction_model.cc
     transactions_scenario.cc workload_admin.cc workload_calm.cc workload_chain.cc workload_consumer.cc
-    workload_group.cc workload_operator.cc workload_producer.cc workload_reader.cc workload_vandal.cc)
+    workload_group.cc workload_operator.cc workload_pacer.cc workload_producer.cc workload_reader.cc
+    workload_vandal.cc)
 foreach(part ottla_machines ottla_simulator)
     target_include_directories(${part} PUBLIC ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/include
         ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)

@@ -12,10 +12,10 @@ namespace ottla::sim {
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",       "kill-all", "power-cut",       "power-cut-all", "pause",          "deaf",
-    "mute",       "isolate",  "cut-pair",        "cut-client",    "slow-link",      "reset",
-    "step-clock", "stop",     "rolling-restart", "slow-disk",     "disk-errors",    "disk-full",
-    "lose-rack",  "cut-rack", "replace-disk",    "flip-bit",      "misdirect-write"};
+    "kill",       "kill-all",  "power-cut",       "power-cut-all", "pause",     "deaf",
+    "mute",       "isolate",   "cut-pair",        "cut-client",    "slow-link", "reset",
+    "step-clock", "stop",      "rolling-restart", "slow-disk",     "hung-disk", "disk-errors",
+    "disk-full",  "lose-rack", "cut-rack",        "replace-disk",  "flip-bit",  "misdirect-write"};
 
 /// Each takes one copy of acknowledged records away. A new disk counts twice: it asks the most.
 constexpr std::array kDestroying = {Fault::replace_disk, Fault::replace_disk, Fault::flip_bit,
@@ -60,6 +60,30 @@ void ClusterFaults::strike() {
     if (has_destroyed_ || !cluster_.can_spare_a_disk() || random_.below(4) != 0) return;
     has_destroyed_ = true;
     begin(kDestroying.at(random_.below(kDestroying.size())));
+}
+
+void ClusterFaults::strike_for_long() {
+    constexpr Duration kLong = std::chrono::hours(1);
+    constexpr std::array kWays = {Fault::kill, Fault::pause, Fault::isolate, Fault::deaf,
+                                  Fault::mute};
+    BrokerNode& node = any_node();
+    SimDisk& disk = node.machine.disk();
+    const Fault fault = kWays.at(random_.below(kWays.size()));
+    if (!cluster_.mood.disk_may_fail) {
+        cluster_.world.note(fmt::format("for long: {} at {}", name_of(fault), node.host));
+        begin_at_node(fault, node, kLong);
+        begin_in_network(fault, node, kLong);
+    } else if (random_.below(2) == 0) {
+        cluster_.world.note(fmt::format("for long: only the reserve is free at {}", node.host));
+        disk.set_capacity(disk.capacity() - disk.free_space() + kDiskReserve);
+    } else {
+        disk.faults.only_under = disk.exists("/data/second") ? "/data/second" : "/data";
+        disk.faults.sync_error = 1'000'000;
+        cluster_.world.note(
+            fmt::format("for long: {} fails at {}", disk.faults.only_under, node.host));
+    }
+    BrokerNode& other = other_than(node);
+    end_later(Fault::stop, draw_length(), [&other] { (void)other.begin_stop(); });
 }
 
 Duration ClusterFaults::draw_length() {
@@ -142,7 +166,15 @@ void ClusterFaults::begin_at_node(Fault fault, BrokerNode& node, Duration lasts)
         case Fault::slow_disk:
             disk.slow_operation = 50'000;
             return end_later(fault, lasts, [&disk] { disk.slow_operation = 0; });
+        case Fault::hung_disk:
+            disk.slow_under = "/data";
+            disk.slow_by = lasts;
+            return end_later(fault, lasts, [&disk] {
+                disk.slow_under.clear();
+                disk.slow_by = DiskFaults().slow_by;
+            });
         case Fault::disk_errors:
+            disk.read_error = random_.below(2) == 0 ? 5'000 : 0;
             disk.sync_error = 20'000;
             disk.write_error = 5'000;
             // What went offline comes back with the next start.

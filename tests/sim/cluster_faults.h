@@ -32,6 +32,7 @@ enum class Fault : uint8_t {
     stop,
     rolling_restart,
     slow_disk,
+    hung_disk,        ///< answers nothing that it is asked meanwhile
     disk_errors,      ///< of one broker, which is started again when they end
     disk_full,        ///< somebody else takes all free space, and gives it back
     lose_rack,        ///< all its nodes die at once
@@ -40,7 +41,7 @@ enum class Fault : uint8_t {
     flip_bit,         ///< in a segment of one replica
     misdirect_write,  ///< a piece of such a segment also lands at another place of it
 };
-inline constexpr size_t kFaults = 23;
+inline constexpr size_t kFaults = 24;
 std::string_view name_of(Fault fault);
 
 class ClusterFaults {
@@ -53,6 +54,8 @@ public:
     void choose();
     /// Begins one of them, if there is any.
     void strike();
+    /// One node is lost in one way or another until `end_all`, and another is restarted: the cluster has to go on.
+    void strike_for_long();
     /// All end now: every broker runs, every link is whole.
     void end_all();
 

@@ -45,6 +45,14 @@ void draw_metadata(Random& random, ClusterMood& mood) {
     mood.broker.emplace_back("metadata.max.retention.bytes", std::to_string(kept));
 }
 
+/// Replicas outside the ISR catch up at a few times the pace of the producers.
+void draw_throttles(Random& random, ClusterMood& mood) {
+    const std::string side = random.below(2) == 0 ? "leader" : "follower";
+    mood.broker.emplace_back(side + ".replication.throttled.rate",
+                             std::to_string(mood.record_bytes * 200));
+    mood.topics.emplace_back(side + ".replication.throttled.replicas", "*");
+}
+
 }  // namespace
 
 ClusterMood draw_mood(Random random) {
@@ -73,6 +81,7 @@ ClusterMood draw_mood(Random random) {
         mood.broker.emplace_back("leader.imbalance.check.interval.seconds", "3");
     }
     mood.has_operator = random.below(2) == 0;
+    if (random.below(5) == 0) draw_throttles(random, mood);
     return mood;
 }
 

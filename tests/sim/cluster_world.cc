@@ -109,7 +109,7 @@ Settings ClusterWorld::settings_of(const BrokerNode& node) const {
         set("offsets.topic.num.partitions", "3");
         set("transaction.state.log.num.partitions", "3");
     }
-    set("ottla.disk.reserve.bytes", "2097152");  // Of disks that may have a few more.
+    set("ottla.disk.reserve.bytes", std::to_string(kDiskReserve));
     // Sessions of the classic members are as short.
     for (const char* name :
          {"group.consumer.min.session.timeout.ms", "group.consumer.session.timeout.ms"}) {

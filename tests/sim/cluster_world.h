@@ -28,15 +28,17 @@ namespace ottla::sim {
 inline constexpr uint16_t kControllerPort = 9093;
 /// Bytes of a disk that no run fills.
 inline constexpr uint64_t kEnoughSpace = uint64_t{1} << 40U;
+/// Of disks that may have a few mebibytes more.
+inline constexpr uint64_t kDiskReserve = uint64_t{2} << 20U;
 
 struct ClusterOptions {
     uint64_t seed = 1;
     ClusterLayout layout;
     uint32_t producers = 3;
-    uint32_t partitions = 2;  ///< of each producer's topic
-    uint32_t batches = 120;   ///< of each lane
+    uint32_t partitions = 2;     ///< of each producer's topic
+    uint32_t batches = 120;      ///< of each lane
     uint32_t transactions = 40;  ///< of each chain, committed or aborted
-    Duration rest{};          ///< most of it between two turns of a lane; none: it always has work
+    Duration rest{};  ///< most of it between two turns of a lane; none: it always has work
     TestFaults bugs;
     ClusterMood::Settings wrong_settings;  ///< that act whatever the mood says
     bool verbose = false;

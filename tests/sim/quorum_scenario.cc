@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The quorum scenarios: several brokers (cluster_layout.h), at times with an operator. Clients work while kinds of
-// faults rotate and rest; when they end, everything converges and all clients finish; behind a last crash of all
-// nodes every acknowledged record is read again, sometimes with one of the nodes missing. Members of groups and
+// faults rotate and rest; when they end, everything converges and all clients finish; a writer goes on while one node
+// stays lost; behind a last crash of all nodes every acknowledged record is read again, sometimes with one of the nodes missing. Members of groups and
 // chains of transactions have a cluster each, whose coordinators move.
 #include "tests/sim/bugs.h"
 #include "tests/sim/cluster_faults.h"
@@ -87,6 +87,21 @@ void wait_for_calm(ClusterWorld& cluster) {
     }
 }
 
+/// An operator may leave too few replicas or voters for that, and a quorum may not have grown yet.
+bool can_spare_a_node(const ClusterWorld& cluster) {
+    return !cluster.mood.has_operator && !cluster.options.layout.has_dynamic_quorum;
+}
+
+/// Faults that end hide what is wrong while they last.
+void work_without_a_node(ClusterWorld& cluster, ClusterFaults& faults) {
+    start_pacer(cluster, [&faults] { faults.strike_for_long(); });
+    if (!cluster.run_to_end(std::chrono::seconds(120))) {
+        cluster.history.fail("liveness: a calm cluster makes no topic");
+    }
+    faults.end_all();
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+}
+
 /// All nodes end at one moment and come back; every record is read, sometimes without one of them.
 void crash_and_read(ClusterWorld& cluster) {
     const bool power = cluster.mood.power_may_fail && cluster.random.below(2) == 0;
@@ -95,9 +110,7 @@ void crash_and_read(ClusterWorld& cluster) {
         if (!power) node->process.kill();
     }
     for (const auto& node : cluster.nodes) node->start();
-    // An operator may leave too few replicas or voters for that, and a quorum may not have grown yet.
-    const bool has_spare = !cluster.mood.has_operator && !cluster.options.layout.has_dynamic_quorum;
-    if (has_spare && cluster.random.below(4) != 0) {
+    if (can_spare_a_node(cluster) && cluster.random.below(4) != 0) {
         wait_for_calm(cluster);
         const uint64_t missing = cluster.random.below(cluster.nodes.size());
         cluster.nodes[missing]->process.kill();
@@ -118,6 +131,8 @@ ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options) {
     cluster.start_clients();
     work_under_faults(cluster, faults);
     if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (cluster.failure().empty() && can_spare_a_node(cluster))
+        work_without_a_node(cluster, faults);
     if (cluster.failure().empty()) crash_and_read(cluster);
     return outcome_of(cluster, faults);
 }
@@ -133,6 +148,7 @@ ScenarioOutcome run_quorum_groups_scenario(const ScenarioOptions& options) {
     const uint64_t consumers = cluster.random.between(0, 2);
     for (uint32_t i = 0; i < consumers; ++i) start_consumer(cluster, consumer_history, i);
     work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
     return outcome_of(cluster, faults);
 }
 
@@ -145,6 +161,7 @@ ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options)
     for (uint32_t i = 0; i < chains; ++i) start_chain(cluster, history, i);
     start_chain_reader(cluster, history);
     work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
     return outcome_of(cluster, faults);
 }
 

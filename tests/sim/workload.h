@@ -7,11 +7,13 @@
 //   vandal     sends what no proper client sends; nobody waits for it
 //   operator   changes replicas, leaders, log directories, settings and voters, and deletes records, until it is killed
 //   watch      ends when every partition has all its replicas in sync
+//   pacer      makes a topic with a leader on each broker, and writes to all its partitions for a while, with acks=all
 //   checker    at the end: reads every partition whole
 // What they are told goes to the History; a protocol error that no fault explains fails the run.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "tests/sim/cluster_world.h"
@@ -28,6 +30,8 @@ void start_admin(ClusterWorld& world);
 void start_vandal(ClusterWorld& world);
 Process& start_operator(ClusterWorld& world);
 void start_calm_watch(ClusterWorld& world);
+/// `then` is called once the topic is there.
+void start_pacer(ClusterWorld& world, std::function<void()> then);
 void start_checker(ClusterWorld& world);
 
 }  // namespace ottla::sim

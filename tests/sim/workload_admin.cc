@@ -29,24 +29,27 @@ private:
         for (int i = 0; goes_on() && world_.clients_running > 2 && i < 6; ++i) {
             // A broker that is behind would take the new one's record for the one before.
             const std::string name = fmt::format("other-{}", world_.is_replicated() ? i : i % 2);
-            co_await create(name);
+            const bool at_once = co_await create(name);
             co_await back_off();
             co_await expect(name, true);
             co_await use(name);
             co_await remove(name);
             co_await back_off();
-            co_await expect(name, false);
+            // A request that timed out at one broker may still be carried out, behind the deletion.
+            if (at_once || !world_.is_replicated()) co_await expect(name, false);
         }
         --world_.clients_running;
     }
 
-    Task<> create(std::string name) {
-        while (goes_on()) {
+    /// True: the first request did it.
+    Task<bool> create(std::string name) {
+        for (bool is_first = true; goes_on(); is_first = false) {
             const Status created = co_await try_create(name);
-            if (created) co_return;
+            if (created) co_return is_first;
             expect_retriable(created.error(), "create " + name);
             co_await back_off();
         }
+        co_return false;
     }
 
     Task<Status> try_create(std::string name) {

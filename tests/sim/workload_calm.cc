@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -41,7 +42,12 @@ private:
         for (const auto& topic : metadata.topics) {
             for (const auto& partition : topic.partitions) {
                 const bool is_whole = partition.isr_nodes.size() == partition.replica_nodes.size();
-                if (partition.leader_id < 0 || !is_whole) return false;
+                if (partition.leader_id >= 0 && is_whole) continue;
+                world_.world.note(fmt::format("not calm: {}-{} has leader {} and the ISR {}",
+                                              *topic.name, partition.partition_index,
+                                              partition.leader_id,
+                                              fmt::join(partition.isr_nodes, ", ")));
+                return false;
             }
         }
         return true;

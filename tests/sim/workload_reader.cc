@@ -34,9 +34,12 @@ protected:
         if (!found) co_return refused(topic, found.error());
         const auto turn = static_cast<std::ptrdiff_t>(turn_++ % positions.size());
         const int32_t first = std::next(positions.begin(), turn)->first;
+        protocol::FetchRequest request = request_for(*found, positions, first);
+        if (world_.is_replicated() && random_.below(8) == 0) {
+            co_return co_await ask_any_replica(std::move(request), positions);
+        }
         const auto leader = co_await client_.leader(topic, first, until);
         if (!leader) co_return refused(topic, leader.error());
-        protocol::FetchRequest request = request_for(*found, positions, first);
         // Topics by name or by id, with hints and without.
         const auto at_most =
             static_cast<int16_t>(random_.between(kFirstVersionOfCodecs, kNewestVersion));
@@ -84,6 +87,19 @@ protected:
     }
 
 private:
+    /// KIP-392: followers serve what they know to be committed.
+    Task<bool> ask_any_replica(protocol::FetchRequest request,
+                               std::map<int32_t, int64_t>& positions) {
+        const auto brokers = world_.brokers();
+        const BrokerId any{brokers[random_.below(brokers.size())]->id};
+        const auto connection = co_await client_.broker(any, deadline());
+        if (!connection) co_return false;
+        asks_any_ = true;
+        const bool good = co_await ask(**connection, std::move(request), kNewestVersion, positions);
+        asks_any_ = false;
+        co_return good;
+    }
+
     Task<bool> ask(client::Connection& leader,
                    protocol::FetchRequest request,
                    int16_t at_most,
@@ -147,6 +163,7 @@ private:
                    const protocol::FetchResponse::PartitionData& data,
                    int64_t told,
                    std::map<int32_t, int64_t>& positions) {
+        if (asks_any_ && data.error_code == wire_code(ErrorCode::offset_out_of_range)) return false;
         if (data.error_code != 0) {
             return refused(where.topic, {static_cast<ErrorCode>(data.error_code), "fetch"});
         }
@@ -191,6 +208,7 @@ private:
     Codecs codecs_;
     std::map<Partition, int64_t> heard_;
     size_t turn_ = 0;
+    bool asks_any_ = false;  ///< perhaps a follower that is behind
 };
 
 /// Follows all topics until every producer has finished.
