@@ -4,43 +4,13 @@
 It covers app/cluster_command, app/quorum_command, app/broker_command, app/topic_moves and app/moving.
 It covers client/administration.
 """
-import json
 import re
 import shutil
-import time
 import unittest
-import urllib.error
 import urllib.request
 
 from harness import cli
-from local_cluster import LocalCluster
-
-
-def ask(cluster, *words):
-    return json.loads(cli(cluster, *words, "--output", "json").stdout)
-
-
-def states(cluster):
-    """Of the checks of `cluster health`, which ends with 1 unless all are good."""
-    done = cli(cluster, "cluster", "health", "--output", "json", check=False)
-    found = {row["check"]: row["state"] for row in json.loads(done.stdout)}
-    assert (done.returncode == 0) == (set(found.values()) == {"good"}), found
-    return found
-
-
-def wait_until(condition, limit=60):
-    until = time.monotonic() + limit
-    while not condition():
-        assert time.monotonic() < until, f"it has not come true within {limit} s"
-        time.sleep(0.1)
-
-
-def is_ready(node):
-    try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.admin}/health/ready", timeout=5) as page:
-            return page.status == 200
-    except urllib.error.HTTPError as refusal:
-        return refusal.code == 200
+from local_cluster import LocalCluster, ask, is_ready, states, wait_until
 
 
 def replicas(cluster, topic):

@@ -1,16 +1,49 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes of one cluster as processes on this machine: three that found it, and others that join."""
-from harness import START_LIMIT_SECONDS, Broker, free_port
+import json
+import time
+import urllib.error
+import urllib.request
+
+from harness import START_LIMIT_SECONDS, Broker, cli, free_port
 
 SHARED = ["controller.listener.names=CONTROLLER", "inter.broker.listener.name=PLAINTEXT", "default.replication.factor=3",
           "min.insync.replicas=2", "offsets.topic.replication.factor=3", "group.initial.rebalance.delay.ms=0"]
 
 
+def ask(cluster, *words):
+    return json.loads(cli(cluster, *words, "--output", "json").stdout)
+
+
+def states(cluster):
+    """Of the checks of `cluster health`, which ends with 1 unless all are good."""
+    done = cli(cluster, "cluster", "health", "--output", "json", check=False)
+    found = {row["check"]: row["state"] for row in json.loads(done.stdout)}
+    assert (done.returncode == 0) == (set(found.values()) == {"good"}), found
+    return found
+
+
+def wait_until(condition, limit=60):
+    until = time.monotonic() + limit
+    while not condition():
+        assert time.monotonic() < until, f"it has not come true within {limit} s"
+        time.sleep(0.1)
+
+
+def is_ready(node):
+    try:
+        with urllib.request.urlopen(f"http://{node.host}:{node.admin}/health/ready", timeout=5) as page:
+            return page.status == 200
+    except urllib.error.HTTPError as refusal:
+        return refusal.code == 200
+
+
 class Node(Broker):
-    def __init__(self, number, port, voters, *overrides):
+    host = "127.0.0.1"
+
+    def __init__(self, number, port, *overrides):
         self.admin = free_port()
-        super().__init__(f"node.id={number}", f"controller.quorum.voters={voters}", f"admin.listener=127.0.0.1:{self.admin}",
-                         *SHARED, *overrides)
+        super().__init__(f"node.id={number}", f"admin.listener=127.0.0.1:{self.admin}", *SHARED, *overrides)
         self.number, self.port, self.address = number, port, f"127.0.0.1:{port}"
 
 
@@ -25,16 +58,20 @@ class LocalCluster:
                 ports.append(port)
         self.voters = ",".join(f"{number}@127.0.0.1:{port + 1}" for number, port in enumerate(ports, 1))
         self.nodes = [
-            Node(number, port, self.voters, "cluster.id=4L6g3nShT-eMCtK--X86sw",
+            Node(number, port, *self.quorum_settings(number, ports), "cluster.id=4L6g3nShT-eMCtK--X86sw",
                  f"listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{port + 1}")
             for number, port in enumerate(ports, 1)]
         self.address = ",".join(node.address for node in self.nodes)
+
+    def quorum_settings(self, _number, _ports):
+        return [f"controller.quorum.voters={self.voters}"]
 
     def join(self, *overrides):
         """One more broker, without a vote."""
         number = len(self.nodes) + 1
         port = free_port()
-        node = Node(number, port, self.voters, "process.roles=broker", f"listeners=PLAINTEXT://127.0.0.1:{port}", *overrides)
+        node = Node(number, port, f"controller.quorum.voters={self.voters}", "process.roles=broker",
+                    f"listeners=PLAINTEXT://127.0.0.1:{port}", *overrides)
         self.nodes.append(node)
         node.start()
         return node
