@@ -21,12 +21,12 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-public record Workload(String bootstrap, String topic, int partitions, int rate, long seed) {
+public record Workload(String bootstrap, String topic, int partitions, int rate, long seed, boolean impatient) {
     private static volatile boolean stopping;
 
     public static void main(String[] words) throws Exception {
         var workload = new Workload(words[0], words[1], Integer.parseInt(words[2]), Integer.parseInt(words[3]),
-                                    Long.parseLong(words[4]));
+                                    Long.parseLong(words[4]), !words[5].equals("default"));
         Thread.setDefaultUncaughtExceptionHandler((thread, problem) -> say("error", thread.getName(), problem));
         workload.start("java-produce", workload::produce);
         workload.start("java-transact", workload::transact);
@@ -54,19 +54,22 @@ public record Workload(String bootstrap, String topic, int partitions, int rate,
         new Thread(() -> client.accept(name, new Random(seed + name.hashCode())), name).start();
     }
 
-    private Map<String, Object> settings(String name, Map<String, Object> own) {
+    private Map<String, Object> settings(String name, Map<String, Object> own, Map<String, Object> tuned) {
         var all = new HashMap<>(own);
-        all.putAll(Map.of("bootstrap.servers", bootstrap, "client.id", name, "request.timeout.ms", 4000,
-                          "metadata.max.age.ms", 5000, "metric.reporters", ""));
+        all.putAll(Map.of("bootstrap.servers", bootstrap, "client.id", name));
+        if (impatient) {
+            all.putAll(Map.of("request.timeout.ms", 4000, "metadata.max.age.ms", 5000, "metric.reporters", ""));
+            all.putAll(tuned);
+        }
         return all;
     }
 
-    private KafkaProducer<String, String> producer(String name, Map<String, Object> own) {
-        return new KafkaProducer<>(settings(name, own), new StringSerializer(), new StringSerializer());
+    private KafkaProducer<String, String> producer(String name, Map<String, Object> own, Map<String, Object> tuned) {
+        return new KafkaProducer<>(settings(name, own, tuned), new StringSerializer(), new StringSerializer());
     }
 
-    private KafkaConsumer<String, String> consumer(String name, Map<String, Object> own) {
-        return new KafkaConsumer<>(settings(name, own), new StringDeserializer(), new StringDeserializer());
+    private KafkaConsumer<String, String> consumer(String name, Map<String, Object> own, Map<String, Object> tuned) {
+        return new KafkaConsumer<>(settings(name, own, tuned), new StringDeserializer(), new StringDeserializer());
     }
 
     private void send(KafkaProducer<String, String> producer, String value, Random chance, int transaction) {
@@ -81,8 +84,8 @@ public record Workload(String bootstrap, String topic, int partitions, int rate,
 
     private void produce(String name, Random chance) {
         // With more in flight a batch at a deposed leader falls out of the last five: docs/CLIENTS.md.
-        try (var producer = producer(name, Map.of("delivery.timeout.ms", 300_000,
-                                                  "max.in.flight.requests.per.connection", 1))) {
+        try (var producer = producer(name, Map.of(), Map.of("delivery.timeout.ms", 300_000,
+                                                            "max.in.flight.requests.per.connection", 1))) {
             boolean last = false;
             for (int sequence = 1; !last; sequence++) {
                 last = stopping;
@@ -93,12 +96,12 @@ public record Workload(String bootstrap, String topic, int partitions, int rate,
     }
 
     private void transact(String name, Random chance) {
-        var group = consumer(name, Map.of("group.id", name)).groupMetadata();
+        var group = consumer(name, Map.of("group.id", name), Map.of()).groupMetadata();
         KafkaProducer<String, String> producer = null;
         for (int number = 1, sequence = 1; ; number++) {
             boolean last = stopping;
             if (producer == null) {
-                producer = producer(name, Map.of("transactional.id", name));
+                producer = producer(name, Map.of("transactional.id", name), Map.of());
                 retry(producer::initTransactions);
             }
             try {
@@ -132,7 +135,8 @@ public record Workload(String bootstrap, String topic, int partitions, int rate,
 
     private void consume(String name, Random unused) {
         var consumer = consumer(name, Map.of("group.id", "readers", "auto.offset.reset", "earliest",
-                                             "isolation.level", "read_committed", "session.timeout.ms", 10_000));
+                                             "isolation.level", "read_committed"),
+                                Map.of("session.timeout.ms", 10_000));
         consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
             @Override public void onPartitionsAssigned(Collection<TopicPartition> assigned) { say("assign", name); }
             @Override public void onPartitionsRevoked(Collection<TopicPartition> revoked) {}

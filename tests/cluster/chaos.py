@@ -54,10 +54,10 @@ class Run:
     def note(self, text):
         self.events.append(f"{time.strftime('%T')}.{int(time.time() % 1 * 1000):03} {text}\n")
 
-    def start_clients(self, rate):
+    def start_clients(self, rate, settings):
         java = ["java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp",
                 class_path(), f"-Dlog4j2.configurationFile={HERE.parent}/kafka/log4j2.properties", "Workload"]
-        arguments = [str(word) for word in (self.cluster.bootstrap, TOPIC, PARTITIONS, rate, self.seed)]
+        arguments = [str(word) for word in (self.cluster.bootstrap, TOPIC, PARTITIONS, rate, self.seed, settings)]
         for name, words in (("java", java), ("librdkafka", [sys.executable, "-B", HERE / "workload.py"])):
             with open(self.folder / f"{name}.log", "wb") as log:
                 self.clients.append(subprocess.Popen(words + arguments, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -158,13 +158,14 @@ class Run:
         return print(f"    history, logs and data are in {self.folder}", flush=True)
 
 
-def under_workload(cluster, story, seed, rate=10):
-    """The anomalies that clients see while `story(run)` happens to the cluster, which is stopped afterwards."""
+def under_workload(cluster, story, seed, rate=10, settings="impatient"):
+    """The anomalies that clients see while `story(run)` happens to the cluster, which is stopped afterwards.
+    For `settings` see workload.py."""
     compile_workload()
     one = Run(cluster, seed, pathlib.Path(tempfile.mkdtemp(prefix=f"ottla-chaos-{seed}-")))
     try:
         cluster.create_topic(TOPIC, PARTITIONS)
-        one.start_clients(rate)
+        one.start_clients(rate, settings)
         story(one)
         one.recover()
         one.check()

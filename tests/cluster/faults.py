@@ -130,10 +130,14 @@ def delay(node, others, chance):
     carrier.join()
 
 
-@contextlib.contextmanager
 def fill_disk(node, _others, chance):
     """Into the node's reserve, or to the last byte."""
-    ballast, left = node.disk / "ballast", chance.choice((0, 1 << 20))
+    return full_disk(node, left=chance.choice((0, 1 << 20)))
+
+
+@contextlib.contextmanager
+def full_disk(node, left):
+    ballast = node.disk / "ballast"
     with open(ballast, "wb", buffering=0) as file:
         with contextlib.suppress(OSError):
             while True:

@@ -105,7 +105,8 @@ class ReplacedNode(KafkaNode):
 
 
 class Swap(unittest.TestCase):
-    """Under the clients of a chaos run: idempotent and transactional producers, and a consumer group."""
+    """Under the clients of a chaos run, with default settings. Any exception or failed delivery of the idempotent
+    producers or of the consumer group is an anomaly; the transactional producers may have to abort."""
 
     def replace(self, new_disk):
         def story(one):
@@ -114,7 +115,7 @@ class Swap(unittest.TestCase):
                 one.wait_in_sync()
 
         with Cluster((ReplacedNode,) * COUNT) as cluster:
-            self.assertEqual(len(chaos.under_workload(cluster, story, load.SEED)), 0)
+            self.assertEqual(chaos.under_workload(cluster, story, load.SEED, settings="default"), [])
 
     def test_over_the_wire(self):
         self.replace(new_disk=True)

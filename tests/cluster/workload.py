@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The librdkafka clients of a chaos run: an idempotent producer, a transactional producer and a group member.
 
-usage: workload.py BOOTSTRAP TOPIC PARTITIONS RECORDS_PER_SECOND SEED
+usage: workload.py BOOTSTRAP TOPIC PARTITIONS RECORDS_PER_SECOND SEED impatient|default
 Prints the events of history.py. A line on standard input stops the producers; its end stops the program.
+With `default` the clients set only who they are and what they read, and whatever the consumer is told is an error.
 Workload.java is the same with Kafka's Java clients.
 """
 import itertools
@@ -15,10 +16,14 @@ import time
 from librdkafka import kafka
 
 BOOTSTRAP, TOPIC, PARTITIONS, PACE, SEED = *sys.argv[1:3], int(sys.argv[3]), 1 / int(sys.argv[4]), sys.argv[5]
+DEFAULT = sys.argv[6] == "default"
 # Shorter than most faults, so that requests are sent again while the first attempt may still arrive.
-COMMON = {"bootstrap.servers": BOOTSTRAP, "socket.timeout.ms": 4000, "reconnect.backoff.max.ms": 1000,
-          "topic.metadata.refresh.interval.ms": 5000}
+IMPATIENT = {"socket.timeout.ms": 4000, "reconnect.backoff.max.ms": 1000, "topic.metadata.refresh.interval.ms": 5000}
 STOPPING = threading.Event()
+
+
+def settings(name, own, impatient):
+    return {"bootstrap.servers": BOOTSTRAP, "client.id": name} | own | ({} if DEFAULT else IMPATIENT | impatient)
 
 
 def say(*words):
@@ -40,7 +45,7 @@ def send(producer, value, chance, transaction=0):
 
 
 def produce(name, chance):
-    producer = kafka.Producer(COMMON | {"client.id": name, "enable.idempotence": True, "request.timeout.ms": 3000})
+    producer = kafka.Producer(settings(name, {"enable.idempotence": True}, {"request.timeout.ms": 3000}))
     for sequence in itertools.count(1):
         last = STOPPING.is_set()
         send(producer, f"{name}:{sequence}", chance)
@@ -61,12 +66,11 @@ def retry(call):
 
 def transact(name, chance):
     """Without offsets: librdkafka can hang in send_offsets_to_transaction, against Kafka too (docs/CLIENTS.md)."""
-    settings = COMMON | {"client.id": name, "transactional.id": name, "request.timeout.ms": 3000}
     producer, sequences = None, itertools.count(1)
     for number in itertools.count(1):
         last = STOPPING.is_set()
         if producer is None:
-            producer = kafka.Producer(settings)
+            producer = kafka.Producer(settings(name, {"transactional.id": name}, {"request.timeout.ms": 3000}))
             retry(producer.init_transactions)
         try:
             producer.begin_transaction()
@@ -92,15 +96,19 @@ def transact(name, chance):
 
 
 def consume(name, _):
-    consumer = kafka.Consumer(COMMON | {"client.id": name, "group.id": "readers", "auto.offset.reset": "earliest",
-                                        "isolation.level": "read_committed", "session.timeout.ms": 10000})
+    own = {"group.id": "readers", "auto.offset.reset": "earliest", "isolation.level": "read_committed"}
+    consumer = kafka.Consumer(settings(name, own, {"session.timeout.ms": 10000}))
     consumer.subscribe([TOPIC], on_assign=lambda *_: say("assign", name))
     while True:
         message = consumer.poll(1)
-        if message is not None and message.error():
-            print(name, message.error(), file=sys.stderr)
-        elif message is not None:
+        if message is None:
+            continue
+        if not message.error():
             say("poll", name, message.partition(), message.offset(), message.value().decode())
+        elif DEFAULT:
+            say("error", name, message.error())
+        else:
+            print(name, message.error(), file=sys.stderr)
 
 
 if __name__ == "__main__":
