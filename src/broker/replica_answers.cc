@@ -136,8 +136,17 @@ void ReplicaFetcher::rest_until(const PartitionKey& key, Instant end) {
     session_.rests(key);
 }
 
+/// What was queued in another epoch does nothing, and `follow` has forgotten it.
+void ReplicaFetcher::set_reshaping(const PartitionKey& key, LeaderEpoch epoch, bool is) {
+    const auto followed = followed_.find(key);
+    const replication::Partition* const partition = find(key);
+    if (followed == followed_.end() || partition == nullptr) return;
+    if (partition->leadership().epoch == epoch) followed->second.is_reshaping = is;
+}
+
 Task<> ReplicaFetcher::part(std::vector<Parting> partings) {
     const Gate::Pass inside = inside_.enter();
+    for (const Parting& one : partings) set_reshaping(one.key, one.epoch, true);
     auto each = [this, &partings](size_t i) { return part_one(partings[i]); };
     auto all = fan_out(shard_.runtime(), partings.size(), kLogsAtOnce, each);
     (void)co_await std::move(all);
@@ -168,6 +177,7 @@ Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
         }
         if (!done && followed_.contains(parting.key)) rest(parting.key, 1s);
     }
+    set_reshaping(parting.key, parting.epoch, false);
     moved(parting.key);
     co_return Status();
 }
@@ -274,6 +284,7 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
 
 Task<> ReplicaFetcher::begin_anew(std::vector<Anew> ones) {
     const Gate::Pass inside = inside_.enter();
+    for (const Anew& one : ones) set_reshaping(one.key, one.epoch, true);
     auto each = [this, &ones](size_t i) { return begin_one(ones[i]); };
     auto all = fan_out(shard_.runtime(), ones.size(), kLogsAtOnce, each);
     (void)co_await std::move(all);
@@ -290,6 +301,7 @@ Task<Status> ReplicaFetcher::begin_one(Anew& one) {
         const Status begun = co_await std::move(beginning);
         if (!begun && followed_.contains(one.key)) rest(one.key, 1s);
     }
+    set_reshaping(one.key, one.epoch, false);
     moved(one.key);
     co_return Status();
 }

@@ -116,8 +116,8 @@ void ReplicaFetcher::take_news() {
 
 void ReplicaFetcher::look_at(const PartitionKey& key) {
     const auto followed = followed_.find(key);
-    const bool rests =
-        followed == followed_.end() || followed->second.rests_until > shard_.runtime().now();
+    const bool rests = followed == followed_.end() || followed->second.is_reshaping ||
+                       followed->second.rests_until > shard_.runtime().now();
     replication::Partition* partition = rests ? nullptr : find(key);
     const bool is_early =
         partition != nullptr && !shard_.replicas().may_follow(partition->log().log_dir());

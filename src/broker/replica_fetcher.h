@@ -58,6 +58,9 @@ private:
         /// After the last refusal.
         Duration rest{};
         Instant rests_until;
+        /// A cut or a new beginning is queued. Asked for meanwhile, it would get a second one, which would take
+        /// away what it has fetched and reported behind the first.
+        bool is_reshaping = false;
     };
     /// What the leader said about where a log parts from its own.
     struct Parting {
@@ -103,6 +106,7 @@ private:
     void rest(const PartitionKey& key, Duration longest);
     void rest_until(const PartitionKey& key, Instant end);
     [[nodiscard]] replication::Partition* find(const PartitionKey& key) const;
+    void set_reshaping(const PartitionKey& key, LeaderEpoch epoch, bool is);
     Task<> part(std::vector<Parting> partings);
     Task<Status> part_one(const Parting& parting);
     Task<> begin_anew(std::vector<Anew> ones);
