@@ -252,6 +252,7 @@ void PartitionManager::plan_removals(const metadata::TopicChange& change, Plan& 
     for (const PartitionIndex index : change.partitions) {
         const metadata::Partition* now = change.after ? change.after->partition(index) : nullptr;
         if (now == nullptr || !now->has_replica(facts_.id)) plan_removal(topic, index, why, plan);
+        if (now == nullptr) former_.erase({topic.id, index});
     }
 }
 
@@ -262,6 +263,7 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
     const auto here = hosted_.find({topic.id, index});
     if (here == hosted_.end()) return;
     --logs_in_directory_[here->second];
+    if (directories_.size() > 1) former_.insert_or_assign(here->first, here->second);
     RoleChange role;
     role.key = here->first;
     role.gone = std::move(why);
@@ -313,6 +315,8 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     files.name = role.name;
     claim_log(files);
     files.log_dir = files.found ? files.found->log_dir : choose_directory(image, partition);
+    const auto former = former_.extract(files.key);
+    if (!former.empty() && !files.found) files.log_dir = former.mapped();
     ++logs_in_directory_[files.log_dir];
     hosted_.emplace(files.key, files.log_dir);
     take_copies(files);
@@ -460,12 +464,14 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
     const Gate::Pass inside = behind_.enter();
     while (!turns_.may_begin(ticket)) co_await turn_ended_.wait();
     works = co_await work_on(owner, std::move(works));
-    while (!works.empty() && !is_closing_) {
-        (void)co_await shards_[0]->runtime().sleep_for(kSpacePause);
-        works = co_await work_on(owner, std::move(works));
-    }
     turns_.leave(ticket);
     turn_ended_.notify_all();
+    if (works.empty() || is_closing_) co_return;
+    // Without their names: deletions that make space go first.
+    (void)co_await shards_[0]->runtime().sleep_for(kSpacePause);
+    FilesByShard again;
+    again.emplace(owner, std::move(works));
+    if (!is_closing_) work_behind(std::move(again));
 }
 
 Task<> PartitionManager::publish(metadata::ImagePtr image) {

@@ -126,6 +126,9 @@ private:
     std::map<std::string, size_t> logs_in_directory_;
     /// Those of this broker, with the directory of each.
     std::map<broker::PartitionKey, std::string> hosted_;
+    /// Where the logs were of partitions that moved away. One that comes back goes there again: if that directory has
+    /// failed it still has the old folder, and a start refuses a log that is in two.
+    std::map<broker::PartitionKey, std::string> former_;
     std::vector<storage::FoundCopy> copies_;
     std::vector<broker::AssignedLog> misplaced_;
     NameTurns turns_;

@@ -66,10 +66,16 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
 
 Task<> open(broker::Shard& shard, FileWork& work) {
     const bool is_retry = std::exchange(work.lacks_space, false);
-    const bool is_wanted = !is_retry || shard.hosted().open_again(work.key);
+    if (is_retry && !shard.hosted().open_again(work.key)) {
+        // The partition has gone meanwhile; its removal found no log to delete.
+        if (!work.found) co_return;
+        const Status gone = co_await discard(shard, *work.found);
+        work.lacks_space = !gone && gone.error().code == ErrorCode::no_space;
+        co_return;
+    }
     const Result<storage::Log*> log = co_await open_log(shard, work);
     if (!log) {
-        work.lacks_space = is_wanted && log.error().code == ErrorCode::no_space;
+        work.lacks_space = log.error().code == ErrorCode::no_space;
         shard.hosted().cannot_open(work.key);
         if (!work.lacks_space) say(shard, work.name, "cannot be opened", log.error());
         if (work.lacks_space && !is_retry) {
