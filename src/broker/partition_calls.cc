@@ -51,6 +51,9 @@ AppendOutcome append_now(Shard& shard, const AppendItem& item, const AppendTerms
         !reached && terms.acks == -1 && !is_idempotent(item)) {
         return refuse(std::move(reached).error());
     }
+    if (shard.replicas().repairs().is_giving_way(*partition)) {
+        return refuse({ErrorCode::not_leader_or_follower, "this replica is damaged"});
+    }
     replication::AppendAsk ask{item.records, terms.acks, terms.zstd_allowed};
     ask.must_be_admitted = shard.transactions().limits().verifies_all;
     return partition->append_as_leader(ask, shard.runtime().wall_time(), shard.codecs());

@@ -17,6 +17,8 @@ using replication::Partition;
 using Step = replication::Repair::Step;
 
 constexpr Duration kTurn = 100ms;
+/// Of one request; the others have the next turn.
+constexpr size_t kMostGathered = 2000;
 /// Between two attempts, and up to as long again: two damaged replicas should not try at the same moment.
 constexpr uint64_t kBackoffSeconds = 60;
 
@@ -72,6 +74,19 @@ void ReplicaRepairs::look_at(Partition& partition) {
     if (is_full && partition.leadership().replicas.size() > 1) (void)entry_of(partition.log_name());
 }
 
+bool ReplicaRepairs::is_giving_way(Partition& partition) const {
+    const auto entry = entries_.find(partition.log_name());
+    if (entry == entries_.end() || !entry->second.repair.damage()) return false;
+    const metadata::TopicPtr topic = shard_.image().topic(partition.topic_id());
+    if (topic == nullptr) return false;
+    const metadata::Partition* const state = topic->partition(partition.log_name().partition);
+    if (state == nullptr) return false;
+    // Roles change before the image does.
+    if (state->partition_epoch != partition.leadership().partition_epoch) return true;
+    return entry->second.repair.next(*state, shard_.facts().id, partition.config().min_in_sync,
+                                     shard_.runtime().now()) == Step::go_offline;
+}
+
 void ReplicaRepairs::caught_up(const TopicPartition& name) {
     const auto entry = entries_.find(name);
     if (entry != entries_.end()) entry->second.repair.caught_up();
@@ -85,6 +100,7 @@ Task<> ReplicaRepairs::run() {
             const bool goes_on = co_await advance(at->first, at->second);
             at = goes_on ? std::next(at) : entries_.erase(at);
         }
+        if (!inside_.is_closed()) co_await report_gathered();
     }
     is_running_ = false;
 }
@@ -104,7 +120,8 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
         co_return true;
     }
     const int32_t min_in_sync = partition->config().min_in_sync;
-    entry.repair.set_lacks_space(full_directories_.contains(partition->log().log_dir()));
+    entry.repair.set_lacks_space(full_directories_.contains(partition->log().log_dir()),
+                                 shard_.runtime().now());
     switch (entry.repair.next(*state, self, min_in_sync, shard_.runtime().now())) {
         case Step::wait: break;
         case Step::go_offline: co_await go_offline(*partition, entry); break;
@@ -125,16 +142,16 @@ Task<bool> ReplicaRepairs::give_way(PartitionKey key, std::string topic) {
     if (!has_failed || state == nullptr || state->replicas.size() == 1 ||
         state->directory_of(shard_.facts().id) == metadata::kLostDirectory)
         co_return false;
-    const bool is_reported = co_await report_lost(key);
+    const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return true;
     shard_.log().write(LogLevel::warning,
                        fmt::format("the replica of {}-{} is offline: unless it only lacks space, "
                                    "mend or delete its folder, and start this node again",
                                    topic, key.index.value()));
-    co_return false;
+    co_return true;  // Its log may have opened meanwhile.
 }
 
-Task<bool> ReplicaRepairs::report_lost(PartitionKey key) {
+Task<bool> ReplicaRepairs::report_lost(std::vector<PartitionKey> keys) {
     const metadata::Broker* const self = shard_.image().broker(shard_.facts().id);
     if (self == nullptr) co_return false;
     protocol::AssignReplicasToDirsRequest request;
@@ -142,27 +159,51 @@ Task<bool> ReplicaRepairs::report_lost(PartitionKey key) {
     request.broker_epoch = self->epoch.value();
     auto& lost = request.directories.emplace_back();
     lost.id = metadata::kLostDirectory;
-    lost.topics.push_back({key.topic_id, {{key.index.value()}}});
+    for (const PartitionKey& key : keys) {
+        if (lost.topics.empty() || lost.topics.back().topic_id != key.topic_id) {
+            lost.topics.push_back({key.topic_id, {}});
+        }
+        lost.topics.back().partitions.push_back({key.index.value()});
+    }
     controller::Asker this_node;
     this_node.is_this_process = true;
     const auto answer = co_await shard_.ask_controller(std::move(request), std::move(this_node));
     co_return answer && answer->error_code == 0;
 }
 
+Task<> ReplicaRepairs::report_gathered() {
+    const auto say = [this](size_t count, std::string_view what) {
+        shard_.log().write(LogLevel::warning,
+                           fmt::format("{} replica(s) of shard {} are {}", count,
+                                       shard_.runtime().shard().value(), what));
+    };
+    if (const size_t count = leaving_.size(); count > 0) {
+        const bool is_reported = co_await report_lost(std::exchange(leaving_, {}));
+        if (is_reported) say(count, "offline until there is space");
+    }
+    if (const size_t count = returning_.size(); count > 0) {
+        const Status assigned = co_await shard_.assign_directories(std::exchange(returning_, {}));
+        if (assigned) say(count, "online again");
+    }
+}
+
 Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
     const PartitionKey key{partition.topic_id(), partition.log_name().partition};
     const std::string path = partition.log().path();
-    const std::optional<Offset> damage = entry.repair.damage();
-    if (damage && *damage + 1 < partition.log().log_start()) {
+    if (!entry.repair.damage()) {
+        entry.repair.going_offline();
+        if (leaving_.size() < kMostGathered) leaving_.push_back(key);
+        co_return;
+    }
+    if (*entry.repair.damage() + 1 < partition.log().log_start()) {
         const auto segment = co_await shard_.files().status(entry.path);
         if (!segment) co_return entry.repair.damage_deleted();
     }
     entry.repair.going_offline();
-    const bool is_reported = co_await report_lost(key);
+    const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return;
     shard_.log().write(LogLevel::warning,
-                       damage ? fmt::format("repair: {} is damaged and has left the ISR", path)
-                              : fmt::format("{} is offline until there is space", path));
+                       fmt::format("repair: {} is damaged and has left the ISR", path));
 }
 
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
@@ -193,6 +234,10 @@ Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
     const storage::Log& log = partition.log();
     const std::string path = log.path();
     std::vector<AssignedLog> logs{{{log.topic_id(), log.name().partition}, log.log_dir()}};
+    if (entry.path.empty()) {
+        if (returning_.size() < kMostGathered) returning_.push_back(std::move(logs.front()));
+        co_return;
+    }
     const Status assigned = co_await shard_.assign_directories(std::move(logs));
     if (!assigned) co_return;
     if (entry.repair.damage()) {
@@ -201,8 +246,7 @@ Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
                                        "two other replicas, and min.insync.replicas, are in sync",
                                        path));
     } else {
-        const char* const cause = entry.path.empty() ? "" : "repair: ";
-        shard_.log().write(LogLevel::info, fmt::format("{}{} is online again", cause, path));
+        shard_.log().write(LogLevel::info, fmt::format("repair: {} is online again", path));
     }
 }
 

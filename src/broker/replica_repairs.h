@@ -7,7 +7,9 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "broker/controller_link.h"
 #include "broker/placement.h"
 #include "ottla/sync.h"
 #include "replication/partition.h"
@@ -31,6 +33,9 @@ public:
     void set_full(const std::string& log_dir, bool is_full);
     /// Its role has changed; it may be new on a disk that is full.
     void look_at(replication::Partition& partition);
+    /// It is damaged and about to go offline. It takes no records meanwhile: what it knows of producers may lack the
+    /// damaged batches, so that it would refuse their next ones for good, or store a retry twice.
+    [[nodiscard]] bool is_giving_way(replication::Partition& partition) const;
     void caught_up(const TopicPartition& name);
     Task<> close();
 
@@ -46,7 +51,9 @@ private:
     /// False: nothing is left to do.
     Task<bool> advance(TopicPartition name, Entry& entry);
     Task<bool> give_way(PartitionKey key, std::string topic);
-    Task<bool> report_lost(PartitionKey key);
+    Task<bool> report_lost(std::vector<PartitionKey> keys);
+    /// Those without damage, of which a full disk has many, in one request each way.
+    Task<> report_gathered();
     Task<> go_offline(replication::Partition& partition, Entry& entry);
     Task<> truncate(PartitionKey key, Entry& entry);
     Task<> go_online(replication::Partition& partition, Entry& entry);
@@ -55,6 +62,8 @@ private:
     Shard& shard_;
     std::map<TopicPartition, Entry> entries_;
     std::set<std::string> full_directories_;
+    std::vector<PartitionKey> leaving_;
+    std::vector<AssignedLog> returning_;
     bool is_running_ = false;
     Gate inside_;
 };

@@ -7,6 +7,15 @@
 
 namespace ottla::replication {
 
+namespace {
+
+/// A cleaning that finds no room is over by then.
+constexpr Duration kFollowerPatience = std::chrono::milliseconds(200);
+/// Replicas fill together, and each decides by itself: the leader sees first whether its followers have left.
+constexpr Duration kLeaderPatience = std::chrono::milliseconds(500);
+
+}  // namespace
+
 Repair::Step Repair::next(const metadata::Partition& partition,
                           BrokerId self,
                           int32_t min_in_sync,
@@ -14,11 +23,15 @@ Repair::Step Repair::next(const metadata::Partition& partition,
     const auto peers = std::ssize(partition.isr) - std::ranges::count(partition.isr, self);
     const bool has_leader = partition.leader != kNoBroker;
     const bool can_copy = has_leader && peers >= std::max(min_in_sync, 2);
-    const bool gives_way = lacks_space_ && has_leader && peers >= std::max(min_in_sync, 1);
+    const bool gives_way = full_since_ && has_leader && peers >= std::max(min_in_sync, 1);
     if (partition.directory_of(self) != metadata::kLostDirectory) {
-        if ((!damage_ && !lacks_space_) || partition.replicas.size() == 1) return Step::done;
-        const bool repairs = damage_ && (can_copy || (partition.leader == self && peers > 0));
-        return (repairs || gives_way) && now >= not_before_ ? Step::go_offline : Step::wait;
+        if ((!damage_ && !full_since_) || partition.replicas.size() == 1) return Step::done;
+        const bool leads = partition.leader == self;
+        const bool has_successor = leads && (peers > 0 || !partition.eligible.empty());
+        const bool repairs = damage_ && (can_copy || has_successor);
+        const bool stays_full =
+            gives_way && now - *full_since_ >= (leads ? kLeaderPatience : kFollowerPatience);
+        return (repairs || stays_full) && now >= not_before_ ? Step::go_offline : Step::wait;
     }
     if (gives_way) return Step::wait;
     if (is_returning_) return Step::go_online;

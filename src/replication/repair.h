@@ -11,7 +11,8 @@
 // Invariants: nothing is truncated unless the replica is offline, neither in sync nor eligible, and at least two others
 // (and min.insync.replicas) are in sync; one of them may have damage that nobody has found yet. After a truncation it
 // stays offline until it has caught up, so no leader takes it into the ISR for what it had before. A leader with too few
-// peers for that only gives up its leadership. The shell is broker/replica_repairs.h.
+// peers for that only gives up its leadership, also to an eligible replica, which may be unable to copy past the damage.
+// The shell is broker/replica_repairs.h.
 // pure
 #pragma once
 
@@ -29,7 +30,10 @@ public:
     void damaged(Offset offset) { damage_ = std::min(offset, damage_.value_or(offset)); }
     /// Retention took the damaged segment.
     void damage_deleted() { damage_.reset(); }
-    void set_lacks_space(bool lacks) { lacks_space_ = lacks; }
+    /// Told before each `next`.
+    void set_lacks_space(bool lacks, Instant now) {
+        full_since_ = lacks ? full_since_.value_or(now) : std::optional<Instant>();
+    }
     [[nodiscard]] const std::optional<Offset>& damage() const { return damage_; }
 
     [[nodiscard]] Step next(const metadata::Partition& partition,
@@ -45,13 +49,13 @@ public:
     /// From here on the controller may count on this replica. Trouble that is left waits until `again`.
     void going_online(Instant again) {
         is_returning_ = true;
-        if (damage_ || lacks_space_) not_before_ = again;
+        if (damage_ || full_since_) not_before_ = again;
     }
 
 private:
     std::optional<Offset> damage_;
     bool lacks_records_ = false;
-    bool lacks_space_ = false;
+    std::optional<Instant> full_since_;
     /// At first too: this process does not know what an earlier one has asked the controller for.
     bool is_returning_ = true;
     Instant not_before_;

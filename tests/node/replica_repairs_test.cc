@@ -72,6 +72,8 @@ TEST_F(DamagedReplica, ALeaderGivesWayAndIsCopiedAgain) {
     fill();
     flip(1, 6);
     EXPECT_EQ(read(1, 6), ErrorCode::kafka_storage_error);
+    // Simulation seed quorum 3710000865: it may not know its producers' last batches.
+    EXPECT_EQ(write(1, "t", {"more"}), wire_code(ErrorCode::not_leader_or_follower));
     world_.run_for(200ms);
     EXPECT_EQ(state("t").leader_id, 2);
     EXPECT_EQ(read(2, 6), ErrorCode::none);
@@ -195,6 +197,34 @@ TEST_F(DamagedReplica, ALogThatCannotBeOpenedIsCopiedAgainOnceItsFolderIsDeleted
     ASSERT_TRUE(disk(1).remove_directory("/data/t-0"));
     boot(1);
     expect_repaired();
+}
+
+using ManyReplicas = ClusterWorld;
+
+/// A second beginning would take away records that it has reported since the first.
+TEST_F(ManyReplicas, BehindTheirLeadersStartBeginAnewOnceEach) {
+    constexpr int32_t kPartitions = 200;
+    protocol::CreateTopicsRequest topic;
+    topic.topics.push_back({"t", -1, -1});
+    protocol::DeleteRecordsRequest deletion;
+    deletion.timeout_ms = 5000;
+    deletion.topics.push_back({"t"});
+    for (int32_t index = 0; index < kPartitions; ++index) {
+        topic.topics.front().assignments.push_back({index, {1, 2, kObserver}});
+        deletion.topics.front().partitions.push_back({index, -1});
+    }
+    ASSERT_EQ(ask_node(1, 7, topic).topics.at(0).error_code, 0);
+    world_.run_for(2s);
+    shut_down(kObserver);
+    for (int32_t index = 0; index < kPartitions; ++index) {
+        ask_node(1, 9, produce_request(9, "t", {}, index, batch_of({"a"})));
+    }
+    ask_node(1, 2, deletion);
+    disk(kObserver).faults.sync = 5ms;
+    boot(kObserver);
+    world_.run_for(10s);
+    EXPECT_EQ(lines_with("starts over at offset"), kPartitions);
+    EXPECT_EQ(state("t").isr_nodes.size(), 3U);
 }
 
 }  // namespace

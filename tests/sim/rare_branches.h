@@ -20,7 +20,7 @@ inline constexpr std::array kRareBranches = {
     RareBranch{"a partition has no leader", "have no leader until"},
     RareBranch{"a log directory goes offline", " is offline: "},
     RareBranch{"writes resume after a full disk", "again: there is space"},
-    RareBranch{"a replica on a full disk gives way", "is offline until there is space"},
+    RareBranch{"a replica on a full disk gives way", "offline until there is space"},
     RareBranch{"a controller whose disk hangs resigns", "gives up the lead of the metadata"},
     RareBranch{"a controlled shutdown times out", "stopping although the other brokers"},
     RareBranch{"a metadata log has a torn tail", "the metadata log was not closed cleanly"},
