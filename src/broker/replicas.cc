@@ -30,8 +30,6 @@ constexpr Duration kAskAgain = 50ms;
 constexpr Duration kSoon = 500ms;
 /// From the death of a broker until others lead for it, also if it was the active controller.
 constexpr Duration kLongestElection = 600ms;
-/// Longer than librdkafka remembers a failed connection.
-constexpr Duration kSteady = 12s;
 constexpr size_t kReviewsInTurn = 256;
 
 PartitionKey key_of(const Partition& partition) {
@@ -90,22 +88,6 @@ bool Replicas::expects_election() const {
     return false;
 }
 
-std::vector<BrokerId> Replicas::steady_brokers_lost_since(Instant then) const {
-    std::vector<BrokerId> lost;
-    for (const auto& [id, stay] : stays_) {
-        const bool is_lost = stay.until != kNever && stay.until >= then;
-        if (is_lost && stay.until - stay.from >= kSteady) lost.push_back(id);
-    }
-    return lost;
-}
-
-void Replicas::note_stays(const std::map<BrokerId, replication::ActiveBroker>& active) {
-    const Instant now = shard_.runtime().now();
-    std::erase_if(stays_, [&](const auto& one) { return one.second.until < now; });
-    for (auto& [id, stay] : stays_) stay.until = active.contains(id) ? kNever : now;
-    for (const auto& [id, broker] : active) stays_.try_emplace(id, Stay{.from = now});
-}
-
 void Replicas::begin_following(const std::string& log_dir) {
     open_directories_.insert(log_dir);
     for (auto& [leader, fetcher] : fetchers_) fetcher->look_again();
@@ -117,12 +99,13 @@ void Replicas::know_brokers(const metadata::MetadataImage& image) {
     known_ = image.brokers;
     std::map<BrokerId, replication::ActiveBroker> active;
     for (const auto& [id, broker] : image.brokers) {
+        if (broker->fenced) departures_.left(id, shard_.runtime().now());
+        if (!broker->fenced) departures_.is_there(id, shard_.runtime().now());
         if (broker->fenced || broker->in_controlled_shutdown) continue;
         active[id] = {broker->epoch, broker->rack.value_or("")};
     }
     replication::ReplicaTerms& terms = shard_.hosted().surroundings().terms;
     if (active == terms.active) return;
-    note_stays(active);
     terms.active = std::move(active);
     brokers_changed_ = true;
     changed_.notify_all();

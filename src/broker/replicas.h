@@ -15,6 +15,7 @@
 #include <memory>
 #include <set>
 
+#include "broker/departures.h"
 #include "broker/placement.h"
 #include "broker/replica_feed.h"
 #include "broker/replica_repairs.h"
@@ -66,8 +67,7 @@ public:
     /// in a moment. True for well under a second.
     [[nodiscard]] bool expects_election() const;
     [[nodiscard]] bool follows_any() const { return !followed_.empty(); }
-    /// Those that have just ceased to be active, after a good while without trouble.
-    [[nodiscard]] std::vector<BrokerId> steady_brokers_lost_since(Instant then) const;
+    [[nodiscard]] const Departures& departures() const { return departures_; }
     /// Nothing is fetched or proposed any more, and nothing of it runs when it returns.
     Task<> close();
 
@@ -77,11 +77,6 @@ public:
 
 private:
     using Proposals = std::map<PartitionKey, replication::IsrProposal>;
-    /// The time for which a broker is active, or was until a moment ago.
-    struct Stay {
-        Instant from;
-        Instant until = kNever;
-    };
     struct Followed {
         BrokerId leader = kNoBroker;
         LeaderEpoch epoch;
@@ -92,7 +87,6 @@ private:
 
     [[nodiscard]] ReplicaFetcher& fetcher_for(BrokerId leader);
     void follow_leader(const PartitionKey& key, const Followed& now);
-    void note_stays(const std::map<BrokerId, replication::ActiveBroker>& active);
     Task<> review_loop();
     /// All of them, or those whose ISR is incomplete or changing.
     Task<> review(bool all);
@@ -118,7 +112,7 @@ private:
     /// The first of the request that was logged last: one that is refused again and again is logged once.
     std::pair<PartitionKey, replication::IsrProposal> logged_;
     std::set<std::string> open_directories_;
-    std::map<BrokerId, Stay> stays_;
+    Departures departures_;
     Brokers known_;
     Brokers brokers_;  ///< whom fetchers were told about
     Topics topics_;

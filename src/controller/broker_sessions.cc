@@ -19,6 +19,8 @@ constexpr Duration kEverybodyCalls = 2500ms;
 constexpr Duration kFirstTurns = 5ms;
 /// What counts of a longer time between two looks.
 constexpr Duration kLongestTurn = 2 * BrokerSessions::kTurn;
+/// For its clients to learn who leads now, while it is still listed (ADR 97).
+constexpr Duration kShortestStop = 200ms;
 /// For the others to see that a stopping broker leads nothing any more. `docker compose down` kills after ten.
 constexpr Duration kLongestStop = 5s;
 
@@ -165,6 +167,7 @@ bool BrokerSessions::may_stop(const metadata::MetadataImage& image,
     const Session* const session = find(broker);
     const bool known = session != nullptr && session->leaving.has_value();
     if (known && now_ - *session->leaving >= kLongestStop) return true;
+    if (known && now_ - *session->leaving < kShortestStop) return false;
     return std::ranges::all_of(image.brokers, [&](const auto& one) {
         const metadata::Broker& other = *one.second;
         if (other.id == broker.id || other.fenced) return true;

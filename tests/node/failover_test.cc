@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a node costs that dies, falls silent or has trouble with its disk, in simulated time. It covers base/rhythm, replication/isolation
-// and server/handlers/failover.
+// What a node costs that dies, falls silent or has trouble with its disk, in simulated time. It covers base/rhythm, replication/isolation,
+// broker/departures and server/handlers/failover.
 #include "protocol/api_versions.h"
 #include "protocol/init_producer_id.h"
 #include "protocol/metadata.h"
@@ -104,6 +104,7 @@ TEST_F(Failover, LibrdkafkaHearsOfNewLeadersBeforeItHearsThatABrokerIsGone) {
         const auto answer = ask(raw, 12, request);
         EXPECT_EQ(answer.topics.at(0).partitions.at(0).leader_id, kObserver);
         EXPECT_EQ(answer.brokers.size(), listed);
+        world_.run_for(1s);
         EXPECT_EQ(ask(raw, 12, request).brokers.size(), 3U);
         raw.close();
         boot(lost);

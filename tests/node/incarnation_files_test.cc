@@ -39,6 +39,7 @@ TEST_F(EligibleReplica, LeadsAfterAPowerCut) {
 TEST_F(EligibleReplica, LeadsAfterCrashesAnywhereInItsStart) {
     lose_both();
     const int64_t before = lines_with("broker 1 is live");
+    const int32_t epoch = state("t", 2).leader_epoch;
     for (uint64_t events = 1; lines_with("broker 1 is live") == before; events += 5) {
         boot(1);
         world_.run_events(events);
@@ -46,7 +47,7 @@ TEST_F(EligibleReplica, LeadsAfterCrashesAnywhereInItsStart) {
         world_.run_for(100ms);
     }
     // It must not lead merely as the last known leader.
-    EXPECT_EQ(state("t", 2).leader_id, 1);
+    EXPECT_GT(state("t", 2).leader_epoch, epoch) << "nobody else could be elected";
 }
 
 TEST_F(EligibleReplica, WithUnsyncedRecordsLeadsAfterAKill) {

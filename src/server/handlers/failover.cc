@@ -18,13 +18,13 @@ constexpr Duration kNewConnection = 100ms;
 /// `is_wary`: librdkafka asks again on a connection that it had before.
 Task<std::vector<BrokerId>> wait_here(broker::Shard& shard, bool is_wary) {
     const broker::Replicas& replicas = shard.replicas();
-    const Instant began = shard.runtime().now();
     if (is_wary && replicas.follows_any()) (void)co_await shard.runtime().sleep_for(kLastSockets);
     while (replicas.expects_election()) {
         const Instant next_look = shard.runtime().now() + kBetweenLooks;
         (void)co_await shard.wait_for_image(shard.image().end + 1, next_look);
     }
-    co_return is_wary ? replicas.steady_brokers_lost_since(began) : std::vector<BrokerId>();
+    if (!is_wary) co_return std::vector<BrokerId>();
+    co_return replicas.departures().still_listed(shard.runtime().now());
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace ottla::server {
 }
 
 /// Returns at once unless this shard has just lost a leader that the metadata shows as live, else within 600 ms.
-/// The result: brokers that were fenced meanwhile, and that this one answer should still list.
+/// The result: brokers that the answer should list although they may be fenced (broker/departures.h).
 Task<std::vector<BrokerId>> wait_for_election(Context context);
 
 }  // namespace ottla::server

@@ -16,6 +16,9 @@ void add_leader_hint(const Context& context,
                      Response& response) {
     const metadata::Partition* partition = topic ? topic->partition(index) : nullptr;
     if (partition == nullptr) return;
+    // It had better ask for all of them before this broker is gone (ADR 97).
+    const metadata::Broker* self = context.image().broker(context.node().id);
+    if (context.session.is_librdkafka && self != nullptr && self->in_controlled_shutdown) return;
     const int32_t id = partition->leader.value();
     answer.current_leader = {id, partition->leader_epoch.value()};
     const metadata::Broker* leader = context.image().broker(partition->leader);
