@@ -18,9 +18,11 @@ constexpr Duration kLongestWait = std::chrono::seconds(30);
 constexpr size_t kMostWaiting = 10'000;
 constexpr int32_t kLargestPiece = 8 * 1024 * 1024;
 constexpr std::string_view kFoundedAgain =
-    "another node has metadata that this one, which founded its cluster alone, never wrote: it "
-    "has founded a second cluster with the same cluster.id. If its disk was replaced, stop it, "
-    "empty its directories, and name the others in controller.quorum.bootstrap.servers";
+    "another node has metadata that this one, which founded its cluster alone, never wrote. "
+    "If other controllers have the cluster, this node has founded a second cluster with the same "
+    "cluster.id: stop it, empty its directories, and name them in "
+    "controller.quorum.bootstrap.servers. If it is the only controller and was restored from a "
+    "copy, keep it, and start the brokers on older copies or with empty directories";
 
 bool is_refusal(ErrorCode code) {
     return code == ErrorCode::inconsistent_cluster_id || code == ErrorCode::invalid_request;

@@ -182,7 +182,8 @@ void Raft::fetch_from_leader() {
     // The quorum becomes dynamic, and may shrink, only when all are introduced: by then each must be able to vote.
     const bool has_log = log_end_ > Offset{0} && !state_.is_catching_up;
     if (hears_leader_ && has_log && now_ >= next_introduction_) {
-        next_introduction_ = now_ + timeouts_.fetch;
+        // The third voter is refused while the second joins, and two must not stay alone for long.
+        next_introduction_ = now_ + (is_voter() ? timeouts_.fetch : timeouts_.fetch / 8);
         if (const auto about_self = introduction()) return send(state_.leader, *about_self);
     }
     FetchRequest request;
