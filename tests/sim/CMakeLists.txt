@@ -102,6 +102,8 @@ ottla_found_by(damage 3400005923 a-log-start-is-not-left-to-a-file-without-a-che
 ottla_found_by(storage 17982033719 a-start-finds-no-zeros-in-an-emptied-preallocated-segment)
 ottla_found_by(storage 6430932181 reserved-room-stays-away-after-a-failed-sync)
 ottla_found_by(transactions 3500000213 a-late-record-may-come-before-its-marker-on-one-node)
+ottla_found_by(quorum-transactions 27 a-lone-damaged-leader-gives-way-to-an-eligible-replica)
+ottla_found_by(quorum-transactions 3720000294 a-replica-that-comes-back-goes-to-its-old-directory)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)

@@ -27,13 +27,18 @@ std::string joined(const std::vector<std::string>& words) {
     return fmt::to_string(fmt::join(words, ","));
 }
 
-/// For who reads a trace: each record once, when the first node applies it.
-void note_records(World& world, const BatchView& batch) {
-    if (!world.verbose() || batch.is_control()) return;
+/// For who reads a trace: each record once, when the first node applies it. True: one is of a partition that begins with
+/// a single replica in sync.
+bool note_records(World& world, const BatchView& batch) {
+    if (batch.is_control()) return false;
+    bool begins_alone = false;
     RecordIterator records(batch, batch.payload());
     for (Record record; records.next(record);) {
         const auto read = protocol::decode_metadata_record(Buffer::copy_of(*record.value));
         if (!read) continue;
+        const auto* const partition = std::get_if<protocol::PartitionRecord>(&read->record);
+        begins_alone = begins_alone || (partition != nullptr && partition->isr.size() == 1);
+        if (!world.verbose()) continue;
         const std::string text =
             std::visit([&read](const auto& one) { return protocol::to_json(read->version, one); },
                        read->record);
@@ -41,6 +46,7 @@ void note_records(World& world, const BatchView& batch) {
                                batch.base_offset().value() + record.offset_delta,
                                protocol::name_of(read->record), text));
     }
+    return begins_alone;
 }
 
 }  // namespace
@@ -131,6 +137,8 @@ std::vector<Endpoint> ClusterWorld::bootstrap(const std::string& client) const {
 bool ClusterWorld::can_spare_a_disk() const {
     // An operator takes voters away; relaxed logs and failing disks have used the spare copy up.
     if (mood.has_operator || !mood.power_may_fail || mood.disk_may_fail) return false;
+    // Without its disk only an unclean election would give that partition a leader (ADR 93).
+    if (has_lone_replica_) return false;
     const raft::VoterSet* const voters = quorum_.voters();
     const bool has_grown = voters != nullptr && voters->voters.size() == options.layout.controllers;
     if (options.layout.has_dynamic_quorum && !has_grown) return false;
@@ -181,7 +189,7 @@ void ClusterWorld::metadata_committed(BrokerId node, std::span<const Buffer> bat
     for (const Buffer& batch : batches) {
         const BatchView view(batch.span());
         if (view.base_offset().value() >= metadata.end()) {
-            note_records(world, view);
+            has_lone_replica_ = note_records(world, view) || has_lone_replica_;
             if (view.is_control() && !quorum_.read(view))
                 history.fail("a control record is unreadable");
         }

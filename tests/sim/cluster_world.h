@@ -101,6 +101,7 @@ private:
     bool step();
 
     raft::QuorumHistory quorum_;  ///< as it is committed
+    bool has_lone_replica_ = false;
 };
 
 }  // namespace ottla::sim
