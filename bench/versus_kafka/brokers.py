@@ -20,7 +20,8 @@ KAFKA_JAVA = ["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMill
 NODES = (1, 2, 3)
 # Of every node; what is acknowledged has reached all three.
 SHARED = {"process.roles": "broker,controller", "controller.listener.names": "CONTROLLER",
-          "inter.broker.listener.name": "PLAINTEXT", "offsets.topic.replication.factor": 3}
+          "inter.broker.listener.name": "PLAINTEXT", "offsets.topic.replication.factor": 3,
+          "log.retention.check.interval.ms": 2000}
 CLUSTER_ID = "0tt1aBench0f3N0desAAAA"
 
 

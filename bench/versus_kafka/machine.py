@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the figures were taken on, and the memory and CPU of a process, read from /proc."""
+import contextlib
 import datetime
 import mmap
 import os
@@ -61,6 +62,16 @@ def memory_mib(pid):
     rollup = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text()
     kib = {name: int(value) for name, value in re.findall(r"^(\w+):\s*(\d+) kB", rollup, re.MULTILINE)}
     return kib["Rss"] / 1024, kib["Pss"] / 1024
+
+
+def compiler_seconds(pid):
+    """What a JVM has spent on compiling its code; 0 for any other process. Compiler threads that have ended are missed."""
+    seconds = 0
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):
+            if "CompilerThre" in (task / "comm").read_text():
+                seconds += cpu_seconds(f"{pid}/task/{task.name}")
+    return seconds
 
 
 def cpu_seconds(pid):

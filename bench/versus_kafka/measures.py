@@ -5,6 +5,7 @@
 """
 import json
 import subprocess
+import sys
 import time
 
 import brokers
@@ -27,6 +28,7 @@ class Bench:
         self.seconds = 2 if quick else 4
         self.warmup = 1 if quick else 2
         self.topic_warmup = 2 if quick else 20
+        self.longest_warmup = 2 if quick else 400
         self.idle = 3 if quick else 6
         self.steady = {}
         self.topics = 0
@@ -204,6 +206,23 @@ def on_all(bench, cluster, topic, mode, *options):
     return [bench.figures(load) for load in loads]
 
 
+def warm_up(bench, cluster, step):
+    """`step()` until the brokers spend less than a twentieth of their time on compiling themselves. Three JVMs on two
+    cores take minutes for that, and are several times slower until then."""
+    def spent():
+        return [sum(seconds(node.pid) for node in cluster.nodes)
+                for seconds in (machine.compiler_seconds, machine.cpu_seconds)]
+
+    end = time.monotonic() + bench.longest_warmup
+    while time.monotonic() < end:
+        before = spent()
+        step()
+        compiling, in_all = (now - then for now, then in zip(spent(), before))
+        if compiling < in_all / 20:
+            return
+    print("the brokers are still compiling themselves: their figures are too low", file=sys.stderr)
+
+
 def three_nodes(bench, system):
     """acks=all on three processes, whose data share a disk: 64 KB batches as fast as they go, then 500 single records
     a second."""
@@ -211,15 +230,20 @@ def three_nodes(bench, system):
     try:
         cluster.start()
         on_all(bench, cluster, "first", "first", "--partitions", 1, "--patience", 120)  # Until they serve.
-        many, one = bench.fresh_topic(), bench.fresh_topic()
+        warm, many, one = bench.fresh_topic(), bench.fresh_topic(), bench.fresh_topic()
         size = ["--partitions", 3, "--connections", 1, "--in-flight", 4]
+        short = [word for setting in ("segment.bytes=67108864", "retention.bytes=1", "file.delete.delay.ms=0")
+                 for word in ("--config", setting)]
+        warm_up(bench, cluster,
+                lambda: on_all(bench, cluster, warm, "produce", *size, *short, "--seconds", bench.topic_warmup))
         on_all(bench, cluster, many, "produce", *size, "--seconds", bench.topic_warmup)
         bench.wait_until_idle()
         written = on_all(bench, cluster, many, "produce", *size, "--warmup", bench.warmup, "--seconds", bench.seconds)
         pids = [word for node in cluster.nodes[1:] for word in ("--pid", node.pid)]
         rate = ["--replicas", replicas_from(0), "--rate", 500, "--record-bytes", 100, *pids]
-        bench.load(cluster.nodes[0], "latency", one, "--seconds", bench.topic_warmup, *rate)
-        bench.wait_until_idle()
+        warm_up(bench, cluster,
+                lambda: bench.load(cluster.nodes[0], "latency", one, "--seconds", bench.topic_warmup, *rate))
+        subprocess.run(["sync"], check=True)  # It needs no memory, and a host that takes some back stalls everything.
         single = bench.load(cluster.nodes[0], "latency", one, "--warmup", bench.warmup, "--seconds", 2 * bench.seconds,
                             *rate)
     finally:

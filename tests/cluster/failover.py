@@ -4,11 +4,13 @@ node that catches up costs it (`run --catch-up 1024`)."""
 import collections
 import contextlib
 import itertools
+import os
+import tempfile
 import threading
 import time
 
 from librdkafka import kafka
-from nodes import Cluster, wait_for
+from nodes import Cluster, Node, wait_for
 from wire import Wire, batch
 
 WRITTEN = 6  # partitions; the others are idle, and need new leaders all the same
@@ -76,14 +78,15 @@ def absent(cluster, node, how):
         node.talk_to(other)
 
 
-def stalls(how, times, partitions):
+def stalls(how, times, partitions, rest=0):
     """The longest wait of a record for each time that a node ends (`how`: kill, stop, or cut off from the other nodes),
-    comes back and leads again. Every third time it is the active controller."""
+    comes back and leads again. Every third time it is the active controller. `rest`: seconds before each."""
     found = collections.defaultdict(list)
     with Cluster() as cluster:
         cluster.create_topic("many", partitions)
         with PacedProducer(cluster, "many", 0.005) as producer:
             for number in range(times):
+                time.sleep(rest)
                 controller = cluster.active_controller()
                 node = [controller, *cluster.others(controller)][number % 3]
                 with absent(cluster, node, how):
@@ -99,21 +102,32 @@ def stalls(how, times, partitions):
     return found["any node"]
 
 
+class NodeOnOwnDisk(Node):
+    """In memory, that is: what it writes is in nobody's way, as on a machine of its own."""
+
+    def __init__(self, number):
+        super().__init__(number)
+        self.data = tempfile.mkdtemp(dir="/dev/shm")
+
+
 def catch_up(mebibytes):
     """A node misses so much and comes back. The paced producer's topic has no replica there."""
-    with Cluster() as cluster:
+    with Cluster((Node, Node, NodeOnOwnDisk)) as cluster:
         cluster.create_topic("bulk", 1)
-        leader = cluster.leader_of("bulk", 0)
-        node = cluster.others(leader)[0]
+        node = cluster.nodes[-1]
         node.stop()
+        leader = wait_for(lambda: cluster.leader_of("bulk", 0), "a leader")
         with contextlib.closing(leader.wire(60)) as wire:
-            admin = kafka.admin.AdminClient({"bootstrap.servers": leader.address})
+            admin = kafka.admin.AdminClient({"bootstrap.servers": leader.address, "log_level": 0})
             replicas = [[other.number for other in cluster.others(node)]] * WRITTEN
             admin.create_topics([kafka.admin.NewTopic("paced", WRITTEN, replica_assignment=replicas)])["paced"].result()
-            half = batch([bytes(1 << 19)], int(time.time() * 1000))
-            for _ in range((mebibytes << 20) // len(half)):
-                assert wire.produce("bulk", half)[0] == 0
+            records = batch([bytes(1 << 16)], int(time.time() * 1000))
+            for _ in range((mebibytes << 20) // len(records)):
+                assert wire.produce("bulk", records)[0] == 0
+        os.sync()
         with PacedProducer(cluster, "paced", 0.0005, {"linger.ms": 0}) as producer:
+            time.sleep(60)  # Until the journals have all their files: a virtual disk stalls on blocks that are new.
+            producer.take_latencies()
             time.sleep(5)
             before, began = producer.take_latencies(), time.monotonic()
             node.start()
