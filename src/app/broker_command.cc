@@ -81,9 +81,10 @@ public:
     MoveWish wish;
 
     Task<Status> run(Session session) override {
-        CO_TRY(Placed placed, co_await ask_placement(session));
-        CO_TRY(auto moves, Placement(placed.places, std::move(placed.partitions)).drain(broker));
-        co_return co_await show_and_move(session, std::move(moves), wish);
+        CO_TRY(Placed placed, co_await ask_destinations(session));
+        Placement placement(placed.places, std::move(placed.partitions));
+        CO_TRY(auto moves, placement.drain(broker));
+        co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
     }
 };
 

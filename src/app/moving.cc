@@ -23,10 +23,15 @@ std::string joined(const std::vector<int32_t>& brokers) {
     return fmt::format("{}", fmt::join(brokers, ","));
 }
 
+std::string brokers_of(const PlacedPartition& partition) {
+    if (partition.leaving.empty()) return joined(partition.replicas);
+    return joined(partition.replicas) + "," + joined(partition.leaving);
+}
+
 Rows rows_of(const std::vector<Move>& moves) {
     Rows rows{.columns = {"topic", "partition", "replicas", "new_replicas", "copies"}, .rows = {}};
     for (const Move& move : moves) {
-        rows.rows.push_back({move.from.topic, int64_t{move.from.index}, joined(move.from.replicas),
+        rows.rows.push_back({move.from.topic, int64_t{move.from.index}, brokers_of(move.from),
                              joined(move.to), static_cast<int64_t>(move.copies())});
     }
     return rows;
@@ -97,31 +102,66 @@ Task<Result<Placed>> ask_placement(Session session) {
     CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
     Placed placed;
     for (const auto& broker : cluster.brokers) {
-        if (!broker.is_fenced)
-            placed.places.push_back({broker.broker_id, broker.rack.value_or("")});
+        placed.places.push_back({broker.broker_id, broker.rack.value_or(""), broker.is_fenced});
     }
     for (const auto& topic : metadata.topics) {
         for (const auto& partition : topic.partitions) {
-            placed.partitions.push_back(
-                {topic.name.value_or(""), partition.partition_index, partition.replica_nodes});
+            placed.partitions.push_back({.topic = topic.name.value_or(""),
+                                         .index = partition.partition_index,
+                                         .replicas = partition.replica_nodes,
+                                         .has_leader = partition.leader_id >= 0});
         }
     }
     std::ranges::sort(placed.partitions);
     co_return placed;
 }
 
-Task<Status> show_and_move(Session session, std::vector<Move> moves, MoveWish wish) {
+Task<Result<Placed>> ask_destinations(Session session) {
+    // Asked first: of a move that ends between the two answers, both then say the same.
+    CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
+    protocol::ListPartitionReassignmentsRequest request;
+    CO_TRY(const auto under_way, co_await connection->call(std::move(request), session.deadline()));
+    if (under_way.error_code != 0) {
+        const auto code = static_cast<ErrorCode>(under_way.error_code);
+        co_return fail(code, fmt::format("reassignments: {}", name_of(code)));
+    }
+    CO_TRY(Placed placed, co_await ask_placement(session));
+    for (PlacedPartition& partition : placed.partitions) {
+        for (const auto& topic : under_way.topics) {
+            if (topic.name != partition.topic) continue;
+            for (const auto& moving : topic.partitions) {
+                if (moving.partition_index != partition.index) continue;
+                partition.replicas = moving.replicas;
+                partition.leaving = moving.removing_replicas;
+                for (const int32_t broker : partition.leaving)
+                    std::erase(partition.replicas, broker);
+            }
+        }
+    }
+    co_return placed;
+}
+
+Task<Status> show_and_move(Session session,
+                           std::vector<Move> moves,
+                           std::vector<Left> left,
+                           MoveWish wish) {
     if (!moves.empty() || session.format == OutputFormat::json) {
         print(render(rows_of(moves), session.format));
     }
+    for (const auto& [partition, why] : left) {
+        print_error(fmt::format("ottla: {}-{} stays on {}: {}\n", partition.topic, partition.index,
+                                brokers_of(partition), why));
+    }
     if (moves.empty()) {
-        print_error("ottla: nothing has to move\n");
+        if (left.empty()) print_error("ottla: nothing has to move\n");
     } else if (!wish.execute) {
         print_error("ottla: nothing was changed: --execute does what is shown\n");
     } else {
-        co_return co_await carry_out(session, std::move(moves), wish.at_once);
+        CO_TRY_STATUS(co_await carry_out(session, std::move(moves), wish.at_once));
     }
-    co_return Status();
+    if (left.empty()) co_return Status();
+    co_return fail(ErrorCode::leader_not_available,
+                   fmt::format("{} partitions cannot be moved", left.size()));
 }
 
 }  // namespace ottla::app

@@ -21,12 +21,18 @@ struct MoveWish {
 Result<MoveWish> take_move_wish(Arguments& arguments);
 
 struct Placed {
-    std::vector<Place> places;  ///< brokers that are not fenced
+    std::vector<Place> places;
     std::vector<PlacedPartition> partitions;
 };
 Task<Result<Placed>> ask_placement(Session session);
+/// The same for a plan: partitions that are under way count as being where they go.
+Task<Result<Placed>> ask_destinations(Session session);
 
-Task<Status> show_and_move(Session session, std::vector<Move> moves, MoveWish wish);
+/// Fails, after all of `moves`, if anything is `left`.
+Task<Status> show_and_move(Session session,
+                           std::vector<Move> moves,
+                           std::vector<Left> left,
+                           MoveWish wish);
 
 /// What `ottla topic` knows of moving: reassign, balance and elect-leaders; null for another verb.
 Result<std::unique_ptr<Command>> read_moving(std::string_view verb, Arguments& arguments);

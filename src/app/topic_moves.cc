@@ -37,14 +37,11 @@ public:
     MoveWish wish;
 
     Task<Status> run(Session session) override {
-        CO_TRY(Placed placed, co_await ask_placement(session));
+        CO_TRY(Placed placed, co_await ask_destinations(session));
         CO_TRY(const Names topics, topics_among(placed.partitions, names));
-        if (brokers.empty()) {
-            for (const Place& place : placed.places) brokers.insert(place.broker);
-        }
         Placement placement(placed.places, std::move(placed.partitions));
         CO_TRY(auto moves, placement.put(topics, brokers, factor));
-        co_return co_await show_and_move(session, std::move(moves), wish);
+        co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
     }
 };
 
@@ -79,10 +76,11 @@ public:
     MoveWish wish;
 
     Task<Status> run(Session session) override {
-        CO_TRY(Placed placed, co_await ask_placement(session));
+        CO_TRY(Placed placed, co_await ask_destinations(session));
         CO_TRY(const Names topics, topics_among(placed.partitions, names));
         Placement placement(placed.places, std::move(placed.partitions));
-        co_return co_await show_and_move(session, placement.level(topics), wish);
+        auto moves = placement.level(topics);
+        co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
     }
 };
 

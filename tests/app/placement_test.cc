@@ -40,6 +40,27 @@ std::map<int32_t, int> counts(const std::vector<Replicas>& placed, bool leaders)
     }
     return result;
 }
+/// Each on `factor` consecutive ones of the brokers 1 to 3.
+std::vector<PlacedPartition> on_three(const std::string& name, int32_t count, int32_t factor) {
+    std::vector<Replicas> placed(static_cast<size_t>(count));
+    for (int32_t i = 0; i < count; ++i) {
+        for (int32_t k = 0; k < factor; ++k)
+            placed[static_cast<size_t>(i)].push_back((i + k) % 3 + 1);
+    }
+    return topic(name, placed);
+}
+std::vector<PlacedPartition> all_of(const std::vector<std::vector<PlacedPartition>>& topics) {
+    std::vector<PlacedPartition> all;
+    for (const auto& one : topics) all.insert(all.end(), one.begin(), one.end());
+    return all;
+}
+/// Between the broker that has most and the one that has least.
+int gap(const std::vector<Replicas>& placed, bool leaders, const Replicas& among) {
+    auto counted = counts(placed, leaders);
+    std::set<int> numbers;
+    for (const int32_t broker : among) numbers.insert(counted[broker]);
+    return *numbers.rbegin() - *numbers.begin();
+}
 
 TEST(Placement, ADrainedBrokerLeavesItsReplicasToThoseWithTheFewest) {
     const auto t = topic("t", {{1, 2}, {2, 3}, {3, 1}, {4, 1}});
@@ -111,10 +132,86 @@ TEST(Placement, TopicsArePutWhereSomebodyWantsThem) {
 }
 
 TEST(Placement, WhoIsGoneNeitherCountsNorStaysThePreferredLeader) {
-    const auto t = topic("t", {{9, 1}, {9, 2}});  // 9 is fenced.
+    const auto t = topic("t", {{9, 1}, {9, 2}});  // 9 is unregistered.
     const auto moves = Placement(brokers({1, 2, 3}), t).drain(9);
     ASSERT_TRUE(moves);
     EXPECT_EQ(counts(after(t, *moves), false), (std::map<int32_t, int>{{1, 2}, {2, 1}, {3, 1}}));
+}
+
+TEST(Placement, ABrokerThatLeadsNothingElseDoesNotGetAllLeadersOfATopic) {
+    const auto orders = on_three("orders", 6, 3);
+    const auto tx = on_three("tx", 3, 3);
+    const auto all = all_of({on_three("__offsets", 50, 3), orders, tx});
+    const auto moves =
+        Placement(brokers({1, 2, 3, 4}), all).put({"orders", "tx"}, {2, 3, 4}, std::nullopt);
+    ASSERT_TRUE(moves);
+    EXPECT_EQ(gap(after(orders, *moves), true, {2, 3, 4}), 0);
+    EXPECT_EQ(gap(after(tx, *moves), true, {2, 3, 4}), 0);
+}
+
+TEST(Placement, EachTopicIsSpreadAndSoIsTheTotal) {
+    Replicas ids = {1, 2, 3};
+    for (int32_t joined = 4; joined <= 7; ++joined) {
+        ids.push_back(joined);
+        for (int32_t count = 1; count <= 12; ++count) {
+            SCOPED_TRACE(testing::Message() << joined << " brokers, " << count << " partitions");
+            const std::vector topics = {on_three("__offsets", 50, 3), on_three("orders", count, 3),
+                                        on_three("tx", count, 1 + count % 3)};
+            const auto all = all_of(topics);
+            const auto moves = Placement(brokers(ids), all).level({"__offsets", "orders", "tx"});
+            for (const auto& one : topics) {
+                EXPECT_LE(gap(after(one, moves), false, ids), 1);
+                EXPECT_LE(gap(after(one, moves), true, ids), 1);
+            }
+            EXPECT_LE(gap(after(all, moves), false, ids), 1);
+            EXPECT_LE(gap(after(all, moves), true, ids), 2);  // No chain goes through two topics.
+        }
+    }
+}
+
+TEST(Placement, ATopicIsSpreadOverAllBrokersThatAreNamed) {
+    const auto t = on_three("t", 6, 3);
+    const auto named = Placement(brokers({1, 2, 3, 4}), t).put({"t"}, {1, 2, 3, 4}, std::nullopt);
+    ASSERT_TRUE(named);
+    EXPECT_EQ(counts(after(t, *named), false)[4], 4);
+    const auto fewer = Placement(brokers({1, 2, 3, 4}), t).put({"t"}, {}, 2);
+    ASSERT_TRUE(fewer);
+    for (const Move& move : *fewer) EXPECT_EQ(move.copies(), 0U);
+}
+
+TEST(Placement, ALeadIsPassedOnThroughABrokerThatHasItsShare) {
+    const auto ring = topic("t", {{1, 2}, {1, 4}, {2, 3}, {4, 3}});
+    const auto levelled = Placement(brokers({1, 2, 3, 4}), ring).level({"t"});
+    EXPECT_EQ(gap(after(ring, levelled), true, {1, 2, 3, 4}), 0);
+}
+
+TEST(Placement, APartitionWithoutALeaderIsLeftAndNamed) {
+    auto t = topic("t", {{9}, {9, 1}});
+    t[0].has_leader = false;
+    Placement placement({{1, ""}, {2, ""}, {9, "", true}}, t);
+    const auto moves = placement.drain(9);
+    ASSERT_TRUE(moves);
+    EXPECT_EQ(after(t, *moves), (std::vector<Replicas>{{9}, {2, 1}}));
+    ASSERT_EQ(placement.left().size(), 1U);
+    EXPECT_EQ(placement.left()[0].partition, t[0]);
+}
+
+TEST(Placement, AFencedBrokerKeepsItsReplicaAndAnUnregisteredOneDoesNot) {
+    const auto t = topic("t", {{1, 8}, {2, 9}});
+    const auto moves = Placement({{1, ""}, {2, ""}, {3, ""}, {8, "", true}}, t).level({"t"});
+    EXPECT_EQ(after(t, moves), (std::vector<Replicas>{{1, 8}, {2, 3}}));
+    Placement crowded(brokers({2}), topic("t", {{2, 9}}));
+    EXPECT_TRUE(crowded.level({"t"}).empty());
+    EXPECT_EQ(crowded.left().size(), 1U);
+}
+
+TEST(Placement, AReplicaThatIsLeavingIsWaitedForAndNotReplaced) {
+    auto t = topic("t", {{1}});
+    t[0].leaving = {4};
+    const auto moves = Placement(brokers({1, 2, 4}), t).drain(4);
+    ASSERT_TRUE(moves);
+    ASSERT_EQ(moves->size(), 1U);
+    EXPECT_EQ(moves->front().to, Replicas{1});
 }
 
 }  // namespace

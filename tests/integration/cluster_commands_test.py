@@ -6,10 +6,12 @@ It covers client/administration.
 """
 import re
 import shutil
+import signal
+import subprocess
 import unittest
 import urllib.request
 
-from harness import cli
+from harness import OTTLA, cli
 from local_cluster import LocalCluster, ask, is_ready, states, wait_until
 
 
@@ -45,6 +47,38 @@ class ClusterCommands(unittest.TestCase):
             self.assertEqual([row["broker"] for row in ask(cluster, "broker", "list")], [1, 2, 3])
             read = cli(cluster, "consume", "t", "--from-beginning", "--max-messages", "500").stdout
             self.assertEqual(sorted(read.splitlines()), sorted(lines.splitlines()))
+
+    def test_a_dead_broker_is_drained_of_all_that_has_a_leader(self):
+        with LocalCluster() as cluster:
+            fourth = cluster.join()
+            wait_until(lambda: is_ready(fourth))
+            cli(cluster, "topic", "create", "single", "--partitions", "4", "--replication-factor", "1")
+            cli(cluster, "topic", "create", "triple", "--partitions", "4")
+            lost = replicas(cluster, "single").index([4])
+            fourth.kill()
+            wait_until(lambda: states(cluster)["leaders"] != "good")
+            drained = cli(cluster, "broker", "drain", "4", "--execute", "--at-once", "1", check=False)
+            self.assertEqual(drained.returncode, 1)
+            self.assertIn(b"single-%d stays on 4: it has no leader" % lost, drained.stderr)
+            wait_until(lambda: replicas(cluster, "triple") == [[1, 2, 3]] * 4)
+            self.assertEqual(ask(cluster, "topic", "reassign", "--cancel"), [])
+
+    def test_a_partition_that_is_under_way_keeps_its_number_of_replicas(self):
+        with LocalCluster() as cluster:
+            fourth = cluster.join()
+            wait_until(lambda: is_ready(fourth))
+            cli(cluster, "topic", "create", "t", "--replication-factor", "1")
+            cli(cluster, "topic", "reassign", "t", "--brokers", "1", "--execute")
+            fourth.process.send_signal(signal.SIGSTOP)  # Not fenced yet, and it copies nothing.
+            words = ["topic", "reassign", "t", "--brokers", "4", "--execute", "--bootstrap-server", cluster.address]
+            with subprocess.Popen([OTTLA, *words], stdout=subprocess.DEVNULL) as moving:
+                try:
+                    wait_until(lambda: replicas(cluster, "t") == [[1, 4]])
+                    plans = [ask(cluster, "broker", "drain", broker) for broker in "14"]
+                finally:
+                    moving.kill()
+                    fourth.process.send_signal(signal.SIGCONT)
+            self.assertEqual([[row["new_replicas"].count(",") for row in plan] for plan in plans], [[0], [0]])
 
     def test_a_node_is_missed_and_leads_again_when_it_is_back(self):
         with LocalCluster() as cluster:
@@ -110,6 +144,7 @@ class ClusterCommands(unittest.TestCase):
             cli(cluster, "topic", "create", "t")
             for words, why in [
                 (("broker", "drain", "3"), b"t-0 would need 3 brokers, and there are 2"),
+                (("broker", "drain", "9"), b"there is no broker 9"),
                 (("topic", "reassign", "t", "--brokers", "1,9"), b"broker 9 is not there, or fenced"),
                 (("topic", "balance", "nonsense"), b"there is no topic nonsense"),
                 (("quorum", "remove-voter", "9"), b"9 is no voter"),
