@@ -230,7 +230,10 @@ Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
 }
 
 Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
-    entry.repair.going_online(next_attempt());
+    // A full replica that was needed holds up writers until it goes again: only long enough not to go with others.
+    const Duration spread = std::chrono::milliseconds(1000 + shard_.runtime().random() % 2000);
+    const bool is_damaged = entry.repair.damage().has_value();
+    entry.repair.going_online(is_damaged ? next_attempt() : shard_.runtime().now() + spread);
     const storage::Log& log = partition.log();
     const std::string path = log.path();
     std::vector<AssignedLog> logs{{{log.topic_id(), log.name().partition}, log.log_dir()}};

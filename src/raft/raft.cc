@@ -42,6 +42,8 @@ Result<Raft> Raft::create(RaftStart start) {
     if (voters.empty() && raft.bootstrap_servers_.empty()) {
         return fail(ErrorCode::invalid_argument, "the metadata quorum has no voters");
     }
+    // A founder with a new disk has such a log for a while, as it copies the others'.
+    if (!raft.bootstrap_servers_.empty()) return raft;
     if (!raft.may_vote_ || !raft.voters().is_only(raft.self_.id) || raft.is_voter()) return raft;
     return fail(ErrorCode::invalid_argument,
                 fmt::format("node {} is the only voter of its metadata log, but with another "

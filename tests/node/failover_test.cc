@@ -221,6 +221,19 @@ TEST_F(FullDisk, OfTheLeaderOrOfAFollowerCostsWritersLessThanASecond) {
     }
 }
 
+/// Simulation seed quorum 3740002889: it stayed for a minute.
+TEST_F(FullDisk, ThatWasNeededForAMomentGoesAgain) {
+    fill(3);
+    EXPECT_LT(keep_writing(), 1s);
+    shut_down(2);
+    world_.run_for(1s);
+    ASSERT_EQ(state("t").isr_nodes.size(), 1U);
+    EXPECT_EQ(state("t").offline_replicas, Ids{2});
+    boot(2);
+    EXPECT_LT(keep_writing(), 4s);
+    EXPECT_EQ(state("t").offline_replicas, Ids{3});
+}
+
 TEST_F(FullDisk, OnEveryNodeLeavesEnoughReplicasInSync) {
     for (const int32_t id : {1, 2, 3}) fill(id);
     EXPECT_GT(keep_writing(), 5s);
