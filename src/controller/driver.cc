@@ -85,7 +85,11 @@ Task<Status> ControllerDriver::start() {
         }
         const Status caught_up = co_await catch_up(ports_.runtime.now() + kCatchUpRound);
         // This node may have been elected meanwhile; then it is ready when its controller is.
-        if (caught_up && !raft_->is_leader()) co_return Status();
+        if (caught_up && !raft_->is_leader()) {
+            // If the snapshot has everything, the first fetch may not have come back to publish it.
+            if (begins_with_snapshot_) this->caught_up();
+            co_return Status();
+        }
         if (!caught_up && caught_up.error().code == ErrorCode::not_controller) break;
     }
     if (failure_) co_return std::unexpected(*failure_);

@@ -105,6 +105,7 @@ ottla_found_by(transactions 3500000213 a-late-record-may-come-before-its-marker-
 ottla_found_by(quorum-transactions 27 a-lone-damaged-leader-gives-way-to-an-eligible-replica)
 ottla_found_by(quorum-transactions 3720000294 a-replica-that-comes-back-goes-to-its-old-directory)
 ottla_found_by(quorum-transactions 3740000105 a-founder-with-a-new-disk-starts-again-while-it-copies)
+ottla_found_by(quorum 3740001550 a-start-publishes-a-snapshot-that-has-everything)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)
