@@ -14,6 +14,8 @@ using namespace std::chrono_literals;
 
 /// After the controller refused a new member, unless the metadata shows something new before.
 constexpr Duration kAfterRefusal = 500ms;
+/// The high watermark waits no longer for a follower outside the ISR, which may have stopped getting ahead.
+constexpr Duration kNear = 1s;
 
 bool holds(const std::vector<BrokerId>& brokers, BrokerId broker) {
     return std::ranges::find(brokers, broker) != brokers.end();
@@ -100,7 +102,7 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
     }
     follower.seen_end = log_end;
     follower.seen_at = now;
-    follower.is_near = is_recent(follower, now);
+    follower.is_near = is_recent(follower, now) && now - *follower.caught_up <= kNear;
     return reconsider(now);
 }
 
@@ -108,7 +110,7 @@ ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
     if (!leading_) return {};
     for (auto& [id, follower] : followers_) {
         if (follower.end >= log_end && counts(id)) follower.caught_up = now;
-        follower.is_near = is_recent(follower, now);
+        follower.is_near = is_recent(follower, now) && now - *follower.caught_up <= kNear;
     }
     refused_at_.reset();
     const bool leaves = propose_leaving(log_end, now);
