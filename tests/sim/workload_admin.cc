@@ -31,12 +31,13 @@ private:
             const std::string name = fmt::format("other-{}", world_.is_replicated() ? i : i % 2);
             const bool at_once = co_await create(name);
             co_await back_off();
-            co_await expect(name, true);
+            const Uuid id = co_await expect(name, true, {});
             co_await use(name);
             co_await remove(name);
             co_await back_off();
             // A request that timed out at one broker may still be carried out, behind the deletion.
-            if (at_once || !world_.is_replicated()) co_await expect(name, false);
+            const bool may_be_made_again = !at_once && world_.is_replicated();
+            (void)co_await expect(name, false, may_be_made_again ? id : Uuid{});
         }
         --world_.clients_running;
     }
@@ -143,14 +144,16 @@ private:
         co_return static_cast<ErrorCode>(answer.responses[0].error_code);
     }
 
-    Task<> expect(std::string name, bool there) {
+    /// With `only`, a topic of another id does not count. Returns the id of the topic that is there.
+    Task<Uuid> expect(std::string name, bool there, Uuid only) {
         while (goes_on()) {
             client_.forget(name);
             const Instant until = deadline();
             const auto topic = co_await client_.topic(name, false, until);
             const bool unknown =
                 !topic && topic.error().code == ErrorCode::unknown_topic_or_partition;
-            const bool is_wrong = topic.has_value() != there && (topic || unknown);
+            const bool is_there = topic && (only == Uuid{} || topic->id == only);
+            const bool is_wrong = is_there != there && (topic || unknown);
             if (is_wrong && world_.is_replicated()) {
                 co_await back_off();  // The broker that was asked is behind; not for ever.
                 continue;
@@ -160,10 +163,11 @@ private:
                                                 there ? "created" : "deleted",
                                                 there ? "unknown" : "there again"));
             }
-            if (topic || unknown) co_return;
+            if (topic || unknown) co_return topic ? topic->id : Uuid{};
             expect_retriable(topic.error(), "metadata of " + name);
             co_await back_off();
         }
+        co_return Uuid{};
     }
 
     client::Producer producer_;
