@@ -189,12 +189,12 @@ Task<> ReplicaRepairs::report_gathered() {
 
 Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
     const PartitionKey key{partition.topic_id(), partition.log_name().partition};
-    const std::string path = partition.log().path();
     if (!entry.repair.damage()) {
         entry.repair.going_offline();
         if (leaving_.size() < kMostGathered) leaving_.push_back(key);
         co_return;
     }
+    const std::string path = partition.log().path();
     if (*entry.repair.damage() + 1 < partition.log().log_start()) {
         const auto segment = co_await shard_.files().status(entry.path);
         if (!segment) co_return entry.repair.damage_deleted();
@@ -235,12 +235,13 @@ Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
     const bool is_damaged = entry.repair.damage().has_value();
     entry.repair.going_online(is_damaged ? next_attempt() : shard_.runtime().now() + spread);
     const storage::Log& log = partition.log();
-    const std::string path = log.path();
-    std::vector<AssignedLog> logs{{{log.topic_id(), log.name().partition}, log.log_dir()}};
+    AssignedLog home{{log.topic_id(), log.name().partition}, log.log_dir()};
     if (entry.path.empty()) {
-        if (returning_.size() < kMostGathered) returning_.push_back(std::move(logs.front()));
+        if (returning_.size() < kMostGathered) returning_.push_back(std::move(home));
         co_return;
     }
+    const std::string path = log.path();
+    std::vector<AssignedLog> logs{std::move(home)};
     const Status assigned = co_await shard_.assign_directories(std::move(logs));
     if (!assigned) co_return;
     if (entry.repair.damage()) {

@@ -99,9 +99,12 @@ void Replicas::know_brokers(const metadata::MetadataImage& image) {
     known_ = image.brokers;
     std::map<BrokerId, replication::ActiveBroker> active;
     for (const auto& [id, broker] : image.brokers) {
-        if (broker->fenced) departures_.left(id, shard_.runtime().now());
-        if (!broker->fenced) departures_.is_there(id, shard_.runtime().now());
-        if (broker->fenced || broker->in_controlled_shutdown) continue;
+        if (broker->fenced) {
+            departures_.left(id, shard_.runtime().now());
+            continue;
+        }
+        departures_.is_there(id, shard_.runtime().now());
+        if (broker->in_controlled_shutdown) continue;
         active[id] = {broker->epoch, broker->rack.value_or("")};
     }
     replication::ReplicaTerms& terms = shard_.hosted().surroundings().terms;

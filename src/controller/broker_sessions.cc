@@ -16,6 +16,7 @@ constexpr Duration kSeldom = 1s;
 constexpr Duration kFirstCall = 1s;
 /// By then Apache Kafka's brokers have called too, which beat every two seconds.
 constexpr Duration kEverybodyCalls = 2500ms;
+/// Between two looks of a controller that has just taken office: a dead broker may be waiting to be fenced.
 constexpr Duration kFirstTurns = 5ms;
 /// What counts of a longer time between two looks.
 constexpr Duration kLongestTurn = 2 * BrokerSessions::kTurn;

@@ -102,7 +102,7 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
     }
     follower.seen_end = log_end;
     follower.seen_at = now;
-    follower.is_near = is_recent(follower, now) && now - *follower.caught_up <= kNear;
+    follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_.max_lag));
     return reconsider(now);
 }
 
@@ -110,7 +110,7 @@ ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
     if (!leading_) return {};
     for (auto& [id, follower] : followers_) {
         if (follower.end >= log_end && counts(id)) follower.caught_up = now;
-        follower.is_near = is_recent(follower, now) && now - *follower.caught_up <= kNear;
+        follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_.max_lag));
     }
     refused_at_.reset();
     const bool leaves = propose_leaving(log_end, now);
@@ -241,7 +241,7 @@ bool ReplicaSet::propose_leaving(Offset log_end, Instant now) {
     for (const BrokerId id : isr_) {
         const auto found = followers_.find(id);
         const bool lags = found != followers_.end() && found->second.end < log_end &&
-                          !is_recent(found->second, now);
+                          !has_caught_up(found->second, now, terms_.max_lag);
         if (lags) {
             found->second.is_silent = true;
         } else {
@@ -302,8 +302,8 @@ bool ReplicaSet::may_join(BrokerId replica, const Follower& follower) const {
     return follower.epoch == BrokerEpoch{-1} || follower.epoch == broker->second.epoch;
 }
 
-bool ReplicaSet::is_recent(const Follower& follower, Instant now) const {
-    return follower.caught_up && now - *follower.caught_up <= terms_.max_lag;
+bool ReplicaSet::has_caught_up(const Follower& follower, Instant now, Duration within) {
+    return follower.caught_up && now - *follower.caught_up <= within;
 }
 
 }  // namespace ottla::replication

@@ -189,7 +189,7 @@ private:
     /// Committed or proposed.
     [[nodiscard]] bool counts(BrokerId replica) const;
     [[nodiscard]] bool may_join(BrokerId replica, const Follower& follower) const;
-    [[nodiscard]] bool is_recent(const Follower& follower, Instant now) const;
+    [[nodiscard]] static bool has_caught_up(const Follower& follower, Instant now, Duration within);
 
     const BrokerId self_;
     const ReplicaTerms& terms_;
