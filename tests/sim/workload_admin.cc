@@ -36,8 +36,8 @@ private:
             co_await remove(name);
             co_await back_off();
             // A request that timed out at one broker may still be carried out, behind the deletion.
-            const bool may_be_made_again = !at_once && world_.is_replicated();
-            (void)co_await expect(name, false, may_be_made_again ? id : Uuid{});
+            const Uuid only = !at_once && world_.is_replicated() ? id : Uuid{};
+            (void)co_await expect(name, false, only);
         }
         --world_.clients_running;
     }
