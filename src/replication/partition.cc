@@ -254,6 +254,7 @@ void Partition::review_replicas() { act(replicas_.review(log_.log_end(), runtime
 
 void Partition::act(const ReplicaSet::Effects& effects) {
     if (effects.proposes) tell_link(&ReplicaLink::isr_proposed);
+    if (effects.rereads) watches_.stir();
     if (!effects.high_watermark) return;
     const Offset high_watermark = *effects.high_watermark;
     note_high_watermark(high_watermark);

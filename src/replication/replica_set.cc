@@ -88,6 +88,7 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
     const auto found = followers_.find(report.follower);
     if (!leading_ || found == followers_.end()) return {};
     Follower& follower = found->second;
+    const bool has_less = report.end < follower.end || report.log_start < follower.log_start;
     // It dropped committed records (a repair): producers do not wait while it copies them again.
     const bool went_back = report.end < std::min(follower.end, high_watermark_);
     if (went_back && !is_in_sync(report.follower)) follower = {};
@@ -103,7 +104,9 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
     follower.seen_end = log_end;
     follower.seen_at = now;
     follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_.max_lag));
-    return reconsider(now);
+    Effects effects = reconsider(now);
+    effects.rereads = has_less;
+    return effects;
 }
 
 ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {

@@ -95,6 +95,9 @@ public:
         std::optional<Offset> high_watermark;
         /// proposal() has to reach the controller, and its answer to come back.
         bool proposes = false;
+        /// A follower reported less than before, perhaps in a late fetch of a connection that it has given up. It
+        /// will not say again where it is, so fetches that wait here have to.
+        bool rereads = false;
     };
     /// The leader's own log.
     struct OwnLog {

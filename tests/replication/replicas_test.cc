@@ -55,6 +55,28 @@ TEST_F(ReplicasTest, ALogStartThatIsToldOnceCountsWhenTheRecordsBeforeItAreDurab
     EXPECT_EQ(at(3).log->log_start(), Offset{2});
 }
 
+TEST_F(ReplicasTest, ALateFetchMakesTheOneThatWaitsReportAgain) {
+    lead(1, {1, 2});
+    append("a");
+    catch_up(2);
+    FetchWaiter waiter(at(1).bench.ports().runtime);
+    FetchWatch parked;
+    parked.waiter = &waiter;
+    ASSERT_TRUE(partition(1).watch(parked, {.isolation = FetchIsolation::log_end,
+                                            .readable_end = Offset{1},
+                                            .log_start = Offset{0},
+                                            .current_leader_epoch = leadership_.epoch,
+                                            .high_watermark = Offset{1}}));
+    fetch(2);
+    EXPECT_FALSE(waiter.is_due());
+    FetchAsk late;
+    late.from = late.replica_log_start = Offset{0};
+    late.replica = BrokerId{2};
+    late.replica_epoch = BrokerEpoch{1};
+    (void)at(1).bench.bench.run(partition(1).fetch(late));
+    EXPECT_TRUE(waiter.is_due()) << "else it lags for ever, as far as the leader knows";
+}
+
 TEST_F(ReplicasTest, AFollowerThatCatchesUpJoinsTheIsr) {
     lead(1, {1, 2});
     for (const char* value : {"a", "b", "c"}) append(value);
