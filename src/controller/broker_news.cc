@@ -2,6 +2,7 @@
 #include "controller/broker_news.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace ottla::controller {
 namespace {
@@ -35,6 +36,31 @@ std::string leadership(const Lost& lost) {
     return text;
 }
 
+/// Leaders that were neither in sync nor eligible.
+void tell_unclean_elections(const metadata::MetadataChanges& changes,
+                            std::vector<BrokerNews>& news) {
+    constexpr size_t kMostNamed = 10;
+    size_t count = 0;
+    std::vector<std::string> named;
+    for (const metadata::TopicChange& change : changes.topics) {
+        if (!change.before || !change.after) continue;
+        for (const PartitionIndex index : change.partitions) {
+            const metadata::Partition* const old = change.before->partition(index);
+            const metadata::Partition* const now = change.after->partition(index);
+            const bool begins_recovery = old != nullptr && old->leader_recovery_state == 0 &&
+                                         now->leader_recovery_state != 0;
+            if (!begins_recovery || old->replicas.size() == 1 || ++count > kMostNamed) continue;
+            named.push_back(fmt::format("{}-{} (broker {})", change.after->name, index.value(),
+                                        now->leader.value()));
+        }
+    }
+    if (count == 0) return;
+    news.push_back({LogLevel::warning,
+                    fmt::format("unclean election: the new leaders of {} partition(s) are not known "
+                                "to have all acknowledged records: {}{}",
+                                count, fmt::join(named, ", "), count > kMostNamed ? ", ..." : "")});
+}
+
 }  // namespace
 
 std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
@@ -65,6 +91,7 @@ std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
                  fmt::format("broker {} is gone{}", id.value(), leadership(lost_by(id, changes)))});
         }
     }
+    tell_unclean_elections(changes, news);
     return news;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the person who runs the cluster should hear of its brokers: one line for each that came, went or stops, with
-// what that meant for partitions.
+// what that meant for partitions, and one for elections that may have lost records.
 // pure
 #pragma once
 

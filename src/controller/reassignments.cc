@@ -39,7 +39,9 @@ std::vector<int32_t> numbers(const std::vector<BrokerId>& brokers) {
 }
 
 /// The partition as it was before the reassignment.
-Result<PartitionGoal> cancelled(const Partition& partition) {
+Result<PartitionGoal> cancelled(const ElectionView& view,
+                                const metadata::Topic& topic,
+                                const Partition& partition) {
     if (!is_moving(partition)) {
         return fail(ErrorCode::no_reassignment_in_progress,
                     "No partition reassignment is in progress.");
@@ -53,8 +55,18 @@ Result<PartitionGoal> cancelled(const Partition& partition) {
     goal.removing.clear();
     goal.adding.clear();
     if (!goal.isr.empty()) return goal;
+    const bool awaits_old_replica = partition.isr.empty() &&
+                                    std::ranges::none_of(partition.eligible, is_new) &&
+                                    std::ranges::none_of(partition.last_known_eligible, is_new);
+    if (awaits_old_replica) return goal;
+    const auto may_lead = [&](BrokerId one) { return view.may_lead(partition, one); };
+    if (allows_unclean_elections(view, topic) && std::ranges::any_of(goal.replicas, may_lead)) {
+        goal.election = Election::unclean;
+        return goal;
+    }
     return fail(ErrorCode::invalid_replica_assignment,
-                "Only new replicas are in sync: to go back would lose records.");
+                "Only new replicas are in sync, or one of them is awaited: to go back could lose "
+                "records.");
 }
 
 Result<PartitionGoal> reassigned(const metadata::MetadataImage& image,
@@ -95,7 +107,7 @@ Result<Change> alter_one(const ElectionView& view,
     }
     TRY(PartitionGoal goal,
         wanted.replicas ? reassigned(view.image, *partition, *wanted.replicas, may_change_factor)
-                        : cancelled(*partition));
+                        : cancelled(view, *topic, *partition));
     return change_partition(view, *topic, index, *partition, std::move(goal));
 }
 

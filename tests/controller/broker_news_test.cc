@@ -44,5 +44,19 @@ TEST_F(BrokerNewsTest, AStopIsNoAlarm) {
               Lines{"broker 2 is stopping; others lead 1 partition(s) for it"});
 }
 
+TEST_F(BrokerNewsTest, AnUncleanElectionIsAnAlarm) {
+    const int64_t one = join(1);
+    const int64_t two = join(2);
+    NewTopic risky = assigned("t", {{0, {2, 1}}});
+    risky.configs.push_back({"unclean.leader.election.enable", "true"});
+    create(risky);
+    apply(beat(1, one, true).records);
+    apply(beat(2, two, true).records);
+    EXPECT_EQ(lines(beat(1, one).records),
+              (Lines{"broker 1 is live",
+                     "unclean election: the new leaders of 1 partition(s) are not known to have "
+                     "all acknowledged records: t-0 (broker 1)"}));
+}
+
 }  // namespace
 }  // namespace ottla::controller

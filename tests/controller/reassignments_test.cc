@@ -88,6 +88,42 @@ TEST_F(ReassignmentsTest, WhatIsThereAlreadyChangesNothing) {
     EXPECT_EQ(partition("t", 0).leader, BrokerId{2});
 }
 
+TEST_F(ReassignmentsTest, IsCancelledWhileThePartitionWaitsForAnOldReplica) {
+    apply({protocol::FeatureLevelRecord{std::string(metadata::kEligibleReplicasVersion), 1}});
+    EXPECT_EQ(move_to({3, 4}), ErrorCode::none);
+    const auto epoch_of = [this](int32_t id) {
+        return controller.image().broker(BrokerId{id})->epoch.value();
+    };
+    for (const int32_t id : {2, 1}) apply(beat(id, epoch_of(id), true).records);
+    ASSERT_TRUE(partition("t", 0).isr.empty());
+    EXPECT_EQ(move(request_for(std::nullopt)), ErrorCode::none);
+    EXPECT_EQ(partition("t", 0).replicas, ids({1, 2}));
+    apply(beat(1, epoch_of(1)).records);
+    EXPECT_EQ(partition("t", 0).leader, BrokerId{1});
+    EXPECT_EQ(partition("t", 0).leader_recovery_state, 0);
+}
+
+TEST_F(ReassignmentsTest, IsNotCancelledWhileThePartitionWaitsForANewReplica) {
+    apply({protocol::FeatureLevelRecord{std::string(metadata::kEligibleReplicasVersion), 1}});
+    EXPECT_EQ(move_to({3, 4}), ErrorCode::none);
+    sync({1, 3});
+    for (const int32_t id : {1, 3}) {
+        apply(beat(id, controller.image().broker(BrokerId{id})->epoch.value(), true).records);
+    }
+    EXPECT_EQ(move(request_for(std::nullopt)), ErrorCode::invalid_replica_assignment);
+}
+
+TEST_F(ReassignmentsTest, GoesBackToReplicasThatLagOnlyWhereElectionsMayBeUnclean) {
+    EXPECT_EQ(move_to({3, 4}), ErrorCode::none);
+    sync({3});
+    EXPECT_EQ(move(request_for(std::nullopt)), ErrorCode::invalid_replica_assignment);
+    apply({protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), "t",
+                                  "unclean.leader.election.enable", "true"}});
+    EXPECT_EQ(move(request_for(std::nullopt)), ErrorCode::none);
+    EXPECT_EQ(partition("t", 0).isr, ids({1}));
+    EXPECT_EQ(partition("t", 0).leader_recovery_state, 1);
+}
+
 TEST_F(ReassignmentsTest, IsCancelledOrGoesElsewhere) {
     EXPECT_EQ(move(request_for(std::nullopt)), ErrorCode::no_reassignment_in_progress);
     EXPECT_EQ(move_to({3, 4}), ErrorCode::none);
