@@ -144,7 +144,8 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
         co_return std::unexpected(formatted.error());
     }
     identity_ = *std::move(formatted);
-    founded_ = beginning != raft::Beginning::joins;
+    // One of several founders cannot know whether the cluster is new, or only its disk.
+    founded_ = beginning == raft::Beginning::alone;
     co_return Status();
 }
 
