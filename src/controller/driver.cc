@@ -376,10 +376,8 @@ void ControllerDriver::caught_up() {
                                             ? metadata::changes_between(*before, *published_)
                                             : delta_->changes();
     delta_ = delta_->next_delta(*published_);
-    if (!changes.brokers.empty()) {
-        brokers_changed_.notify_all();
-        tell_of_brokers(*before, changes);
-    }
+    if (!changes.brokers.empty()) brokers_changed_.notify_all();
+    tell_of_brokers(*before, changes);
     listener_.published(published_, std::move(changes));
     consider_snapshot();
 }
