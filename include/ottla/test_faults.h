@@ -78,6 +78,12 @@ struct TestFaults {
     bool commit_without_majority = false;
     /// The quorum's leader does not compare the epoch of a follower's last record with its own.
     bool ignore_metadata_divergence = false;
+    /// A vote is answered before `quorum-state` has it.
+    bool vote_before_durable = false;
+    /// The controller elects any live replica, in sync or not.
+    bool elect_outside_isr = false;
+    /// A broker that registers again keeps what it led, in the same leader epochs.
+    bool restart_keeps_leader_epochs = false;
 };
 
 }  // namespace ottla

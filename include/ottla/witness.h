@@ -22,6 +22,8 @@ class Witness {
 public:
     /// `node` leads the metadata quorum in `epoch`.
     virtual void leads_quorum(BrokerId node, LeaderEpoch epoch) = 0;
+    /// `node` tells another one that it votes for `candidate`, perhaps itself, in `epoch`.
+    virtual void votes(BrokerId node, LeaderEpoch epoch, BrokerId candidate) = 0;
     /// `node` applies these batches of the metadata log: they are committed. In the order of the log,
     /// and again from its snapshot on after each start.
     virtual void metadata_committed(BrokerId node, std::span<const Buffer> batches) = 0;

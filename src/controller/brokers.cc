@@ -43,8 +43,9 @@ bool has_directories_of(const metadata::Broker& old, const BrokerRegistrationReq
 
 }  // namespace
 
-Controller::Controller(std::string cluster_id, const Settings& settings)
+Controller::Controller(std::string cluster_id, const Settings& settings, TestFaults faults)
     : cluster_id_(std::move(cluster_id)),
+      faults_(faults),
       effective_(settings, BrokerId{static_cast<int32_t>(settings.number("node.id"))}),
       sessions_(std::chrono::milliseconds(settings.number("broker.session.timeout.ms"))) {}
 
@@ -75,7 +76,8 @@ ElectionView Controller::view() const {
     return {.image = image_,
             .min_insync_replicas = static_cast<int32_t>(settings().number("min.insync.replicas")),
             .unclean_elections = settings().flag("unclean.leader.election.enable"),
-            .sessions = &sessions_};
+            .sessions = &sessions_,
+            .faults = faults_};
 }
 
 ElectionView Controller::view_of_leaving(BrokerId broker) const {
@@ -169,7 +171,7 @@ Decision<BrokerRegistrationResponse> Controller::register_broker(
         // not on the disk belonged to leader epochs that are over now (DESIGN 7.2).
         if (!known->fenced) decision.records.push_back(fenced_record(*known, kSet));
     }
-    if (!same) {
+    if (!same && !faults_.restart_keeps_leader_epochs) {
         ElectionView leaving = view_of_leaving(id);
         leaving.unclean = known == nullptr || may_lack_records(*known, request);
         append_elections(leaving, decision.records);

@@ -48,7 +48,7 @@ class Controller {
 public:
     /// `settings`, with what the metadata changes of them: num.partitions,
     /// default.replication.factor, delete.topic.enable and the defaults of topic settings.
-    Controller(std::string cluster_id, const Settings& settings);
+    Controller(std::string cluster_id, const Settings& settings, TestFaults faults = {});
 
     /// What it decides on: committed and proposed records.
     [[nodiscard]] const metadata::MetadataImage& image() const { return image_; }
@@ -150,6 +150,7 @@ private:
     [[nodiscard]] ElectionView view_of_coming(BrokerId broker) const;
 
     std::string cluster_id_;
+    TestFaults faults_;
     metadata::EffectiveSettings effective_;
     metadata::MetadataImage image_;
     BrokerSessions sessions_;

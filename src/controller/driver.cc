@@ -52,7 +52,7 @@ ControllerDriver::ControllerDriver(Ports ports,
     : ports_(ports),
       options_(std::move(options)),
       listener_(listener),
-      controller_(options_.cluster_id, options_.settings),
+      controller_(options_.cluster_id, options_.settings, options_.raft.faults),
       quotas_(quota_windows(options_.settings)),
       access_(options_.settings),
       published_(std::make_shared<metadata::MetadataImage>()),
@@ -112,8 +112,8 @@ std::optional<Endpoint> ControllerDriver::endpoint_of(BrokerId id) const {
 void ControllerDriver::leadership_changed(const raft::Leadership& now) {
     office_.reset();
     const bool leads = now.own_end != kNoOffset;
-    if (leads && options_.witness != nullptr) {
-        options_.witness->leads_quorum(options_.raft.self.id, now.epoch);
+    if (leads && options_.raft.witness != nullptr) {
+        options_.raft.witness->leads_quorum(options_.raft.self.id, now.epoch);
     }
     listener_.controller_changed(leads ? kNoBroker : now.leader);
     leadership_changed_.notify_all();
@@ -353,8 +353,8 @@ Status ControllerDriver::replay_committed(const Buffer& batch) {
 }
 
 Status ControllerDriver::committed(std::span<const Buffer> batches) {
-    if (options_.witness != nullptr) {
-        options_.witness->metadata_committed(options_.raft.self.id, batches);
+    if (options_.raft.witness != nullptr) {
+        options_.raft.witness->metadata_committed(options_.raft.self.id, batches);
     }
     for (const Buffer& batch : batches) {
         const Status done = replay_committed(batch);

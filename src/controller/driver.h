@@ -35,7 +35,6 @@
 #include "metadata/delta.h"
 #include "ottla/ports.h"
 #include "ottla/sync.h"
-#include "ottla/witness.h"
 #include "raft/driver.h"
 
 namespace ottla::audit {
@@ -75,7 +74,6 @@ struct ControllerOptions {
     std::vector<protocol::MetadataRecord> bootstrap;
     Settings settings;
     SnapshotRule snapshots;
-    Witness* witness = nullptr;
     audit::Queue* audit = nullptr;  ///< null without an audit log
 };
 
@@ -127,6 +125,8 @@ public:
     /// The last published image; empty before start().
     [[nodiscard]] metadata::ImagePtr image() const { return published_; }
     [[nodiscard]] const raft::Raft& raft() const { return raft_->raft(); }
+    /// Of the metadata log; kNever: nothing is being written.
+    [[nodiscard]] Instant writing_since() const { return raft_->busy_since(); }
     [[nodiscard]] bool is_active() const {
         return raft_->is_leader() && raft_->raft().epoch() == office_;
     }

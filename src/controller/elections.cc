@@ -118,7 +118,9 @@ void choose_leader(const ElectionView& view,
                    Target& target) {
     const auto& pool = target.isr.empty() ? target.eligible : target.isr;
     const auto may_lead = [&](BrokerId one) { return view.may_lead(before, one); };
-    const auto electable = [&](BrokerId one) { return may_lead(one) && holds(pool, one); };
+    const auto electable = [&](BrokerId one) {
+        return may_lead(one) && (holds(pool, one) || view.faults.elect_outside_isr);
+    };
     const auto first = [&goal](const auto& may) {
         const auto found = std::ranges::find_if(goal.replicas, may);
         return found == goal.replicas.end() ? kNoBroker : *found;

@@ -26,6 +26,7 @@
 
 #include "controller/broker_sessions.h"
 #include "metadata/image.h"
+#include "ottla/test_faults.h"
 #include "protocol/metadata_records.h"
 
 namespace ottla::controller {
@@ -46,6 +47,7 @@ struct ElectionView {
     bool unclean = false;
     /// `leaving` only loses its replicas in these directories; empty: all of them.
     std::span<const Uuid> lost_directories = {};
+    TestFaults faults = {};
 
     [[nodiscard]] bool may_lead(const metadata::Partition& partition, BrokerId broker) const;
     /// Registered, active, and not the one that leaves.

@@ -228,7 +228,7 @@ Task<> Node::take_offline(std::string log_dir, Error why) {
 
 Task<Status> Node::open_quorum() {
     controller::ControllerOptions options = quorum_options(facts_, setup_);
-    options.witness = facts_.witness;
+    options.raft.witness = facts_.witness;
     options.audit = shards_.front()->audit();
     options.bootstrap = directories_->identity().bootstrap;
     options.raft.directory = directories_->identity().metadata_log;

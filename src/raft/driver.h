@@ -28,6 +28,7 @@
 #include "ottla/log.h"
 #include "ottla/ports.h"
 #include "ottla/sync.h"
+#include "ottla/witness.h"
 #include "protocol/api_key.h"
 #include "raft/metadata_log.h"
 #include "raft/quorum_link.h"
@@ -90,6 +91,7 @@ struct RaftOptions {
     LastWriter last_writer = LastWriter::ours;
     std::optional<storage::MetadataEnd> known_end;
     TestFaults faults;
+    Witness* witness = nullptr;  ///< of the simulator
 };
 
 class RaftDriver {
@@ -133,6 +135,8 @@ public:
     /// From static voters to dynamic ones, when all of them have said that they know how (UpdateFeatures of
     /// kraft.version). Errors: invalid_update_version, and those of a proposal.
     Task<Status> raise_kraft_version(int16_t level);
+    /// When the loop began the writes that it waits for; kNever: it waits for none.
+    [[nodiscard]] Instant busy_since() const { return busy_since_; }
     /// Leads no more; stands for a new epoch as soon as it may.
     void resign();
     /// Ends the loop after what it is doing and closes the log cleanly; open proposals fail. One
@@ -170,6 +174,7 @@ private:
     Task<Result<Voter>> ask_versions(Voter voter, Instant deadline);
     Task<Result<Reply>> change_voters(VoterRequest request);
     Task<Status> keep_promises();
+    void witness_vote(const Request& request) const;
     /// A leader whose disk hangs commits nothing, but would go on answering fetches, and nobody would stand against it.
     void resign_if_stuck();
     /// kNoOffset if nobody can say now.
@@ -189,7 +194,6 @@ private:
     Proposed led_;
     /// Of Raft::promises(), those that are on the disk.
     uint64_t promises_kept_ = 0;
-    /// When the loop began what it is doing now.
     Instant busy_since_ = kNever;
     /// For the loop: the core may have something to do.
     Event wake_;

@@ -34,6 +34,7 @@ Task<> RaftDriver::send(Outgoing asked) {
     const Gate::Pass inside = gate_.enter();
     if (!inside) co_return;
     const Instant deadline = ports_.runtime.now() + options_.timeouts.request;
+    witness_vote(asked.request);
     auto exchanging = exchange(asked.where, asked.request, deadline);
     const Result<Reply> reply = co_await std::move(exchanging);
     if (stopped()) co_return;
@@ -112,8 +113,16 @@ Task<Result<Reply>> RaftDriver::serve(Request request) {
         reply = raft_.end_epoch(now, std::get<EndEpochRequest>(request));
     }
     wake_.notify_all();
-    CO_TRY_STATUS(co_await keep_promises());
+    if (!options_.faults.vote_before_durable) CO_TRY_STATUS(co_await keep_promises());
+    const auto* const answer = std::get_if<VoteAnswer>(&reply);
+    if (answer != nullptr && answer->granted) witness_vote(request);
     co_return reply;
+}
+
+void RaftDriver::witness_vote(const Request& request) const {
+    const auto* const vote = std::get_if<VoteRequest>(&request);
+    if (options_.witness == nullptr || vote == nullptr || vote->pre_vote) return;
+    options_.witness->votes(options_.self.id, vote->epoch, vote->candidate.id);
 }
 
 /// Returns when whatever the core has promised by now is on the disk.

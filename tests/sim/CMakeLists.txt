@@ -57,7 +57,8 @@ ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
 ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections
     fetch-before-sync ignore-divergence join-isr-early
-    vote-for-shorter-log vote-twice commit-without-majority ignore-metadata-divergence)
+    vote-for-shorter-log vote-twice commit-without-majority ignore-metadata-divergence vote-before-durable
+    elect-outside-isr restart-keeps-leader-epochs)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     replay-recycled-block trust-bytes-in-cache late-flush-undoes-truncation
     count-unwritten-rest keep-part-over-truncation

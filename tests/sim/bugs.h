@@ -41,6 +41,13 @@ inline constexpr std::array kRaftBugs = {
     PlantedBug{"vote-twice", &TestFaults::vote_twice},
     PlantedBug{"commit-without-majority", &TestFaults::commit_without_majority},
     PlantedBug{"ignore-metadata-divergence", &TestFaults::ignore_metadata_divergence},
+    PlantedBug{"vote-before-durable", &TestFaults::vote_before_durable},
+};
+
+/// Of the controller: the quorum scenario finds them.
+inline constexpr std::array kControllerBugs = {
+    PlantedBug{"elect-outside-isr", &TestFaults::elect_outside_isr},
+    PlantedBug{"restart-keeps-leader-epochs", &TestFaults::restart_keeps_leader_epochs},
 };
 
 inline constexpr std::array kPlantedBugs = {
@@ -107,7 +114,10 @@ inline constexpr std::array kQuorumBugNames = {kBugNames[0],
                                                kRaftBugs[0].name,
                                                kRaftBugs[1].name,
                                                kRaftBugs[2].name,
-                                               kRaftBugs[3].name};
+                                               kRaftBugs[3].name,
+                                               kRaftBugs[4].name,
+                                               kControllerBugs[0].name,
+                                               kControllerBugs[1].name};
 
 inline void set_bug(TestFaults& faults, std::string_view name) {
     const auto plant = [&faults, name](const PlantedBug& bug) {
@@ -118,6 +128,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
     for (const PlantedBug& bug : kReplicationBugs) plant(bug);
     for (const PlantedBug& bug : kRaftBugs) plant(bug);
+    for (const PlantedBug& bug : kControllerBugs) plant(bug);
 }
 
 }  // namespace ottla::sim

@@ -9,6 +9,7 @@
 
 #include "protocol/codec.h"
 #include "protocol/metadata_frame.h"
+#include "raft/quorum_state.h"
 #include "records/batch.h"
 #include "records/records.h"
 #include "tests/sim/workload.h"
@@ -183,6 +184,21 @@ void ClusterWorld::leads_quorum(BrokerId node, LeaderEpoch epoch) {
     world.note(fmt::format("node {} leads the quorum in epoch {}", node.value(), epoch.value()));
     const std::string wrong = metadata.led(node.value(), epoch.value());
     if (!wrong.empty()) history.fail(wrong);
+}
+
+void ClusterWorld::votes(BrokerId node, LeaderEpoch epoch, BrokerId candidate) {
+    const SimDisk& disk = nodes.at(static_cast<size_t>(node.value() - 1))->machine.disk();
+    for (const std::string& path : disk.files()) {
+        if (!path.ends_with("/quorum-state")) continue;
+        const auto kept = raft::parse_quorum_state(disk.durable_contents(path).value_or(""));
+        if (kept && kept->epoch > epoch) return;
+        if (kept && kept->epoch == epoch && kept->voted.id == candidate) return;
+        // Who knows the leader of an epoch votes for nobody else in it.
+        if (kept && kept->epoch == epoch && kept->leader != kNoBroker) return;
+    }
+    history.fail(fmt::format(
+        "node {} votes for {} in epoch {}, and a power cut would make it forget that (invariant 1)",
+        node.value(), candidate.value(), epoch.value()));
 }
 
 void ClusterWorld::metadata_committed(BrokerId node, std::span<const Buffer> batches) {

@@ -80,6 +80,7 @@ public:
 
     // Witness
     void leads_quorum(BrokerId node, LeaderEpoch epoch) override;
+    void votes(BrokerId node, LeaderEpoch epoch, BrokerId candidate) override;
     void metadata_committed(BrokerId node, std::span<const Buffer> batches) override;
     void leads_partition(const WitnessedReplica& replica, Offset log_end) override;
     void records_committed(const WitnessedReplica& replica,

@@ -49,6 +49,12 @@ uint64_t free_behind(Node& node, uint64_t size) {
     return freed;
 }
 
+std::string bytes_of(const Node& file) {
+    std::string bytes(file.content.size(), '\0');
+    file.content.read(0, std::as_writable_bytes(std::span(bytes.data(), bytes.size())));
+    return bytes;
+}
+
 }  // namespace
 
 SimDisk::SimDisk(uint64_t id, Random random) : id_(id), random_(random) {
@@ -413,9 +419,18 @@ void SimDisk::prepare_directory(const std::string& path) {
 std::optional<std::string> SimDisk::contents(const std::string& path) const {
     const NodeRef node = find(path);
     if (!node || node->is_directory) return {};
-    std::string bytes(node->content.size(), '\0');
-    node->content.read(0, std::as_writable_bytes(std::span(bytes.data(), bytes.size())));
-    return bytes;
+    return bytes_of(*node);
+}
+
+std::optional<std::string> SimDisk::durable_contents(const std::string& path) const {
+    NodeRef at = root_;
+    for (const std::string_view part : split(path)) {
+        const auto entry = at->durable_names.find(part);
+        if (entry == at->durable_names.end()) return {};
+        at = entry->second;
+    }
+    if (at->content.is_dirty()) return {};
+    return bytes_of(*at);
 }
 
 uint32_t SimDisk::opens(const std::string& path) const {

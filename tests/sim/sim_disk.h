@@ -159,6 +159,8 @@ public:
     void prepare_directory(const std::string& path);
     [[nodiscard]] bool exists(const std::string& path) const { return find(path) != nullptr; }
     [[nodiscard]] std::optional<std::string> contents(const std::string& path) const;
+    /// What any power cut leaves of the file as its directory last synced that name; nothing if that is in doubt.
+    [[nodiscard]] std::optional<std::string> durable_contents(const std::string& path) const;
     /// Descriptors that are open on it.
     [[nodiscard]] uint32_t opens(const std::string& path) const;
     /// Puts a file there, durable, as if it had always been.
