@@ -143,7 +143,7 @@ Task<Health> Admin::view_health() {
                   .active_controller = node_.active_controller(),
                   .is_broker = first_.facts().is_broker};
     const metadata::Broker* const self = first_.image().broker(first_.facts().id);
-    health.is_fenced = self == nullptr || self->fenced;
+    health.is_fenced = self == nullptr || self->fenced || first_.is_withdrawn();
     auto counting = view_cluster();
     health.cluster = co_await std::move(counting);
     co_return health;

@@ -220,6 +220,10 @@ constexpr Setting kRows[] = {
      "with KAFKA_STORAGE_ERROR, everything else goes on, and they resume by themselves when space "
      "is back. Allow 16 MiB for each shard and directory. -1: an eighth of the disk, at most "
      "268435456."},
+    {"ottla.disk.timeout.ms", int32, "5000", "0..", kStatic,
+     "When a disk has not answered one write for so long, the broker asks to be fenced and closes "
+     "its clients' connections, until the disk answers. Not if it shares no ISR with another "
+     "broker. 0: never."},
     {"ottla.durability", string, "power", "power|relaxed", kStatic,
      "power: acknowledged means synced. relaxed: acknowledged means written."},
     {"ottla.first.users", password, kUnset, "", kStatic,

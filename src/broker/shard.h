@@ -171,6 +171,13 @@ public:
     /// What was started here and goes on by itself; closed before the shard's partitions' logs are.
     [[nodiscard]] Gate& background() { return background_; }
     [[nodiscard]] FileSystem& files() { return ports_.files; }
+    /// A disk of this node hangs and others have taken over: it takes no clients (docs/adr/0100).
+    [[nodiscard]] bool is_withdrawn() const { return is_withdrawn_; }
+    void set_withdrawn(bool is) {
+        is_withdrawn_ = is;
+        if (is) withdraws_.notify_all();
+    }
+    [[nodiscard]] Event& withdraws() { return withdraws_; }
     /// Asks for a topic with the broker's defaults and does not wait (trap 18). Once at a time a
     /// name.
     void auto_create(const std::string& topic);
@@ -234,6 +241,8 @@ private:
     std::set<std::string> buffered_directories_;  // shard 0: those that the log was told about
     Budget producer_id_turn_;                     // one at a time asks for the next block
     bool stopping_ = false;
+    bool is_withdrawn_ = false;
+    Event withdraws_{ports_.runtime};
     Gate background_;
     RequestedMoves moves_{*this};
     std::unique_ptr<Replicas> replicas_;

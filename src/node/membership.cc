@@ -21,6 +21,8 @@ constexpr Duration kHurry = 50ms;
 constexpr Duration kRhythm = 100ms;
 /// To one that is elected and not in office yet: it elects no leaders until it has heard who is there.
 constexpr Duration kTakingOffice = 10ms;
+/// To the others, until one of them has fenced this broker at its wish.
+constexpr Duration kAskingAround = 500ms;
 constexpr Duration kShortestAnswer = 1s;
 /// Without a controller nobody takes over.
 constexpr Duration kNoController = 1s;
@@ -144,6 +146,12 @@ void Membership::lost(const Uuid& directory) {
     beat_now();
 }
 
+void Membership::want_fence(bool wants) {
+    if (std::exchange(wants_fence_, wants) == wants) return;
+    is_fenced_for_disk_ = false;
+    beat_now();
+}
+
 // Heartbeats.
 
 void Membership::beat_now() {
@@ -174,8 +182,8 @@ Task<> Membership::keep_beating(BrokerId controller) {
 
 /// Apache Kafka's controllers log every heartbeat that should have gone to another one.
 bool Membership::is_known_to(BrokerId controller, const Line& line) const {
-    return controller != quorum_.active_controller() && line.known_epoch == epoch_ &&
-           line.connection && !line.connection->has_ended();
+    return !asks_around() && controller != quorum_.active_controller() &&
+           line.known_epoch == epoch_ && line.connection && !line.connection->has_ended();
 }
 
 Duration Membership::answer_limit() const {
@@ -249,7 +257,8 @@ Task<> Membership::pause(const Line& line, BrokerId controller) {
     const bool is_active = controller == quorum_.active_controller();
     Duration span = is_active ? std::min(heartbeat_, kRhythm) : heartbeat_;
     if (in_a_hurry) span = kHurry;
-    if (is_active && line.known_epoch == epoch_ && live_) span = kTakingOffice;
+    if (is_active && line.known_epoch == epoch_ && live_ && !wants_fence_) span = kTakingOffice;
+    if (asks_around() && !is_active) span = std::min(heartbeat_, kAskingAround);
     if (line.failures > 0) span = std::min(heartbeat_, kHurry * (1 << line.failures));
     auto over = ports_.runtime.sleep_for(span);
     if (line.connection && !line.connection->has_ended()) {
@@ -266,6 +275,7 @@ Membership::Request Membership::heartbeat() const {
     request.broker_epoch = epoch_.value();
     // The last one that is applied, not the one behind it.
     request.current_metadata_offset = applied_end_.value() - 1;
+    request.want_fence = wants_fence_;
     request.want_shut_down = leaving_;
     // Without another broker it would change nothing, but that they are missed when this one starts again.
     if (!alone_) request.offline_log_dirs = lost_directories_;
@@ -275,6 +285,8 @@ Membership::Request Membership::heartbeat() const {
 void Membership::judge(const Request& request, const Response& response) {
     const auto code = static_cast<ErrorCode>(response.error_code);
     if (code != ErrorCode::not_controller) last_judged_ = ports_.runtime.now();
+    const bool is_granted = code == ErrorCode::none && request.want_fence && response.is_fenced;
+    if (is_granted) is_fenced_for_disk_ = wants_fence_;
     const bool is_stale = is_unknown(code) && request.broker_epoch == epoch_.value();
     if (request.want_shut_down && (response.should_shut_down || is_stale)) {
         may_stop_ = true;

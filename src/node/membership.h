@@ -59,6 +59,11 @@ public:
     /// This node acts on that image.
     void applied(const metadata::MetadataImage& image);
     void lost(const Uuid& directory);
+    /// For as long as a disk hangs.
+    void want_fence(bool wants);
+    [[nodiscard]] bool wants_fence() const { return wants_fence_; }
+    /// A controller has granted that wish.
+    [[nodiscard]] bool is_fenced_for_disk() const { return is_fenced_for_disk_; }
 
     /// Returns when the controller lets this broker stop, there is nobody to take over, or `limit` is over.
     Task<> hand_over(Duration limit);
@@ -83,6 +88,8 @@ private:
     Task<> beat(BrokerId controller);
     Task<Result<Response>> ask_here(Request request);
     Task<Result<Response>> ask_there(Line& line, Request request);
+    /// A node whose disk hangs does not learn who is active.
+    [[nodiscard]] bool asks_around() const { return wants_fence_ && !is_fenced_for_disk_; }
     [[nodiscard]] bool is_known_to(BrokerId controller, const Line& line) const;
     Task<Status> ping(Line& line);
     [[nodiscard]] Duration answer_limit() const;
@@ -103,6 +110,8 @@ private:
     std::vector<Uuid> lost_directories_;
     bool live_ = false;
     bool alone_ = true;
+    bool wants_fence_ = false;
+    bool is_fenced_for_disk_ = false;
     bool registering_ = false;
     bool leaving_ = false;
     bool may_stop_ = false;

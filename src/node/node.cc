@@ -167,6 +167,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     ports_.runtime.spawn(apply_loop());
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(patience_));
     if (facts_.is_broker) ports_.runtime.spawn(watch_quorum());
+    if (facts_.is_broker) ports_.runtime.spawn(watch_disks());
     assign_misplaced();
     partitions_.report_strays();
     co_return Status();

@@ -125,6 +125,10 @@ private:
     Task<> apply_loop();
     /// Tells the shards whether the quorum is heard (replication/isolation.h).
     Task<> watch_quorum();
+    /// Gives way to the other brokers while a disk does not answer (docs/adr/0100).
+    Task<> watch_disks();
+    Task<storage::PendingWrite> oldest_write();
+    Task<> set_withdrawn(bool is);
     /// Tells the controller if nothing listens there any more.
     Task<> probe(Endpoint listener, BrokerId broker, BrokerEpoch epoch, Instant connected);
     void assign_misplaced();

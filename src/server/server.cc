@@ -111,7 +111,19 @@ Task<Status> ShardServer::serve() {
     for (Bound& bound : listeners_) {
         shard_.runtime().spawn(accept_loop(*bound.listener, bound.name));
     }
+    if (!is_for_controllers_) shard_.runtime().spawn(close_all_when_withdrawn());
     co_return Status();
+}
+
+/// Clients of every kind ask other brokers then; what this one knows may be old.
+Task<> ShardServer::close_all_when_withdrawn() {
+    const Gate::Pass pass = inside_.enter();
+    while (pass && !stopping_) {
+        auto withdraws = shard_.withdraws().wait();
+        auto stops = stops_.wait();
+        (void)co_await when_any(withdraws, stops);
+        for (auto& [id, connection] : connections_) connection->close();
+    }
 }
 
 Task<Status> ShardServer::stop() {
@@ -261,6 +273,7 @@ uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string&
     connections_.emplace(
         id, std::make_unique<Connection>(services_, std::move(stream), name, std::move(protection),
                                          std::move(authentication)));
+    if (shard_.is_withdrawn() && !is_for_controllers_) connections_.at(id)->close();
     dispatch_.traffic().connected();
     shard_.runtime().spawn(run_connection(id));
     return id;

@@ -48,6 +48,7 @@ public:
 private:
     Task<> accept_loop(Listener& listener, std::string name);
     Task<> run_connection(uint64_t id);
+    Task<> close_all_when_withdrawn();
     /// Zero: it has a place. Else it is turned away after that time.
     Task<Result<Duration>> ask_for_place(std::string address, ConnectionQuota::Guests guests);
     [[nodiscard]] ConnectionQuota::Guests guests_of(std::string_view listener) const;

@@ -174,7 +174,7 @@ def enter_own_network():
             subprocess.run(["mount", "-t", "tmpfs", "none", folder], check=True)
         return
     # From there no registry can be reached.
-    subprocess.run([ROOT / "dev", "install", "iproute2", "kcat", "libfaketime"], check=True)
+    subprocess.run([ROOT / "dev", "install", "iproute2", "kcat", "libfaketime", "e2fsprogs"], check=True)
     subprocess.run([KAFKA, "install"], check=True)
     os.environ["OTTLA_OWN_NETWORK"] = "1"
     os.execvp("unshare", ["unshare", "--net", "--mount", sys.executable, *sys.argv])

@@ -2,6 +2,7 @@
 // What a node costs that dies, falls silent or has trouble with its disk, in simulated time. It covers base/rhythm, replication/isolation,
 // broker/departures and server/handlers/failover.
 #include "protocol/api_versions.h"
+#include "protocol/elect_leaders.h"
 #include "protocol/init_producer_id.h"
 #include "protocol/metadata.h"
 #include "tests/node/cluster_world.h"
@@ -180,6 +181,83 @@ TEST_F(Failover, AControllerWhoseDiskHangsIsReplaced) {
     create("t", {kObserver});
     EXPECT_LT(world_.now() - began, 3s);
     EXPECT_NE(quorum().leader_id, hung);
+}
+
+class HungDisk : public Failover {
+protected:
+    /// Every operation that begins within the next ten seconds takes twenty.
+    void hang(int32_t id) {
+        disk(id).faults.slow_under = "/data";
+        disk(id).faults.slow_by = 20s;
+        world_.schedule_in(10s, sim::EventKind::fault,
+                           [this, id] { disk(id).faults.slow_under.clear(); });
+    }
+    Status produce_at(int32_t id, const std::string& topic) {
+        RawClient raw(laptop_.ports(0), {host(id), 9092});
+        TRY_STATUS(run(raw.connect()));
+        auto request = produce_request(9, topic, {}, 0, batch_of({"a"}));
+        request.timeout_ms = 30'000;
+        const auto answer = run(raw.ask(9, std::move(request)));
+        raw.close();
+        TRY_STATUS(answer);
+        const auto code = ErrorCode{answer->responses.at(0).partition_responses.at(0).error_code};
+        return code == ErrorCode::none ? Status() : fail(code);
+    }
+};
+
+TEST_F(HungDisk, ALeaderGivesWayAndComesBack) {
+    const int32_t active = quorum().leader_id;
+    for (const int32_t hung : {active % 3 + 1, active}) {
+        create(host(hung), {hung, kObserver, hung % 3 + 1});
+        hang(hung);
+        const Duration began = world_.now();
+        EXPECT_FALSE(produce_at(hung, host(hung))) << "the producer is sent away";
+        EXPECT_FALSE(produce_at(hung, host(hung))) << "and so is one that comes later";
+        EXPECT_TRUE(produce_at(kObserver, host(hung)));
+        // The active controller notices its own disk only when it writes the fence, and resigns 2 s later.
+        EXPECT_LT((world_.now() - began) / 1ms, hung == active ? 9000 : 7000);
+        world_.run_for(40s);
+        EXPECT_EQ(state(host(hung), hung).isr_nodes.size(), 3U);
+    }
+}
+
+TEST_F(HungDisk, AFollowerLeavesTheIsrLongBeforeItsLagTimeIsOver) {
+    create("t", {kObserver, 1, 2, 3});
+    hang(quorum().leader_id % 3 + 1);
+    const Duration began = world_.now();
+    EXPECT_TRUE(produce_at(kObserver, "t"));
+    EXPECT_LT((world_.now() - began) / 1ms, 7000);
+}
+
+TEST_F(HungDisk, ABrokerThatNobodyCanReplaceStays) {
+    create("t", {kObserver});
+    hang(kObserver);
+    EXPECT_TRUE(produce_at(kObserver, "t"));
+    EXPECT_EQ(lines_with("has not answered a write"), 1);
+    EXPECT_EQ(lines_with("is gone"), 0);
+}
+
+TEST_F(Failover, AnUncleanElectionThatSomebodyAsksForIsLogged) {
+    const int32_t lagging = quorum().leader_id % 3 + 1;
+    create("t", {kObserver, lagging}, {{"min.insync.replicas", "1"}});
+    for (const int32_t id : {lagging, kObserver}) {
+        process(id).kill();
+        world_.run_for(2s);
+    }
+    boot(lagging);
+    world_.run_for(5s);
+    protocol::ElectLeadersRequest request;
+    request.election_type = 1;
+    request.topic_partitions.emplace().push_back({"t", {0}});
+    (void)ask_node(lagging, 2, request);
+    EXPECT_EQ(lines_with("unclean election"), 1);
+}
+
+TEST_F(HungDisk, ADiskThatIsOnlySlowKeepsItsPartitions) {
+    create("t", {kObserver, 1, 2});
+    disk(kObserver).faults.sync = 1s;
+    for (int i = 0; i < 20; ++i) EXPECT_TRUE(produce_at(kObserver, "t"));
+    EXPECT_EQ(lines_with("is gone"), 0);
 }
 
 class FullDisk : public Failover {

@@ -64,14 +64,16 @@ void ClusterFaults::strike() {
 
 void ClusterFaults::strike_for_long() {
     constexpr Duration kLong = std::chrono::hours(1);
-    constexpr std::array kWays = {Fault::kill, Fault::pause, Fault::isolate, Fault::deaf,
-                                  Fault::mute};
+    // What a disk has begun takes its time even after the fault has ended.
+    constexpr Duration kLongHang = std::chrono::seconds(40);
+    constexpr std::array kWays = {Fault::kill, Fault::pause, Fault::isolate,
+                                  Fault::deaf, Fault::mute,  Fault::hung_disk};
     BrokerNode& node = any_node();
     SimDisk& disk = node.machine.disk();
     const Fault fault = kWays.at(random_.below(kWays.size()));
     if (!cluster_.mood.disk_may_fail) {
         cluster_.world.note(fmt::format("for long: {} at {}", name_of(fault), node.host));
-        begin_at_node(fault, node, kLong);
+        begin_at_node(fault, node, fault == Fault::hung_disk ? kLongHang : kLong);
         begin_in_network(fault, node, kLong);
     } else if (random_.below(2) == 0) {
         cluster_.world.note(fmt::format("for long: only the reserve is free at {}", node.host));

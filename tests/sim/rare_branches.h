@@ -22,6 +22,7 @@ inline constexpr std::array kRareBranches = {
     RareBranch{"writes resume after a full disk", "again: there is space"},
     RareBranch{"a replica on a full disk gives way", "offline until there is space"},
     RareBranch{"a controller whose disk hangs resigns", "gives up the lead of the metadata"},
+    RareBranch{"a broker whose disk hangs gives way", "turns clients away until its disks"},
     RareBranch{"a controlled shutdown times out", "stopping although the other brokers"},
     RareBranch{"a metadata log has a torn tail", "the metadata log was not closed cleanly"},
     RareBranch{"a node installs a metadata snapshot", "replaces this node's metadata log"},

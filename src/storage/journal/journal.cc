@@ -282,13 +282,14 @@ Task<> Journal::run() {
 }
 
 Task<Status> Journal::write_when_possible(JournalGroup& group) {
-    Status done = co_await write_group(group);
-    while (!done && done.error().code == ErrorCode::no_space && !error_ && patient_) {
+    while (true) {
+        writing_since_ = runtime_.now();
+        const Status done = co_await write_group(group);
+        writing_since_ = kNever;
+        if (done || done.error().code != ErrorCode::no_space || error_ || !patient_) co_return done;
         listener_.journal_stalled(done.error());
         CO_TRY_STATUS(co_await runtime_.sleep_for(settings_.disk_interval));
-        done = co_await write_group(group);
     }
-    co_return done;
 }
 
 Task<Status> Journal::write_group(JournalGroup& group) {

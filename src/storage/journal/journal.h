@@ -109,6 +109,9 @@ public:
     /// Of groups whose effects are not done.
     [[nodiscard]] size_t undone_bytes() const { return undone_bytes_; }
 
+    /// When the write began that the disk has now; kNever: it has none.
+    [[nodiscard]] Instant writing_since() const { return writing_since_; }
+
     /// A checkpoint would give appends room.
     [[nodiscard]] bool wants_checkpoint() const;
     /// The process is about to stop: a group that finds no space fails the journal, whose replay loses nothing.
@@ -168,6 +171,7 @@ private:
     uint32_t previous_crc_ = 0;
     uint64_t plan_file_ = 1;
     uint64_t plan_position_ = 0;
+    Instant writing_since_ = kNever;
 
     std::optional<Error> error_;
     bool patient_ = true;

@@ -277,6 +277,15 @@ Task<> LogStore::cancel_move(TopicPartition name) {
     }
 }
 
+PendingWrite LogStore::oldest_write() const {
+    PendingWrite oldest;
+    for (const auto& [path, directory] : parts_->directories) {
+        const Instant since = directory->journal().writing_since();
+        if (since < oldest.since && !directory->error()) oldest = {since, path};
+    }
+    return oldest;
+}
+
 std::vector<DirectoryUse> LogStore::uses() const {
     std::vector<DirectoryUse> all;
     std::map<std::string, size_t> places;

@@ -157,6 +157,12 @@ struct DirectoryUse {
     std::vector<LogUse> logs;
 };
 
+/// A write that a disk has not answered yet.
+struct PendingWrite {
+    Instant since = kNever;  ///< kNever: there is none
+    std::string log_dir;
+};
+
 struct StoreParts;
 
 class LogStore {
@@ -205,6 +211,8 @@ public:
     [[nodiscard]] std::vector<DirectoryUse> uses() const;
     /// In order of their names.
     [[nodiscard]] std::vector<Log*> logs() const;
+    /// Of the journals of directories that are online.
+    [[nodiscard]] PendingWrite oldest_write() const;
 
     /// Is there room for an append in this directory, or a reason to refuse it? When not, Log::append
     /// answers would_block.

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The disk of one node stops answering (a frozen file system): a default producer and a default consumer go on with the
+other nodes, and it rejoins when its disk is back."""
+import contextlib
+import pathlib
+import unittest
+
+import nodes
+from failover import WRITTEN, PacedProducer
+from harness import run
+from librdkafka import kafka
+from local_cluster import is_ready
+from nodes import COUNT, Cluster, wait_for
+
+TOPIC = "hung"
+# ottla.disk.timeout.ms and a little; far less than request.timeout.ms and replica.lag.time.max.ms.
+LIMIT_SECONDS = 12
+
+
+class Node(nodes.Node):
+    admin = 9644
+
+    def __init__(self, number):
+        super().__init__(number)
+        self.disk, image = (str(pathlib.Path(self.directory, name)) for name in ("disk", "disk.img"))
+        run("mkfs.ext4", "-q", image, "512M")
+        run("mount", "--mkdir", "-o", "loop", image, self.disk)
+        self.data = f"{self.disk}/data"
+
+    def __exit__(self, *_):
+        run("umount", "--lazy", self.disk)
+        super().__exit__(None)
+
+    def settings(self):
+        return super().settings() | {"admin.listener": f"{self.host}:{self.admin}"}
+
+    @contextlib.contextmanager
+    def frozen(self):
+        run("fsfreeze", "--freeze", self.disk)
+        try:
+            yield
+        finally:
+            run("fsfreeze", "--unfreeze", self.disk)
+
+
+def reads_on(consumer, producer):
+    """Until it has seen, in every partition, what the producer has had acknowledged by now."""
+    missing = dict(enumerate(producer.acknowledged))
+
+    def has_all():
+        for message in consumer.consume(1000, 0.1):
+            if not message.error() and float(message.value()) >= missing.get(message.partition(), 0):
+                missing.pop(message.partition(), None)
+        return not missing
+    wait_for(has_all, "the consumer follows", LIMIT_SECONDS)
+
+
+@unittest.skipUnless(pathlib.Path("/dev/loop-control").exists(), "this machine has no loop devices")
+class HungDisk(unittest.TestCase):
+    def hang(self, choose):
+        with Cluster((Node,) * COUNT) as cluster:
+            cluster.create_topic(TOPIC, WRITTEN)
+            node = choose(cluster)
+            consumer = kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": TOPIC, "log_level": 0,
+                                       "auto.offset.reset": "earliest"})
+            consumer.subscribe([TOPIC])
+            with PacedProducer(cluster, TOPIC, 0.01) as producer, contextlib.closing(consumer):
+                reads_on(consumer, producer)
+                with node.frozen():
+                    longest = max(producer.take_latencies())
+                    reads_on(consumer, producer)
+                    wait_for(lambda: not is_ready(node), "it is not ready", LIMIT_SECONDS)
+                cluster.wait_in_sync(TOPIC)
+                wait_for(lambda: is_ready(node), "it is ready again")
+            print(f"         longest wait {longest * 1000:.0f} ms", flush=True)
+            self.assertLess(longest, LIMIT_SECONDS)
+            self.assertEqual(sum("has not answered a write" in line for line in node.lines), 1)
+
+    def test_of_the_active_controller(self):
+        self.hang(Cluster.active_controller)
+
+    def test_of_another_node(self):
+        self.hang(lambda cluster: cluster.others(cluster.active_controller())[0])
