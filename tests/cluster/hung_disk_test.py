@@ -16,6 +16,8 @@ TOPIC = "hung"
 # ottla.disk.timeout.ms and a little; far less than request.timeout.ms and replica.lag.time.max.ms.
 LIMIT_SECONDS = 12
 
+needs_loop_devices = unittest.skipUnless(pathlib.Path("/dev/loop-control").exists(), "this machine has no loop devices")
+
 
 class Node(nodes.Node):
     admin = 9644
@@ -55,29 +57,30 @@ def reads_on(consumer, producer):
     wait_for(has_all, "the consumer follows", LIMIT_SECONDS)
 
 
-@unittest.skipUnless(pathlib.Path("/dev/loop-control").exists(), "this machine has no loop devices")
-class HungDisk(unittest.TestCase):
-    def hang(self, choose):
-        with Cluster((Node,) * COUNT) as cluster:
-            cluster.create_topic(TOPIC, WRITTEN)
-            node = choose(cluster)
-            consumer = kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": TOPIC, "log_level": 0,
-                                       "auto.offset.reset": "earliest"})
-            consumer.subscribe([TOPIC])
-            with PacedProducer(cluster, TOPIC, 0.01) as producer, contextlib.closing(consumer):
+def goes_on_without(test, choose, kinds=(Node,) * COUNT):
+    with Cluster(kinds) as cluster:
+        cluster.create_topic(TOPIC, WRITTEN)
+        node = choose(cluster)
+        consumer = kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": TOPIC, "log_level": 0,
+                                   "auto.offset.reset": "earliest"})
+        consumer.subscribe([TOPIC])
+        with PacedProducer(cluster, TOPIC, 0.01) as producer, contextlib.closing(consumer):
+            reads_on(consumer, producer)
+            with node.frozen():
+                longest = max(producer.take_latencies())
                 reads_on(consumer, producer)
-                with node.frozen():
-                    longest = max(producer.take_latencies())
-                    reads_on(consumer, producer)
-                    wait_for(lambda: not is_ready(node), "it is not ready", LIMIT_SECONDS)
-                cluster.wait_in_sync(TOPIC)
-                wait_for(lambda: is_ready(node), "it is ready again")
-            print(f"         longest wait {longest * 1000:.0f} ms", flush=True)
-            self.assertLess(longest, LIMIT_SECONDS)
-            self.assertEqual(sum("has not answered a write" in line for line in node.lines), 1)
+                wait_for(lambda: not is_ready(node), "it is not ready", LIMIT_SECONDS)
+            cluster.wait_in_sync(TOPIC)
+            wait_for(lambda: is_ready(node), "it is ready again")
+        print(f"         longest wait {longest * 1000:.0f} ms", flush=True)
+        test.assertLess(longest, LIMIT_SECONDS)
+        test.assertEqual(sum("has not answered a write" in line for line in node.lines), 1)
 
+
+@needs_loop_devices
+class HungDisk(unittest.TestCase):
     def test_of_the_active_controller(self):
-        self.hang(Cluster.active_controller)
+        goes_on_without(self, Cluster.active_controller)
 
     def test_of_another_node(self):
-        self.hang(lambda cluster: cluster.others(cluster.active_controller())[0])
+        goes_on_without(self, lambda cluster: cluster.others(cluster.active_controller())[0])

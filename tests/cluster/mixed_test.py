@@ -12,6 +12,7 @@ import time
 import unittest
 
 import chaos
+import hung_disk_test
 import load
 import suite
 from harness import OTTLA, STOP_LIMIT_SECONDS, run
@@ -137,6 +138,14 @@ def under_node_1(kind):
 
 
 class Brokers(unittest.TestCase):
+    @hung_disk_test.needs_loop_devices
+    def test_a_kafka_controller_fences_a_broker_whose_disk_hangs(self):
+        class Controller(under_node_1(KafkaNode)):
+            LEVELS = LOWERED
+
+        kinds = [Controller, *[under_node_1(hung_disk_test.Node)] * 2]
+        hung_disk_test.goes_on_without(self, lambda cluster: cluster.nodes[-1], kinds)
+
     def leads_dies_and_returns(self, cluster, guest):
         create(cluster, "shared", replicas=COUNT)
         cluster.wait_in_sync("shared")
