@@ -10,9 +10,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Else its going would help no partition.
-bool shares_an_isr(const metadata::MetadataImage& image, BrokerId self) {
-    for (const auto& [id, topic] : image.topics_by_id) {
+/// Else its going would help no partition. One that cannot write its metadata log does not know what it was given.
+bool may_hold_others_up(const controller::ControllerDriver& quorum, BrokerId self, Instant now) {
+    const Instant writing = quorum.writing_since();
+    if (writing != kNever && now - writing > DiskWatch::kTurn) return true;
+    const metadata::ImagePtr image = quorum.image();
+    for (const auto& [id, topic] : image->topics_by_id) {
         for (const auto& [index, partition] : topic->partitions) {
             if (partition->isr.size() > 1 && partition->in_isr(self)) return true;
         }
@@ -64,6 +67,7 @@ Task<> Node::watch_disks() {
         co_await when_any(turn, leaving);
         if (leaving_) break;
         const storage::PendingWrite write = co_await oldest_write();
+        const Instant now = ports_.runtime.now();
         const bool hung = watch.hangs();
         watch.look(write.since, membership_.is_fenced_for_disk());
         if (watch.hangs() && !hung) {
@@ -73,7 +77,7 @@ Task<> Node::watch_disks() {
         }
         if (hung && !watch.hangs()) log_.write(LogLevel::info, "the disks answer again");
         membership_.want_fence(watch.hangs() && (membership_.wants_fence() ||
-                                                 shares_an_isr(*quorum_->image(), facts_.id)));
+                                                 may_hold_others_up(*quorum_, facts_.id, now)));
         const bool is_fenced = membership_.is_fenced_for_disk();
         if (is_fenced != shards_[0]->is_withdrawn()) co_await set_withdrawn(is_fenced);
     }

@@ -229,6 +229,14 @@ TEST_F(HungDisk, AFollowerLeavesTheIsrLongBeforeItsLagTimeIsOver) {
     EXPECT_LT((world_.now() - began) / 1ms, 7000);
 }
 
+TEST_F(HungDisk, ABrokerThatCannotLearnOfItsFirstPartitionGivesWayToo) {
+    const int32_t hung = quorum().leader_id % 3 + 1;
+    hang(hung);
+    create("t", {hung, kObserver, hung % 3 + 1});
+    world_.run_for(7s);
+    EXPECT_TRUE(produce_at(kObserver, "t"));
+}
+
 TEST_F(HungDisk, ABrokerThatNobodyCanReplaceStays) {
     create("t", {kObserver});
     hang(kObserver);
