@@ -158,8 +158,9 @@ void choose_leader(const ElectionView& view,
 void update_last_known(const metadata::Partition& before, Target& target) {
     if (target.leader != kNoBroker) {
         target.last_known.clear();
-    } else if (target.isr.empty() && !before.isr.empty() && before.leader != kNoBroker) {
-        target.last_known = {before.leader};
+    } else if (target.isr.empty() && !before.isr.empty()) {
+        // The last ones in sync may have been unable to lead, with a directory offline.
+        target.last_known = {before.leader != kNoBroker ? before.leader : before.isr.front()};
     }
 }
 

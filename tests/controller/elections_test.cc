@@ -82,6 +82,8 @@ TEST(Elections, WithEligibleReplicasFollowTheTable) {
         {{1, 2}, {}, {}, 1, 1, -1, 2, {2}, {1}, {}},
         // The last one too: Kafka and we both leave such partitions behind at a stop.
         {{1}, {4}, {}, 1, 1, -1, -1, {}, {4, 1}, {1}},
+        // Also one that could not lead any more is remembered: else nobody would ever be the last resort.
+        {{1}, {}, {}, -1, 1, -1, -1, {}, {1}, {1}},
         // An eligible one that is there takes over.
         {{1}, {2}, {}, 1, 1, -1, 2, {2}, {1}, {}},
         {{}, {1}, {1}, -1, -1, 1, 1, {1}, {}, {}},
