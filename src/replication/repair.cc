@@ -13,6 +13,9 @@ namespace {
 constexpr Duration kFollowerPatience = std::chrono::milliseconds(200);
 /// Replicas fill together, and each decides by itself: the leader sees first whether its followers have left.
 constexpr Duration kLeaderPatience = std::chrono::milliseconds(500);
+/// So often a damaged leader gives way without a pause: it may not know its producers' last batches. Not for ever,
+/// because its successor may be damaged too.
+constexpr int64_t kQuickReturns = 3;
 
 }  // namespace
 
@@ -31,7 +34,9 @@ Repair::Step Repair::next(const metadata::Partition& partition,
         const bool repairs = damage_ && (can_copy || has_successor);
         const bool stays_full =
             gives_way && now - *full_since_ >= (leads ? kLeaderPatience : kFollowerPatience);
-        return (repairs || stays_full) && now >= not_before_ ? Step::go_offline : Step::wait;
+        const bool is_urgent = damage_ && has_successor && damaged_returns_ <= kQuickReturns;
+        const bool is_due = (repairs || stays_full) && now >= not_before_;
+        return is_urgent || is_due ? Step::go_offline : Step::wait;
     }
     if (gives_way) return Step::wait;
     if (is_returning_) return Step::go_online;

@@ -46,10 +46,12 @@ public:
     void truncated(Offset end);
     /// It has everything below its leader's high watermark.
     void caught_up() { lacks_records_ = false; }
-    /// From here on the controller may count on this replica. Trouble that is left waits until `again`.
+    /// From here on the controller may count on this replica. Trouble that is left waits until `again`, unless a
+    /// damaged one is elected meanwhile.
     void going_online(Instant again) {
         is_returning_ = true;
         if (damage_ || full_since_) not_before_ = again;
+        damaged_returns_ = damage_ ? damaged_returns_ + 1 : 0;
     }
 
 private:
@@ -59,6 +61,7 @@ private:
     /// At first too: this process does not know what an earlier one has asked the controller for.
     bool is_returning_ = true;
     Instant not_before_;
+    int64_t damaged_returns_ = 0;
 };
 
 }  // namespace ottla::replication

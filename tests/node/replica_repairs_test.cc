@@ -146,6 +146,21 @@ TEST_F(DamagedReplica, WithOnePeerItOnlyGivesUpItsLeadership) {
     EXPECT_EQ(read(1, 6), ErrorCode::none) << "the only sound copy";
 }
 
+/// Simulation seed quorum 3850010616: it led for a minute, and refused a retry as out of sequence.
+TEST_F(DamagedReplica, ElectedAgainItGivesWayAgainAtOnce) {
+    fill({1, 2});
+    flip(1, 2);
+    EXPECT_NE(read(1, 2), ErrorCode::none);
+    world_.run_for(5s);
+    ASSERT_EQ(state("t").leader_id, 2);
+    const int32_t epoch = state("t").leader_epoch;
+    shut_down(2);
+    boot(2);
+    world_.run_for(5s);
+    EXPECT_GT(state("t").leader_epoch, epoch);
+    EXPECT_EQ(state("t").leader_id, 2);
+}
+
 TEST_F(DamagedReplica, AllOfThemAtOnceLeaveALeader) {
     fill();
     for (const int32_t id : {1, 2, 3}) flip(id, 2);
