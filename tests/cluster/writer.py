@@ -5,8 +5,10 @@ import threading
 import time
 
 import load
+from nodes import wait_for
 from wire import batch
 
+LEADER_NOT_AVAILABLE = 5
 PATIENCE_SECONDS = 1.0
 RETRIABLE = {3, 5, 6, 7, 8, 9, 13, 19, 20, 56, 74, 75, 76}  # of Produce: who leads, replicas, epochs, a slow disk
 
@@ -88,6 +90,8 @@ class Writer(threading.Thread):
         """Everything acknowledged is there, once, at its offset, in order; nothing else is."""
         node = self.cluster.leader_of(self.topic, self.partition)
         with contextlib.closing(node.wire(10)) as wire:
+            wait_for(lambda: wire.list_offset(self.topic, self.partition, -1)[0] != LEADER_NOT_AVAILABLE,
+                     "a new leader knows how far the partition is committed (KIP-207)")
             end, at, found = wire.end_offset(self.topic, self.partition), 0, []
             while at < end:
                 error, _, data = wire.fetch(self.topic, self.partition, at, wait=100)
