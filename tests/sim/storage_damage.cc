@@ -72,7 +72,7 @@ private:
         }
         if (!storage_.failure.empty()) return;
         storage_.kill();
-        if (serves && storage_.refusals == 0) return undo_in_epoch_file(*flip, *hurt);
+        if (serves && storage_.refusals == 0) return;
         was_met_ = true;
         ++storage_.refused;
         flip->path = storage_.follow(flip->path);
@@ -88,13 +88,6 @@ private:
             storage_.failure += fmt::format(" (bit {} of byte {} of {} is as it was)", flip->bit,
                                             flip->position, flip->path);
         }
-    }
-
-    /// Only the catalogue knows better than that file, which has no checksum (log_epochs.h). A flip that stays there is
-    /// believed once a second one has cost the catalogue, and nothing is promised for two.
-    void undo_in_epoch_file(const Flip& flip, const std::string& hurt) {
-        if (!flip.path.ends_with(storage::kLeaderEpochFile) || contents(flip.path) != hurt) return;
-        storage_.machine.disk().flip_bit(flip.path, flip.position, flip.bit);
     }
 
     /// A start that found it may have made the file anew, or have written on behind it.
