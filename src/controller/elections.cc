@@ -18,7 +18,7 @@ PartitionGoal::PartitionGoal(const metadata::Partition& now)
       leader_recovery_state(now.leader_recovery_state) {}
 
 bool ElectionView::is_there(BrokerId broker) const {
-    if (broker == leaving || broker == kNoBroker) return false;
+    if ((broker == leaving && lost_directories.empty()) || broker == kNoBroker) return false;
     return broker == coming || is_active(image, broker);
 }
 
@@ -28,7 +28,11 @@ bool ElectionView::is_heard(BrokerId broker) const {
 }
 
 bool ElectionView::may_lead(const metadata::Partition& partition, BrokerId broker) const {
-    return is_there(broker) && serves(*image.broker(broker), partition.directory_of(broker));
+    if (!is_there(broker)) return false;
+    const Uuid directory = partition.directory_of(broker);
+    const bool loses_it =
+        broker == leaving && std::ranges::find(lost_directories, directory) != lost_directories.end();
+    return !loses_it && serves(*image.broker(broker), directory);
 }
 
 namespace {
@@ -65,14 +69,21 @@ size_t needed_in_sync(const ElectionView& view,
     return std::min(static_cast<size_t>(std::max(needed, 1)), partition.replicas.size());
 }
 
-/// Who is away leaves the ISR once somebody vouches for it: elections.h says why.
-void drop_absent(const ElectionView& view, std::vector<BrokerId>& isr) {
+/// It is known to have the records.
+bool vouches(const ElectionView& view, const metadata::Partition& partition, BrokerId broker) {
+    return view.is_heard(broker) && view.may_lead(partition, broker);
+}
+
+/// Who is away, or whose directory is, leaves the ISR once somebody vouches for it: elections.h says why.
+void drop_absent(const ElectionView& view,
+                 const metadata::Partition& partition,
+                 std::vector<BrokerId>& isr) {
     const bool may_be_empty = view.image.keeps_eligible_replicas();
     if (view.unclean && (may_be_empty || isr.size() > 1)) std::erase(isr, view.leaving);
-    const auto is_there = [&view](BrokerId one) { return view.is_there(one); };
-    const auto is_heard = [&view](BrokerId one) { return view.is_heard(one); };
+    const auto is_there = [&](BrokerId one) { return view.may_lead(partition, one); };
+    const auto is_sure = [&](BrokerId one) { return vouches(view, partition, one); };
     const bool all_away = std::ranges::none_of(isr, is_there);
-    if (all_away ? !may_be_empty : std::ranges::none_of(isr, is_heard)) return;
+    if (all_away ? !may_be_empty : std::ranges::none_of(isr, is_sure)) return;
     std::erase_if(isr, [&](BrokerId one) { return !is_there(one); });
 }
 
@@ -194,7 +205,7 @@ std::optional<protocol::PartitionChangeRecord> change_partition(
     const metadata::Partition& partition,
     PartitionGoal goal) {
     const bool elr = view.image.keeps_eligible_replicas();
-    drop_absent(view, goal.isr);
+    drop_absent(view, partition, goal.isr);
     finish_reassignment(goal);
     Target target{partition.leader, goal.isr, partition.eligible, partition.last_known_eligible,
                   goal.leader_recovery_state};
@@ -252,8 +263,8 @@ bool leaves(const ElectionView& view, const metadata::Partition& partition) {
 bool waits(const ElectionView& view, const metadata::Partition& partition) {
     if (view.coming == kNoBroker || !partition.has_replica(view.coming)) return false;
     if (partition.leader == kNoBroker) return true;
-    const auto is_heard = [&view](BrokerId one) { return view.is_heard(one); };
-    return partition.in_isr(view.coming) && !std::ranges::all_of(partition.isr, is_heard);
+    const auto is_sure = [&](BrokerId one) { return vouches(view, partition, one); };
+    return partition.in_isr(view.coming) && !std::ranges::all_of(partition.isr, is_sure);
 }
 
 }  // namespace

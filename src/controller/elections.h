@@ -7,7 +7,8 @@
 // not before: after a power cut of all nodes the order in which they are missed says nothing about who has the
 // records, and the last one to be missed may come back without them. A member that registered again and may lack
 // records (an unclean start: one of its disks is missing) leaves at once. The last member stays, so that a
-// partition whose only replica is away has no leader (-1) and waits for it.
+// partition whose only replica is away has no leader (-1) and waits for it. A replica in a directory that is
+// offline is away, however well its broker is heard.
 //
 // Where the cluster finalized eligible.leader.replicas.version (KIP-966) the ISR may become empty:
 // who leaves an ISR that falls below min.insync.replicas is eligible, an eligible one leads when
@@ -50,7 +51,7 @@ struct ElectionView {
     TestFaults faults = {};
 
     [[nodiscard]] bool may_lead(const metadata::Partition& partition, BrokerId broker) const;
-    /// Registered, active, and not the one that leaves.
+    /// Registered, active, and not one that leaves with all its replicas.
     [[nodiscard]] bool is_there(BrokerId broker) const;
     [[nodiscard]] bool is_heard(BrokerId broker) const;
 };

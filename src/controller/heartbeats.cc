@@ -40,6 +40,8 @@ bool Controller::lose(const metadata::Broker& broker,
     if (directories.size() == broker.log_dirs.size()) return false;
     ElectionView view = view_of_leaving(broker.id);
     view.lost_directories = directories;
+    // This may be its first heartbeat of the term, and for its other replicas it vouches.
+    if (is_active(image_, broker.id) && !sessions_.is_heard(broker)) view.coming = broker.id;
     append_elections(view, records);
     auto record = change_of(broker);
     for (const Uuid& directory : broker.log_dirs) {

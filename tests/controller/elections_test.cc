@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/uuid.h"
 #include "controller/placement.h"
 
 namespace ottla::controller {
@@ -161,6 +162,54 @@ TEST(Elections, NobodyLeavesTheIsrForSilenceUntilAnotherMemberWasHeard) {
     EXPECT_EQ(Heard({1}).isr_without(1), (std::vector{1, 2, 3})) << "it cannot speak for itself";
     EXPECT_EQ(Heard({3}).isr_without(1), (std::vector{2, 3}));
     EXPECT_EQ(Heard({}).isr_without(1, true), (std::vector{2, 3})) << "it lost what it had";
+}
+
+/// Broker 1 has its replica in a directory that can fail; `heard` were heard in this term.
+struct FailingDirectory {
+    explicit FailingDirectory(const std::vector<int32_t>& heard, bool is_offline) : brokers(heard) {
+        auto first = std::make_shared<metadata::Broker>(*brokers.image.broker(BrokerId{1}));
+        if (!is_offline) first->log_dirs = {directory};
+        brokers.image.brokers = brokers.image.brokers.with(first->id, first);
+        partition.replicas = partition.isr = {BrokerId{1}, BrokerId{2}};
+        partition.directories = {directory, Uuid{}};
+        partition.leader = BrokerId{2};
+    }
+    [[nodiscard]] ElectionView view() const {
+        return {.image = brokers.image, .sessions = &brokers.sessions};
+    }
+    [[nodiscard]] std::vector<int32_t> isr(const ElectionView& view) const {
+        const auto change = elect(view, {}, PartitionIndex{0}, partition);
+        return change && change->isr ? *change->isr : std::vector{1, 2};
+    }
+    const Uuid directory = make_uuid(7, 7);
+    Heard brokers;
+    metadata::Partition partition;
+};
+
+TEST(Elections, AReplicaInAnOfflineDirectoryLeavesOnceAnotherMemberIsHeard) {
+    const FailingDirectory cluster({1}, true);
+    ElectionView view = cluster.view();
+    EXPECT_EQ(cluster.isr(view), (std::vector{1, 2}));
+    view.coming = BrokerId{2};
+    EXPECT_EQ(cluster.isr(view), (std::vector{2}));
+}
+
+TEST(Elections, AReplicaInAnOfflineDirectoryVouchesForNobody) {
+    const FailingDirectory cluster({1}, true);
+    ElectionView view = cluster.view();
+    view.leaving = BrokerId{2};
+    EXPECT_EQ(cluster.isr(view), (std::vector{1, 2}));
+}
+
+TEST(Elections, ABrokerThatLosesOneDirectoryKeepsItsReplicasInTheOthers) {
+    const FailingDirectory cluster({1, 2}, false);
+    const Uuid other = make_uuid(8, 8);
+    ElectionView view = cluster.view();
+    view.leaving = BrokerId{1};
+    view.lost_directories = std::span(&other, 1);
+    EXPECT_EQ(cluster.isr(view), (std::vector{1, 2}));
+    view.lost_directories = std::span(&cluster.directory, 1);
+    EXPECT_EQ(cluster.isr(view), (std::vector{2}));
 }
 
 TEST(Placement, SpreadsLeadersAndFollowers) {
