@@ -107,6 +107,8 @@ ottla_found_by(quorum-transactions 27 a-lone-damaged-leader-gives-way-to-an-elig
 ottla_found_by(quorum-transactions 3720000294 a-replica-that-comes-back-goes-to-its-old-directory)
 ottla_found_by(quorum-transactions 3740000105 a-founder-with-a-new-disk-starts-again-while-it-copies)
 ottla_found_by(quorum 3740001550 a-start-publishes-a-snapshot-that-has-everything)
+ottla_found_by(damage 8044552979 epochs-come-from-the-batches-when-the-shutdown-file-is-damaged)
+ottla_found_by(quorum 3860031602 a-directory-fails-while-the-controller-changes)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)

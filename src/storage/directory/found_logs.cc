@@ -100,9 +100,12 @@ Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
     CO_TRY(const auto watermarks, co_await read_checkpoint(kHighWatermarkFile));
     CO_TRY(const auto cleaned, co_await read_checkpoint(kCleanerOffsetFile));
     has_cleaner_offsets_ = has_cleaner_offsets_ || !cleaned.empty();
-    // After a clean stop only the sums vouch for the catalogues.
+    // After a clean stop only the sums vouch for the catalogues, and for the sums the clean-shutdown file.
+    const auto is_damaged = [this](std::string_view name) {
+        return std::ranges::count(damage_, file(name), &Damage::path) != 0;
+    };
     const bool is_unvouched =
-        clean_ && std::ranges::count(damage_, file(kDirectorySumsFile), &Damage::path) != 0;
+        clean_ && (is_damaged(kDirectorySumsFile) || is_damaged(kCleanShutdownFile));
     for (FoundLog* const found : unknown) {
         // Without the catalogue nobody knows about truncations since: nothing is below a recovery point.
         if (!guarded_ || !known_.is_damaged())

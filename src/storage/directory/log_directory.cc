@@ -124,7 +124,9 @@ Task<Status> LogDirectory::read_sums(std::string_view meta, std::string_view shu
     if (text && !parsed) note_damage(kDirectorySumsFile, parsed.error().detail);
     if (parsed && clean_ && !guarded_ && parsed->stopped) {
         CO_TRY(const FileStatus stop, co_await ports_.files.status(file(kCleanShutdownFile)));
-        ours_ = stop.modified == *parsed->stopped && parsed->agrees(kCleanShutdownFile, shutdown);
+        const bool is_untouched = stop.modified == *parsed->stopped;
+        ours_ = is_untouched && parsed->agrees(kCleanShutdownFile, shutdown);
+        if (is_untouched && !ours_) note_damage(kCleanShutdownFile, "it is not what was written there");
         if (ours_) metadata_end_ = parsed->metadata;
     }
     ours_ = parsed && (ours_ || guarded_);
