@@ -223,7 +223,7 @@ constexpr Setting kRows[] = {
     {"ottla.disk.timeout.ms", int32, "5000", "0..", kStatic,
      "When a disk has not answered one write for so long, the broker asks to be fenced and closes "
      "its clients' connections, until the disk answers. Not if it shares no ISR with another "
-     "broker. 0: never."},
+     "broker, unless it is the metadata log that hangs. 0: never."},
     {"ottla.durability", string, "power", "power|relaxed", kStatic,
      "power: acknowledged means synced. relaxed: acknowledged means written."},
     {"ottla.first.users", password, kUnset, "", kStatic,
