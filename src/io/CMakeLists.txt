@@ -1,6 +1,7 @@
 ottla_module(io SOURCES asio_source.cc auth_threads.cc backend.cc block_pool.cc certificate_name.cc
     gssapi_session.cc io_threads.cc memory_limit.cc
     net_address.cc posix_error.cc page_cache.cc posix_file.cc posix_file_system.cc receive_buffer.cc runtime_loop.cc
-    saslauthd.cc scheduling.cc tcp_listener.cc tcp_send.cc tcp_stream.cc tcp_transport.cc tls.cc write_back.cc
+    saslauthd.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc tcp_transport.cc
+    tls.cc write_back.cc
     LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES})
 set_source_files_properties(gssapi_session.cc PROPERTIES COMPILE_OPTIONS "${gssapi_CFLAGS}")

@@ -9,6 +9,7 @@
 
 #include "io/net_address.h"
 #include "io/posix_error.h"
+#include "io/shard_ports.h"
 #include "io/socket_wait.h"
 
 namespace ottla::io {
@@ -16,6 +17,8 @@ namespace ottla::io {
 namespace {
 
 constexpr int kAcceptsPerTurn = 64;
+/// A shard that is asked for may have so many connections more than the one with the fewest.
+constexpr size_t kMostAhead = 16;
 constexpr Duration kFullPause = std::chrono::milliseconds(10);
 constexpr Duration kResourcePause = std::chrono::milliseconds(100);
 
@@ -164,13 +167,27 @@ std::shared_ptr<ListenQueue> Acceptor::pick() {
     return best;
 }
 
+std::shared_ptr<ListenQueue> Acceptor::seat_for(uint16_t source_port,
+                                                std::shared_ptr<ListenQueue> emptiest) {
+    const ShardNetwork& fewest = emptiest->network();
+    const auto asked = shard_named_by(source_port, fewest.runtime.shard_count());
+    const std::lock_guard lock(mutex_);
+    for (const auto& seat : seats_) {
+        if (seat->network().runtime.shard() != asked || seat->is_full()) continue;
+        if (seat->network().connections.load() < fewest.connections.load() + kMostAhead) return seat;
+    }
+    return emptiest;
+}
+
 Acceptor::Burst Acceptor::accept_burst(std::string& problem) {
     for (int i = 0; i < kAcceptsPerTurn; ++i) {
         auto seat = pick();
         if (!seat) return Burst::all_full;
+        SocketAddress peer;
         const int descriptor =
-            ::accept4(descriptor_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+            ::accept4(descriptor_, peer.get(), &peer.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (descriptor >= 0) {
+            seat = seat_for(to_endpoint(peer).port, std::move(seat));
             seat->expect_one();
             RuntimeLoop& target = seat->network().runtime;
             target.deliver(*new Handover(std::move(seat), descriptor));

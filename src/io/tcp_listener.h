@@ -6,7 +6,8 @@
 //   ListenQueue   a seat: one shard's connections that nobody took yet, at most `backlog`
 //   TcpListener   the port that this shard's code sees
 //
-// A connection goes to the seat whose shard has the fewest, ties in turn; with every queue full it
+// A connection goes to the seat that its source port names (io/shard_ports.h) unless that is far ahead of
+// the others, else to the one whose shard has the fewest, ties in turn; with every queue full it
 // stays in the kernel's. Out of descriptors or memory: a warning, and a pause instead of a spin.
 // A shard that closes takes its seat away; the last one shuts the socket down, which wakes the root.
 // Port 0: the first call binds, the same call from another shard joins it.
@@ -81,6 +82,7 @@ private:
     enum class Burst : uint8_t { drained, go_on, all_full, out_of_resources };
     Burst accept_burst(std::string& problem);
     std::shared_ptr<ListenQueue> pick();
+    std::shared_ptr<ListenQueue> seat_for(uint16_t source_port, std::shared_ptr<ListenQueue> emptiest);
 
     const int descriptor_;
     const Endpoint asked_;

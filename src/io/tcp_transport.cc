@@ -8,6 +8,7 @@
 
 #include "io/blocking_call.h"
 #include "io/posix_error.h"
+#include "io/shard_ports.h"
 #include "io/socket_wait.h"
 #include "ottla/sync.h"
 
@@ -64,9 +65,8 @@ Task<Result<std::unique_ptr<Stream>>> TcpTransport::connect_to(SocketAddress add
                                                                Instant deadline,
                                                                TlsContextPtr tls,
                                                                std::string host) {
-    const int descriptor =
-        ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (descriptor < 0) co_return std::unexpected(socket_error("socket", errno));
+    const Runtime& here = network_.runtime;
+    CO_TRY(const int descriptor, open_socket_of(here.shard(), here.shard_count(), address));
     Socket socket(network_.runtime.context());
     asio_error error;
     socket.assign(asio::ip::tcp::v4(), descriptor, error);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// covers io/shard_ports
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sys/resource.h>
@@ -7,6 +8,7 @@
 
 #include <deque>
 
+#include "io/shard_ports.h"
 #include "tests/io/tcp_pair.h"
 
 namespace ottla::io::test {
@@ -418,31 +420,48 @@ struct StopThere {
     Task<int> operator()(Runtime&) const { return stop_here(server); }
 };
 
-Task<int> spreads_connections(Process& process, bool by_real_port) {
-    Ports ports = process.on(0);
+/// Three shards that listen, and clients of another process.
+struct ThreeSeats {
+    explicit ThreeSeats(Process& of) : process(of), runtime(of.on(0).runtime) {}
+    Task<> listen(bool by_real_port) {
+        Endpoint endpoint{"127.0.0.1", 0};
+        for (uint32_t i = 0; i < 3; ++i) {
+            (void)co_await call_on(runtime, ShardIndex{i},
+                                   ListenThere{process.on(i), endpoint, servers[i], 64});
+            if (by_real_port) endpoint = servers[0].listener->local();
+        }
+    }
+    /// As shard `shard` of a node with `shard_count` would; with one, as any client.
+    void connect(size_t times, uint32_t shard, uint32_t shard_count) {
+        const SocketAddress address = parse_literal(servers[0].listener->local()).value();
+        for (size_t i = 0; i < times; ++i) {
+            clients.push_back(open_socket_of(ShardIndex{shard}, shard_count, address).value());
+            (void)::connect(clients.back(), address.get(), address.size);
+        }
+    }
+    Task<> expect_and_stop(std::array<size_t, 3> counts) {
+        for (uint32_t i = 0; i < 3; ++i) {
+            (void)co_await call_on(runtime, ShardIndex{i}, AcceptThere{servers[i], counts[i]});
+            EXPECT_EQ(servers[i].streams.size(), counts[i]) << "shard " << i;
+        }
+        for (uint32_t i = 0; i < 3; ++i) {
+            (void)co_await call_on(runtime, ShardIndex{i}, StopThere{servers[i]});
+        }
+        for (const int client : clients) ::close(client);
+    }
+
+    Process& process;
+    Runtime& runtime;
     std::array<ShardServer, 3> servers;
-    Endpoint endpoint{"127.0.0.1", 0};
-    for (uint32_t i = 0; i < 3; ++i) {
-        (void)co_await call_on(ports.runtime, ShardIndex{i},
-                               ListenThere{process.on(i), endpoint, servers[i], 64});
-        if (by_real_port) endpoint = servers[0].listener->local();
-    }
-    EXPECT_EQ(servers[0].listener->local(), servers[2].listener->local());
-    std::vector<std::unique_ptr<Stream>> clients;
-    for (int i = 0; i < 30; ++i) {
-        auto client = co_await ports.transport.connect(servers[0].listener->local(), kNever);
-        clients.push_back(std::move(client).value());
-    }
-    size_t total = 0;
-    for (uint32_t i = 1; i < 3; ++i) {
-        const int got = co_await call_on(ports.runtime, ShardIndex{i}, AcceptThere{servers[i], 10});
-        EXPECT_EQ(got, 10);
-        total += servers[i].streams.size();
-    }
-    EXPECT_EQ(total, 20U) << "the clients of shard 0 count as its load";
-    for (uint32_t i = 0; i < 3; ++i) {
-        (void)co_await call_on(ports.runtime, ShardIndex{i}, StopThere{servers[i]});
-    }
+    std::vector<int> clients;
+};
+
+Task<int> spreads_connections(Process& process, bool by_real_port) {
+    ThreeSeats seats(process);
+    co_await seats.listen(by_real_port);
+    EXPECT_EQ(seats.servers[0].listener->local(), seats.servers[2].listener->local());
+    seats.connect(30, 0, 1);
+    co_await seats.expect_and_stop({10, 10, 10});
     co_return 0;
 }
 
@@ -451,6 +470,46 @@ TEST(TcpListener, ConnectionsAreSpreadOverTheShardsThatListen) {
         Process process(3);
         process.run(spreads_connections(process, by_real_port));
     }
+}
+
+Task<int> follows_ports(Process& process) {
+    ThreeSeats seats(process);
+    co_await seats.listen(true);
+    seats.connect(7, 2, 3);
+    seats.connect(2, 0, 3);
+    co_await seats.expect_and_stop({2, 0, 7});
+    co_return 0;
+}
+
+TEST(TcpListener, AConnectionOfANodeGoesToTheShardThatItCameFrom) {
+    Process process(3);
+    process.run(follows_ports(process));
+}
+
+Task<int> keeps_balance(Process& process) {
+    ThreeSeats seats(process);
+    co_await seats.listen(true);
+    seats.connect(16 + 3 * 4, 1, 3);
+    co_await seats.expect_and_stop({4, 20, 4});
+    co_return 0;
+}
+
+TEST(TcpListener, NobodyCanAskAllConnectionsOntoOneShard) {
+    Process process(3);
+    process.run(keeps_balance(process));
+}
+
+Task<int> leaves_port_free(Ports ports) {
+    Pair pair = co_await connected(ports);
+    EXPECT_EQ(shard_named_by(pair.client->local().port, 2), ShardIndex{0});
+    const auto listener = ports.transport.listen(pair.client->local(), 1);
+    EXPECT_TRUE(listener.has_value());
+    co_return 0;
+}
+
+TEST(TcpTransport, ASourcePortNamesItsShardAndKeepsNoNodeFromListeningThere) {
+    Process process(2);
+    process.run(leaves_port_free(process.on(0)));
 }
 
 Task<int> holds_back(Process& process) {
