@@ -313,6 +313,24 @@ Task<bool> watch_group(Shard& shard,
     co_return waiter.has_news();
 }
 
+Task<Looked> look_and_watch_group(
+    Shard& shard, std::vector<ReadItem> items, size_t missing, Duration patience, uint64_t ticket) {
+    Looked looked;
+    std::vector<WatchItem> watched;
+    looked.answers.reserve(items.size());
+    watched.reserve(items.size());
+    for (const ReadItem& item : items) {
+        replication::Partition* partition = shard.find(item.key);
+        if (partition == nullptr) co_return Looked();
+        const auto& answer = looked.answers.emplace_back(partition->look(item.ask));
+        if (answer.has_other_word() || item.ask.from < answer.readable_end) co_return Looked();
+        watched.push_back({item.key, replication::FetchView::after(item.ask, answer)});
+    }
+    items = std::vector<ReadItem>();  // Not held while it waits.
+    looked.has_news = co_await watch_group(shard, std::move(watched), missing, patience, ticket);
+    co_return looked;
+}
+
 Task<Status> disarm_group(Shard& shard, uint64_t ticket) {
     shard.disarm(ticket);
     co_return Status();

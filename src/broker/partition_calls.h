@@ -45,6 +45,14 @@ struct WatchItem {
 /// order). False: all of them are as they were seen.
 Task<bool> watch_group(
     Shard& shard, std::vector<WatchItem> items, size_t missing, Duration patience, uint64_t ticket);
+struct Looked {
+    /// Without records; none if there was something to tell already.
+    std::vector<replication::FetchAnswer> answers;
+    bool has_news = true;
+};
+/// watch_group for a reader that has not seen the partitions yet, and is likely to have read all of them.
+Task<Looked> look_and_watch_group(
+    Shard& shard, std::vector<ReadItem> items, size_t missing, Duration patience, uint64_t ticket);
 Task<Status> disarm_group(Shard& shard, uint64_t ticket);
 
 struct ListOffsetsItem {

@@ -161,7 +161,7 @@ void Shard::park(uint64_t ticket, replication::FetchWaiter& waiter) { parked_[ti
 void Shard::unpark(uint64_t ticket) { parked_.erase(ticket); }
 void Shard::disarm(uint64_t ticket) {
     const auto found = parked_.find(ticket);
-    if (found != parked_.end()) found->second->stir();
+    if (found != parked_.end()) found->second->call_off();
 }
 
 uint64_t Shard::next_ticket() { return ++tickets_ * count() + runtime().shard().value(); }

@@ -138,6 +138,11 @@ struct FetchAnswer {
     Chain records;
     /// How far this reader could read: what it may wait behind (Partition::watch).
     Offset readable_end = kNoOffset;
+
+    /// What is told at once, and instead of records.
+    [[nodiscard]] bool has_other_word() const {
+        return error != ErrorCode::none || diverging || preferred != kNoBroker;
+    }
 };
 
 /// What a reader knows about the partition when it begins to wait.
@@ -150,6 +155,16 @@ struct FetchView {
     /// Followers hear of it, too, though at leisure.
     Offset high_watermark = kNoOffset;
     bool from_any = false;
+
+    /// Of who has asked and was answered so.
+    static FetchView after(const FetchAsk& ask, const FetchAnswer& answer) {
+        return {.isolation = isolation_of(ask),
+                .readable_end = answer.readable_end,
+                .log_start = answer.log_start,
+                .current_leader_epoch = ask.current_leader_epoch,
+                .high_watermark = answer.high_watermark,
+                .from_any = ask.from_any};
+    }
 };
 
 struct ListOffsetsAsk {
@@ -195,6 +210,8 @@ public:
     Task<Status> wait_committed(Offset end, LeaderEpoch epoch, Instant deadline);
 
     Task<FetchAnswer> fetch(FetchAsk ask);
+    /// Everything of an answer but its records.
+    FetchAnswer look(const FetchAsk& ask);
     /// Parks a fetch here, until the end that `watch` names moves. False, and not parked, when the reader's
     /// view is out of date or this broker cannot serve it any more.
     bool watch(FetchWatch& watch, const FetchView& seen);
@@ -274,8 +291,6 @@ private:
     [[nodiscard]] bool is_behind() const {
         return replicas_.high_watermark() < replicas_.epoch_start();
     }
-    /// Everything of an answer but its records.
-    FetchAnswer look(const FetchAsk& ask);
     [[nodiscard]] Offset readable_end(FetchIsolation isolation) const;
     /// Fetches that are parked at that end hear of the bytes that it passed.
     void tell_readers(FetchIsolation isolation);

@@ -117,8 +117,7 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
 Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
     const Gate::Pass inside = gate_.enter();
     FetchAnswer answer = look(ask);
-    const bool is_told = answer.error != ErrorCode::none || answer.diverging.has_value() ||
-                         answer.preferred != kNoBroker;
+    const bool is_told = answer.has_other_word();
     const bool wants_data = ask.max_bytes > 0 || ask.at_least_one;
     if (is_told || ask.from >= answer.readable_end || !wants_data) co_return answer;
     Result<storage::CommittedSlice> slice = co_await read(ask, answer.readable_end);

@@ -44,6 +44,10 @@ void FetchWaiter::gained(FetchWatch&, size_t bytes) {
 
 void FetchWaiter::stir() {
     news_ = true;
+    call_off();
+}
+
+void FetchWaiter::call_off() {
     due_ = true;
     wake_.notify_all();
 }

@@ -91,6 +91,8 @@ public:
     void stirred(FetchWatch& /*watch*/) override { stir(); }
     /// More may be here, or something else happened.
     void stir();
+    /// Its fetch waits no longer, and that is no news.
+    void call_off();
     [[nodiscard]] bool is_due() const { return due_; }
     /// Anything at all happened, also if it is not worth an answer yet.
     [[nodiscard]] bool has_news() const { return news_; }

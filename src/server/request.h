@@ -68,6 +68,8 @@ struct Session {
     bool is_librdkafka = false;
     bool is_gone = false;
     Event gone;  ///< the client left or is being shown the door: a long poll ends
+    /// Its last fetch had to wait for records: the next one is likely to.
+    bool reads_at_end = false;
     /// The last fetch, if it found nothing (handlers/standing_poll.h).
     std::shared_ptr<StandingPoll> poll;
     /// On a controller listener: the broker whose heartbeats come on this connection.

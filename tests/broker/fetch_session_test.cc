@@ -218,6 +218,72 @@ TEST_F(FetchSessionTest, WithoutASessionAStandingPollIsToldAboutEveryPartition) 
     EXPECT_EQ(records_of(woken), (std::map<int32_t, Values>{{1, {}}, {2, {"b"}}}));
 }
 
+/// A consumer without a session whose last fetch had to wait: the next one is parked before anything is read.
+class TailingTest : public FetchSessionTest {
+protected:
+    void SetUp() override {
+        FetchSessionTest::SetUp();
+        (void)ask(*raw_, 13, from({0, 0, 0, 0}, 10));
+    }
+    FetchRequest from(const std::array<int64_t, 4>& at, int32_t wait_ms = 60'000) {
+        return fetch_request(13, "t", id_, {{0, at[0]}, {1, at[1]}, {2, at[2]}, {3, at[3]}}, wait_ms);
+    }
+    static std::array<int64_t, 4> ends_of(const FetchResponse& response) {
+        std::array<int64_t, 4> ends{};
+        EXPECT_EQ(response.responses.at(0).partitions.size(), 4U);
+        for (const auto& one : response.responses.at(0).partitions) {
+            EXPECT_EQ(one.last_stable_offset, one.high_watermark);
+            EXPECT_EQ(one.log_start_offset, 0);
+            ends.at(static_cast<size_t>(one.partition_index)) = one.high_watermark;
+        }
+        return ends;
+    }
+};
+
+TEST_F(TailingTest, ARecordOnAnyShardEndsTheWaitAndAllPartitionsAreToldRightly) {
+    std::array<int64_t, 4> ends{};
+    for (int32_t i = 0; i < 8; ++i) {
+        FetchRequest request = from(ends);
+        request.isolation_level = static_cast<int8_t>(i / 4);
+        const Duration before = world_.now();
+        const FetchResponse response = ask_during(13, request, [&] { produce(i % 4, "v"); });
+        EXPECT_LT(world_.now() - before, 300ms);
+        ++ends.at(static_cast<size_t>(i % 4));
+        EXPECT_EQ(ends_of(response), ends);
+        EXPECT_EQ(records_of(response).at(i % 4), Values{"v"});
+    }
+}
+
+TEST_F(TailingTest, RecordsThatCameBetweenTwoFetchesAreToldAtOnce) {
+    produce(1, "a");
+    const Duration before = world_.now();
+    const FetchResponse response = ask(*raw_, 13, from({0, 0, 0, 0}));
+    EXPECT_LT(world_.now() - before, 100ms);
+    EXPECT_EQ(ends_of(response), (std::array<int64_t, 4>{0, 1, 0, 0}));
+    EXPECT_EQ(records_of(response).at(1), Values{"a"});
+}
+
+TEST_F(TailingTest, AnErrorIsToldAtOnce) {
+    const Duration before = world_.now();
+    const FetchResponse response = ask(*raw_, 13, from({0, 0, 7, 0}));
+    EXPECT_LT(world_.now() - before, 100ms);
+    for (const auto& one : response.responses.at(0).partitions) {
+        const bool is_wrong = one.partition_index == 2;
+        EXPECT_EQ(one.error_code, is_wrong ? wire_code(ErrorCode::offset_out_of_range) : 0);
+    }
+}
+
+TEST_F(TailingTest, TooFewBytesWaitForTheDeadlineAndComeFromEveryShard) {
+    FetchRequest request = from({0, 0, 0, 0}, 1000);
+    request.min_bytes = 100'000;
+    produce(0, "a");
+    const Duration before = world_.now();
+    const FetchResponse response = ask_during(13, request, [&] { produce(1, "b"); });
+    EXPECT_GE(world_.now() - before, 1s);
+    EXPECT_EQ(records_of(response),
+              (std::map<int32_t, Values>{{0, {"a"}}, {1, {"b"}}, {2, {}}, {3, {}}}));
+}
+
 TEST_F(FetchSessionTest, AStandingPollHearsThatItsTopicIsGone) {
     (void)open({0, 0, 0, 0});
     idle();

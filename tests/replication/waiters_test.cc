@@ -82,6 +82,14 @@ TEST(FetchWaiter, WakesOnceTheMissingBytesCameFromAnyPartition) {
     EXPECT_TRUE(waiter.is_due());
 }
 
+TEST(FetchWaiter, BeingCalledOffIsNoNews) {
+    test::ManualRuntime runtime;
+    FetchWaiter waiter(runtime);
+    waiter.call_off();
+    EXPECT_TRUE(waiter.is_due());
+    EXPECT_FALSE(waiter.has_news());
+}
+
 TEST(FetchWaiter, AChangeOfAnotherKindWakesAtOnceAndAWatchLeavesWithItsFrame) {
     test::ManualRuntime runtime;
     FetchWatches watches;

@@ -3,8 +3,9 @@
 // (broker/fetch_sessions.h). A round reads all partitions, every owning shard once and all shards at the
 // same time. When it found too little and nothing that must be told at once, the fetch is parked on every
 // shard with its share of the bytes that are missing; the first news, the deadline or the end of the
-// connection ends all of it, and everything is read again if there was news (trap 44).
+// connection ends all of it, and the shards that have news are read again (trap 44).
 //
+// The fetch behind one that had to wait is parked by the call that has the first look at its partitions.
 // A client that has read all it was told about is parked at once, and answered at the deadline without a look
 // at any log; when it asks the same again and again, less still happens (standing_poll.h). Most fetches of
 // followers go another way (replica_fetch.h).
@@ -50,6 +51,7 @@ struct Item {
     replication::FetchAsk ask;
     replication::FetchAnswer answer;
     bool readable = false;  // false: `answer` was decided without a shard
+    bool is_unchanged = false;  // `answer` has no records, and its shard has just seen that it holds
 };
 
 struct Plan {
@@ -217,17 +219,22 @@ Plan make_plan(const Context& context,
     return plan;
 }
 
-/// Reads everything once. Each shard keeps to the limit by itself; what they found together is held
-/// against it in their order afterwards: the first batch always goes, later partitions wait their
-/// turn.
-Task<> read_round(Context context, Plan& plan, size_t max_bytes) {
+ByOwner<broker::ReadItem> to_read(const Plan& plan) {
     ByOwner<broker::ReadItem> asked;
     for (size_t i = 0; i < plan.items.size(); ++i) {
         const Item& item = plan.items[i];
-        if (item.readable) asked.add(item.owner, {item.key, item.ask}, {.partition = i});
+        if (!item.readable || item.is_unchanged) continue;
+        asked.add(item.owner, {item.key, item.ask}, {.partition = i});
     }
+    return asked;
+}
+
+/// Reads everything that may have changed. Each shard keeps to the limit by itself; what they found together is held
+/// against it in their order afterwards: the first batch always goes, later partitions wait their
+/// turn.
+Task<> read_round(Context context, Plan& plan, size_t max_bytes) {
     auto reading = ask<replication::FetchAnswer>(
-        context, std::move(asked),
+        context, to_read(plan),
         [max_bytes](broker::Shard& there, std::vector<broker::ReadItem> items) {
             return broker::read_group(there, std::move(items), max_bytes);
         });
@@ -265,47 +272,80 @@ size_t bytes_found(const Plan& plan) {
     return bytes;
 }
 
-/// What is told at once, and instead of records.
-bool has_other_word(const replication::FetchAnswer& answer) {
-    return answer.error != ErrorCode::none || answer.diverging || answer.preferred != kNoBroker;
-}
-
 bool must_answer_now(const Context& context, const Plan& plan) {
     if (context.session.is_gone || plan.items.empty()) return true;
     if (context.runtime().now() >= plan.deadline) return true;
     if (bytes_found(plan) >= plan.enough_bytes) return true;
     return std::ranges::any_of(plan.items,
-                               [](const Item& item) { return has_other_word(item.answer); });
+                               [](const Item& item) { return item.answer.has_other_word(); });
 }
 
-broker::WatchItem watch_of(const Item& item, replication::FetchIsolation isolation) {
-    return {item.key,
-            {.isolation = isolation,
-             .readable_end = item.answer.readable_end,
-             .log_start = item.answer.log_start,
-             .current_leader_epoch = item.ask.current_leader_epoch,
-             .high_watermark = item.answer.high_watermark,
-             .from_any = item.ask.from_any}};
+broker::WatchItem watch_of(const Item& item) {
+    return {item.key, replication::FetchView::after(item.ask, item.answer)};
 }
 
-/// Until there is news, the deadline, or the client is gone. False: the plan's answers still hold.
-Task<bool> park(Context context, Plan& plan) {
-    const size_t found = bytes_found(plan);
-    Watched watched;
-    for (Item& item : plan.items) {
-        item.answer.records = Chain();  // Read again when it wakes.
-        watched.add(item.owner, watch_of(item, replication::isolation_of(item.ask)), {});
-    }
-    ShardWatches watches = context.shard_watches();
-    watches.arm(std::move(watched), plan.enough_bytes - found, plan.deadline);
+/// Until there is news, the deadline, or the client is gone. Then no shard watches any more.
+Task<> wait_for_news(Context context, ShardWatches& watches) {
     while (watches.is_armed() && !watches.has_news() && !context.session.is_gone) {
         auto report = watches.wait();
         auto gone = context.session.gone.wait();
         (void)co_await when_any(report, gone);
     }
-    const bool has_news = watches.has_news();
     if (watches.is_armed()) co_await watches.disarm();
-    co_return has_news || found != 0;
+}
+
+/// False: the plan's answers still hold.
+Task<bool> park(Context context, Plan& plan) {
+    const size_t found = bytes_found(plan);
+    Watched watched;
+    for (Item& item : plan.items) {
+        item.answer.records = Chain();  // Read again when it wakes.
+        watched.add(item.owner, watch_of(item), {});
+    }
+    context.session.reads_at_end = found == 0;
+    ShardWatches watches = context.shard_watches();
+    watches.arm(std::move(watched), plan.enough_bytes - found, plan.deadline);
+    co_await wait_for_news(context, watches);
+    // A follower's read is also its report.
+    const bool reads_all = found != 0 || plan.is_follower;
+    for (Item& item : plan.items) item.is_unchanged = !reads_all && !watches.has_news(item.owner);
+    co_return watches.has_news() || found != 0;
+}
+
+bool may_wait(const Context& context, const Plan& plan) {
+    return !plan.is_follower && !plan.items.empty() && plan.min_bytes > 0 &&
+           context.runtime().now() < plan.deadline &&
+           std::ranges::all_of(plan.items, &Item::readable);
+}
+
+/// `park` before anything was read.
+Task<bool> park_unread(Context context, Plan& plan) {
+    ShardWatches watches = context.shard_watches();
+    watches.arm(to_read(plan), plan.enough_bytes, plan.deadline);
+    co_await wait_for_news(context, watches);
+    auto looks = watches.take_looks();
+    context.session.reads_at_end = looks.size() == plan.items.size();
+    for (auto& [place, answer] : looks) plan.items[place.partition].answer = std::move(answer);
+    for (Item& item : plan.items) item.is_unchanged = !watches.has_news(item.owner);
+    co_return watches.has_news();
+}
+
+/// Until the plan has the answers. False: they are those with which it began to wait.
+Task<bool> read_or_wait(Context context, Plan& plan) {
+    const bool was_at_end = std::exchange(context.session.reads_at_end, false);
+    bool reads = true;
+    if (plan.is_idle) {
+        reads = co_await park(context, plan);
+    } else if (was_at_end && may_wait(context, plan)) {
+        reads = co_await park_unread(context, plan);
+    }
+    while (reads) {
+        auto reading = read_within_memory(context, plan);
+        co_await std::move(reading);
+        if (must_answer_now(context, plan)) break;
+        reads = co_await park(context, plan);
+    }
+    co_return reads;
 }
 
 void fill(const Context& context, PartitionAnswer& answer, Item& item) {
@@ -382,7 +422,7 @@ FetchResponse make_response(const Context& context, const FetchSessions::Turn& t
         news.push_back({.high_watermark = item.answer.high_watermark,
                         .log_start = item.answer.log_start,
                         .has_records = !item.answer.records.empty(),
-                        .is_error = has_other_word(item.answer)});
+                        .is_error = item.answer.has_other_word()});
     }
     Runtime& runtime = context.runtime();
     const uint64_t random = turn.opens ? runtime.random() : 0;
@@ -414,8 +454,9 @@ std::optional<EmptyPoll> as_empty_poll(const FetchRequest& request,
     for (const Item& item : plan.items) {
         const Offset end = item.answer.high_watermark;
         if (item.wish.from != end || item.answer.readable_end != end) return std::nullopt;
-        poll.watched.add(item.owner, watch_of(item, replication::FetchIsolation::high_watermark),
-                         {});
+        broker::WatchItem watch = watch_of(item);
+        watch.seen.isolation = replication::FetchIsolation::high_watermark;
+        poll.watched.add(item.owner, watch, {});
     }
     if (!turn.is_full) {
         poll.session = {.session_id = request.session_id,
@@ -449,16 +490,7 @@ Task<Fetched> fetch(Context context, FetchRequest request, Instant arrived) {
         co_return fetched;
     }
     Plan plan = make_plan(context, request, *turn, arrived);
-    bool reads = !plan.is_idle;
-    do {
-        if (reads) {
-            auto reading = read_within_memory(context, plan);
-            co_await std::move(reading);
-            if (must_answer_now(context, plan)) break;
-        }
-        auto parking = park(context, plan);
-        reads = co_await std::move(parking);
-    } while (reads);
+    const bool reads = co_await read_or_wait(context, plan);
     auto charging = charge_bytes(context, plan);
     const Charged charged = co_await std::move(charging);
     if (!charged.delivers) co_return Fetched{throttled(*turn, charged.pause), {}};
