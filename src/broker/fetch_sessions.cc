@@ -80,7 +80,8 @@ std::vector<bool> FetchSession::tell(std::span<const FetchNews> news) {
         const bool moved = partition.high_watermark != news[i].high_watermark ||
                            partition.log_start != news[i].log_start;
         told.push_back(moved || news[i].has_records || news[i].is_error);
-        partition.high_watermark = news[i].high_watermark;
+        // Who hears that its log diverges takes no notice of the ends beside that: they are told again.
+        partition.high_watermark = news[i].is_error ? kNoOffset : news[i].high_watermark;
         partition.log_start = news[i].log_start;
     }
     rotate(news);

@@ -108,6 +108,16 @@ TEST_F(FetchSessionsTest, AnErrorIsToldUntilItIsGoneAndThenThePartitionAgain) {
     EXPECT_EQ(told(begin({.session_id = id, .epoch = 5}), logs), Names{});
 }
 
+TEST_F(FetchSessionsTest, EndsThatWentWithADivergingEpochAreToldAgain) {
+    Logs logs = {{"a", at(5)}};
+    logs["a"].is_error = true;
+    (void)told(begin({.epoch = 0, .wishes = wishes({"a"})}), logs);
+    const int32_t id = last_.session_id;
+    logs["a"] = at(5);
+    EXPECT_EQ(told(begin({.session_id = id, .epoch = 1}), logs), Names{"a"});
+    EXPECT_EQ(told(begin({.session_id = id, .epoch = 2}), logs), Names{});
+}
+
 TEST_F(FetchSessionsTest, WhatHadRecordsIsReadLastNextTime) {
     Logs logs = {{"a", at(9, true)}, {"b", at(9)}, {"c", at(9, true)}, {"d", at(9)}};
     const auto order = [](const FetchSessions::Turn& turn) {
