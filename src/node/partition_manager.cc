@@ -297,7 +297,8 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     role.name = {topic.name, index};
     role.leadership =
         replication::Leadership{partition->leader, partition->leader_epoch,
-                                partition->partition_epoch, partition->replicas, partition->isr};
+                                partition->partition_epoch, partition->replicas, partition->isr,
+                                partition->eligible};
     const TopicOverrides& overrides = image.config(metadata::ResourceType::topic, topic.name);
     role.config = broker::partition_config(effective_->settings(), overrides);
     broker::set_throttles(role.config, overrides, index, facts_.id);

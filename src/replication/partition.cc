@@ -255,6 +255,9 @@ void Partition::review_replicas() { act(replicas_.review(log_.log_end(), runtime
 void Partition::act(const ReplicaSet::Effects& effects) {
     if (effects.proposes) tell_link(&ReplicaLink::isr_proposed);
     if (effects.rereads) watches_.stir();
+    if (!deleted_waiters_.empty() && replicas_.is_leading()) {
+        deleted_waiters_.release(replicas_.low_watermark(log_.log_start()));
+    }
     if (!effects.high_watermark) return;
     const Offset high_watermark = *effects.high_watermark;
     note_high_watermark(high_watermark);

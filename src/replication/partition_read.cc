@@ -100,9 +100,6 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
             has_place && (ask.replica_log_start >= log_.log_start() ||
                           std::ranges::count(leadership_.in_sync_replicas, ask.replica) != 0);
         if (is_report) act(replicas_.follower_fetched(report, log_.log_end(), runtime_.now()));
-        if (is_report && !deleted_waiters_.empty()) {
-            deleted_waiters_.release(replicas_.low_watermark(log_.log_start()));
-        }
         if (ask.rack && replicas_.is_leading()) {
             answer.preferred = replicas_.nearest(*ask.rack, ask.from);
         }
@@ -204,6 +201,7 @@ Task<Result<Offset>> Partition::delete_records(Offset before, Instant deadline) 
                        "cleanup.policy of the topic only compacts its records");
     }
     CO_TRY(const Offset start, log_.delete_records(before));
+    replicas_.deleted_before(start);
     // Followers that wait for records have to hear of it.
     watches_.stir();
     CO_TRY_STATUS(co_await log_.sync_start());

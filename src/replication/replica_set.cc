@@ -40,6 +40,7 @@ ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership, const OwnLog&
         high_watermark_ = log.high_watermark;
         epoch_start_ = log.end;
         partition_epoch_ = -1;
+        deleted_before_ = kNoOffset;
         isr_.clear();
     }
     leading_ = true;
@@ -53,8 +54,12 @@ ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership, const OwnLog&
         // Who was in sync under the last leader has as long as anybody else to report here.
         if (fresh && holds(leadership.in_sync_replicas, replica)) at->second.caught_up = now;
     }
-    if (leadership.partition_epoch <= partition_epoch_) return reconsider(now);
-    return reconsider(now, take_isr(leadership.in_sync_replicas, leadership.partition_epoch));
+    std::optional<Offset> moved;
+    if (leadership.partition_epoch > partition_epoch_) {
+        moved = take_isr(leadership.in_sync_replicas, leadership.partition_epoch);
+    }
+    if (leadership.partition_epoch == partition_epoch_) eligible_ = leadership.eligible;
+    return reconsider(now, moved);
 }
 
 void ReplicaSet::resign() {
@@ -166,7 +171,8 @@ bool ReplicaSet::has_kept_enough() const {
 Offset ReplicaSet::low_watermark(Offset own_start) const {
     Offset lowest = own_start;
     for (const auto& [id, follower] : followers_) {
-        if (terms_.active.contains(id)) lowest = std::min(lowest, follower.log_start);
+        const bool may_lead = counts(id) || holds(eligible_, id);
+        if (may_lead || terms_.active.contains(id)) lowest = std::min(lowest, follower.log_start);
     }
     return lowest;
 }
@@ -285,6 +291,8 @@ std::optional<Offset> ReplicaSet::take_isr(const std::vector<BrokerId>& members,
         // Else producers would wait for one that returns soon, until it has copied all that it missed.
         stop_waiting_for(follower);
         has_shrunk = true;
+        // The controller's answer does not say who is eligible; until the metadata does, it may be.
+        if (members.size() < effective_min_in_sync()) eligible_.push_back(id);
     }
     isr_ = members;
     partition_epoch_ = partition_epoch;
@@ -302,6 +310,7 @@ bool ReplicaSet::counts(BrokerId replica) const {
 bool ReplicaSet::may_join(BrokerId replica, const Follower& follower) const {
     const auto broker = terms_.active.find(replica);
     if (follower.end == kNoOffset || broker == terms_.active.end()) return false;
+    if (follower.log_start < deleted_before_) return false;
     return follower.epoch == BrokerEpoch{-1} || follower.epoch == broker->second.epoch;
 }
 

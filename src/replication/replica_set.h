@@ -11,6 +11,8 @@
 //                    After a refusal they are proposed one at a time: the controller does not say whom it meant
 //   leaving it       who had not caught up within replica.lag.time.max.ms. The high watermark moves on first: it
 //                    stood at that follower's end, which would let it join again at once
+//   deleted records  do not come back with another leader: DeleteRecords waits for everybody who is active or can be
+//                    elected, and the others do not join before they have reported the new start
 //
 // A follower's fetch offset is its durable end (DESIGN 8), so a fetch is its report; one that has everything
 // need not report again. The controller decides about the ISR: a proposal counts until the metadata overrides
@@ -37,6 +39,8 @@ struct Leadership {
     int32_t partition_epoch = -1;
     std::vector<BrokerId> replicas;
     std::vector<BrokerId> in_sync_replicas;
+    /// May be elected although they are not in sync (KIP-966).
+    std::vector<BrokerId> eligible;
     bool operator==(const Leadership&) const = default;
 };
 
@@ -126,6 +130,8 @@ public:
     Effects set_min_in_sync(int32_t configured);
     /// The leader's own log is durable up to here.
     Effects durable(Offset durable_end);
+    /// DeleteRecords has moved the start of the leader's own log.
+    void deleted_before(Offset start) { deleted_before_ = start; }
     /// What a fetch of this replica is refused with, if anything: it is none of this partition's, or has
     /// registered again since.
     [[nodiscard]] ErrorCode refuses(BrokerId follower, BrokerEpoch epoch) const;
@@ -150,7 +156,7 @@ public:
     [[nodiscard]] bool has_enough_in_sync() const { return isr_.size() >= effective_min_in_sync(); }
     /// To tell that they are committed: the ISR may have shrunk since.
     [[nodiscard]] bool has_kept_enough() const;
-    /// The smallest log start of the leader and its live followers: what is below is deleted everywhere.
+    /// The smallest log start of the leader and of the followers that are live or can be elected.
     [[nodiscard]] Offset low_watermark(Offset own_start) const;
     /// A follower in `rack` that a consumer may read from `from` on (KIP-392); kNoBroker: the leader itself.
     [[nodiscard]] BrokerId nearest(const std::string& rack, Offset from) const;
@@ -202,11 +208,13 @@ private:
     int32_t partition_epoch_ = -1;
     int32_t min_in_sync_ = 1;
     std::vector<BrokerId> isr_;
+    std::vector<BrokerId> eligible_;
     std::optional<IsrProposal> proposal_;
     /// The controller refused somebody that we took for active: our metadata is behind.
     std::optional<Instant> refused_at_;
     std::map<BrokerId, Follower> followers_;
     Offset own_end_{0};
+    Offset deleted_before_ = kNoOffset;
     Offset high_watermark_{0};
 };
 

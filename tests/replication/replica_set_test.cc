@@ -284,7 +284,7 @@ TEST_F(ReplicaSetTest, TheHighWatermarkWaitsForWhoIsAboutToJoin) {
     EXPECT_TRUE(fetch(kTwo, 20).proposes);
 }
 
-TEST_F(ReplicaSetTest, TheLowWatermarkIsThatOfLiveReplicas) {
+TEST_F(ReplicaSetTest, TheLowWatermarkIsThatOfReplicasThatLiveOrCanBeElected) {
     (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo, kThree}), 10, 10);
     const Offset own{8};
     EXPECT_LT(set.low_watermark(own), Offset{0}) << "nobody has reported";
@@ -294,7 +294,27 @@ TEST_F(ReplicaSetTest, TheLowWatermarkIsThatOfLiveReplicas) {
     }
     EXPECT_EQ(set.low_watermark(own), Offset{3});
     terms.active.erase(kThree);
+    EXPECT_EQ(set.low_watermark(own), Offset{3}) << "fenced, but it can be elected";
+    Leadership smaller = led({kSelf, kTwo, kThree}, {kSelf, kTwo});
+    smaller.partition_epoch = 1;
+    smaller.eligible = {kThree};
+    (void)lead(smaller, 10, 10);
+    EXPECT_EQ(set.low_watermark(own), Offset{3}) << "it still can";
+    smaller.partition_epoch = 2;
+    smaller.eligible.clear();
+    (void)lead(smaller, 10, 10);
     EXPECT_EQ(set.low_watermark(own), Offset{8});
+}
+
+TEST_F(ReplicaSetTest, WhoWasAwayWhileRecordsWereDeletedJoinsOnlyWithoutThem) {
+    const ActiveBroker two = terms.active.extract(kTwo).mapped();
+    (void)lead(led({kSelf, kTwo}, {kSelf}), 10, 10);
+    (void)fetch(kTwo, 10);
+    set.deleted_before(Offset{8});
+    terms.active[kTwo] = two;
+    EXPECT_FALSE(set.review(Offset{10}, now).proposes);
+    (void)set.follower_fetched({kTwo, two.epoch, Offset{10}, Offset{8}}, Offset{10}, now);
+    EXPECT_EQ(proposed(), (Ids{kSelf, kTwo}));
 }
 
 TEST_F(ReplicaSetTest, AConsumerReadsFromTheReplicaInItsRackIfThatHasTheRecords) {

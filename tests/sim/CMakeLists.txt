@@ -110,6 +110,8 @@ ottla_found_by(quorum 3740001550 a-start-publishes-a-snapshot-that-has-everythin
 ottla_found_by(damage 8044552979 epochs-come-from-the-batches-when-the-shutdown-file-is-damaged)
 ottla_found_by(quorum 3860031602 a-directory-fails-while-the-controller-changes)
 ottla_found_by(quorum-transactions 3881020188 a-follower-that-diverged-learns-the-log-start)
+ottla_found_by(quorum-groups 3890010709 an-eligible-replica-does-not-bring-deleted-records-back)
+ottla_found_by(quorum-groups 3890020423 an-old-report-does-not-bring-deleted-records-back)
 ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)
