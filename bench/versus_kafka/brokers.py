@@ -139,7 +139,7 @@ class OttlaMember(Member, Ottla):
         words = [self.programs["ottla"], "start"]
         for name, value in (self.settings() | {"cluster.id": CLUSTER_ID, "admin.listener": ""}).items():
             words += ["--override", f"{name}={value}"]
-        return words
+        return words + [word for pair in self.overrides for word in ("--override", pair)]
 
 
 class KafkaMember(Member, Kafka):
@@ -151,11 +151,11 @@ class KafkaMember(Member, Kafka):
 
 
 class Cluster:
-    """Three processes of one system."""
+    """Three processes of one system. `more` is for each of them: Ottla's overrides."""
 
-    def __init__(self, system, parent, programs):
+    def __init__(self, system, parent, programs, *more):
         member = {"ottla": OttlaMember, "kafka": KafkaMember}[system]
-        self.nodes = [member(parent, programs) for _ in NODES]
+        self.nodes = [member(parent, programs, *more) for _ in NODES]
         voters = ",".join(f"{number}@127.0.0.1:{node.port + 1}" for number, node in zip(NODES, self.nodes))
         for number, node in zip(NODES, self.nodes):
             node.join(number, voters)

@@ -108,7 +108,16 @@ def beside_produce(bench, broker):
     return beside(bench, broker, "produce", "--connections", 1, "--in-flight", 4)
 
 
-MEASURES = {one.__name__: one for one in (large, middle, small, single, latency, beside_produce)}
+def replicated(bench, cluster):
+    """Three nodes, acks=all: 500 single records a second to 8 partitions, and a consumer at their end."""
+    measures.on_all(bench, cluster, "first", "first", "--partitions", 1, "--patience", 120)
+    pids = [word for node in cluster.nodes[1:] for word in ("--pid", node.pid)]
+    rate = ["--replicas", measures.replicas_from(0), "--rate", 500, "--record-bytes", 100, *pids]
+    found = bench.load(cluster.nodes[0], "latency", "paced", "--warmup", 4, "--seconds", bench.seconds, *rate)
+    return {"p50 ms": found["p50_us"] / 1000, "p99 ms": found["p99_us"] / 1000, "us/record": found["cpu_us_per_record"]}
+
+
+MEASURES = {one.__name__: one for one in (large, middle, small, single, latency, beside_produce, replicated)}
 
 
 def arguments():
@@ -129,10 +138,12 @@ def one(options, parent, build, measure):
     programs = {"ottla": os.path.abspath(program), "load": options.load, "jars": ""}
     bench = measures.Bench(programs, parent, False, options.touch_gib)
     bench.seconds = options.seconds
-    broker = brokers.Ottla(parent, programs, settings)
+    is_alone = MEASURES[measure] is not replicated
+    broker = brokers.Ottla(parent, programs, settings) if is_alone else brokers.Cluster("ottla", parent, programs, settings)
     try:
         broker.start()
-        bench.load(broker, "first", "first", "--partitions", 1)
+        if is_alone:
+            bench.load(broker, "first", "first", "--partitions", 1)
         return name, MEASURES[measure](bench, broker)
     finally:
         broker.remove()
