@@ -202,6 +202,7 @@ TEST_F(ReplicasTest, AFollowerBelowTheLeadersStartBeginsAnewWithTheBatchThatHold
     ASSERT_EQ(partition(1).high_watermark(), Offset{6});
     const Instant soon = leader.bench.ports().runtime.now() + 1s;
     set_active(BrokerId{2}, false);
+    lead(1, {1});  // As a member of the ISR it would be waited for.
     const auto deleted = leader.bench.bench.run(partition(1).delete_records(Offset{3}, soon));
     ASSERT_TRUE(deleted) << deleted.error().detail;
     EXPECT_EQ(fetch(3).error, ErrorCode::offset_out_of_range);
