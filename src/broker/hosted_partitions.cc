@@ -16,6 +16,10 @@ void HostedPartitions::set_role(const PartitionKey& key,
         return;
     }
     replication::Partition& partition = *open->second;
+    // Between the two steps the higher min.insync.replicas holds: with the lower one and the other state's ISR, a leader
+    // would commit records that an eligible replica lacks.
+    const bool needs_fewer = config.min_in_sync < partition.config().min_in_sync;
+    if (needs_fewer && partition.leadership() != leadership) partition.apply(leadership);
     partition.configure(std::move(config));
     if (partition.leadership() != leadership) partition.apply(leadership);
 }
