@@ -14,7 +14,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using replication::FetchAnswer;
-using replication::FetchIsolation;
 
 /// Of one shard. Followers have one for each of their shards; who opens more lets the older ones go.
 constexpr size_t kMostFeeds = 256;
@@ -23,10 +22,6 @@ constexpr Duration kUnused = 2min;
 constexpr Duration kLongestWait = 5s;
 /// Between two looks at partitions that are throttled.
 constexpr Duration kHeld = 100ms;
-
-bool has_other_word(const FetchAnswer& answer) {
-    return answer.error != ErrorCode::none || answer.diverging.has_value();
-}
 
 }  // namespace
 
@@ -127,7 +122,7 @@ Task<> ReplicaFeed::read_due(const FeedAsk& limits, Found& found) {
         Entry& entry = *due_.pop_front().entry;
         auto reading = read(entry, limits.max_bytes - found.bytes, found.bytes == 0);
         FetchAnswer answer = co_await std::move(reading);
-        const bool is_word = has_other_word(answer);
+        const bool is_word = answer.has_other_word();
         if (is_word || !answer.records.empty()) {
             found.is_urgent = found.is_urgent || is_word;
             found.bytes += answer.records.size();
@@ -144,11 +139,7 @@ Task<> ReplicaFeed::read_due(const FeedAsk& limits, Found& found) {
             if (found.is_urgent) co_return;
             continue;
         }
-        const replication::FetchView seen{.isolation = FetchIsolation::log_end,
-                                          .readable_end = answer.readable_end,
-                                          .log_start = answer.log_start,
-                                          .current_leader_epoch = entry.ask.current_leader_epoch,
-                                          .high_watermark = answer.high_watermark};
+        const auto seen = replication::FetchView::after(entry.ask, answer);
         replication::Partition* const still = shard_.find(entry.key);
         if (still == nullptr || !still->watch(entry, seen)) {
             put(entry, due_);
