@@ -78,7 +78,7 @@ struct DeleteRecordsItem {
     PartitionKey key;
     Offset before;
 };
-/// Low watermarks; what is deleted stays deleted over a power cut, and is deleted on every live replica.
+/// Low watermarks; what is deleted stays deleted over a power cut, and is deleted on every live or electable replica.
 Task<std::vector<Result<Offset>>> delete_records_group(Shard& shard,
                                                        std::vector<DeleteRecordsItem> items,
                                                        Duration timeout);

@@ -219,7 +219,7 @@ public:
     /// Where the records of a leader epoch end here (trap 55): what a reader of another leader may keep.
     [[nodiscard]] Result<storage::EpochEnd> end_of_epoch(LeaderEpoch epoch,
                                                          LeaderEpoch current) const;
-    /// DeleteRecords: the low watermark, once it is durable and all live replicas have it. kNoOffset: up to the
+    /// DeleteRecords: the low watermark, once it is durable on all live or electable replicas. kNoOffset: up to the
     /// high watermark. policy_violation: a topic that only compacts; offset_out_of_range: above the high
     /// watermark; request_timed_out: not everywhere by then.
     Task<Result<Offset>> delete_records(Offset before, Instant deadline);
