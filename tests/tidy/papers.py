@@ -12,6 +12,7 @@ from source import rule
 # page -> the command that prints it; a row counts once both exist.
 GENERATED = {
     "docs/PROTOCOL.md": ["src/protocol/generate.py", "--docs"],
+    "docs/versus-kafka.svg": ["bench/plot.py"],
 }
 
 # Units that a test can only meet from outside.
