@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/partition_calls.h"
 
+#include "broker/limit_log.h"
 #include "broker/replicas.h"
 #include "broker/transaction_coordinators.h"
 
@@ -80,6 +81,7 @@ Task<Status> append_late(Shard& shard,
             break;
         }
         const std::string directory = partition->log().log_dir();
+        shard.limits().reached(Limit::journal);
         co_await shard.store().wait_for_room(directory);
         outcome = append_now(shard, item, terms);
     }
@@ -278,7 +280,7 @@ Task<std::vector<replication::FetchAnswer>> read_group(Shard& shard,
             continue;
         }
         item.ask.max_bytes = std::min(item.ask.max_bytes, max_bytes - std::min(total, max_bytes));
-        item.ask.at_least_one = total == 0;
+        item.ask.at_least_one = total == 0 && item.may_exceed;
         const bool is_follower = item.ask.replica > kNoBroker;
         auto reading =
             is_follower ? shard.replicas().read(*partition, item.ask) : partition->fetch(item.ask);

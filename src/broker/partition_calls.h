@@ -30,6 +30,8 @@ Task<std::vector<AppendOutcome>> append_group(Shard& shard,
 struct ReadItem {
     PartitionKey key;
     replication::FetchAsk ask;
+    /// False: not even the first batch may exceed the limits.
+    bool may_exceed = true;
 };
 /// In order, at most `max_bytes` together; the first batch found comes whatever its size (trap 42).
 Task<std::vector<replication::FetchAnswer>> read_group(Shard& shard,

@@ -5,6 +5,7 @@
 #include <limits>
 #include <set>
 
+#include "broker/connection_memory.h"
 #include "broker/replicas.h"
 #include "broker/shard.h"
 
@@ -80,12 +81,20 @@ Task<std::vector<FeedAnswer>> ReplicaFeed::fetch(FeedAsk ask) {
     ask.max_bytes = std::max<size_t>(ask.max_bytes, 1);
     const size_t enough = std::clamp<size_t>(ask.min_bytes, 1, ask.max_bytes);
     Found found;
+    ResponseMemory& memory = shard_.connection_memory().responses(RequestClass::replication);
     while (true) {
-        co_await read_due(ask, found);
+        if (!due_.empty()) {
+            auto reserving =
+                memory.reserve(ask.max_bytes - found.bytes, deadline, &is_woken_, &changed_);
+            const auto reservation = co_await std::move(reserving);
+            if (!reservation) break;
+            co_await read_due(found.bytes + reservation->bytes(), found);
+        }
         const bool is_done =
             found.is_urgent || found.bytes >= enough || (is_read_there_ && !noted_.empty());
         if (is_done || is_woken_ || shard_.runtime().now() >= deadline) break;
         if (!due_.empty()) continue;
+        const ResponseMemory::Reservation kept(memory, found.bytes);
         co_await wait(deadline);
     }
     tell_noted(found);
@@ -117,14 +126,15 @@ Task<FetchAnswer> ReplicaFeed::read(const Entry& entry, size_t max_bytes, bool a
     co_return co_await std::move(reading);
 }
 
-Task<> ReplicaFeed::read_due(const FeedAsk& limits, Found& found) {
-    while (!due_.empty() && found.bytes < limits.max_bytes) {
+Task<> ReplicaFeed::read_due(size_t max_bytes, Found& found) {
+    while (!due_.empty() && found.bytes < max_bytes) {
         Entry& entry = *due_.pop_front().entry;
-        auto reading = read(entry, limits.max_bytes - found.bytes, found.bytes == 0);
+        auto reading = read(entry, max_bytes - found.bytes, found.bytes == 0);
         FetchAnswer answer = co_await std::move(reading);
         const bool is_word = answer.has_other_word();
         if (is_word || !answer.records.empty()) {
-            found.is_urgent = found.is_urgent || is_word;
+            // Whole batches may never add up to min_bytes, so a backlog is not kept waiting.
+            found.is_urgent = found.is_urgent || is_word || answer.has_more;
             found.bytes += answer.records.size();
             entry.told_high_watermark = answer.high_watermark;
             entry.told_log_start = answer.log_start;
@@ -187,6 +197,7 @@ void ReplicaFeeds::make_room() {
     while (feeds_.size() >= kMostFeeds) {
         const auto oldest =
             std::ranges::min_element(feeds_, {}, [](const auto& one) { return one.second.used; });
+        shard_.limits().reached(Limit::follower_fetch_sessions, kMostFeeds);
         oldest->second.feed->wake();
         feeds_.erase(oldest);
     }

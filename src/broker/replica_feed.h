@@ -96,7 +96,7 @@ private:
     void change(FeedAsk& ask);
     void put(Entry& entry, LinkList<Place>& where);
     Task<replication::FetchAnswer> read(const Entry& entry, size_t max_bytes, bool at_least_one);
-    Task<> read_due(const FeedAsk& limits, Found& found);
+    Task<> read_due(size_t max_bytes, Found& found);
     Task<> wait(Instant deadline);
     /// Told with this answer; nothing if there is no news.
     void tell_noted(Found& found);

@@ -6,7 +6,9 @@
 #include "base/interval.h"
 #include "base/printable.h"
 #include "broker/client_quotas.h"
+#include "broker/connection_memory.h"
 #include "broker/fetch_sessions.h"
+#include "broker/follower_pacing.h"
 #include "broker/group_coordinators.h"
 #include "broker/internal_topics.h"
 #include "broker/replicas.h"
@@ -20,19 +22,6 @@ namespace ottla::broker {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// How long a client may keep others waiting for memory.
-constexpr Duration kPatience = 10s;
-
-int64_t frame_budget(const NodeFacts& facts) {
-    const int64_t asked = facts.settings.number("queued.max.request.bytes");
-    return asked > 0 ? std::max<int64_t>(asked / facts.shard_count, 1) : facts.memory.request_bytes;
-}
-
-Duration patience(const NodeFacts& facts) {
-    const int64_t idle = facts.settings.number("connections.max.idle.ms");
-    return idle < 0 ? kPatience : std::min(kPatience, interval_of(idle));
-}
 
 /// Of what the shard has for slow clients.
 constexpr size_t kSessionsPart = 8;
@@ -62,8 +51,6 @@ Shard::Shard(Ports ports, const NodeFacts& facts, Logger& log, storage::StorageS
     : ports_(ports),
       facts_(facts),
       log_(log),
-      frame_bytes_(ports.runtime, frame_budget(facts)),
-      client_bytes_(ports.runtime, facts.memory.client_bytes, patience(facts)),
       fetch_sessions_(std::make_unique<FetchSessions>(
           session_limits(facts), ports.runtime.shard(), facts.shard_count)),
       client_quotas_(std::make_unique<ClientQuotas>(quota_windows(facts))),
@@ -87,6 +74,10 @@ Shard::Shard(Ports ports, const NodeFacts& facts, Logger& log, storage::StorageS
       journal_syncs_(metrics_.histogram("ottla_journal_sync_duration_seconds",
                                         "How long the write and sync of a journal group took.")),
       journal_bytes_(metrics_.counter("ottla_journal_bytes_total", "Bytes written to journals.")),
+      limits_(std::make_unique<LimitLog>(ports.runtime, metrics_, log)),
+      connection_memory_(std::make_unique<ConnectionMemory>(
+          ports.runtime, ConnectionMemory::sizes_of(facts), *limits_)),
+      follower_pacing_(std::make_unique<FollowerPacing>(*this)),
       producer_id_turn_(ports.runtime, 1),
       background_(ports.runtime),
       replicas_(std::make_unique<Replicas>(*this)),

@@ -13,7 +13,6 @@
 #include <set>
 #include <span>
 
-#include "broker/client_bytes.h"
 #include "broker/controller_link.h"
 #include "broker/hosted_partitions.h"
 #include "broker/late_appends.h"
@@ -38,8 +37,11 @@ class Queue;
 namespace ottla::broker {
 
 class ClientQuotas;
+class ConnectionMemory;
 class FetchSessions;
+class FollowerPacing;
 class GroupCoordinators;
+class LimitLog;
 class Replicas;
 class TransactionCoordinators;
 
@@ -90,8 +92,9 @@ public:
     /// For who registers something when the shard is made.
     [[nodiscard]] Metrics& metrics() { return metrics_; }
     [[nodiscard]] Codecs& codecs() { return codecs_; }
-    [[nodiscard]] Budget& frame_bytes() { return frame_bytes_; }
-    [[nodiscard]] ClientBytes& client_bytes() { return client_bytes_; }
+    [[nodiscard]] LimitLog& limits() { return *limits_; }
+    [[nodiscard]] ConnectionMemory& connection_memory() { return *connection_memory_; }
+    [[nodiscard]] FollowerPacing& follower_pacing() { return *follower_pacing_; }
     [[nodiscard]] FetchSessions& fetch_sessions() { return *fetch_sessions_; }
     [[nodiscard]] ClientQuotas& client_quotas() { return *client_quotas_; }
     /// Who may do what.
@@ -215,8 +218,6 @@ private:
     std::vector<SettingsWatcher*> settings_watchers_;
     audit::Queue* audit_ = nullptr;
     Codecs codecs_;
-    Budget frame_bytes_;
-    ClientBytes client_bytes_;
     std::unique_ptr<FetchSessions> fetch_sessions_;
     std::unique_ptr<ClientQuotas> client_quotas_;
     controller::AccessRules access_;
@@ -237,6 +238,9 @@ private:
     Gauge& index_bytes_;
     Histogram& journal_syncs_;
     Counter& journal_bytes_;
+    std::unique_ptr<LimitLog> limits_;
+    std::unique_ptr<ConnectionMemory> connection_memory_;
+    std::unique_ptr<FollowerPacing> follower_pacing_;
     ProducerIdBlock producer_ids_;                // shard 0
     std::set<std::string> buffered_directories_;  // shard 0: those that the log was told about
     Budget producer_id_turn_;                     // one at a time asks for the next block

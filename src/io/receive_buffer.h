@@ -20,8 +20,9 @@ public:
     ReceiveBuffer(const ReceiveBuffer&) = delete;
     ReceiveBuffer& operator=(const ReceiveBuffer&) = delete;
 
-    /// Where the next receive may write: never less than an eighth of a block.
-    std::span<std::byte> space();
+    /// Where the next receive may write: an eighth of a block or more, unless the shard has very many
+    /// `connections`.
+    std::span<std::byte> space(size_t connections = 1);
     /// The first `size` bytes of `space()`, now received, as a slice that keeps its block alive.
     Buffer lend(size_t size);
 

@@ -100,8 +100,9 @@ void TcpConnection::start_reading(Op& op) {
 }
 
 void TcpConnection::receive() {
+    const size_t connections = network_.connections.load(std::memory_order_relaxed);
     const std::span<std::byte> space =
-        lending_ != nullptr ? network_.receive.space()
+        lending_ != nullptr ? network_.receive.space(connections)
                             : std::span(filling_->block->data() + filling_->offset, filling_->size);
     if (tls_) {
         receive_sealed(space);

@@ -89,9 +89,16 @@ Status FrameReader::begin(std::span<const std::byte, 4> prefix) {
 void FrameReader::make_room() {
     const size_t capacity = block_->capacity();
     if (have_ < capacity) return;
-    BlockRef larger = make_block(std::min(size_, capacity * 2));
+    BlockRef larger = make_block(std::min(size_, std::max(capacity * 2, kWholeBlockUpTo)));
     std::memcpy(larger->data(), block_->data(), have_);
     block_ = std::move(larger);
+}
+
+void FrameReader::shrink() {
+    if (!block_ || block_->capacity() <= have_ + 1) return;
+    BlockRef smaller = make_block(std::max<size_t>(have_, 1));
+    std::memcpy(smaller->data(), block_->data(), have_);
+    block_ = std::move(smaller);
 }
 
 std::span<std::byte> FrameReader::destination() {

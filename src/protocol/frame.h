@@ -45,6 +45,10 @@ public:
     [[nodiscard]] const BlockRef& block() const { return block_; }
     /// Bytes held for a frame that is not complete.
     [[nodiscard]] size_t pending() const { return block_ ? have_ : prefix_size_; }
+    /// The length of that frame; zero until its prefix is complete.
+    [[nodiscard]] size_t pending_frame_size() const { return block_ ? size_ : 0; }
+    /// Frees the unused part of `block()`, for a reader that has to wait.
+    void shrink();
 
 private:
     Status begin(std::span<const std::byte, 4> prefix);

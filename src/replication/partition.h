@@ -138,6 +138,8 @@ struct FetchAnswer {
     Chain records;
     /// How far this reader could read: what it may wait behind (Partition::watch).
     Offset readable_end = kNoOffset;
+    /// More is readable behind `records` than this read returned.
+    bool has_more = false;
 
     /// What is told at once, and instead of records.
     [[nodiscard]] bool has_other_word() const {

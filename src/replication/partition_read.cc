@@ -124,6 +124,7 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
             slice.error().code == ErrorCode::corrupt && leadership_.in_sync_replicas.size() > 1;
         co_return FetchAnswer{.error = moves ? ErrorCode::kafka_storage_error : slice.error().code};
     }
+    answer.has_more = slice->records.next < answer.readable_end;
     answer.records = std::move(slice->records.bytes);
     answer.aborted = std::move(slice->aborted);
     co_return answer;

@@ -106,8 +106,12 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
     } else if (follower.seen_end != kNoOffset && report.end >= follower.seen_end) {
         follower.caught_up = std::max(follower.caught_up.value_or(Instant{}), follower.seen_at);
     }
-    follower.seen_end = log_end;
-    follower.seen_at = now;
+    // Kept until the follower reaches it. Under sustained load a follower is always several fetches
+    // behind the log end, although it copies every record soon.
+    if (report.end >= std::min(follower.seen_end, log_end)) {
+        follower.seen_end = log_end;
+        follower.seen_at = now;
+    }
     follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_.max_lag));
     Effects effects = reconsider(now);
     effects.rereads = has_less;

@@ -7,6 +7,9 @@
 
 namespace ottla::server {
 
+using broker::Limit;
+using broker::RequestClass;
+
 namespace {
 
 /// One write: what is sent of a large answer is let go, and the client is seen to read.
@@ -16,10 +19,25 @@ constexpr size_t kLeastQueued = 64UZ * 1024;
 /// A slice smaller than this part of its block is copied when it has to wait.
 constexpr size_t kPinned = 8;
 
-size_t bytes_of(const std::vector<Buffer>& frames, size_t from) {
+/// What a request in progress costs besides its frame: coroutine frames, timers, the response.
+constexpr size_t kRequestOverhead = 8UZ * 1024;
+/// A connection with nothing in flight starts a request of up to this size without a pool. Heartbeats,
+/// ApiVersions and most fetches therefore never wait, whatever other connections hold.
+constexpr size_t kFreeRequestBytes = 4096;
+/// One turn in a pool's queue admits pipelined requests up to this cost, so that they stay a batch.
+constexpr size_t kMaxCredit = broker::RequestPool::kMaxBurst;
+
+size_t bytes_of(std::span<const Buffer> frames) {
     size_t bytes = 0;
-    for (size_t i = from; i < frames.size(); ++i) bytes += frames[i].size();
+    for (const Buffer& frame : frames) bytes += frame.size();
     return bytes;
+}
+
+/// These wait for the same request of other members, so they must not hold memory that those need.
+/// Their content is part of the group's state by then.
+bool waits_for_other_clients(const Request& request) {
+    const auto key = static_cast<protocol::ApiKey>(request.header.request_api_key);
+    return key == protocol::ApiKey::join_group || key == protocol::ApiKey::sync_group;
 }
 
 /// Small slices do not hold large blocks (journal chunks) any more.
@@ -44,8 +62,9 @@ Connection::Connection(ConnectionServices& services,
       protection_(std::move(protection)),
       session_(services.runtime, std::move(listener), stream_->local(), stream_->peer()),
       frames_(services.limits.max_frame_bytes),
-      arriving_(services.client_bytes, *this, broker::ClientBytes::Side::frames),
-      unsent_(services.client_bytes, *this, broker::ClientBytes::Side::answers),
+      arriving_(services.memory.arriving(RequestClass::produce), *this),
+      unsent_(services.memory.responses(RequestClass::general), *this),
+      pool_waiter_(services.runtime),
       changed_(services.runtime),
       writable_(services.runtime),
       inside_(services.runtime) {
@@ -55,6 +74,8 @@ Connection::Connection(ConnectionServices& services,
 Task<> Connection::run() {
     services_.runtime.spawn(write_loop());
     co_await read_loop();
+    arriving_.wait_for_client(false);
+    arriving_.end_frame();
     tell_gone();
     services_.dispatcher.left(session_);
     co_await inside_.close();
@@ -69,7 +90,8 @@ void Connection::close() {
     stream_->close();
     changed_.notify_all();
     writable_.notify_all();
-    if (budget_wait_ != nullptr) cancel(*budget_wait_);
+    arriving_.cancel();
+    pool_waiter_.cancel();
 }
 
 void Connection::evict(const std::string& why) {
@@ -85,7 +107,6 @@ void Connection::say_closing(const std::string& why) {
 void Connection::tell_gone() {
     session_.is_gone = true;
     session_.gone.notify_all();
-    services_.client_bytes.stir();
 }
 
 Task<> Connection::read_loop() {
@@ -103,22 +124,39 @@ Task<> Connection::read_loop() {
             }
             co_return;
         }
-        for (size_t i = 0; i < frames->size(); ++i) {
-            Buffer whole = std::move((*frames)[i]);
-            const Status started = co_await start(std::move(whole));
-            if (!started) co_return;
-            arriving_.hold(bytes_of(*frames, i + 1) + frames_.pending());
-        }
+        const Status started = co_await start_all(*std::move(frames));
+        credit_.give_back();
+        if (!started) co_return;
     }
+}
+
+Task<Status> Connection::start_all(std::vector<Buffer> frames) {
+    size_t left = bytes_of(frames);
+    for (size_t i = 0; i < frames.size(); ++i) {
+        left -= frames[i].size();
+        CO_TRY_STATUS(co_await start(std::move(frames[i]), std::span(frames).subspan(i + 1)));
+        arriving_.end_frame();
+        arriving_.hold(left + frames_.pending());
+    }
+    co_return Status();
+}
+
+Task<> Connection::wait_to_grow() {
+    const std::span<const std::byte> head(frames_.block()->data(), frames_.pending());
+    const RequestClass request_class = services_.dispatcher.classify(session_, head);
+    const size_t size = frames_.pending_frame_size();
+    if (!arriving_.may_grow(services_.memory.arriving(request_class), size)) {
+        frames_.shrink();
+        co_await arriving_.wait_for_grant(size);
+    }
+    arriving_.wait_for_client(true);
 }
 
 Task<Result<std::vector<Buffer>>> Connection::read_frames() {
     CO_TRY_STATUS(broken_);
     const bool is_torn = static_cast<bool>(frames_.block());
     if (is_torn) {
-        const size_t most = services_.limits.fill_bytes;
-        auto growing = services_.client_bytes.wait_to_grow(arriving_, most, &closing_);
-        co_await std::move(growing);
+        co_await wait_to_grow();
         if (closing_) co_return fail(ErrorCode::cancelled, "the connection is closing");
     }
     const Instant deadline = silence_limit();
@@ -126,7 +164,7 @@ Task<Result<std::vector<Buffer>>> Connection::read_frames() {
     Result<std::vector<Buffer>> frames = co_await std::move(reading);
     if (frames) {
         if (!frames->empty()) arriving_.wait_for_client(false);
-        arriving_.hold(bytes_of(*frames, 0) + frames_.pending());
+        arriving_.hold(bytes_of(*frames) + frames_.pending());
     }
     if (frames) CO_TRY_STATUS(meet_peer());
     const bool silent = !frames && frames.error().code == ErrorCode::request_timed_out;
@@ -183,6 +221,7 @@ Task<Result<std::vector<Buffer>>> Connection::borrow(Instant deadline) {
     auto timed = with_deadline(services_.runtime, read, deadline);
     CO_TRY(Buffer lent, co_await timed);
     broken_ = frames_.feed(lent, frames);  // What came before the damage is served first.
+    if (!broken_) services_.limit_log.reached(Limit::request_size, services_.limits.max_frame_bytes);
     co_return frames;
 }
 
@@ -191,8 +230,12 @@ Task<Result<std::vector<Buffer>>> Connection::fill(Instant deadline) {
     const std::span<std::byte> into = frames_.destination();
     const BlockRef block = frames_.block();
     const auto offset = static_cast<size_t>(into.data() - block->data());
-    auto read =
-        stream_->read_into(block, offset, std::min(into.size(), services_.limits.fill_bytes));
+    // Without a grant the bytes are counted only afterwards, so one read at most doubles them.
+    const size_t step = arriving_.has_grant()
+                            ? into.size()
+                            : std::max(frames_.pending(), broker::ReceiveMemory::kSmallFrame);
+    auto read = stream_->read_into(block, offset,
+                                   std::min({into.size(), step, services_.limits.fill_bytes}));
     auto timed = with_deadline(services_.runtime, read, deadline);
     CO_TRY(const size_t count, co_await timed);
     frames_.filled(count, frames);
@@ -206,8 +249,8 @@ Result<Request> Connection::admit(Buffer frame) {
     return services_.dispatcher.admit(session_, std::move(frame));
 }
 
-Task<Status> Connection::start(Buffer frame) {
-    const auto bytes = static_cast<int64_t>(frame.size());
+Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) {
+    const size_t bytes = frame.size();
     // What this frame is, and whether it is allowed, may depend on a SASL step that is still running.
     if (alone_ && session_.authentication) CO_TRY_STATUS(co_await wait_for_turn(Flow::pipelined));
     Result<Request> request = admit(std::move(frame));
@@ -218,22 +261,34 @@ Task<Status> Connection::start(Buffer frame) {
     const int16_t key = request->header.request_api_key;
     if (key != static_cast<int16_t>(protocol::ApiKey::api_versions)) has_asked_ = true;
     CO_TRY_STATUS(co_await wait_for_turn(request->flow));
-    CO_TRY_STATUS(co_await take_bytes(bytes));
+    Charge charge;
+    if (!answers_.empty() || bytes > kFreeRequestBytes) {
+        charge = {&services_.memory.requests(request->request_class), bytes + kRequestOverhead};
+        if (credit_.pool != charge.pool || credit_.bytes < charge.bytes) {
+            CO_TRY_STATUS(co_await take_credit(*charge.pool, charge.bytes, following));
+        }
+        credit_.bytes -= charge.bytes;
+    }
+    if (key == static_cast<int16_t>(protocol::ApiKey::fetch)) {
+        unsent_.move_to(services_.memory.responses(request->request_class));
+    }
     const uint64_t sequence = first_sequence_ + answers_.size();
     CHECK(answers_.size() < services_.limits.in_flight, "requests in flight are bounded");
     CHECK(!alone_, "nothing starts beside a request that runs alone");
     answers_.emplace_back();
     count(request->flow, true);
-    services_.runtime.spawn(serve(sequence, *std::move(request), bytes));
+    services_.runtime.spawn(serve(sequence, *std::move(request), charge));
     co_return Status();
+}
+
+size_t Connection::max_unsent_bytes() const {
+    const size_t usual = services_.limits.queued_answer_bytes;
+    return unsent_.memory().is_full() ? std::min(kLeastQueued, usual) : usual;
 }
 
 bool Connection::may_start(Flow flow) const {
     if (alone_ || answers_.size() >= services_.limits.in_flight) return false;
-    const size_t most = services_.client_bytes.is_full()
-                            ? std::min(kLeastQueued, services_.limits.queued_answer_bytes)
-                            : services_.limits.queued_answer_bytes;
-    if (unsent_.bytes() > most) return false;
+    if (unsent_.bytes() > max_unsent_bytes() && !arriving_.has_grant()) return false;
     switch (flow) {
         case Flow::pipelined: return true;
         case Flow::one_at_a_time: return one_at_a_time_ == 0;
@@ -259,30 +314,58 @@ Task<> Connection::wait_out_pause() {
     if (holds_bytes) arriving_.wait_for_client(false);
 }
 
+/// Other connections wait for the memory of a granted frame, so neither a quota nor unread answers
+/// hold that frame back; they apply to the next one.
 Task<Status> Connection::wait_for_turn(Flow flow) {
-    if (services_.runtime.now() < paused_until_) co_await wait_out_pause();
+    const bool is_paused = services_.runtime.now() < paused_until_ && !arriving_.has_grant();
+    if (is_paused || !may_start(flow)) credit_.give_back();
+    if (is_paused) co_await wait_out_pause();
+    if (answers_.size() >= services_.limits.in_flight) {
+        services_.limit_log.reached(Limit::requests_in_flight, services_.limits.in_flight);
+    } else if (unsent_.bytes() > max_unsent_bytes() && arriving_.bytes() != 0) {
+        services_.limit_log.reached(Limit::queued_responses, max_unsent_bytes());
+    }
+    const bool blocks_others = arriving_.has_grant() && !may_start(flow);
+    if (blocks_others) arriving_.wait_for_client(true);
     while (!closing_ && !may_start(flow)) co_await changed_.wait();
+    if (blocks_others) arriving_.wait_for_client(false);
     if (closing_) co_return fail(ErrorCode::cancelled, "the connection is closing");
     co_return Status();
 }
 
-Task<Status> Connection::take_bytes(int64_t bytes) {
-    auto take = services_.frame_bytes.take(bytes);
-    budget_wait_ = &take;
-    const Status taken = co_await take;
-    budget_wait_ = nullptr;
-    if (taken && closing_) {
-        services_.frame_bytes.give_back(bytes);
-        co_return fail(ErrorCode::cancelled, "the connection is closing");
-    }
-    co_return taken;
+void Connection::Charge::give_back() {
+    if (bytes != 0) pool->give_back(std::exchange(bytes, 0));
 }
 
-Task<> Connection::serve(uint64_t sequence, Request request, int64_t bytes) {
+Task<Status> Connection::take_credit(broker::RequestPool& pool,
+                                     size_t cost,
+                                     std::span<const Buffer> following) {
+    credit_.give_back();
+    const size_t max_cost = std::min(kMaxCredit, pool.capacity() / 4);
+    const size_t free_slots = services_.limits.in_flight - answers_.size() - 1;
+    for (const Buffer& next : following.first(std::min(following.size(), free_slots))) {
+        if (cost + next.size() + kRequestOverhead > max_cost) break;
+        cost += next.size() + kRequestOverhead;
+    }
+    if (!pool.try_take(cost)) {
+        const bool taken = co_await pool.take(pool_waiter_, cost);
+        if (!taken) co_return fail(ErrorCode::cancelled, "the connection is closing");
+    }
+    credit_ = {&pool, cost};
+    co_return Status();
+}
+
+Task<> Connection::serve(uint64_t sequence, Request request, Charge charge) {
     const Gate::Pass pass = inside_.enter();
     const Flow flow = request.flow;
+    const bool is_uncharged = !waits_for_group_ && waits_for_other_clients(request);
+    if (is_uncharged) {
+        waits_for_group_ = true;
+        charge.give_back();
+    }
     Answer answer = co_await services_.dispatcher.serve(session_, std::move(request));
-    services_.frame_bytes.give_back(bytes);
+    if (is_uncharged) waits_for_group_ = false;
+    charge.give_back();
     count(flow, false);
     put(sequence, std::move(answer));
 }
@@ -295,6 +378,7 @@ void Connection::put(uint64_t sequence, Answer answer) {
     const bool must_wait = writing_ || sequence != first_sequence_;
     if (must_wait) answer.frame = compacted(answer.frame);
     unsent_.hold(unsent_.bytes() + answer.frame.size());
+    if (answer.pause > Duration()) services_.limit_log.reached(Limit::client_quota);
     paused_until_ = std::max(paused_until_, services_.runtime.now() + answer.pause);
     slot = {std::move(answer), true};
     changed_.notify_all();

@@ -5,10 +5,11 @@
 //   requests    each a root of the runtime; their answers land in the slots of `answers_`
 //   write loop  one gathered write of every answer that is complete from the front on
 //
-// Answers leave in request order. What a client can make us hold is bounded: frames in flight by
-// the shard's budget, requests by `limits.in_flight`, answers by `limits.queued_answer_bytes`
+// Answers leave in request order. What a client can make us hold is bounded: requests being served by
+// the pool of their class, their number by `limits.in_flight`, answers by `limits.queued_answer_bytes`
 // beyond which nothing more is started, and what it is slow to send or to read by the shard's
-// ClientBytes. A client that has used up a quota is answered, and what it sends next waits for the time that the
+// ConnectionMemory. A connection with nothing in flight may always start one small request.
+// A client that has used up a quota is answered, and what it sends next waits for the time that the
 // answer named. Garbage, an answer that closes, silence for connections.max.idle.ms and a write that
 // makes no progress for as long end the connection; what was answered before garbage is still
 // sent. A stranger, where clients have to prove who they are, may send little and has little time. Owned by the Server, which outlives every root.
@@ -17,7 +18,7 @@
 #include <deque>
 #include <memory>
 
-#include "broker/client_bytes.h"
+#include "broker/connection_memory.h"
 #include "ottla/log.h"
 #include "ottla/ports.h"
 #include "protocol/frame.h"
@@ -42,8 +43,8 @@ struct ConnectionLimits {
 struct ConnectionServices {
     Runtime& runtime;
     Dispatcher& dispatcher;
-    Budget& frame_bytes;
-    broker::ClientBytes& client_bytes;
+    broker::ConnectionMemory& memory;
+    broker::LimitLog& limit_log;
     Logger& log;
     ConnectionLimits limits;
     audit::Queue* audit = nullptr;  ///< null without an audit log
@@ -64,6 +65,8 @@ public:
     Task<> run();
     /// At once: what is not written yet is lost. `run` returns soon after.
     void close();
+    /// Before `run`: other nodes do not use this listener.
+    void mark_client_listener() { session_.is_on_node_listener = false; }
     [[nodiscard]] const Session& session() const { return session_; }
     /// Has neither proved who it is, where that is asked, nor sent a valid request besides ApiVersions.
     [[nodiscard]] bool is_unknown() const { return !has_asked_ || session_.is_stranger(); }
@@ -80,7 +83,16 @@ private:
         bool done = false;
     };
 
+    /// Request memory that was taken from a pool.
+    struct Charge {
+        broker::RequestPool* pool = nullptr;
+        size_t bytes = 0;
+        void give_back();
+    };
+
     Task<> read_loop();
+    Task<Status> start_all(std::vector<Buffer> frames);
+    Task<> wait_to_grow();
     Task<Result<std::vector<Buffer>>> read_frames();
     [[nodiscard]] Instant silence_limit();
     [[nodiscard]] Instant idle_deadline() const;
@@ -89,11 +101,13 @@ private:
     void audit_handshake(std::string_view user, const Status& outcome);
     Task<Result<std::vector<Buffer>>> borrow(Instant deadline);
     Task<Result<std::vector<Buffer>>> fill(Instant deadline);
-    Task<Status> start(Buffer frame);
+    Task<Status> start(Buffer frame, std::span<const Buffer> following);
     Task<Status> wait_for_turn(Flow flow);
     Task<> wait_out_pause();
-    Task<Status> take_bytes(int64_t bytes);
-    Task<> serve(uint64_t sequence, Request request, int64_t bytes);
+    Task<Status> take_credit(broker::RequestPool& pool,
+                             size_t cost,
+                             std::span<const Buffer> following);
+    Task<> serve(uint64_t sequence, Request request, Charge charge);
     Task<> write_loop();
     Task<bool> write_ready();
     Task<Status> write(Chain together);
@@ -102,6 +116,7 @@ private:
     void evict(const std::string& why) override;
     void say_closing(const std::string& why);
     [[nodiscard]] bool may_start(Flow flow) const;
+    [[nodiscard]] size_t max_unsent_bytes() const;
     void count(Flow flow, bool starts);
     void refuse(const Error& why);
     void put(uint64_t sequence, Answer answer);
@@ -118,14 +133,17 @@ private:
     Status broken_;  // the stream cannot be cut into frames any more
     std::deque<Slot> answers_;
     uint64_t first_sequence_ = 0;           // of answers_.front()
-    broker::ClientBytes::Holder arriving_;  // frames that are not being served yet
-    broker::ClientBytes::Holder unsent_;    // answers
+    broker::ReceiveMemory::Receiver arriving_;  // frames that are not being served yet
+    broker::ClientBytes::Holder unsent_;        // answers
+    broker::RequestPool::Waiter pool_waiter_;
+    /// Taken ahead for the frames of one read, and never held while the connection waits.
+    Charge credit_;
+    bool waits_for_group_ = false;  // a JoinGroup or SyncGroup is being served without a charge
     bool writing_ = false;
     size_t one_at_a_time_ = 0;  // such requests being served
     bool alone_ = false;        // one that holds back what follows is being served
     bool closing_ = false;
     Instant paused_until_{};  // by a quota
-    Op* budget_wait_ = nullptr;
     Event changed_;   // the read loop may go on
     Event writable_;  // the write loop may have something
     Gate inside_;

@@ -97,7 +97,8 @@ public:
 
     // What it works with.
     [[nodiscard]] Runtime& runtime() const { return shard_->runtime(); }
-    [[nodiscard]] broker::ClientBytes& client_bytes() const { return shard_->client_bytes(); }
+    [[nodiscard]] broker::ConnectionMemory& memory() const { return shard_->connection_memory(); }
+    [[nodiscard]] broker::LimitLog& limits() const { return shard_->limits(); }
     [[nodiscard]] broker::FetchSessions& fetch_sessions() const { return shard_->fetch_sessions(); }
     [[nodiscard]] const broker::ClientQuotas& client_quotas() const {
         return shard_->client_quotas();

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "server/classify.h"
 #include "server/handlers/api_table.h"
 #include "server/handlers/standing_poll.h"
 #include "server/request_quota.h"
@@ -39,14 +40,32 @@ Result<Request> Dispatch::admit(const Session& session, Buffer frame) {
     }
     request.flow = request.api->flow;
     request.body = frame.slice(reader.position(), reader.remaining());
+    request.request_class = class_of(session, request.api->key, version, request.body.span());
     return request;
+}
+
+broker::RequestClass Dispatch::class_of(const Session& session,
+                                        protocol::ApiKey key,
+                                        int16_t version,
+                                        std::span<const std::byte> body) const {
+    const broker::RequestClass claimed =
+        office_ != nullptr ? claimed_controller_class(key) : claimed_class(key, version, body);
+    const bool is_pretender = is_between_nodes(claimed) && !may_be_node(session, shard_.access());
+    return is_pretender ? client_class(key) : claimed;
+}
+
+broker::RequestClass Dispatch::classify(const Session& session, std::span<const std::byte> head) {
+    if (head.size() < 2 * sizeof(int16_t)) return broker::RequestClass::general;
+    protocol::Reader reader(head);
+    const auto key = static_cast<protocol::ApiKey>(reader.int16());
+    return class_of(session, key, reader.int16(), {});
 }
 
 Task<Answer> Dispatch::serve(Session& session, Request request) {
     const Context context(shard_, session, request.header, request.api->needs, office_);
     const Instant began = shard_.runtime().now();
     const size_t asked = request.body.size();
-    auto quota = request_quota_of(context);
+    auto quota = is_between_nodes(request.request_class) ? std::nullopt : request_quota_of(context);
     auto answering = quota ? serve_within_quota(context, *request.api, std::move(request.body),
                                                 *std::move(quota))
                            : request.api->serve(context, std::move(request.body));

@@ -18,12 +18,18 @@ public:
         : shard_(shard), office_(office), traffic_(shard.metrics(), office) {}
 
     Result<Request> admit(const Session& session, Buffer frame) override;
+    broker::RequestClass classify(const Session& session, std::span<const std::byte> head) override;
     Task<Answer> serve(Session& session, Request request) override;
     void left(const Session& session) override;
     Task<> forget(Session& session) override;
     [[nodiscard]] Traffic& traffic() { return traffic_; }
 
 private:
+    [[nodiscard]] broker::RequestClass class_of(const Session& session,
+                                                protocol::ApiKey key,
+                                                int16_t version,
+                                                std::span<const std::byte> body) const;
+
     broker::Shard& shard_;
     ControllerOffice* const office_;
     Traffic traffic_;

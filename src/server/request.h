@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 
+#include "broker/request_class.h"
 #include "ottla/buffer.h"
 #include "ottla/sync.h"
 #include "ottla/transport.h"
@@ -55,6 +56,8 @@ struct Session {
     [[nodiscard]] security::Actor actor() const { return {identity, peer.host}; }
 
     std::string listener;
+    /// The listener is one that other nodes of the cluster connect to.
+    bool is_on_node_listener = true;
     Endpoint local;  ///< what the client dialled
     Endpoint peer;
     std::string principal;  ///< of type User
@@ -83,6 +86,7 @@ struct Request {
     protocol::RequestHeader header;
     const ApiHandler* api = nullptr;
     Flow flow = Flow::pipelined;
+    broker::RequestClass request_class = broker::RequestClass::general;
     Buffer body;
 };
 
@@ -101,6 +105,9 @@ class Dispatcher {
 public:
     /// A frame without its length. An error closes the connection; it says what to log.
     virtual Result<Request> admit(const Session& session, Buffer frame) = 0;
+    /// The class of a request whose frame is incomplete; `head` is what has arrived of it.
+    virtual broker::RequestClass classify(const Session& session,
+                                          std::span<const std::byte> head) = 0;
     /// `request.header` stays valid until the answer is there.
     virtual Task<Answer> serve(Session& session, Request request) = 0;
     /// Nothing more will come from there.

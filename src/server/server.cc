@@ -26,7 +26,15 @@ constexpr Duration kLoginGrace = 2s;
 constexpr Duration kLoginPoll = 10ms;
 /// Of other nodes and of administrators.
 constexpr int64_t kControllerConnections = 1000;
-constexpr int64_t kControllerFrameBytes = 32LL * 1024 * 1024;
+constexpr size_t kMebibyte = 1024UZ * 1024;
+/// Nobody produces on a controller listener.
+constexpr broker::ConnectionMemory::Sizes kControllerMemory{.produce_requests = kMebibyte,
+                                                            .other_requests = 8 * kMebibyte,
+                                                            .arriving_produce = kMebibyte,
+                                                            .arriving_other = 4 * kMebibyte,
+                                                            .client_responses = 8 * kMebibyte,
+                                                            .follower_responses = 32 * kMebibyte,
+                                                            .stall_timeout = 10s};
 
 /// On the shard that counts connections.
 Task<Result<Duration>> place_for(broker::Shard& first,
@@ -55,15 +63,15 @@ ConnectionLimits limits_of(const broker::NodeFacts& facts) {
 }  // namespace
 
 ShardServer::ShardServer(broker::Shard& shard, ConnectionQuota& quota)
-    : ShardServer(shard, quota, shard.frame_bytes(), nullptr) {}
+    : ShardServer(shard, quota, shard.connection_memory(), nullptr) {}
 
 ShardServer::ShardServer(broker::Shard& shard,
                          ConnectionQuota& quota,
-                         Budget& frames,
+                         broker::ConnectionMemory& memory,
                          ControllerOffice* office)
     : shard_(shard),
       dispatch_(shard, office),
-      services_{shard.runtime(),          dispatch_,    frames, shard.client_bytes(), shard.log(),
+      services_{shard.runtime(),          dispatch_,    memory, shard.limits(), shard.log(),
                 limits_of(shard.facts()), shard.audit()},
       quota_(quota),
       is_for_controllers_(office != nullptr),
@@ -180,6 +188,11 @@ ConnectionQuota::Guests ShardServer::guests_of(std::string_view listener) const 
                                                 : ConnectionQuota::Guests::clients;
 }
 
+bool ShardServer::is_node_listener(std::string_view listener) const {
+    return shard_.facts().listeners.size() <= 1 ||
+           guests_of(listener) == ConnectionQuota::Guests::peers;
+}
+
 /// Whoever came first of those that nobody knows yet has had the most time to say who it is.
 void ShardServer::make_room() {
     const auto unknown = std::ranges::find_if(connections_, [](const auto& entry) {
@@ -273,6 +286,7 @@ uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string&
     connections_.emplace(
         id, std::make_unique<Connection>(services_, std::move(stream), name, std::move(protection),
                                          std::move(authentication)));
+    if (!is_node_listener(name)) connections_.at(id)->mark_client_listener();
     if (shard_.is_withdrawn() && !is_for_controllers_) connections_.at(id)->close();
     dispatch_.traffic().connected();
     shard_.runtime().spawn(run_connection(id));
@@ -297,7 +311,7 @@ Server::Server(std::span<broker::Shard* const> shards)
              broker::share_descriptors(first_.facts().settings, first_.facts().shard_count)
                  .connections),
       controller_quota_(first_.runtime(), first_.facts().settings, kControllerConnections),
-      controller_frames_(first_.runtime(), kControllerFrameBytes) {
+      controller_memory_(first_.runtime(), kControllerMemory, first_.limits()) {
     for (broker::Shard* shard : shards) {
         shards_.push_back(std::make_unique<ShardServer>(*shard, quota_));
     }
@@ -322,7 +336,7 @@ Task<Result<std::vector<BoundListener>>> Server::listen(
 Task<Result<std::vector<BoundListener>>> Server::serve_controllers(
     ControllerOffice& office, std::vector<broker::ListenerConfig> wanted) {
     controllers_ =
-        std::make_unique<ShardServer>(first_, controller_quota_, controller_frames_, &office);
+        std::make_unique<ShardServer>(first_, controller_quota_, controller_memory_, &office);
     auto listening = controllers_->listen(std::move(wanted));
     CO_TRY(std::vector<BoundListener> bound, co_await std::move(listening));
     CO_TRY_STATUS(co_await controllers_->serve());

@@ -35,7 +35,10 @@ class ShardServer {
 public:
     ShardServer(broker::Shard& shard, ConnectionQuota& quota);
     /// With an office: of controllers. What clients wait for may need them, so they share no budget with clients.
-    ShardServer(broker::Shard& shard, ConnectionQuota& quota, Budget& frames, ControllerOffice* office);
+    ShardServer(broker::Shard& shard,
+                ConnectionQuota& quota,
+                broker::ConnectionMemory& memory,
+                ControllerOffice* office);
     ShardServer(const ShardServer&) = delete;
     ShardServer& operator=(const ShardServer&) = delete;
 
@@ -52,6 +55,7 @@ private:
     /// Zero: it has a place. Else it is turned away after that time.
     Task<Result<Duration>> ask_for_place(std::string address, ConnectionQuota::Guests guests);
     [[nodiscard]] ConnectionQuota::Guests guests_of(std::string_view listener) const;
+    [[nodiscard]] bool is_node_listener(std::string_view listener) const;
     void make_room();
     [[nodiscard]] size_t most_unauthenticated() const;
     Task<> limit_unauthenticated(std::deque<uint64_t>& ids);
@@ -101,7 +105,7 @@ private:
     broker::Shard& first_;
     ConnectionQuota quota_;
     ConnectionQuota controller_quota_;
-    Budget controller_frames_;
+    broker::ConnectionMemory controller_memory_;
     std::vector<std::unique_ptr<ShardServer>> shards_;
     std::unique_ptr<ShardServer> controllers_;
 };

@@ -36,6 +36,9 @@ public:
         request.body = frame.slice(1, frame.size() - 1);
         return request;
     }
+    broker::RequestClass classify(const Session&, std::span<const std::byte>) override {
+        return broker::RequestClass::general;
+    }
     Task<Answer> serve(Session& session, Request request) override {
         const std::string name(request.body.text());
         started.push_back(name);
@@ -80,18 +83,20 @@ public:
 
 class ConnectionTest : public testing::Test {
 protected:
-    static Task<> reserve(broker::ClientBytes& all, const bool* gives_up) {
-        auto reserving = all.reserve(100, gives_up);
+    static Task<> reserve(broker::ResponseMemory& all, const bool* gives_up) {
+        Event never(all.runtime());
+        auto reserving = all.reserve(100, kNever, gives_up, &never);
         const auto reservation = co_await std::move(reserving);
         (void)co_await all.runtime().sleep_for(1s);
     }
     /// Roots use the connection: they go first (in production the Server outlives them).
     ~ConnectionTest() override { runtime_.destroy_roots(); }
-    void open(ConnectionLimits limits = {}, int64_t budget = 1 << 20) {
-        frame_bytes_ = std::make_unique<Budget>(runtime_, budget);
-        client_bytes_ = std::make_unique<broker::ClientBytes>(runtime_, client_limit_, 30s);
+    void open(ConnectionLimits limits = {}, size_t budget = 1 << 20) {
+        const broker::ConnectionMemory::Sizes sizes{
+            budget, budget, client_limit_, client_limit_, client_limit_, client_limit_, 30s};
+        memory_ = std::make_unique<broker::ConnectionMemory>(runtime_, sizes, limit_log_);
         services_ = std::make_unique<ConnectionServices>(
-            ConnectionServices{runtime_, dispatcher_, *frame_bytes_, *client_bytes_, log_, limits});
+            ConnectionServices{runtime_, dispatcher_, *memory_, limit_log_, log_, limits});
         auto stream = std::make_unique<test::FakeStream>(runtime_);
         stream_ = stream.get();
         connection_ = std::make_unique<Connection>(*services_, std::move(stream), "PLAINTEXT");
@@ -111,14 +116,25 @@ protected:
         dispatcher_.release(name, extra);
         runtime_.run();
     }
+    broker::RequestPool& pool() { return memory_->requests(broker::RequestClass::general); }
+    broker::ReceiveMemory& arriving() { return memory_->arriving(broker::RequestClass::general); }
+    broker::ResponseMemory& unsent() { return memory_->responses(broker::RequestClass::general); }
+    /// Another connection's frame takes all the memory for arriving requests.
+    void fill_memory(broker::ReceiveMemory::Receiver& other) {
+        other.hold(client_limit_);
+        runtime_.spawn(other.wait_for_grant(100'000));
+        runtime_.run();
+    }
 
     test::ManualRuntime runtime_;
     LetterDispatcher dispatcher_{runtime_};
     LinesLogger log_;
-    std::unique_ptr<Budget> frame_bytes_;
+    Metrics metrics_;
+    LinesLogger limit_lines_;
+    broker::LimitLog limit_log_{runtime_, metrics_, limit_lines_};
     Nobody nobody_;
     size_t client_limit_ = 1 << 20;
-    std::unique_ptr<broker::ClientBytes> client_bytes_;
+    std::unique_ptr<broker::ConnectionMemory> memory_;
     std::unique_ptr<ConnectionServices> services_;
     std::unique_ptr<Connection> connection_;
     test::FakeStream* stream_ = nullptr;
@@ -252,12 +268,28 @@ TEST_F(ConnectionTest, RequestsInFlightAreBoundedInNumber) {
 
 TEST_F(ConnectionTest, RequestsInFlightAreBoundedInBytesOverTheShard) {
     open({}, 6);
-    arrive(frame("paaaa") + frame("pbbbb"));
-    EXPECT_EQ(dispatcher_.started.size(), 1U);
-    release("aaaa");
+    arrive(frame("pfree") + frame("paaaa") + frame("pbbbb"));
     EXPECT_EQ(dispatcher_.started.size(), 2U);
+    release("aaaa");
+    EXPECT_EQ(dispatcher_.started.size(), 3U);
     release("bbbb");
-    EXPECT_EQ(frame_bytes_->free(), 6);
+    EXPECT_EQ(pool().used(), 0U);
+}
+
+TEST_F(ConnectionTest, OnlyASmallRequestOfAnIdleConnectionPassesAFullPool) {
+    open({}, 6);
+    ASSERT_TRUE(pool().try_take(6));
+    arrive(frame("p.small"));
+    arrive(frame("p." + std::string(5000, 'x')));
+    EXPECT_EQ(stream_->written, "<.small>");
+    EXPECT_EQ(limit_log_.count(broker::Limit::general_request_memory), 1U);
+}
+
+TEST_F(ConnectionTest, AConnectionThatWaitsHoldsNoCreditForItsNextRequests) {
+    open();
+    arrive(frame("pfree") + frame("pa") + frame("ab") + frame("pc"));
+    release("a");
+    EXPECT_EQ(pool().used(), 0U);
 }
 
 TEST_F(ConnectionTest, ALargeAnswerLeavesInPiecesAndEachIsLetGoOnceItIsSent) {
@@ -273,7 +305,7 @@ TEST_F(ConnectionTest, ALargeAnswerLeavesInPiecesAndEachIsLetGoOnceItIsSent) {
     runtime_.run();
     EXPECT_EQ(connection_->queued_answer_bytes(), 0U);
     EXPECT_EQ(stream_->written, "<a" + std::string(3'000'000, '+') + ">");
-    EXPECT_EQ(client_bytes_->held(), 0U);
+    EXPECT_EQ(unsent().held(), 0U);
 }
 
 TEST_F(ConnectionTest, WhatWaitsDoesNotPinALargeBlock) {
@@ -298,39 +330,37 @@ TEST_F(ConnectionTest, UnderPressureAClientThatDoesNotReadLosesItsPlaceWithOneLi
     runtime_.advance(40s);
     EXPECT_FALSE(ended_);
     const bool never = false;
-    runtime_.spawn(reserve(*client_bytes_, &never));
+    runtime_.spawn(reserve(unsent(), &never));
     runtime_.run();
     EXPECT_TRUE(ended_);
     ASSERT_EQ(log_.lines.size(), 1U);
     EXPECT_NE(log_.lines[0].find("client.test:50000: memory is short"), std::string::npos);
     connection_.reset();
     runtime_.advance(10s);
-    EXPECT_EQ(client_bytes_->held(), 0U);
+    EXPECT_EQ(unsent().held(), 0U);
 }
 
 TEST_F(ConnectionTest, APartOfAFrameCountsAndItsClaimDoesNot) {
     open();
     std::string large = frame("p." + std::string(500'000, 'x'));
     arrive(std::string_view(large).substr(0, 10));
-    EXPECT_LT(client_bytes_->held(), 10U);
+    EXPECT_LT(arriving().held(), 10U);
     arrive(std::string_view(large).substr(10, 300'000));
-    EXPECT_EQ(client_bytes_->held(), 300'006U);
+    EXPECT_EQ(arriving().held(), 300'006U);
     arrive(std::string_view(large).substr(300'010));
-    EXPECT_EQ(client_bytes_->held(), 0U);
+    EXPECT_EQ(arriving().held(), 0U);
     EXPECT_EQ(dispatcher_.started.size(), 1U);
 }
 
 TEST_F(ConnectionTest, AFrameIsNotReadOnWhileTheShardHasNoMemoryAndAnotherGoesFirst) {
     client_limit_ = 1000;
     open();
-    const bool never = false;
-    broker::ClientBytes::Holder first(*client_bytes_, nobody_, broker::ClientBytes::Side::frames);
-    runtime_.spawn(client_bytes_->wait_to_grow(first, 1000, &never));
-    runtime_.run();
-    const std::string large = frame("p." + std::string(5000, 'x'));
+    broker::ReceiveMemory::Receiver first(arriving(), nobody_);
+    fill_memory(first);
+    const std::string large = frame("p." + std::string(50'000, 'x'));
     arrive(std::string_view(large).substr(0, 1500));
     EXPECT_FALSE(stream_->is_reading());
-    first.wait_for_client(false);
+    first.end_frame();
     arrive(std::string_view(large).substr(1500));
     EXPECT_EQ(dispatcher_.started.size(), 1U);
     EXPECT_TRUE(stream_->is_reading());
@@ -339,10 +369,9 @@ TEST_F(ConnectionTest, AFrameIsNotReadOnWhileTheShardHasNoMemoryAndAnotherGoesFi
 TEST_F(ConnectionTest, ClosingWhileAFrameWaitsForMemoryReturns) {
     client_limit_ = 1000;
     open();
-    const bool never = false;
-    broker::ClientBytes::Holder first(*client_bytes_, nobody_, broker::ClientBytes::Side::frames);
-    runtime_.spawn(client_bytes_->wait_to_grow(first, 1000, &never));
-    arrive(std::string_view(frame("p." + std::string(5000, 'x'))).substr(0, 1500));
+    broker::ReceiveMemory::Receiver first(arriving(), nobody_);
+    fill_memory(first);
+    arrive(std::string_view(frame("p." + std::string(50'000, 'x'))).substr(0, 1500));
     connection_->close();
     runtime_.run();
     EXPECT_TRUE(ended_);
@@ -355,16 +384,16 @@ TEST_F(ConnectionTest, TheEndOfTheClientEndsItsLongPoll) {
     stream_->end();
     runtime_.run();
     EXPECT_TRUE(ended_);
-    EXPECT_EQ(frame_bytes_->free(), frame_bytes_->capacity());
+    EXPECT_EQ(pool().used(), 0U);
 }
 
 TEST_F(ConnectionTest, ClosingWhileTheShardHasNoBytesLeftReturns) {
     open({}, 4);
-    arrive(frame("paaa") + frame("pbbb"));
+    arrive(frame("pfree") + frame("paaa") + frame("pbbb"));
     connection_->close();
     runtime_.run();
     EXPECT_TRUE(ended_);
-    EXPECT_EQ(frame_bytes_->free(), 4);
+    EXPECT_EQ(pool().used(), 0U);
 }
 
 TEST_F(ConnectionTest, SilenceClosesButALongPollIsNotSilence) {

@@ -10,8 +10,10 @@
 // at any log; when it asks the same again and again, less still happens (standing_poll.h). Most fetches of
 // followers go another way (replica_fetch.h).
 #include "broker/client_quotas.h"
+#include "broker/connection_memory.h"
 #include "broker/fetch_sessions.h"
 #include "broker/partition_calls.h"
+#include "server/classify.h"
 #include "server/handlers/api_table.h"
 #include "server/handlers/by_owner.h"
 #include "server/handlers/charge.h"
@@ -30,6 +32,7 @@ using broker::FetchSession;
 using broker::FetchSessions;
 using broker::FetchTopic;
 using broker::FetchWish;
+using broker::RequestClass;
 using metadata::QuotaShare;
 using metadata::QuotaType;
 using protocol::FetchRequest;
@@ -42,6 +45,8 @@ constexpr int16_t kFirstWithHints = 16;
 /// Consumers from then on may read from followers (KIP-392).
 constexpr int16_t kFirstFromAny = 11;
 constexpr int8_t kReadCommitted = 1;
+/// A parked fetch holds request memory. Those that start while it is short wait at most this long.
+constexpr int32_t kCrowdedMaxWaitMs = 500;
 
 /// One partition of the fetch, in the order in which they are read.
 struct Item {
@@ -64,6 +69,7 @@ struct Plan {
     std::optional<QuotaShare> quota;
     /// A follower: its fetch is the report that producers wait for.
     bool is_follower = false;
+    RequestClass request_class = RequestClass::fetch;
     /// The answers are what the client was told, and it has read everything of that.
     bool is_idle = false;
     Offset image_end;
@@ -77,11 +83,17 @@ BrokerId replica_of(const Context& context, const FetchRequest& request) {
     return BrokerId{has_state ? request.replica_state.replica_id : request.replica_id};
 }
 
+RequestClass class_of(const Context& context, const FetchRequest& request) {
+    const bool is_follower =
+        replica_of(context, request) > kNoBroker && may_be_node(context.session, context.access());
+    return is_follower ? RequestClass::replication : RequestClass::fetch;
+}
+
 FetchSessions::Request session_request(const Context& context, const FetchRequest& request) {
     FetchSessions::Request asked{.session_id = request.session_id,
                                  .epoch = request.session_epoch,
-                                 .names_ids = context.version() >= kFirstWithIds,
-                                 .is_follower = replica_of(context, request) > kNoBroker};
+                                 .names_ids = context.version() >= kFirstWithIds};
+    asked.is_follower = class_of(context, request) == RequestClass::replication;
     for (const auto& topic : request.topics) {
         const auto name = std::make_shared<const FetchTopic>(topic.topic, topic.topic_id);
         for (const auto& wanted : topic.partitions) {
@@ -184,6 +196,7 @@ Plan make_plan(const Context& context,
     plan.max_bytes = std::min(not_negative(request.max_bytes), most);
     const replication::FetchAsk ask = make_ask(context, request);
     plan.is_follower = ask.replica > kNoBroker;
+    plan.request_class = class_of(context, request);
     if (!plan.is_follower) plan.quota = quota_of(context, QuotaType::consumed_bytes);
     if (plan.quota) {
         const double burst = context.client_quotas().burst(*plan.quota);
@@ -219,12 +232,12 @@ Plan make_plan(const Context& context,
     return plan;
 }
 
-ByOwner<broker::ReadItem> to_read(const Plan& plan) {
+ByOwner<broker::ReadItem> to_read(const Plan& plan, bool may_exceed = true) {
     ByOwner<broker::ReadItem> asked;
     for (size_t i = 0; i < plan.items.size(); ++i) {
         const Item& item = plan.items[i];
         if (!item.readable || item.is_unchanged) continue;
-        asked.add(item.owner, {item.key, item.ask}, {.partition = i});
+        asked.add(item.owner, {item.key, item.ask, may_exceed}, {.partition = i});
     }
     return asked;
 }
@@ -232,9 +245,9 @@ ByOwner<broker::ReadItem> to_read(const Plan& plan) {
 /// Reads everything that may have changed. Each shard keeps to the limit by itself; what they found together is held
 /// against it in their order afterwards: the first batch always goes, later partitions wait their
 /// turn.
-Task<> read_round(Context context, Plan& plan, size_t max_bytes) {
+Task<> read_round(Context context, Plan& plan, size_t max_bytes, bool may_exceed = true) {
     auto reading = ask<replication::FetchAnswer>(
-        context, to_read(plan),
+        context, to_read(plan, may_exceed),
         [max_bytes](broker::Shard& there, std::vector<broker::ReadItem> items) {
             return broker::read_group(there, std::move(items), max_bytes);
         });
@@ -243,27 +256,12 @@ Task<> read_round(Context context, Plan& plan, size_t max_bytes) {
     size_t total = 0;
     for (Item& item : plan.items) {
         const size_t most = std::min(item.ask.max_bytes, max_bytes - std::min(total, max_bytes));
-        if (total != 0 && item.answer.records.size() > most) item.answer.records = Chain();
+        if (total != 0 && item.answer.records.size() > most) {
+            item.answer.records = Chain();
+            item.answer.has_more = true;
+        }
         total += item.answer.records.size();
     }
-}
-
-/// A round within what the shard can hold for slow clients: under pressure it finds less.
-Task<> read_within_memory(Context context, Plan& plan) {
-    if (plan.is_follower) {
-        // Producers wait for it, and other brokers are not slow clients.
-        auto reading = read_round(context, plan, plan.max_bytes);
-        co_await std::move(reading);
-        co_return;
-    }
-    auto reserving = context.client_bytes().reserve(plan.wanted_bytes, &context.session.is_gone);
-    const auto reservation = co_await std::move(reserving);
-    // Many may have waited, and all of them are let go at once when their clients leave.
-    if (context.session.is_gone) co_return;
-    plan.enough_bytes = std::min(plan.min_bytes, reservation.bytes());
-    const bool all = reservation.bytes() >= plan.wanted_bytes;
-    auto reading = read_round(context, plan, all ? plan.max_bytes : reservation.bytes());
-    co_await std::move(reading);
 }
 
 size_t bytes_found(const Plan& plan) {
@@ -272,10 +270,60 @@ size_t bytes_found(const Plan& plan) {
     return bytes;
 }
 
+/// The partition has records that the limits of this fetch left out.
+bool has_more(const Item& item) {
+    const replication::FetchAnswer& answer = item.answer;
+    // A throttled follower is given nothing although there are records.
+    const bool is_consumer = item.ask.replica <= kNoBroker;
+    return answer.has_more || (is_consumer && answer.records.empty() && item.ask.max_bytes > 0 &&
+                               !item.is_unchanged && item.ask.from < answer.readable_end);
+}
+
+/// What counts towards min_bytes. Only whole batches are returned, and those rarely add up to a limit
+/// exactly, so a partition that has more counts with its limit, as it does in Kafka.
+size_t bytes_available(const Plan& plan) {
+    if (bytes_found(plan) == 0) return 0;
+    size_t bytes = 0;
+    for (const Item& item : plan.items) {
+        bytes += std::max(item.answer.records.size(), has_more(item) ? item.ask.max_bytes : 0);
+    }
+    return bytes;
+}
+
+/// A read that needs no room in the response memory. False: it is of no use, and the fetch has to wait.
+Task<bool> read_small(Context context, Plan& plan, broker::ResponseMemory& memory) {
+    const auto reservation = memory.try_reserve_small();
+    if (!reservation) co_return false;
+    context.limits().reached(broker::Limit::response_memory, memory.limit());
+    plan.enough_bytes = std::min(plan.min_bytes, reservation->bytes());
+    auto reading = read_round(context, plan, reservation->bytes(), /*may_exceed=*/false);
+    co_await std::move(reading);
+    co_return bytes_found(plan) != 0 || std::ranges::none_of(plan.items, has_more);
+}
+
+/// A round within what the shard can hold for slow clients: under pressure it finds less.
+Task<> read_within_memory(Context context, Plan& plan) {
+    broker::ResponseMemory& memory = context.memory().responses(plan.request_class);
+    if (!plan.is_follower && !memory.can_reserve(plan.wanted_bytes)) {
+        const bool is_done = co_await read_small(context, plan, memory);
+        if (is_done) co_return;
+    }
+    Session& session = context.session;
+    auto reserving = memory.reserve(plan.wanted_bytes, kNever, &session.is_gone, &session.gone);
+    const auto reservation = co_await std::move(reserving);
+    if (!reservation || session.is_gone) co_return;
+    plan.enough_bytes = std::min(plan.min_bytes, reservation->bytes());
+    const bool all = reservation->bytes() >= plan.wanted_bytes;
+    auto reading = read_round(context, plan, all ? plan.max_bytes : reservation->bytes());
+    co_await std::move(reading);
+}
+
 bool must_answer_now(const Context& context, const Plan& plan) {
     if (context.session.is_gone || plan.items.empty()) return true;
     if (context.runtime().now() >= plan.deadline) return true;
-    if (bytes_found(plan) >= plan.enough_bytes) return true;
+    if (bytes_available(plan) >= plan.enough_bytes) return true;
+    // Waiting would add nothing.
+    if (bytes_found(plan) != 0 && std::ranges::all_of(plan.items, has_more)) return true;
     return std::ranges::any_of(plan.items,
                                [](const Item& item) { return item.answer.has_other_word(); });
 }
@@ -296,7 +344,7 @@ Task<> wait_for_news(Context context, ShardWatches& watches) {
 
 /// False: the plan's answers still hold.
 Task<bool> park(Context context, Plan& plan) {
-    const size_t found = bytes_found(plan);
+    const size_t found = bytes_available(plan);
     Watched watched;
     for (Item& item : plan.items) {
         item.answer.records = Chain();  // Read again when it wakes.
@@ -471,6 +519,14 @@ struct Fetched {
     std::optional<EmptyPoll> empty;
 };
 
+/// A follower fetch session reserves memory on the shard that owns it; unread responses count here.
+Task<> wait_for_unread_responses(Context context, RequestClass request_class) {
+    broker::ResponseMemory& memory = context.memory().responses(request_class);
+    if (!memory.is_full()) co_return;
+    auto reserving = memory.reserve(1, kNever, &context.session.is_gone, &context.session.gone);
+    (void)co_await std::move(reserving);
+}
+
 /// `arrived`: its wait counts from then.
 Task<Fetched> fetch(Context context, FetchRequest request, Instant arrived) {
     Fetched fetched;
@@ -479,6 +535,7 @@ Task<Fetched> fetch(Context context, FetchRequest request, Instant arrived) {
         context.may_cluster(security::Operation::cluster_action, Audited::if_allowed)) {
         context.exempt_from_request_quota();
         if (const auto owner = feed_owner(context, request)) {
+            co_await wait_for_unread_responses(context, class_of(context, request));
             fetched.response = co_await fetch_from_feed(context, std::move(request), *owner);
             co_return fetched;
         }
@@ -496,6 +553,9 @@ Task<Fetched> fetch(Context context, FetchRequest request, Instant arrived) {
     if (!charged.delivers) co_return Fetched{throttled(*turn, charged.pause), {}};
     fetched.response = make_response(context, *turn, plan);
     fetched.response.throttle_time_ms = to_milliseconds(charged.pause);
+    if (turn->opens && fetched.response.session_id == 0 && !plan.items.empty()) {
+        context.limits().reached(broker::Limit::fetch_sessions, context.fetch_sessions().size());
+    }
     if (!reads) fetched.empty = as_empty_poll(request, *turn, plan, fetched.response);
     co_return fetched;
 }
@@ -507,6 +567,9 @@ Task<Answer> serve_anew(Context context, Buffer body, Instant arrived, bool repe
     poll.reset();
     auto request = decode_body<FetchRequest>(body, context.version());
     if (!request) co_return Answer::closing(request.error().detail);
+    if (context.memory().requests(class_of(context, *request)).is_crowded()) {
+        request->max_wait_ms = std::min(request->max_wait_ms, kCrowdedMaxWaitMs);
+    }
     const bool suits = StandingPoll::suits(body, std::chrono::milliseconds(request->max_wait_ms));
     // As a slice it would hold a receive buffer while it waits.
     const std::string kept(suits ? body.text() : std::string_view());

@@ -4,6 +4,7 @@
 // order.
 #include <fmt/format.h>
 
+#include "broker/follower_pacing.h"
 #include "broker/partition_calls.h"
 #include "broker/topic_config.h"
 #include "server/handlers/api_table.h"
@@ -174,6 +175,25 @@ Appends place_answers(const Context& context, ProduceRequest& request, ProduceRe
     return appends;
 }
 
+/// For producers that do not wait for replication themselves (broker/follower_pacing.h).
+Task<std::vector<broker::AppendOutcome>> append_paced(broker::Shard& there,
+                                                      std::vector<broker::AppendItem> items,
+                                                      broker::AppendTerms terms) {
+    // Half of the request's time: the response has to arrive before the client gives up.
+    const Instant deadline = there.runtime().now() + terms.timeout / 2;
+    std::vector<broker::PartitionKey> keys;
+    keys.reserve(items.size());
+    for (const broker::AppendItem& item : items) keys.push_back(item.key);
+    auto appending = broker::append_group(there, std::move(items), std::move(terms));
+    std::vector<broker::AppendOutcome> outcomes = co_await std::move(appending);
+    broker::FollowerPacing& pacing = there.follower_pacing();
+    for (size_t i = 0; i < keys.size(); ++i) {
+        if (!outcomes[i] || !pacing.is_behind(keys[i])) continue;
+        co_await pacing.wait(keys[i], outcomes[i]->end, outcomes[i]->epoch, deadline);
+    }
+    co_return outcomes;
+}
+
 }  // namespace
 
 Task<ProduceResponse> handle_produce(Context context, ProduceRequest request) {
@@ -186,6 +206,7 @@ Task<ProduceResponse> handle_produce(Context context, ProduceRequest request) {
     auto appending = ask<broker::AppendOutcome>(
         context, std::move(appends),
         [terms](broker::Shard& there, std::vector<broker::AppendItem> items) {
+            if (terms.acks != -1) return append_paced(there, std::move(items), terms);
             return broker::append_group(there, std::move(items), terms);
         });
     const auto outcomes = co_await std::move(appending);
