@@ -247,9 +247,9 @@ constexpr Setting kRows[] = {
      "An OAUTHBEARER listener without sasl.oauthbearer.jwks.endpoint.url takes unsigned tokens: "
      "anybody can be any user. For development. Also with listener.name.NAME. in front."},
     {"ottla.open.files", int32, "0", "0..", kStatic,
-     "Files and connections that the process may have open; 0 is its hard limit (ulimit -Hn). Half "
-     "of what is not set aside for journals is for segment files: the least recently used are "
-     "closed."},
+     "Files and connections that the process may have open; 0 is its hard limit (ulimit -Hn). "
+     "Segment files get 256 and half of what exceeds 4096, and the least recently used are closed; "
+     "a limit of 4096 serves more than 3000 connections."},
     {"ottla.saslauthd.socket", string, kUnset, "", kStatic,
      "The socket of a saslauthd (/run/saslauthd/mux) that checks PLAIN users who are not in the "
      "login module, against LDAP for instance. Also with listener.name.NAME. in front."},

@@ -16,6 +16,9 @@ struct Descriptors {
     size_t segments = 512;
     /// Of the whole process.
     int64_t connections = INT32_MAX;
+    int64_t controller_connections = 1000;
+    /// Of each shard: connections that are held without a slot (server/server.h).
+    size_t provisional = 100;
 };
 
 /// Without a number (tests, simulation) the defaults.

@@ -132,6 +132,7 @@ Task<> Connection::read_loop() {
 
 Task<Status> Connection::start_all(std::vector<Buffer> frames) {
     size_t left = bytes_of(frames);
+    if (!frames.empty()) heard_at_ = services_.runtime.now();
     for (size_t i = 0; i < frames.size(); ++i) {
         left -= frames[i].size();
         CO_TRY_STATUS(co_await start(std::move(frames[i]), std::span(frames).subspan(i + 1)));
@@ -249,6 +250,16 @@ Result<Request> Connection::admit(Buffer frame) {
     return services_.dispatcher.admit(session_, std::move(frame));
 }
 
+Task<Status> Connection::pass_entry_gate() {
+    credit_.give_back();
+    arriving_.wait_for_client(arriving_.has_grant());
+    auto entering = std::exchange(entry_gate_, nullptr)->enter(entry_id_, session_, is_node_);
+    const Status entered = co_await std::move(entering);
+    arriving_.wait_for_client(false);
+    if (!entered) close();
+    co_return entered;
+}
+
 Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) {
     const size_t bytes = frame.size();
     // What this frame is, and whether it is allowed, may depend on a SASL step that is still running.
@@ -260,6 +271,11 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
     }
     const int16_t key = request->header.request_api_key;
     if (key != static_cast<int16_t>(protocol::ApiKey::api_versions)) has_asked_ = true;
+    if (is_between_nodes(request->request_class)) is_node_ = true;
+    if (entry_gate_ != nullptr && !session_.is_stranger() &&
+        key != static_cast<int16_t>(protocol::ApiKey::api_versions)) {
+        CO_TRY_STATUS(co_await pass_entry_gate());
+    }
     CO_TRY_STATUS(co_await wait_for_turn(request->flow));
     Charge charge;
     if (!answers_.empty() || bytes > kFreeRequestBytes) {

@@ -50,6 +50,16 @@ struct ConnectionServices {
     audit::Queue* audit = nullptr;  ///< null without an audit log
 };
 
+/// Decides whether a connection is served, once its first request shows who sends it.
+class EntryGate {
+public:
+    /// `is_node`: the request is another node's. An error closes the connection.
+    virtual Task<Status> enter(uint64_t id, Session& session, bool is_node) = 0;
+
+protected:
+    ~EntryGate() = default;
+};
+
 class Connection final : private broker::ClientBytes::Owner {
 public:
     /// `protection`: of the listener; null: none.
@@ -67,6 +77,15 @@ public:
     void close();
     /// Before `run`: other nodes do not use this listener.
     void mark_client_listener() { session_.is_on_node_listener = false; }
+    /// Before `run`: its first request after the handshake waits for `gate`, which knows it by `id`.
+    void set_entry_gate(EntryGate& gate, uint64_t id) {
+        entry_gate_ = &gate;
+        entry_id_ = id;
+    }
+    /// It has sent a request that only nodes of the cluster send.
+    [[nodiscard]] bool is_node() const { return is_node_; }
+    /// When its last complete request arrived, or it was accepted.
+    [[nodiscard]] Instant heard_at() const { return heard_at_; }
     [[nodiscard]] const Session& session() const { return session_; }
     /// Has neither proved who it is, where that is asked, nor sent a valid request besides ApiVersions.
     [[nodiscard]] bool is_unknown() const { return !has_asked_ || session_.is_stranger(); }
@@ -93,6 +112,7 @@ private:
     Task<> read_loop();
     Task<Status> start_all(std::vector<Buffer> frames);
     Task<> wait_to_grow();
+    Task<Status> pass_entry_gate();
     Task<Result<std::vector<Buffer>>> read_frames();
     [[nodiscard]] Instant silence_limit();
     [[nodiscard]] Instant idle_deadline() const;
@@ -127,8 +147,12 @@ private:
     const broker::ListenerProtectionPtr protection_;
     bool is_met_ = false;  // its first bytes came: with TLS it has shown its certificate
     bool has_asked_ = false;  // for more than ApiVersions
+    bool is_node_ = false;
+    EntryGate* entry_gate_ = nullptr;
+    uint64_t entry_id_ = 0;
     size_t stranger_frames_ = 0;
     Session session_;
+    Instant heard_at_ = session_.since;
     protocol::FrameReader frames_;
     Status broken_;  // the stream cannot be cut into frames any more
     std::deque<Slot> answers_;

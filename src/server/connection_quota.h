@@ -9,7 +9,8 @@
 //   connection_creation_rate       a quota of an address (KIP-612): more are kept waiting and then turned away, so that
 //                                  a client that connects in a loop is slowed down
 // As Kafka does. Other nodes come in beyond max.connections and at any pace, on listeners of their own: clients that
-// keep them out would stop replication. `admit` holds a place until `release`; a lower limit ends no connection that is there.
+// keep them out would stop replication. For the same reason their connections are counted apart from those of clients
+// at the same address. Every limit that is reached is reported. `admit` holds a place until `release`; a lower limit ends no connection that is there.
 #pragma once
 
 #include <map>
@@ -17,6 +18,7 @@
 
 #include "base/rates.h"
 #include "base/recent.h"
+#include "broker/limit_log.h"
 #include "ottla/settings.h"
 #include "ottla/sync.h"
 
@@ -25,10 +27,20 @@ namespace ottla::server {
 class ConnectionQuota {
 public:
     /// Whom a listener is for.
-    enum class Guests : uint8_t { clients, peers };
+    enum class Guests : uint8_t {
+        clients,
+        peers,
+        /// On the inter-broker listener, which clients may use too. Exempt from max.connections and the
+        /// creation rate, but kept out of the descriptors that are reserved for peers.
+        unverified_peers,
+    };
 
     /// `possible`: more connections than that have no descriptors.
-    ConnectionQuota(Runtime& runtime, const Settings& settings, int64_t possible = INT32_MAX);
+    ConnectionQuota(Runtime& runtime,
+                    const Settings& settings,
+                    broker::LimitLog& limits,
+                    int64_t possible = INT32_MAX,
+                    broker::Limit out_of_descriptors = broker::Limit::open_files);
     ConnectionQuota(const ConnectionQuota&) = delete;
     ConnectionQuota& operator=(const ConnectionQuota&) = delete;
 
@@ -37,9 +49,11 @@ public:
     /// A place for a client at `address`. policy_violation names the limit that refuses it;
     /// cancelled after `close`.
     Task<Status> admit(std::string address, Guests guests = Guests::clients);
+    /// The same without waiting: would_block instead. A retry reports no limit.
+    Status try_admit(const std::string& address, Guests guests, bool is_retry);
     /// The next of them would have to wait.
     [[nodiscard]] bool is_full(Guests guests) const;
-    Task<Status> release(std::string address);
+    Task<Status> release(std::string address, Guests guests = Guests::clients);
     /// Zero: a new connection of `address` may ask for a place. Else it is one too many for `rate` a second, does not
     /// count, and should wait for so long before it is closed.
     Duration excess(const std::string& address, double rate);
@@ -52,8 +66,18 @@ public:
 
 private:
     Task<> wait_for_turn();
+    [[nodiscard]] Instant next_turn() const;
+    [[nodiscard]] int64_t capacity_for(Guests guests) const;
+    void report_full(Guests guests);
+    void report_rate();
+    Status take_place(const std::string& address, Guests guests);
+    std::map<std::string, int64_t>& counts_of(Guests guests) {
+        return guests == Guests::peers ? peers_per_address_ : per_address_;
+    }
 
     Runtime& runtime_;
+    broker::LimitLog& limits_;
+    const broker::Limit out_of_descriptors_;
     const int64_t possible_;
     int64_t most_ = 0;
     int64_t most_per_address_ = 0;
@@ -64,6 +88,7 @@ private:
     Instant turn_{};
     int64_t count_ = 0;
     std::map<std::string, int64_t> per_address_;
+    std::map<std::string, int64_t> peers_per_address_;
     RateWindows windows_;
     Recent<std::string, RateMeter> creations_;  // of addresses that have a quota
     bool closed_ = false;

@@ -17,15 +17,11 @@ using namespace std::chrono_literals;
 
 /// After an accept that failed for want of descriptors or memory.
 constexpr Duration kAcceptPause = 100ms;
-/// Beyond it they are closed at once: they hold descriptors.
-constexpr size_t kMostTurnedAway = 100;
 /// Connections of one listener and shard that are still in TLS or SASL.
 constexpr int64_t kMostUnauthenticated = 1024;
 /// None of them is closed for a newer one sooner: when thousands of clients reconnect at once, the rest waits.
 constexpr Duration kLoginGrace = 2s;
 constexpr Duration kLoginPoll = 10ms;
-/// Of other nodes and of administrators.
-constexpr int64_t kControllerConnections = 1000;
 constexpr size_t kMebibyte = 1024UZ * 1024;
 /// Nobody produces on a controller listener.
 constexpr broker::ConnectionMemory::Sizes kControllerMemory{.produce_requests = kMebibyte,
@@ -40,11 +36,17 @@ constexpr broker::ConnectionMemory::Sizes kControllerMemory{.produce_requests = 
 Task<Result<Duration>> place_for(broker::Shard& first,
                                  ConnectionQuota& quota,
                                  std::string address,
-                                 ConnectionQuota::Guests guests) {
-    const auto rate = metadata::connection_rate(first.image(), address);
+                                 ConnectionQuota::Guests guests,
+                                 bool waits,
+                                 bool is_retry) {
+    const auto rate = is_retry ? std::nullopt : metadata::connection_rate(first.image(), address);
     const Duration excess = rate ? quota.excess(address, *rate) : Duration();
     if (excess > Duration()) co_return excess;
-    CO_TRY_STATUS(co_await quota.admit(std::move(address), guests));
+    if (waits) {
+        CO_TRY_STATUS(co_await quota.admit(std::move(address), guests));
+    } else {
+        CO_TRY_STATUS(quota.try_admit(address, guests, is_retry));
+    }
     co_return Duration();
 }
 
@@ -75,6 +77,7 @@ ShardServer::ShardServer(broker::Shard& shard,
                 limits_of(shard.facts()), shard.audit()},
       quota_(quota),
       is_for_controllers_(office != nullptr),
+      descriptors_(broker::share_descriptors(shard.facts().settings, shard.facts().shard_count)),
       stops_(shard.runtime()),
       inside_(shard.runtime()) {}
 
@@ -130,7 +133,7 @@ Task<> ShardServer::close_all_when_withdrawn() {
         auto withdraws = shard_.withdraws().wait();
         auto stops = stops_.wait();
         (void)co_await when_any(withdraws, stops);
-        for (auto& [id, connection] : connections_) connection->close();
+        for (auto& [id, accepted] : connections_) accepted.connection->close();
     }
 }
 
@@ -138,7 +141,7 @@ Task<Status> ShardServer::stop() {
     stopping_ = true;
     stops_.notify_all();
     for (Bound& bound : listeners_) bound.listener->close();
-    for (auto& [id, connection] : connections_) connection->close();
+    for (auto& [id, accepted] : connections_) accepted.connection->close();
     co_await inside_.close();
     for (auto& [listener, keys] : token_keys_) co_await keys->stop();
     listeners_.clear();
@@ -147,7 +150,6 @@ Task<Status> ShardServer::stop() {
 
 Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
     const Gate::Pass pass = inside_.enter();
-    const ConnectionQuota::Guests guests = guests_of(name);
     const broker::ListenerProtectionPtr protection = protection_of(name);
     const bool limits_logins =
         !is_for_controllers_ && protection && (protection->has_tls() || protection->has_sasl());
@@ -160,15 +162,11 @@ Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
             continue;
         }
         if (stream) {
-            if (limits_logins) co_await limit_unauthenticated(unauthenticated);
-            auto asking = ask_for_place((*stream)->peer().host, guests);
-            const Result<Duration> patience = co_await std::move(asking);
-            if (patience && *patience > Duration()) {
-                shard_.runtime().spawn(turn_away(*std::move(stream), *patience));
-            } else if (patience) {
-                const uint64_t id = welcome(*std::move(stream), name);
-                if (limits_logins) unauthenticated.push_back(id);
+            if (limits_logins) {
+                co_await limit_unauthenticated(unauthenticated, most_unauthenticated(name));
             }
+            const std::optional<uint64_t> id = co_await take_in(*std::move(stream), name);
+            if (id && limits_logins) unauthenticated.push_back(*id);
         } else if (stream.error().code == ErrorCode::cancelled) {
             co_return;
         } else {
@@ -177,6 +175,44 @@ Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
             (void)co_await shard_.runtime().sleep_for(kAcceptPause);
         }
     }
+}
+
+Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> stream,
+                                                   std::string listener) {
+    const std::string address = stream->peer().host;
+    const bool is_shared = expects_brokers(listener);
+    Guests guests = guests_of(listener);
+    if (is_shared && guests == Guests::peers) guests = Guests::unverified_peers;
+    auto asking = ask_for_place(address, guests, is_shared ? Attempt::first : Attempt::wait);
+    const Result<Duration> delay = co_await std::move(asking);
+    if (delay && *delay == Duration()) {
+        const uint64_t id = welcome(std::move(stream), listener);
+        connections_.at(id).slot = guests;
+        shard_.runtime().spawn(run_connection(id));
+        co_return id;
+    }
+    const Error why =
+        delay ? Error{ErrorCode::policy_violation, "it exceeds its connection_creation_rate"}
+              : delay.error();
+    const bool is_refused = why.code != ErrorCode::would_block;
+    if (is_refused && !(is_shared && may_be_broker_address(address))) {
+        if (delay) shard_.runtime().spawn(turn_away(std::move(stream), *delay));
+        if (!delay) log_refusal(address, why);
+        co_return std::nullopt;
+    }
+    co_await make_provisional_room();
+    if (stopping_) co_return std::nullopt;
+    const uint64_t id = welcome(std::move(stream), listener);
+    provisional_[id] = {.refusal = is_refused ? std::optional(why) : std::nullopt, .guests = guests};
+    connections_.at(id).connection->set_entry_gate(*this, id);
+    shard_.runtime().spawn(run_connection(id));
+    co_return id;
+}
+
+void ShardServer::log_refusal(const std::string& address, const Error& why) {
+    if (stopping_) return;
+    shard_.log().write(LogLevel::warning,
+                       fmt::format("connection of {} refused: {}", address, why.detail));
 }
 
 /// Brokers have a listener of their own only if clients have another one.
@@ -193,34 +229,43 @@ bool ShardServer::is_node_listener(std::string_view listener) const {
            guests_of(listener) == ConnectionQuota::Guests::peers;
 }
 
-/// Whoever came first of those that nobody knows yet has had the most time to say who it is.
+/// Whoever came first of those that nobody knows yet has had the most time to say who it is. Without any,
+/// an administrator's connection goes: the new one may be a node's.
 void ShardServer::make_room() {
-    const auto unknown = std::ranges::find_if(connections_, [](const auto& entry) {
-        return entry.second->is_unknown() && !entry.second->session().is_gone;
-    });
-    if (unknown != connections_.end()) unknown->second->close();
+    Connection* oldest_client = nullptr;
+    for (const auto& [id, accepted] : connections_) {
+        Connection& connection = *accepted.connection;
+        if (connection.session().is_gone || connection.is_node()) continue;
+        if (connection.is_unknown()) return connection.close();
+        if (oldest_client == nullptr) oldest_client = &connection;
+    }
+    if (oldest_client != nullptr) oldest_client->close();
 }
 
 /// Together they take at most half of the node's connections.
-size_t ShardServer::most_unauthenticated() const {
+size_t ShardServer::most_unauthenticated(std::string_view listener) const {
     const broker::NodeFacts& facts = shard_.facts();
     const int64_t places =
-        std::min(shard_.settings().number("max.connections"),
-                 broker::share_descriptors(facts.settings, facts.shard_count).connections);
+        std::min(shard_.settings().number("max.connections"), descriptors_.connections);
     const int64_t share = places / 2 / facts.shard_count / std::ssize(listeners_);
-    return static_cast<size_t>(std::clamp<int64_t>(share, 1, kMostUnauthenticated));
+    // With very few, silent connections would keep a broker in the backlog for minutes.
+    const size_t least = expects_brokers(listener) ? descriptors_.provisional : 1;
+    return std::max(least, static_cast<size_t>(std::min(share, kMostUnauthenticated)));
 }
 
 /// Returns when there is room for one more. `ids`: oldest first, also some that have logged in or gone since.
-Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids) {
-    const size_t most = most_unauthenticated();
+Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids, size_t most) {
+    bool is_reported = false;
     while (ids.size() >= most && !stopping_) {
         std::erase_if(ids, [this](uint64_t id) {
             const auto found = connections_.find(id);
-            return found == connections_.end() || !found->second->is_unauthenticated();
+            return found == connections_.end() || !found->second.connection->is_unauthenticated();
         });
         if (ids.size() < most) co_return;
-        Connection& oldest = *connections_.at(ids.front());
+        if (!std::exchange(is_reported, true)) {
+            shard_.limits().reached(broker::Limit::unauthenticated_connections, most);
+        }
+        Connection& oldest = *connections_.at(ids.front()).connection;
         if (shard_.runtime().now() < oldest.session().since + kLoginGrace) {
             (void)co_await shard_.runtime().sleep_for(kLoginPoll);
             continue;
@@ -235,22 +280,20 @@ Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids) {
 }
 
 Task<Result<Duration>> ShardServer::ask_for_place(std::string address,
-                                                  ConnectionQuota::Guests guests) {
+                                                  Guests guests,
+                                                  Attempt attempt) {
     if (stopping_) co_return fail(ErrorCode::cancelled, "the server is stopping");
     // Controllers are served on the shard of the quota.
     if (is_for_controllers_ && quota_.is_full(guests)) make_room();
-    auto work = [this, address, guests](broker::Shard& first) {
-        return place_for(first, quota_, address, guests);
+    auto work = [this, address, guests, attempt](broker::Shard& first) {
+        return place_for(first, quota_, address, guests, attempt == Attempt::wait,
+                         attempt == Attempt::retry);
     };
     auto asking = shard_.on(ShardIndex{0}, std::move(work));
     const Result<Duration> answer = co_await std::move(asking);
-    if (!answer && !stopping_) {
-        shard_.log().write(LogLevel::warning, fmt::format("connection of {} refused: {}", address,
-                                                          answer.error().detail));
-    }
     if (!stopping_) co_return answer;
     if (answer && *answer == Duration()) {
-        auto leaving = leaves(std::move(address));
+        auto leaving = leaves(std::move(address), guests);
         co_await std::move(leaving);
     }
     co_return fail(ErrorCode::cancelled, "the server is stopping");
@@ -259,7 +302,9 @@ Task<Result<Duration>> ShardServer::ask_for_place(std::string address,
 /// A client that connects in a loop spends its time here instead of ours.
 Task<> ShardServer::turn_away(std::unique_ptr<Stream> stream, Duration patience) {
     const Gate::Pass pass = inside_.enter();
-    if (!pass || stopping_ || turned_away_ == kMostTurnedAway) co_return;
+    if (!pass || stopping_ || turned_away_ + provisional_.size() >= descriptors_.provisional) {
+        co_return;  // Closed at once: it holds a descriptor.
+    }
     ++turned_away_;
     auto over = shard_.runtime().sleep_for(patience);
     auto stops = stops_.wait();
@@ -268,8 +313,8 @@ Task<> ShardServer::turn_away(std::unique_ptr<Stream> stream, Duration patience)
     stream->close();
 }
 
-Task<> ShardServer::leaves(std::string address) {
-    auto work = [this, address](broker::Shard&) { return quota_.release(address); };
+Task<> ShardServer::leaves(std::string address, Guests guests) {
+    auto work = [this, address, guests](broker::Shard&) { return quota_.release(address, guests); };
     auto leaving = shard_.on(ShardIndex{0}, std::move(work));
     (void)co_await std::move(leaving);
 }
@@ -283,24 +328,26 @@ uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string&
         authentication = std::make_unique<Authentication>(
             shard_, protection, keys == token_keys_.end() ? nullptr : keys->second.get());
     }
-    connections_.emplace(
-        id, std::make_unique<Connection>(services_, std::move(stream), name, std::move(protection),
-                                         std::move(authentication)));
-    if (!is_node_listener(name)) connections_.at(id)->mark_client_listener();
-    if (shard_.is_withdrawn() && !is_for_controllers_) connections_.at(id)->close();
+    auto connection = std::make_unique<Connection>(
+        services_, std::move(stream), name, std::move(protection), std::move(authentication));
+    if (!is_node_listener(name)) connection->mark_client_listener();
+    if (shard_.is_withdrawn() && !is_for_controllers_) connection->close();
+    connections_[id].connection = std::move(connection);
     dispatch_.traffic().connected();
-    shard_.runtime().spawn(run_connection(id));
     return id;
 }
 
 Task<> ShardServer::run_connection(uint64_t id) {
     const Gate::Pass pass = inside_.enter();
-    Connection& connection = *connections_.at(id);
+    Connection& connection = *connections_.at(id).connection;
     co_await connection.run();
     std::string address = connection.session().peer.host;
+    const std::optional<Guests> slot = connections_.at(id).slot;
     connections_.erase(id);
+    provisional_.erase(id);
     dispatch_.traffic().disconnected();
-    auto leaving = leaves(std::move(address));
+    if (!slot) co_return;
+    auto leaving = leaves(std::move(address), *slot);
     co_await std::move(leaving);
 }
 
@@ -308,9 +355,15 @@ Server::Server(std::span<broker::Shard* const> shards)
     : first_(*shards.front()),
       quota_(first_.runtime(),
              first_.facts().settings,
+             first_.limits(),
              broker::share_descriptors(first_.facts().settings, first_.facts().shard_count)
                  .connections),
-      controller_quota_(first_.runtime(), first_.facts().settings, kControllerConnections),
+      controller_quota_(first_.runtime(),
+                        first_.facts().settings,
+                        first_.limits(),
+                        broker::share_descriptors(first_.facts().settings, first_.facts().shard_count)
+                            .controller_connections,
+                        broker::Limit::controller_connections),
       controller_memory_(first_.runtime(), kControllerMemory, first_.limits()) {
     for (broker::Shard* shard : shards) {
         shards_.push_back(std::make_unique<ShardServer>(*shard, quota_));

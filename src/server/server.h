@@ -8,6 +8,10 @@
 //   serve()              accepts clients from now on
 //   stop()               listeners closed, connections closed, returns when none is left on any shard
 //
+// In a cluster, a connection to the inter-broker listener that finds no slot is provisional: it may finish its
+// handshake, and its first request shows whether it is a broker, which takes a reserved slot, or a client, which
+// waits for one. So clients that hold every slot keep no follower out (provisional_connections.cc).
+//
 // Called on shard 0. Owns the connections, so that they outlive the roots that run them.
 #pragma once
 
@@ -17,6 +21,7 @@
 #include <span>
 #include <vector>
 
+#include "broker/descriptors.h"
 #include "broker/shard.h"
 #include "server/connection.h"
 #include "server/connection_quota.h"
@@ -31,7 +36,7 @@ struct BoundListener {
 };
 
 /// One shard's listeners and connections.
-class ShardServer {
+class ShardServer final : private EntryGate {
 public:
     ShardServer(broker::Shard& shard, ConnectionQuota& quota);
     /// With an office: of controllers. What clients wait for may need them, so they share no budget with clients.
@@ -49,19 +54,43 @@ public:
     [[nodiscard]] size_t connection_count() const { return connections_.size(); }
 
 private:
+    using Guests = ConnectionQuota::Guests;
+    struct Accepted {
+        std::unique_ptr<Connection> connection;
+        /// As what it is counted; nothing while it is provisional.
+        std::optional<Guests> slot;
+    };
+    enum class Attempt : uint8_t { wait, first, retry };
+    /// A connection without a slot.
+    struct Provisional {
+        /// A limit of its address refuses it, unless it is a broker.
+        std::optional<Error> refusal;
+        /// As what it is counted if it is a client.
+        Guests guests = Guests::clients;
+        bool is_client = false;
+    };
+
     Task<> accept_loop(Listener& listener, std::string name);
     Task<> run_connection(uint64_t id);
     Task<> close_all_when_withdrawn();
     /// Zero: it has a place. Else it is turned away after that time.
-    Task<Result<Duration>> ask_for_place(std::string address, ConnectionQuota::Guests guests);
+    Task<Result<Duration>> ask_for_place(std::string address, Guests guests, Attempt attempt);
+    /// The connection's id; nothing if it was turned away.
+    Task<std::optional<uint64_t>> take_in(std::unique_ptr<Stream> stream, std::string listener);
+    void log_refusal(const std::string& address, const Error& why);
+    [[nodiscard]] bool expects_brokers(std::string_view listener) const;
+    [[nodiscard]] bool may_be_broker_address(const std::string& address) const;
+    Task<> make_provisional_room();
+    /// Until the provisional connection has a slot.
+    Task<Status> enter(uint64_t id, Session& session, bool is_node) override;
     [[nodiscard]] ConnectionQuota::Guests guests_of(std::string_view listener) const;
     [[nodiscard]] bool is_node_listener(std::string_view listener) const;
     void make_room();
-    [[nodiscard]] size_t most_unauthenticated() const;
-    Task<> limit_unauthenticated(std::deque<uint64_t>& ids);
+    [[nodiscard]] size_t most_unauthenticated(std::string_view listener) const;
+    Task<> limit_unauthenticated(std::deque<uint64_t>& ids, size_t most);
     Task<> turn_away(std::unique_ptr<Stream> stream, Duration patience);
-    Task<> leaves(std::string address);
-    /// Returns the connection's id.
+    Task<> leaves(std::string address, Guests guests);
+    /// Returns the connection's id; it is not running yet.
     uint64_t welcome(std::unique_ptr<Stream> stream, const std::string& name);
     /// Null: none.
     [[nodiscard]] broker::ListenerProtectionPtr protection_of(std::string_view listener) const;
@@ -78,7 +107,9 @@ private:
     };
     std::vector<Bound> listeners_;
     std::map<std::string, std::unique_ptr<TokenKeys>> token_keys_;  // by listener, where tokens are taken
-    std::map<uint64_t, std::unique_ptr<Connection>> connections_;
+    const broker::Descriptors descriptors_;
+    std::map<uint64_t, Accepted> connections_;
+    std::map<uint64_t, Provisional> provisional_;
     uint64_t next_id_ = 0;
     size_t turned_away_ = 0;  // those that still wait for it
     bool stopping_ = false;

@@ -255,6 +255,64 @@ TEST_F(Overload, ProducersWithAcksOneDoNotWaitForAFollowerThatStopped) {
     }
 }
 
+/// A follower comes back while clients hold every connection that `setting` allows, and more wait.
+class ConnectionOverload : public Overload,
+                           public testing::WithParamInterface<std::pair<const char*, const char*>> {
+protected:
+    static Task<> connect_and_stay(RawClient& client, Chain request) {
+        const Status connected = co_await client.connect();
+        if (connected) (void)co_await client.send(std::move(request));
+    }
+    std::deque<RawClient> clients_;
+};
+
+TEST_P(ConnectionOverload, AFollowerGetsInAllTheSame) {
+    set(GetParam().first, GetParam().second);
+    start_cluster();
+    run_for(2s);
+    auto producer = client(1);
+    ASSERT_EQ(produce(*producer, "a"), 0);
+    process(3).kill();
+    ASSERT_EQ(produce(*producer, "b"), 0);
+    // From the follower's own machine: silent ones, idle ones, and some that want to be served.
+    sim::Process& neighbour = process(3).machine().add_process("clients", 1);
+    neighbour.start();
+    const std::array<Chain, 3> requests = {
+        Chain(), protocol::request_frame(1, "", 0, protocol::ApiVersionsRequest()),
+        protocol::request_frame(1, "", 9, protocol::MetadataRequest())};
+    for (size_t i = 0; i < 300; ++i) {
+        RawClient& one = clients_.emplace_back(neighbour.ports(0), Endpoint{"broker-1", 9092});
+        neighbour.runtime(0).spawn(connect_and_stay(one, requests.at(i % requests.size())));
+        run_for(2ms);
+    }
+    start(3);
+    run_for(4s);
+    EXPECT_EQ(isr().size(), 3U);
+    EXPECT_TRUE(has_line(broker(1).log, GetParam().first));
+    neighbour.kill();
+}
+
+INSTANTIATE_TEST_SUITE_P(Limits,
+                         ConnectionOverload,
+                         testing::Values(std::pair("max.connections", "10"),
+                                         std::pair("max.connections.per.ip", "10"),
+                                         std::pair("max.connection.creation.rate", "5"),
+                                         std::pair("ottla.open.files", "400")));
+
+TEST_F(Overload, AClientBeyondMaxConnectionsIsServedOnceAnotherLeaves) {
+    set("max.connections", "3");
+    start_cluster();
+    const Flood& inside = flood(produce_frame(10));
+    run_for(100ms);
+    const Flood& beyond = flood(produce_frame(10));
+    run_for(5s);
+    EXPECT_EQ(inside.acknowledged(), 1U);
+    EXPECT_EQ(beyond.responses.size(), 0U);
+    inside.client->close();
+    run_for(100ms);
+    EXPECT_EQ(beyond.acknowledged(), 1U);
+}
+
 TEST_F(Overload, AFollowersFetchIsToldFromAConsumersInEveryVersion) {
     const auto class_of = [](int16_t version, const protocol::FetchRequest& request) {
         const Buffer body = protocol::encode(version, request).flatten();

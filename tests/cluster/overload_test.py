@@ -12,10 +12,12 @@ import urllib.request
 from librdkafka import kafka
 from nodes import COUNT, Cluster, Node, wait_for
 from overload_clients import MIB, Bystander, LibrdkafkaProducers, RawProducers, SlowConsumers
+from wire import batch
 
 TOPIC = "overload"
 ADMIN_PORT = 9644
 MEMORY = int(os.environ.get("OTTLA_OVERLOAD_MEMORY", 256 * MIB))
+OPEN_FILES = 800
 LOADS = (1, 4, 20)
 ROUNDS = 3
 SETTLE_SECONDS, MEASURE_SECONDS = 1, 1.5
@@ -29,6 +31,11 @@ class ObservedNode(Node):
         with urllib.request.urlopen(f"http://{self.host}:{ADMIN_PORT}/metrics", timeout=30) as page:
             lines = page.read().decode().splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.startswith(name))
+
+
+class FewFilesNode(ObservedNode):
+    def command(self):
+        return ["prlimit", f"--nofile={OPEN_FILES}", *super().command()]
 
 
 class BudgetedNode(ObservedNode):
@@ -112,6 +119,22 @@ class Overload(unittest.TestCase):
             self.check_undisturbed(cluster, bystander, changes)
             with contextlib.closing(cluster.leader_of(TOPIC, 0).wire()) as wire:
                 self.assertEqual(wire.end_offset(TOPIC), 1000, "a request timed out and was repeated")
+
+    def test_a_follower_returns_while_clients_hold_every_descriptor(self):
+        with Cluster((FewFilesNode,) * COUNT) as cluster, contextlib.ExitStack() as sockets:
+            cluster.create_topic(TOPIC, 1)
+            leader = cluster.leader_of(TOPIC, 0)
+            follower = cluster.others(leader)[0]
+            inside = sockets.enter_context(contextlib.closing(leader.wire(30)))
+            self.assertEqual(inside.produce(TOPIC, batch([b"first"]))[0], 0)
+            follower.stop()
+            for _ in range(OPEN_FILES + 100):
+                sockets.enter_context(contextlib.closing(leader.wire(30))).send(18, 0, b"")
+            self.assertGreater(leader.metric('ottla_limit_reached_total{limit="open_files"}'), 0)
+            self.assertEqual(inside.produce(TOPIC, batch([b"second"]))[0], 0)
+            follower.start()
+            wait_for(lambda: len(inside.partitions(TOPIC)[0][2]) == COUNT, "the follower is in sync", 20)
+            self.assertEqual([line for line in leader.lines if "Too many open files" in line], [])
 
     def test_few_connections_with_large_requests_to_one_partition(self):
         self.raw(connections=2, record_bytes=500_000, in_flight=24, partitions=1)

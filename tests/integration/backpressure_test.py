@@ -176,6 +176,24 @@ class Limits(unittest.TestCase):
             for wire in [late, *inside]:
                 wire.close()
 
+    def test_4096_open_files_serve_3000_connections_and_the_limit_is_logged(self):
+        class Limited(Broker):
+            def command(self):
+                return ["prlimit", "--nofile=4096", *super().command()]
+
+        BackPressure.setUpClass()
+        with Limited("ottla.shards=2") as broker:
+            served = 0
+            with self.assertRaises(TimeoutError):
+                while served < 4096:
+                    wire = Wire(broker.port, timeout=3)
+                    self.addCleanup(wire.close)
+                    wire.send(18, 0, b"")
+                    wire.receive()
+                    served += 1
+            self.assertGreater(served, 3000)
+        self.assertTrue(any("limit open_files reached" in line for line in broker.lines))
+
     def test_max_connections_per_ip_closes_the_surplus_at_once(self):
         with Broker("max.connections.per.ip=50", "max.connections.per.ip.overrides=127.0.0.1:2") as broker:
             inside = [Wire(broker.port) for _ in range(2)]

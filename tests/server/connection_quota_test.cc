@@ -20,7 +20,7 @@ protected:
     void set(const std::string& name, const std::string& value) {
         ASSERT_TRUE(settings_.set(name, value, Settings::Source::file));
     }
-    void open() { quota_ = std::make_unique<ConnectionQuota>(runtime_, settings_); }
+    void open() { quota_ = std::make_unique<ConnectionQuota>(runtime_, settings_, limits_); }
     /// The answer, or nothing while it waits.
     std::shared_ptr<std::optional<Status>> admit(
         const std::string& address,
@@ -41,6 +41,9 @@ protected:
 
     test::ManualRuntime runtime_;
     Settings settings_;
+    Metrics metrics_;
+    test::QuietLogger log_;
+    broker::LimitLog limits_{runtime_, metrics_, log_};
     std::unique_ptr<ConnectionQuota> quota_;
 };
 
@@ -161,11 +164,41 @@ TEST_F(ConnectionQuotaTest, OtherNodesComeInWhereClientsWaitButNotBeyondTheLimit
 }
 
 TEST_F(ConnectionQuotaTest, ClientsLeaveOtherNodesSomeOfTheDescriptors) {
-    quota_ = std::make_unique<ConnectionQuota>(runtime_, settings_, 10);
+    quota_ = std::make_unique<ConnectionQuota>(runtime_, settings_, limits_, 10);
     for (int i = 0; i < 9; ++i) EXPECT_TRUE(admit("client")->has_value()) << i;
     EXPECT_FALSE(admit("client")->has_value());
     EXPECT_TRUE(admit("node", ConnectionQuota::Guests::peers)->has_value());
     EXPECT_FALSE(admit("node", ConnectionQuota::Guests::peers)->has_value());
+}
+
+TEST_F(ConnectionQuotaTest, ClientsDoNotUseUpTheLimitOfABrokersAddress) {
+    set("max.connections.per.ip", "1");
+    open();
+    EXPECT_TRUE(admit("host")->value());
+    EXPECT_FALSE(admit("host", ConnectionQuota::Guests::unverified_peers)->value());
+    EXPECT_TRUE(admit("host", ConnectionQuota::Guests::peers)->value());
+    EXPECT_EQ(limits_.count(broker::Limit::connections_per_ip), 1U);
+}
+
+TEST_F(ConnectionQuotaTest, TheLimitThatKeepsAConnectionWaitingIsReported) {
+    quota_ = std::make_unique<ConnectionQuota>(runtime_, settings_, limits_, 10);
+    for (int i = 0; i < 10; ++i) admit("client", ConnectionQuota::Guests::unverified_peers);
+    EXPECT_EQ(limits_.count(broker::Limit::open_files), 1U);
+    set("max.connections", "2");
+    quota_->configure(settings_);
+    admit("client");
+    EXPECT_EQ(limits_.count(broker::Limit::max_connections), 1U);
+}
+
+TEST(Descriptors, ALimitOf4096ServesThreeThousandClientsAndIsNeverExceeded) {
+    Settings settings;
+    ASSERT_TRUE(settings.set("ottla.open.files", "4096", Settings::Source::file));
+    for (const uint32_t shards : {1U, 2U, 4U}) {
+        const broker::Descriptors shares = broker::share_descriptors(settings, shards);
+        EXPECT_GT(shares.connections, 3100) << "100 of them are kept for peers";
+        const auto files = static_cast<int64_t>((shares.segments + shares.provisional) * shards);
+        EXPECT_LT(shares.connections + shares.controller_connections + files, 4096 - 50 * shards);
+    }
 }
 
 /// Knows no quorum: it only has to be there.
@@ -224,6 +257,16 @@ TEST_F(CrowdedControllerListenerTest, StrangersThatFillItMakeRoomForOtherNodes) 
     EXPECT_TRUE(ask<protocol::DescribeQuorumRequest>(*friendly)) << "who is known stays";
     EXPECT_FALSE(ask<protocol::ApiVersionsRequest>(*silent.front())) << "the first made room";
     EXPECT_TRUE(ask<protocol::ApiVersionsRequest>(*silent.back()));
+}
+
+TEST_F(CrowdedControllerListenerTest, AdministratorsThatFillItMakeRoomForOtherNodes) {
+    serve();
+    Streams administrators;
+    while (administrators.size() < 1000) {
+        administrators.push_back(connect());
+        ASSERT_TRUE(ask<protocol::DescribeQuorumRequest>(*administrators.back()));
+    }
+    EXPECT_TRUE(ask<protocol::ApiVersionsRequest>(*connect()));
 }
 
 TEST_F(CrowdedControllerListenerTest, AnAddressHasItsLimitThereToo) {

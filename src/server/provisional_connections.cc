@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// Connections to the inter-broker listener that found no slot, and may be another broker's (server.h).
+#include <algorithm>
+
+#include "base/ip_address.h"
+#include "server/server.h"
+
+namespace ottla::server {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A provisional connection that is silent for this long makes room for a newer one. A broker's
+/// handshake pauses for less, also with TLS and a round trip of 150 ms.
+constexpr Duration kHandshakeSilence = 500ms;
+/// The same for one that has turned out to be a client's.
+constexpr Duration kClientSilence = 100ms;
+constexpr Duration kPollInterval = 20ms;
+
+}  // namespace
+
+bool ShardServer::expects_brokers(std::string_view listener) const {
+    return !is_for_controllers_ && shard_.image().brokers.size() > 1 && is_node_listener(listener);
+}
+
+/// A broker that is registered under a name may have any address.
+bool ShardServer::may_be_broker_address(const std::string& address) const {
+    const std::string listener = broker::peer_listeners(shard_.facts().settings).broker;
+    const std::optional<IpAddress> from = parse_ip_address(address);
+    for (const auto& [id, broker] : shard_.image().brokers) {
+        const metadata::ListenerEndpoint* const endpoint = broker->endpoint(listener);
+        if (id == shard_.facts().id || endpoint == nullptr) continue;
+        const std::optional<IpAddress> literal = parse_ip_address(endpoint->host);
+        if (!literal || literal == from) return true;
+    }
+    return false;
+}
+
+Task<> ShardServer::make_provisional_room() {
+    while (provisional_.size() >= descriptors_.provisional && !stopping_) {
+        const Instant now = shard_.runtime().now();
+        const auto replaced = std::ranges::find_if(provisional_, [this, now](const auto& entry) {
+            const Connection& connection = *connections_.at(entry.first).connection;
+            const Duration silence = entry.second.is_client ? kClientSilence : kHandshakeSilence;
+            return !connection.is_node() && now - connection.heard_at() >= silence;
+        });
+        if (replaced == provisional_.end()) {
+            (void)co_await shard_.runtime().sleep_for(kPollInterval);
+            continue;
+        }
+        shard_.limits().reached(broker::Limit::provisional_connections, descriptors_.provisional);
+        connections_.at(replaced->first).connection->close();
+        provisional_.erase(replaced);
+    }
+}
+
+Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
+    const auto provisional = provisional_.find(id);
+    if (provisional == provisional_.end()) co_return fail(ErrorCode::cancelled, "it was replaced");
+    provisional->second.is_client = !is_node;
+    const Guests guests = is_node ? Guests::peers : provisional->second.guests;
+    std::optional<Error> refusal = is_node ? std::nullopt : provisional->second.refusal;
+    while (!refusal && !session.is_gone) {
+        auto asking = ask_for_place(session.peer.host, guests, Attempt::retry);
+        const Result<Duration> admitted = co_await std::move(asking);
+        if (admitted) {
+            connections_.at(id).slot = guests;
+            provisional_.erase(id);
+            co_return Status();
+        }
+        if (admitted.error().code != ErrorCode::would_block) {
+            refusal = admitted.error();
+        } else if (!session.is_gone) {
+            auto later = shard_.runtime().sleep_for(kPollInterval);
+            auto gone = session.gone.wait();
+            (void)co_await when_any(later, gone);
+        }
+    }
+    if (refusal) log_refusal(session.peer.host, *refusal);
+    co_return fail(ErrorCode::cancelled, "the connection has no slot");
+}
+
+}  // namespace ottla::server
