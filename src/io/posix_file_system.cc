@@ -59,6 +59,18 @@ std::string directory_of(const std::string& path) {
     return slash == 0 ? "/" : path.substr(0, slash);
 }
 
+/// The queue for everything but journals. The metadata log and the quorum's state have a thread of their
+/// own: behind flushes and checkpoints of an overloaded node their syncs would make elections and
+/// heartbeats time out. Snapshots are large and not urgent.
+IoQueue& queue_for(IoThreads& threads, const std::string& path) {
+    constexpr std::string_view kMetadataLog = "/__cluster_metadata-0";
+    const size_t at = path.rfind(kMetadataLog);
+    if (at == std::string::npos || path.find(".checkpoint", at) != std::string::npos) {
+        return threads.bulk();
+    }
+    return threads.journal(std::string(kMetadataLog));
+}
+
 Status status_of(FileSystemOp& op) {
     struct stat about{};
     if (::stat(op.path.c_str(), &about) != 0) return failure("status", op.path);
@@ -169,11 +181,12 @@ BlockRef PosixFileSystem::read_block(size_t bytes) {
 
 void PosixFileSystem::start(FileSystemOp& op) {
     op.begin(*this);
-    start_job(threads_.bulk(), home_, op, *this);
+    start_job(queue_for(threads_, op.path), home_, op, *this);
 }
 
 void PosixFileSystem::cancel(Op& op) noexcept {
-    cancel_job<FileSystemOp, PosixFileSystem>(threads_.bulk(), op);
+    cancel_job<FileSystemOp, PosixFileSystem>(
+        queue_for(threads_, static_cast<FileSystemOp&>(op).path), op);
 }
 
 Status PosixFileSystem::perform(FileSystemOp& op, IoScratch&) {
@@ -222,8 +235,8 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     // O_DIRECT.
     const bool direct = options.direct && ::fcntl(opened.get(), F_SETFL, O_DIRECT) == 0;
     const bool journal = options.lane == IoLane::journal;
-    IoQueue& lane = journal ? threads_.journal(directory_of(op.path)) : threads_.bulk();
-    IoQueue& reading = journal ? lane : threads_.reads();
+    IoQueue& lane = journal ? threads_.journal(directory_of(op.path)) : queue_for(threads_, op.path);
+    IoQueue& reading = &lane == &threads_.bulk() ? threads_.reads() : lane;
     const PosixFile::Opened file{opened.release(), static_cast<uint64_t>(about.st_size), direct};
     op.file = std::make_unique<PosixFile>(file, op.path,
                                           PosixFile::Queues{lane, reading, threads_.bulk()}, home_);

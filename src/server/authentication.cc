@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "base/uuid.h"
+#include "broker/limit_log.h"
 #include "controller/delegation_tokens.h"
 #include "protocol/api_table.h"
 #include "protocol/metadata_records.h"
@@ -161,6 +162,9 @@ Duration Authentication::session_of(std::optional<WallTime> valid_until) const {
 
 /// The reason for a rejection is for the log only.
 std::unexpected<Error> Authentication::conceal(const Error& why) const {
+    if (why.detail.ends_with("logins are waiting already")) {
+        shard_.limits().reached(broker::Limit::external_logins);
+    }
     constexpr size_t kMostOfReason = 500;
     if (why.code != ErrorCode::sasl_authentication_failed) return std::unexpected(why);
     shard_.log().write(LogLevel::warning, fmt::format("a {} login is rejected: {}", chosen_,

@@ -311,6 +311,35 @@ TEST(PosixFile, WhatNoThreadHasTakenIsCancelledAndTheRestCompletes) {
     process.run(cancels_a_queue(process.on(0), directory.file("f")));
 }
 
+Task<int> writes_metadata_behind_a_queue(Ports ports, std::string directory) {
+    constexpr int kWrites = 200;
+    const std::string folder = directory + "/__cluster_metadata-0";
+    const Status made = co_await ports.files.make_directory(folder);
+    EXPECT_TRUE(made);
+    auto segment = co_await ports.files.open(directory + "/0.log", {.write = true, .create = true});
+    const Buffer bytes = Buffer::copy_of(std::string(size_t{4} << 20U, 'x'));
+    std::deque<FileOp> ops;
+    int done = 0;
+    for (int i = 0; i < kWrites; ++i) {
+        FileOp& op = ops.emplace_back(**segment, 0, Chain(bytes), FileOp::WriteMode{});
+        op.on_done([](Op& ended) { ++*static_cast<int*>(ended.context()); }, &done);
+        op.start();
+    }
+    auto log = co_await ports.files.open(folder + "/0.log", {.write = true, .create = true});
+    const auto written = co_await (*log)->write(0, Buffer::copy_of("vote"));
+    EXPECT_TRUE(written);
+    EXPECT_LT(done, kWrites - 10) << "it waited for the flushes";
+    for (FileOp& op : ops) cancel(op);
+    while (done < kWrites) (void)co_await ports.runtime.sleep_for(std::chrono::milliseconds(1));
+    co_return 0;
+}
+
+TEST(PosixFile, TheMetadataLogDoesNotQueueBehindFlushes) {
+    const TemporaryDirectory directory;
+    Process process;
+    process.run(writes_metadata_behind_a_queue(process.on(0), directory.file(".")));
+}
+
 Task<> append_often(File& file, uint64_t start, int count, int& running) {
     for (int i = 0; i < count; ++i) {
         const uint64_t position = start + static_cast<uint64_t>(i) * 8;

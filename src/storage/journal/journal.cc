@@ -65,7 +65,20 @@ bool Journal::may_evict_front() const {
     return (open_ == nullptr || open_->chunk != &front) && front.is_done();
 }
 
-bool Journal::fits(size_t bytes) {
+bool Journal::fits(size_t bytes) { return fits_within(bytes, 0); }
+
+bool Journal::fits_reserve(size_t bytes) {
+    const size_t reserve = settings_.chunk_budget_bytes / 2;
+    if (reserve_bytes_ != 0 && reserve_bytes_ + bytes > reserve) return false;
+    return fits_within(bytes, std::max(reserve, chunk_size_for(entry_size(bytes))));
+}
+
+void Journal::charge_reserve(JournalGroup& group, size_t bytes) {
+    group.reserve_bytes += bytes;
+    reserve_bytes_ += bytes;
+}
+
+bool Journal::fits_within(size_t bytes, size_t extra_memory) {
     if (error_) return false;
     if (live_bytes() >= settings_.journal_limit_bytes) return false;
     const size_t entry = entry_size(bytes);
@@ -75,7 +88,7 @@ bool Journal::fits(size_t bytes) {
     while (memory_bytes_ + wanted > settings_.chunk_budget_bytes && may_evict_front()) {
         evict_front();
     }
-    return memory_bytes_ + wanted <= settings_.chunk_budget_bytes || chunks_.empty();
+    return memory_bytes_ + wanted <= settings_.chunk_budget_bytes + extra_memory || chunks_.empty();
 }
 
 bool Journal::has_file_for(size_t entry_bytes) const {
@@ -219,6 +232,7 @@ void Journal::advance_done() {
     while (!undone_.empty() && undone_.front()->is_done()) {
         done_through_ = undone_.front()->sequence;
         undone_bytes_ -= undone_.front()->end - undone_.front()->begin;
+        reserve_bytes_ -= undone_.front()->reserve_bytes;
         undone_.pop_front();
     }
 }

@@ -73,6 +73,11 @@ public:
 
     /// Is there room for a batch of `bytes`? Evicts what can go.
     [[nodiscard]] bool fits(size_t bytes);
+    /// The same for replication and internal writes. They have half the memory budget again to
+    /// themselves, so that producers who keep the journal full do not starve them. Beyond it they
+    /// compete with producers, so that they do not starve those either.
+    [[nodiscard]] bool fits_reserve(size_t bytes);
+    void charge_reserve(JournalGroup& group, size_t bytes);
 
     struct Place {
         JournalGroup* group = nullptr;
@@ -132,6 +137,7 @@ public:
     [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
 
 private:
+    [[nodiscard]] bool fits_within(size_t bytes, size_t extra_memory);
     JournalGroup& open_group(size_t entry_bytes);
     JournalGroup& begin_group(Chunk& chunk);
     Chunk& add_chunk(size_t at_least);
@@ -158,6 +164,7 @@ private:
     std::vector<BlockRef> spare_;
     size_t memory_bytes_ = 0;
     size_t undone_bytes_ = 0;
+    size_t reserve_bytes_ = 0;  // of groups that are not done
     /// Not yet durable, in order; the last one may be open.
     std::deque<JournalGroup*> unwritten_;
     /// Not yet done, in order.

@@ -39,6 +39,8 @@ struct JournalGroup {
     size_t end = 0;    ///< where the next entry goes; whole blocks once sealed
     /// Appends and other file effects of this group that are not done yet.
     uint32_t pending_effects = 0;
+    /// Of its appends that count against the reserve (Journal::fits_reserve).
+    size_t reserve_bytes = 0;
     bool sealed = false;
     bool durable = false;
     std::vector<GroupMark> marks;

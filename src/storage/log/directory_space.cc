@@ -62,6 +62,10 @@ DirectorySpace::Room DirectorySpace::admits(size_t bytes, uint64_t cost) {
     return Room::wait;
 }
 
+bool DirectorySpace::admits_from_reserve(size_t bytes, uint64_t cost) {
+    return disk_.ask(cost) == DiskRoom::Answer::admitted && home_.journal().fits_reserve(bytes);
+}
+
 void DirectorySpace::forget_refused() {
     refused_bytes_ = 0;
     refused_cost_ = 0;

@@ -8,7 +8,7 @@
 // Stalled logs are tried again after every look.
 //
 // Invariants: what is claimed is released once, when its bytes are in their file or never will be;
-// who was refused is overtaken by no smaller append; the observer is told about a full disk once until
+// who was refused is overtaken by no smaller append of a client; the observer is told about a full disk once until
 // there is room again.
 #pragma once
 
@@ -38,6 +38,8 @@ public:
     /// May a batch of `bytes` that costs so much of the disk be appended? If it has to wait it is
     /// what the next waiter waits for, and no smaller one overtakes it.
     [[nodiscard]] Room admits(size_t bytes, uint64_t cost);
+    /// May it be appended from the journal's reserve? That is for replication and internal writes.
+    [[nodiscard]] bool admits_from_reserve(size_t bytes, uint64_t cost);
     /// Nothing that waiting helps against: room, a full disk that refuses, a lost one.
     [[nodiscard]] bool has_room();
     Task<> wait_for_room();

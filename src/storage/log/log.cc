@@ -57,6 +57,10 @@ std::unexpected<Error> refuse_for_space(LogParts& log, const BatchView& batch) {
     log.producers.refused(producer_batch(batch));
     return std::unexpected(log.home.space().full_disk());
 }
+
+bool is_coordinator_log(const TopicPartition& name) {
+    return name.topic == "__consumer_offsets" || name.topic == "__transaction_state";
+}
 }  // namespace
 
 Result<AppendResult> Log::append(const AppendRequest& request) {
@@ -88,7 +92,10 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     const bool rolls = log.segments.active().must_roll(sent.size(), last, timestamp,
                                                        log.home.runtime().wall_time());
     const bool reserved = !rolls && log.segments.active().has_room(sent.size());
-    switch (log.home.space().admits(sent.size(), disk_cost(sent.size(), reserved))) {
+    const uint64_t cost = disk_cost(sent.size(), reserved);
+    const bool is_internal = !leads || sent.is_control() || is_coordinator_log(name());
+    const bool from_reserve = is_internal && log.home.space().admits_from_reserve(sent.size(), cost);
+    switch (from_reserve ? DirectorySpace::Room::yes : log.home.space().admits(sent.size(), cost)) {
         case DirectorySpace::Room::yes: break;
         case DirectorySpace::Room::wait:
             return fail(ErrorCode::would_block, "there is no room yet");
@@ -99,6 +106,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     if (rolls) log.roll_segment(base);
     Segment& segment = log.segments.active();
     const Journal::Place place = log.journal.add_append(segment, sent.size());
+    if (from_reserve) log.home.journal().charge_reserve(*place.group, sent.size());
     std::memcpy(place.batch.data(), request.batch.data(), request.batch.size());
     if (leads) assign_offsets(place.batch, base, request.leader_epoch, request.restamp);
 

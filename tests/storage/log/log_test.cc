@@ -223,6 +223,27 @@ TEST(Log, AppendsArePushedBackWhenTheChunksAreFullAndGoOnWhenTheyAreFlushed) {
     EXPECT_TRUE(bench.append(log, std::string(10'000, 'y')));
 }
 
+TEST(Log, FollowersAndCoordinatorsHaveABoundedReserveInAJournalThatProducersKeepFull) {
+    StoreBench bench;
+    bench.start();
+    Log& led = bench.create("t");
+    Log& followed = bench.create("other");
+    Log& offsets = bench.create("__consumer_offsets");
+    const std::string value(10'000, 'y');
+    while (bench.append(led, value)) continue;
+    EXPECT_TRUE(bench.append(offsets, value));
+    const Buffer sent = make_batch(bench.codecs, value, {});
+    std::vector<std::byte> batch(sent.span().begin(), sent.span().end());
+    size_t copied = 0;
+    for (; copied < bench.settings.chunk_budget_bytes; copied += batch.size()) {
+        assign_offsets(batch, followed.log_end(), LeaderEpoch{0}, std::nullopt);
+        if (!followed.append({.batch = batch, .mode = AppendMode::follower, .restamp = {}})) break;
+    }
+    EXPECT_GT(copied, bench.settings.chunk_budget_bytes / 4);
+    EXPECT_LE(copied, bench.settings.chunk_budget_bytes / 2);
+    EXPECT_FALSE(bench.append(led, value));
+}
+
 TEST(Log, AJournalAtItsLimitIsEmptiedByACheckpoint) {
     StoreBench bench;
     bench.settings.chunk_budget_bytes = 8UZ * 1024 * 1024;
