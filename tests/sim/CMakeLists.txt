@@ -6,6 +6,7 @@ add_library(ottla_machines OBJECT
 add_library(ottla_simulator OBJECT
     broker_node.cc chain_history.cc cluster_faults.cc cluster_mood.cc cluster_scenario.cc cluster_world.cc echo.cc
     echo_world.cc group_client.cc group_history.cc groups_scenario.cc history.cc log_model.cc metadata_history.cc
+    overload_scenario.cc workload_flood.cc
     quorum_scenario.cc replica_history.cc scenarios.cc
     storage_checks.cc storage_damage.cc storage_driver.cc storage_hurt.cc
     storage_points.cc storage_program.cc storage_scenario.cc storage_world.cc transaction_model.cc
@@ -42,6 +43,8 @@ foreach(scenario quorum quorum-groups quorum-transactions)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
+add_test(NAME sim_overload COMMAND ottla_sim --scenario overload --seeds 30 --quiet)
+set_tests_properties(sim_overload PROPERTIES LABELS sim TIMEOUT 1500)
 # `./dev test seeds` runs new ones; this proves that it tells every kind of failure.
 add_test(NAME new_seeds COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py)
 set_tests_properties(new_seeds PROPERTIES LABELS tidy ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)

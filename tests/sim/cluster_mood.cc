@@ -53,6 +53,21 @@ void draw_throttles(Random& random, ClusterMood& mood) {
     mood.topics.emplace_back(side + ".replication.throttled.replicas", "*");
 }
 
+/// Limits that ordinary work exhausts.
+void draw_budgets(Random& random, ClusterMood& mood) {
+    static constexpr std::array kRequestBytes = {1, 2'000, 40'000, 300'000};
+    const int bytes = kRequestBytes.at(random.below(kRequestBytes.size()));
+    mood.broker.emplace_back("queued.max.request.bytes", std::to_string(bytes));
+    if (random.below(2) == 0) {
+        mood.broker.emplace_back("queued.max.requests", std::to_string(random.between(2, 4)));
+    }
+    if (random.below(2) == 0) mood.broker.emplace_back("ottla.memory.bytes", "1048576");
+    if (random.below(2) == 0) {
+        mood.broker.emplace_back("max.incremental.fetch.session.cache.slots",
+                                 std::to_string(random.below(3)));
+    }
+}
+
 }  // namespace
 
 ClusterMood draw_mood(Random random) {
@@ -82,6 +97,7 @@ ClusterMood draw_mood(Random random) {
     }
     mood.has_operator = random.below(2) == 0;
     if (random.below(5) == 0) draw_throttles(random, mood);
+    if (random.below(3) == 0) draw_budgets(random, mood);
     return mood;
 }
 
