@@ -17,13 +17,17 @@ constexpr size_t kMinFollowerResponses = 32UZ * 1024 * 1024;
 
 }  // namespace
 
+size_t max_unreplicated_bytes(const MemoryPlan& memory) {
+    return memory.hot_tail_bytes / (memory.direct_flush ? 6 : 2);
+}
+
 ConnectionMemory::Sizes ConnectionMemory::sizes_of(const NodeFacts& facts) {
     const int64_t configured = facts.settings.number("queued.max.request.bytes");
     const auto requests = static_cast<size_t>(configured > 0 ? configured / facts.shard_count
                                                              : facts.memory.request_bytes);
-    // Unacknowledged records that fit the hot tail are replicated from memory, not from the disk.
-    const size_t produce =
-        configured > 0 ? requests / 2 : std::min(requests / 2, facts.memory.hot_tail_bytes / 2);
+    const size_t produce = configured > 0
+                               ? requests / 2
+                               : std::min(requests / 2, max_unreplicated_bytes(facts.memory));
     const size_t clients = facts.memory.client_bytes;
     const int64_t idle = facts.settings.number("connections.max.idle.ms");
     return {.produce_requests = std::max<size_t>(produce, 1),

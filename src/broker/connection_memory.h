@@ -18,7 +18,13 @@
 
 namespace ottla::broker {
 
+struct MemoryPlan;
 struct NodeFacts;
+
+/// How much a shard lets producers write ahead of its followers. Followers should find those records
+/// in the hot tail, which also holds what the shard copies from other leaders. The margin is larger
+/// where flushes bypass the page cache, because a miss then costs a read from a disk that is busy.
+size_t max_unreplicated_bytes(const MemoryPlan& memory);
 
 class ConnectionMemory {
 public:

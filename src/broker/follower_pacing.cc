@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "broker/limit_log.h"
+#include "broker/connection_memory.h"
 #include "broker/shard.h"
 
 namespace ottla::broker {
@@ -23,7 +23,10 @@ Duration max_delay_of(const Settings& settings) {
 }  // namespace
 
 FollowerPacing::FollowerPacing(Shard& shard)
-    : shard_(shard), max_delay_(max_delay_of(shard.facts().settings)) {}
+    : shard_(shard),
+      max_delay_(max_delay_of(shard.facts().settings)),
+      max_bytes_(shard.facts().memory.direct_flush ? max_unreplicated_bytes(shard.facts().memory)
+                                                   : UINT64_MAX) {}
 
 void FollowerPacing::forget_closed_partitions() {
     std::erase_if(partitions_,
@@ -38,17 +41,20 @@ bool FollowerPacing::is_behind(const PartitionKey& key) {
     const Instant now = shard_.runtime().now();
     const Offset committed = partition->high_watermark();
     const LeaderEpoch epoch = partition->leadership().epoch;
+    const uint64_t bytes = partition->log().size_bytes();
     Progress& progress = partitions_[key];
     if (progress.epoch != epoch || committed >= progress.sampled_end) {
-        progress = {epoch, partition->log().log_end(), now, committed, now};
+        progress = {epoch, partition->log().log_end(), now, committed, now, bytes};
         return false;
     }
     if (std::exchange(progress.high_watermark, committed) != committed) progress.moved_at = now;
-    return now - progress.sampled_at > max_delay_ && now - progress.moved_at < kStallTimeout;
+    const uint64_t appended = bytes - std::min(bytes, progress.sampled_bytes);
+    const bool lags = now - progress.sampled_at > max_delay_ || appended > max_bytes_;
+    return lags && now - progress.moved_at < kStallTimeout;
 }
 
 Task<> FollowerPacing::wait(PartitionKey key, Offset end, LeaderEpoch epoch, Instant deadline) {
-    shard_.limits().reached(Limit::follower_lag, static_cast<uint64_t>(max_delay_ / 1ms));
+    shard_.limits().reached(Limit::follower_lag);
     while (replication::Partition* const partition = shard_.find(key)) {
         const Offset before = partition->high_watermark();
         const Instant until = std::min(deadline, shard_.runtime().now() + kStallTimeout);

@@ -2,7 +2,8 @@
 // FollowerPacing: back-pressure for producers that do not wait for replication. With acks=0 or acks=1
 // a leader can take records faster than its followers copy them, until healthy followers drop out of
 // the ISR. While the high watermark of a partition is more than `max_delay` behind its appends and
-// still moving, such requests finish only once their records are committed.
+// still moving, such requests finish only once their records are committed. Without a page cache to
+// replicate from, the same holds once the records are about to leave the hot tail.
 //
 // Invariant: followers that make no progress for kStallTimeout delay nobody; they leave the ISR as
 // usual. No request fails because of pacing. Belongs to one shard.
@@ -37,12 +38,15 @@ private:
         Instant sampled_at;
         Offset high_watermark;
         Instant moved_at;
+        /// The log's size at `sampled_at`.
+        uint64_t sampled_bytes = 0;
     };
 
     void forget_closed_partitions();
 
     Shard& shard_;
     const Duration max_delay_;
+    const uint64_t max_bytes_;
     std::map<PartitionKey, Progress> partitions_;
     size_t prune_at_ = 0;
 };

@@ -52,7 +52,7 @@ constexpr std::array<Row, kLimits> kRows = {{
     {journal, "journal", info,
      "records arrive faster than the disk takes them, so appends wait for the journal"},
     {follower_lag, "follower_lag", info,
-     "in-sync followers are more than {} ms behind, so producers with acks=0 or acks=1 are slowed down"},
+     "in-sync followers fall behind, so producers with acks=0 or acks=1 are slowed down"},
     {fetch_sessions, "fetch_sessions", info,
      "the fetch session cache is full at {} sessions, so consumers without one send full fetches "
      "(max.incremental.fetch.session.cache.slots, ottla.memory.bytes)"},

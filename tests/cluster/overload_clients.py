@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import multiprocessing
+import os
 import selectors
 import socket
 import struct
@@ -147,6 +148,8 @@ class LibrdkafkaProducers(Producers):
         self.errors.value += error is not None
 
     def run(self):
+        # They stand for other machines: twenty that wait for the brokers use five times the brokers' CPU time.
+        os.nice(19)
         producers = [kafka.Producer(self.settings) for _ in range(self.count)]
         while not self.stopping.value:
             load = self.load.value
