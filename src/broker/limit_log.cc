@@ -17,7 +17,7 @@ struct Row {
     std::string_view label;
     /// Info for back-pressure, which only slows clients down. Warning where a client is not served.
     LogLevel level;
-    /// A format string; its argument is the value of the limit.
+    /// A format string; its argument is the value of the limit. Empty if the caller logs each occurrence.
     std::string_view effect;
 };
 
@@ -46,9 +46,7 @@ constexpr std::array<Row, kLimits> kRows = {{
      "a connection has more than {} bytes of unread responses, so its next request waits"},
     {requests_in_flight, "requests_in_flight", info,
      "a connection has {} requests in flight, so its next one waits (queued.max.requests)"},
-    {request_size, "request_size", info,
-     "a request is larger than {} bytes or has no valid length, so its connection is closed "
-     "(socket.request.max.bytes)"},
+    {request_size, "request_size", info, ""},
     {journal, "journal", info,
      "records arrive faster than the disk takes them, so appends wait for the journal"},
     {follower_lag, "follower_lag", info,
@@ -106,6 +104,7 @@ void LimitLog::reached(Limit limit, uint64_t value) {
     const Row& row = kRows[static_cast<size_t>(limit)];
     State& state = states_[static_cast<size_t>(limit)];
     state.counter->add();
+    if (row.effect.empty()) return;
     const Instant now = runtime_.now();
     if (state.logged_at && now - *state.logged_at < kLogInterval) return;
     std::string line =

@@ -42,7 +42,7 @@ TEST_F(MemoryTest, ALimitIsAlwaysCountedAndLoggedOnceAMinute) {
     EXPECT_TRUE(log_.lines[1].ends_with("; 1000 times since it was last logged"));
     EXPECT_EQ(limits_.count(Limit::max_connections), 1001U);
     for (size_t i = 0; i < kLimits; ++i) limits_.reached(static_cast<Limit>(i), 1);
-    EXPECT_EQ(log_.lines.size(), kLimits + 1);
+    EXPECT_EQ(log_.lines.size(), kLimits) << "request_size is only counted";
 }
 
 class RequestPoolTest : public MemoryTest {
