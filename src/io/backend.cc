@@ -74,11 +74,13 @@ Task<> run_main(Task<int> main, std::optional<int>& result) { result = co_await 
 
 struct Backend::World {
     /// What one shard has of its own, in the order of dependence.
-    struct Shard {
+    struct Shard final : Message {
         Shard(World& world, ShardIndex index)
             : loop(index, world.loops, world.origin, world.options.seed),
               network(loop, *world.threads, home, world.options.receive_block_bytes),
               home(loop) {}
+        /// As a message: main has returned.
+        void run(Runtime&) override { transport->shut_down(); }
         RuntimeLoop loop;
         ShardNetwork network;
         IoHome
@@ -99,6 +101,7 @@ struct Backend::World {
     std::vector<std::unique_ptr<Shard>> shards;
     std::shared_ptr<LockTable> locks = std::make_shared<LockTable>();
     std::unique_ptr<IoThreads> threads = std::make_unique<IoThreads>();
+    NameThreads names;  ///< Ends before the shards, to which it delivers results.
     std::optional<Acceptors> acceptors;
     TlsContexts contexts;
     std::optional<Signals> signals;
@@ -119,7 +122,8 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
     signals.emplace(*loops.front());
     for (auto& shard : shards) {
         shard->files.emplace(*threads, shard->home, locks);
-        shard->transport.emplace(shard->network, *acceptors, contexts, *threads, shard->home);
+        shard->transport.emplace(shard->network, *acceptors, contexts, names, shard->home,
+                                 shard == shards.front() ? options.warn : nullptr);
     }
 }
 
@@ -180,6 +184,7 @@ int Backend::run(Task<int> main) {
     std::optional<int> result;
     loop.spawn(run_main(std::move(main), result));
     while (!result) loop.step(kNoLimit);
+    for (const auto& shard : world.shards) shard->loop.deliver(*shard);
     world.run_until_quiet();
     world.stopping.store(true, std::memory_order_release);
     std::vector<Nudge> nudges(world.loops.size());

@@ -100,10 +100,4 @@ IoQueue& IoThreads::journal(const std::string& directory) {
     return *queue;
 }
 
-IoQueue& IoThreads::names() {
-    const std::lock_guard lock(mutex_);
-    if (!names_) names_ = std::make_unique<IoQueue>("ottla-names", ThreadKind::bulk, 1);
-    return *names_;
-}
-
 }  // namespace ottla::io

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Threads for calls that block: file operations and name look-ups.
+// Threads for calls that block: file operations and large sends.
 //
 //   IoJob      one blocking call: performed on an I/O thread, brought home to the shard that asked
 //   IoQueue    jobs in order and the threads that take them
 //   IoHome     a shard's inbox of finished jobs: one message however many finished
 //   IoThreads  the queues of a process: bulk (two threads: flushes, names), reads (two: of everything but
-//              journals), sends (two: large writes to sockets), one thread per journal directory, one for
-//              name servers
+//              journals), sends (two: large writes to sockets), one thread per journal directory
 //
 // A journal's thread does nothing else, because 512 MiB of writes beside it would triple the latency
 // of a group (DESIGN 4). Reads have their own, because many consumers that read everything would keep
@@ -106,7 +105,6 @@ public:
     IoQueue& sends() { return sends_; }
     /// The queue of the journals in `directory`; its thread starts with the first call.
     IoQueue& journal(const std::string& directory);
-    IoQueue& names();
 
 private:
     IoQueue bulk_;
@@ -114,7 +112,6 @@ private:
     IoQueue sends_;
     std::mutex mutex_;
     std::map<std::string, std::unique_ptr<IoQueue>> journals_;
-    std::unique_ptr<IoQueue> names_;
 };
 
 /// Starts a thread under a name, with every signal left to the thread that runs shard 0.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Addresses: between Endpoints, as configuration and clients write them, and the kernel's sockaddr.
 // The empty host and "::" mean every address of both families; an IPv4 peer of such a socket
-// is shown as plain IPv4. `resolve` may block on name servers and so runs on an I/O thread.
+// is shown as plain IPv4. `resolve` may block on name servers and so runs on a thread of name_threads.h.
 #pragma once
 
 #include <sys/socket.h>

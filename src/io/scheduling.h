@@ -11,8 +11,8 @@
 namespace ottla::io {
 
 enum class ThreadKind : uint8_t {
-    prompt,  ///< shards, journals
-    bulk,    ///< flushes, cold and large reads, large sends, names
+    prompt,  ///< shards, journals, names
+    bulk,    ///< flushes, cold and large reads, large sends
 };
 
 /// For the calling thread.

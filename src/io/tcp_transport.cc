@@ -6,13 +6,37 @@
 
 #include <cerrno>
 
-#include "io/blocking_call.h"
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
 #include "io/socket_wait.h"
 #include "ottla/sync.h"
 
 namespace ottla::io {
+
+namespace {
+
+/// The kernel doubles its pause between SYNs. A new socket this often finds a peer soon after it is reachable again.
+constexpr Duration kSocketLifetime = std::chrono::seconds(2);
+
+}  // namespace
+
+TcpTransport::TcpTransport(ShardNetwork& network,
+                           Acceptors& acceptors,
+                           TlsContexts& contexts,
+                           NameThreads& names,
+                           IoHome& home,
+                           std::function<void(const std::string&)> warn)
+    : network_(network),
+      acceptors_(acceptors),
+      contexts_(contexts),
+      names_(names),
+      dialer_(network.runtime, *this),
+      shutting_down_(network.runtime) {
+    names.subscribe(home, [this, tell = std::move(warn)](const auto& name, const auto& result) {
+        if (!dialer_.resolved(name, result) || !tell) return;
+        tell("DNS lookup failed, still using the last known addresses: " + result.error().detail);
+    });
+}
 
 Result<std::unique_ptr<Listener>> TcpTransport::listen(const Endpoint& endpoint,
                                                        int backlog,
@@ -24,26 +48,34 @@ Result<std::unique_ptr<Listener>> TcpTransport::listen(const Endpoint& endpoint,
 Task<Result<std::unique_ptr<Stream>>> TcpTransport::connect(Endpoint endpoint,
                                                             Instant deadline,
                                                             TlsProfilePtr tls) {
-    CO_TRY(const TlsContextPtr context, contexts_.of(tls, TlsSide::client));
-    const std::string host = tls && tls->checks_host ? endpoint.host : "";
-    std::vector<SocketAddress> addresses;
-    if (auto literal = parse_literal(endpoint); literal) {
-        addresses.push_back(*literal);
-    } else {
-        BlockingCall<std::vector<SocketAddress>> look_up(threads_.names(), home_,
-                                                         [endpoint] { return resolve(endpoint); });
-        CO_TRY(addresses, co_await with_deadline(network_.runtime, look_up, deadline));
+    CO_TRY_STATUS(contexts_.of(tls, TlsSide::client));
+    auto connecting = parse_literal(endpoint)
+                          ? connect_address(endpoint, endpoint.host, deadline, std::move(tls))
+                          : dialer_.connect(endpoint, deadline, std::move(tls));
+    Dialer::Connected stream = co_await std::move(connecting);
+    if (stream) co_return stream;
+    co_return fail(stream.error().code,
+                   fmt::format("connect to {}: {}", to_string(endpoint), stream.error().detail));
+}
+
+void TcpTransport::shut_down() {
+    is_shut_down_ = true;
+    shutting_down_.notify_all();
+    dialer_.shut_down();
+}
+
+Task<Status> TcpTransport::wait_until_ready(Socket& socket,
+                                            Socket::wait_type what,
+                                            Instant deadline) {
+    if (!is_shut_down_) {
+        SocketWait wait(network_.runtime, socket, what);
+        auto timer = network_.runtime.sleep_until(deadline);
+        auto shutting_down = shutting_down_.wait();
+        (void)co_await when_any(wait, timer, shutting_down);
+        if (!wait.failed()) co_return Status();
     }
-    Error last;
-    for (const SocketAddress& address : addresses) {
-        auto connecting = connect_to(address, deadline, context, host);
-        auto stream = co_await std::move(connecting);
-        if (stream) co_return stream;
-        last = std::move(stream).error();
-        if (network_.runtime.now() >= deadline) break;
-    }
-    last.detail = fmt::format("connect to {}: {}", to_string(endpoint), last.detail);
-    co_return std::unexpected(std::move(last));
+    if (is_shut_down_) co_return fail(ErrorCode::cancelled, "the process is stopping");
+    co_return fail(ErrorCode::request_timed_out, "deadline passed");
 }
 
 /// Before there is a stream: who opens a connection speaks first, and has to know to whom.
@@ -56,35 +88,52 @@ Task<Status> TcpTransport::shake_hands(TlsSession& session, Socket& socket, Inst
             co_return fail(ErrorCode::connection_reset,
                            outcome.why.empty() ? "the peer ended the TLS handshake" : outcome.why);
         }
-        SocketWait wait(network_.runtime, socket, reads ? Socket::wait_read : Socket::wait_write);
-        CO_TRY_STATUS(co_await with_deadline(network_.runtime, wait, deadline));
+        const Socket::wait_type what = reads ? Socket::wait_read : Socket::wait_write;
+        CO_TRY_STATUS(co_await wait_until_ready(socket, what, deadline));
     }
 }
 
-Task<Result<std::unique_ptr<Stream>>> TcpTransport::connect_to(SocketAddress address,
-                                                               Instant deadline,
-                                                               TlsContextPtr tls,
-                                                               std::string host) {
+/// Gives `socket` a new descriptor and connects it.
+Task<Status> TcpTransport::connect_socket(Socket& socket, SocketAddress address, Instant deadline) {
     const Runtime& here = network_.runtime;
-    CO_TRY(const int descriptor, open_socket_of(here.shard(), here.shard_count(), address));
-    Socket socket(network_.runtime.context());
     asio_error error;
+    socket.close(error);
+    CO_TRY(const int descriptor, open_socket_of(here.shard(), here.shard_count(), address));
     socket.assign(asio::ip::tcp::v4(), descriptor, error);
     CHECK(!error, "epoll takes a fresh descriptor");
-    if (::connect(descriptor, address.get(), address.size) != 0) {
-        if (errno != EINPROGRESS) co_return std::unexpected(socket_error("connect", errno));
-        SocketWait wait(network_.runtime, socket, Socket::wait_write);
-        CO_TRY_STATUS(co_await with_deadline(network_.runtime, wait, deadline));
-        int failure = 0;
-        socklen_t size = sizeof(failure);
-        ::getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &size);
-        if (failure != 0) co_return std::unexpected(socket_error("connect", failure));
+    if (::connect(descriptor, address.get(), address.size) == 0) co_return Status();
+    if (errno != EINPROGRESS) co_return std::unexpected(socket_error("connect", errno));
+    CO_TRY_STATUS(co_await wait_until_ready(socket, Socket::wait_write, deadline));
+    int failure = 0;
+    socklen_t size = sizeof(failure);
+    ::getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &size);
+    if (failure != 0) co_return std::unexpected(socket_error("connect", failure));
+    co_return Status();
+}
+
+Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
+                                                      std::string address,
+                                                      Instant deadline,
+                                                      TlsProfilePtr tls) {
+    CO_TRY(const TlsContextPtr context, contexts_.of(tls, TlsSide::client));
+    CO_TRY(const SocketAddress target, parse_literal({std::move(address), endpoint.port}));
+    Socket socket(network_.runtime.context());
+    while (true) {
+        const Instant until = std::min(deadline, network_.runtime.now() + kSocketLifetime);
+        const Status connected = co_await connect_socket(socket, target, until);
+        if (connected) break;
+        if (connected.error().code != ErrorCode::request_timed_out || until == deadline) {
+            co_return std::unexpected(connected.error());
+        }
     }
+    const int descriptor = socket.native_handle();
     std::unique_ptr<TlsSession> session;
-    if (tls) {
-        session = std::make_unique<TlsSession>(tls, descriptor, host);
+    if (context) {
+        const std::string host = tls->checks_host ? endpoint.host : "";
+        session = std::make_unique<TlsSession>(context, descriptor, host);
         CO_TRY_STATUS(co_await shake_hands(*session, socket, deadline));
     }
+    asio_error error;
     socket.release(error);
     network_.connections.fetch_add(1, std::memory_order_relaxed);
     co_return make_tcp_stream(network_, descriptor, std::move(session));

@@ -1,46 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 // TcpTransport: one shard's Transport. `listen` resolves a name on the spot (it happens at start-up);
-// `connect` asks an I/O thread for names that are not literal addresses and tries every address
-// in order until the deadline.
+// `connect` leaves names that are not literal addresses to a Dialer.
 #pragma once
 
-#include "io/io_threads.h"
+#include "base/dialer.h"
+#include "io/name_threads.h"
 #include "io/net_address.h"
 #include "io/tcp_listener.h"
 
 namespace ottla::io {
 
-class TcpTransport final : public Transport {
+class TcpTransport final : public Transport, private Dialer::Network {
 public:
     TcpTransport(ShardNetwork& network,
                  Acceptors& acceptors,
                  TlsContexts& contexts,
-                 IoThreads& threads,
-                 IoHome& home)
-        : network_(network),
-          acceptors_(acceptors),
-          contexts_(contexts),
-          threads_(threads),
-          home_(home) {}
+                 NameThreads& names,
+                 IoHome& home,
+                 std::function<void(const std::string&)> warn);
     Result<std::unique_ptr<Listener>> listen(const Endpoint& endpoint,
                                              int backlog,
                                              TlsProfilePtr tls) override;
     Task<Result<std::unique_ptr<Stream>>> connect(Endpoint endpoint,
                                                   Instant deadline,
                                                   TlsProfilePtr tls) override;
+    /// Every connect, pending or later, fails with `cancelled`: abandoned attempts must not delay the exit.
+    void shut_down();
 
 private:
-    Task<Result<std::unique_ptr<Stream>>> connect_to(SocketAddress address,
-                                                     Instant deadline,
-                                                     TlsContextPtr tls,
-                                                     std::string host);
+    void start_lookup(const std::string& name) override { names_.start(name); }
+    Task<Dialer::Connected> connect_address(Endpoint endpoint,
+                                            std::string address,
+                                            Instant deadline,
+                                            TlsProfilePtr tls) override;
+    Task<Status> connect_socket(Socket& socket, SocketAddress address, Instant deadline);
     Task<Status> shake_hands(TlsSession& session, Socket& socket, Instant deadline);
+    Task<Status> wait_until_ready(Socket& socket, Socket::wait_type what, Instant deadline);
 
     ShardNetwork& network_;
     Acceptors& acceptors_;
     TlsContexts& contexts_;
-    IoThreads& threads_;
-    IoHome& home_;
+    NameThreads& names_;
+    Dialer dialer_;
+    bool is_shut_down_ = false;
+    Event shutting_down_;
 };
 
 }  // namespace ottla::io

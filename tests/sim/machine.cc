@@ -30,8 +30,8 @@ void Process::start(Factory factory, uint32_t shard_count) {
         now_->shards.push_back(std::make_unique<SimRuntime>(*now_, i, shard_count_));
         SimRuntime& runtime = *now_->shards.back();
         shards_->files.push_back(std::make_unique<SimFileSystem>(runtime, machine_.disk(), id_));
-        shards_->transports.push_back(
-            std::make_unique<SimTransport>(runtime, world.network(), machine_.name()));
+        shards_->transports.push_back(std::make_unique<SimTransport>(
+            runtime, world.network(), machine_.name(), shards_->transports));
     }
     if (factory) program_ = factory(*this);
 }

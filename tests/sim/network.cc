@@ -33,7 +33,28 @@ void Network::unblock(const std::string& from, const std::string& to) {
     for (const auto& connection : open_connections()) connection->healed();
 }
 
+std::pair<Result<Addresses>, Duration> Network::look_up(const std::string& asker,
+                                                        const std::string& name) {
+    ++lookups_;
+    Result<Addresses> result = Addresses{name};
+    if (const auto alias = names_.find(name); alias != names_.end()) {
+        result = alias->second;
+    } else if (!knows(name)) {
+        result = fail(ErrorCode::not_found, name + ": no such host");
+    }
+    Duration delay{};
+    std::erase_if(name_faults_, [this](const auto& fault) { return world_.now() >= fault.until; });
+    for (const NameFault& fault : name_faults_) {
+        if (!fault.asker.empty() && fault.asker != asker) continue;
+        if (!fault.name.empty() && fault.name != name) continue;
+        delay = std::max(delay, fault.delay);
+        if (fault.fails) result = fail(ErrorCode::not_found, name + ": the name server failed");
+    }
+    return {std::move(result), delay};
+}
+
 void Network::heal_all() {
+    name_faults_.clear();
     for (auto& [ends, link] : links_) link = {.distance = link.distance};
     for (const auto& connection : open_connections()) connection->healed();
 }

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/name_cache.h"
 #include "tests/sim/connection.h"
 #include "tests/sim/random.h"
 #include "tests/sim/world.h"
@@ -33,6 +34,15 @@ struct NetworkFaults {
     Duration stall_by = std::chrono::milliseconds(60);
     uint32_t reset = 0;  ///< a piece that arrives kills its connection instead
     size_t window = size_t{256} << 10U;
+};
+
+/// What happens to DNS lookups, until everything heals.
+struct NameFault {
+    std::string asker;  ///< a host; empty: all
+    std::string name;   ///< empty: all
+    Duration delay{};
+    bool fails = false;
+    Duration until = Duration::max();
 };
 
 class Network {
@@ -63,7 +73,16 @@ public:
     /// Resets every connection, or those of one host.
     void reset_connections(const std::string& host = {});
 
+    void add_name_fault(NameFault fault) { name_faults_.push_back(std::move(fault)); }
+    /// Makes `name` resolve to these hosts. Without it, the name of a host resolves to that host.
+    void set_name(const std::string& name, Addresses hosts) { names_[name] = std::move(hosts); }
+    [[nodiscard]] uint64_t lookups() const { return lookups_; }
+    [[nodiscard]] uint64_t connections_made() const { return next_connection_ - 1; }
+
     // For transports.
+    /// The result of a lookup that begins now, and how long it takes.
+    std::pair<Result<Addresses>, Duration> look_up(const std::string& asker,
+                                                   const std::string& name);
     struct Port {
         const Incarnation* owner = nullptr;
         std::vector<SimListener*> listeners;
@@ -97,6 +116,9 @@ private:
     std::map<std::pair<std::string, std::string>, Link> links_;
     std::map<std::pair<std::string, uint16_t>, Port> ports_;
     std::map<uint64_t, std::weak_ptr<Connection>> connections_;
+    std::map<std::string, Addresses> names_;
+    std::vector<NameFault> name_faults_;
+    uint64_t lookups_ = 0;
     uint64_t next_connection_ = 1;
     uint32_t next_ephemeral_ = 0;
 };

@@ -91,8 +91,30 @@ Task<Result<std::unique_ptr<Stream>>> SimTransport::connect(Endpoint endpoint,
                                                             Instant deadline,
                                                             TlsProfilePtr tls) {
     CHECK(tls == nullptr, "nobody listens in on a simulated network");
-    ConnectOp op(*this, std::move(endpoint), deadline);
+    const bool is_literal = endpoint.host == "localhost" || endpoint.host == "127.0.0.1";
+    auto connecting = is_literal ? connect_address(endpoint, endpoint.host, deadline, nullptr)
+                                 : dialer_.connect(endpoint, deadline, nullptr);
+    co_return co_await std::move(connecting);
+}
+
+Task<Dialer::Connected> SimTransport::connect_address(Endpoint endpoint,
+                                                      std::string address,
+                                                      Instant deadline,
+                                                      TlsProfilePtr) {
+    ConnectOp op(*this, {std::move(address), endpoint.port}, deadline);
     co_return co_await op;
+}
+
+void SimTransport::start_lookup(const std::string& name) {
+    const auto [result, delay] = network_.look_up(host_, name);
+    if (delay == Duration{}) return deliver_lookup(name, result);
+    runtime_.world().schedule_in(delay, EventKind::network,
+                                 [this, name, result] { deliver_lookup(name, result); });
+}
+
+void SimTransport::deliver_lookup(const std::string& name, const Result<Addresses>& result) {
+    if (is_dead()) return;
+    for (const auto& shard : shards_) shard->dialer_.resolved(name, result);
 }
 
 void SimTransport::cancel(Op& op) noexcept {
@@ -109,7 +131,7 @@ void SimTransport::start_connect(ConnectOp& op) {
     World& world = runtime_.world();
     const Duration there = network_.latency(host_, op.endpoint.host, 0);
     const Duration back = network_.latency(op.endpoint.host, host_, 0);
-    world.schedule_in(there + back, EventKind::network, [this, pending] { attempt(*pending); });
+    world.schedule_in(there + back, EventKind::network, [this, pending] { attempt(pending); });
     if (op.deadline == kNever) return;
     const Duration left = op.deadline - runtime_.now();
     world.schedule_in(left, EventKind::network, [this, pending] { give_up(*pending); });
@@ -122,17 +144,22 @@ void SimTransport::give_up(PendingConnect& pending) {
     runtime_.ready(op);
 }
 
-void SimTransport::attempt(PendingConnect& pending) {
-    if (pending.op.empty()) return;
-    auto& op = static_cast<ConnectOp&>(pending.op.front());
+void SimTransport::attempt(const std::shared_ptr<PendingConnect>& pending) {
+    if (pending->op.empty()) return;
+    auto& op = static_cast<ConnectOp&>(pending->op.front());
     const bool own = op.endpoint.host == "localhost" || op.endpoint.host == "127.0.0.1";
     const std::string& to = own ? host_ : op.endpoint.host;
     const bool silent =
         network_.knows(to) && (!network_.has_power(to) || network_.is_blocked(host_, to) ||
                                network_.is_blocked(to, host_));
-    if (silent && op.deadline != kNever) return;  // The deadline ends it.
+    if (silent && op.deadline != kNever) {
+        // TCP sends its SYN again until the deadline ends it.
+        runtime_.world().schedule_in(std::chrono::seconds(1), EventKind::network,
+                                     [this, pending] { attempt(pending); });
+        return;
+    }
     op.unlink();
-    Network::Port* port = network_.port(to, op.endpoint.port);
+    sim::Network::Port* port = network_.port(to, op.endpoint.port);
     SimListener* listener = nullptr;
     for (size_t tried = 0; port != nullptr && !silent && tried < port->listeners.size(); ++tried) {
         SimListener* next = port->listeners[port->next++ % port->listeners.size()];

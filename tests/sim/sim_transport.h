@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // SimTransport: one shard's way into the simulated network; its streams and listeners.
 // All shards of a process that listen on one endpoint share a port, and take its connections in
-// turn.
+// turn. Names go through the same Dialer as in production; the address of a simulated host is its name.
 #pragma once
 
 #include <cstdint>
@@ -9,16 +9,23 @@
 #include <memory>
 #include <string>
 
+#include "base/dialer.h"
 #include "ottla/transport.h"
 #include "tests/sim/network.h"
 #include "tests/sim/sim_runtime.h"
 
 namespace ottla::sim {
 
-class SimTransport final : public Transport, public OpOwner {
+class SimTransport final : public Transport, public OpOwner, private Dialer::Network {
 public:
-    SimTransport(SimRuntime& runtime, Network& network, std::string host)
-        : runtime_(runtime), network_(network), host_(std::move(host)) {}
+    using Shards = std::vector<std::unique_ptr<SimTransport>>;
+    /// `shards` are the transports of this process, this one included; they share the results of lookups.
+    SimTransport(SimRuntime& runtime, sim::Network& network, std::string host, const Shards& shards)
+        : runtime_(runtime),
+          network_(network),
+          host_(std::move(host)),
+          shards_(shards),
+          dialer_(runtime, *this) {}
 
     Result<std::unique_ptr<Listener>> listen(const Endpoint& endpoint,
                                              int backlog,
@@ -29,7 +36,7 @@ public:
     void cancel(Op& op) noexcept override;
 
     [[nodiscard]] SimRuntime& runtime() const { return runtime_; }
-    [[nodiscard]] Network& network() const { return network_; }
+    [[nodiscard]] sim::Network& network() const { return network_; }
     [[nodiscard]] const std::string& host() const { return host_; }
     [[nodiscard]] bool is_dead() const { return runtime_.is_dead(); }
 
@@ -39,12 +46,20 @@ private:
         OpList op;
     };
     void start_connect(class ConnectOp& op);
-    void attempt(PendingConnect& pending);
+    void start_lookup(const std::string& name) override;
+    void deliver_lookup(const std::string& name, const Result<Addresses>& result);
+    Task<Dialer::Connected> connect_address(Endpoint endpoint,
+                                            std::string address,
+                                            Instant deadline,
+                                            TlsProfilePtr tls) override;
+    void attempt(const std::shared_ptr<PendingConnect>& pending);
     void give_up(PendingConnect& pending);
 
     SimRuntime& runtime_;
-    Network& network_;
+    sim::Network& network_;
     const std::string host_;
+    const Shards& shards_;
+    Dialer dialer_;
 };
 
 class ConnectOp final : public Awaitable<ConnectOp> {

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "io/name_threads.h"
+
+#include <fmt/format.h>
+#include <netdb.h>
+
+#include <array>
+#include <deque>
+#include <set>
+
+#include "io/net_address.h"
+
+namespace ottla::io {
+namespace {
+
+/// Carries a result to one shard.
+class Delivery final : public IoJob {
+public:
+    Delivery(IoHome& home,
+             NameThreads::Receiver receiver,
+             std::string name,
+             Result<Addresses> result)
+        : IoJob(home),
+          receiver_(std::move(receiver)),
+          name_(std::move(name)),
+          result_(std::move(result)) {}
+    void perform(IoScratch& /*scratch*/) override {}
+    void come_home() override { receiver_(name_, result_); }
+
+private:
+    NameThreads::Receiver receiver_;
+    std::string name_;
+    Result<Addresses> result_;
+};
+
+}  // namespace
+
+Result<Addresses> look_up_name(const std::string& name) {
+    TRY(const auto found, resolve({.host = name}));
+    Addresses addresses;
+    for (const SocketAddress& address : found) {
+        // Unlike inet_ntop, getnameinfo keeps the zone of a link-local address.
+        std::array<char, NI_MAXHOST> text{};
+        const int failure = ::getnameinfo(address.get(), address.size, text.data(), text.size(),
+                                          nullptr, 0, NI_NUMERICHOST);
+        if (failure == 0) addresses.emplace_back(text.data());
+    }
+    if (addresses.empty()) return fail(ErrorCode::not_found, name + ": no address");
+    return addresses;
+}
+
+struct NameThreads::State {
+    /// The caller holds the mutex.
+    void publish(const std::string& name, const Result<Addresses>& result) {
+        for (const auto& [home, receiver] : subscribers) {
+            home->deliver(*std::make_unique<Delivery>(*home, receiver, name, result).release());
+        }
+    }
+
+    void work() {
+        std::unique_lock lock(mutex);
+        while (!queued.empty()) {
+            const std::string name = std::move(queued.front());
+            queued.pop_front();
+            lock.unlock();
+            const Result<Addresses> result = lookup(name);
+            lock.lock();
+            pending.erase(name);
+            publish(name, result);
+        }
+        --threads;
+    }
+
+    Lookup lookup;
+    std::mutex mutex;
+    std::vector<std::pair<IoHome*, Receiver>> subscribers;
+    /// Queued or running.
+    std::set<std::string> pending;
+    std::deque<std::string> queued;
+    size_t threads = 0;
+};
+
+NameThreads::NameThreads(Lookup lookup) : state_(std::make_shared<State>()) {
+    state_->lookup = std::move(lookup);
+}
+
+NameThreads::~NameThreads() {
+    const std::lock_guard lock(state_->mutex);
+    state_->subscribers.clear();
+    state_->queued.clear();
+}
+
+void NameThreads::subscribe(IoHome& home, Receiver receiver) {
+    const std::lock_guard lock(state_->mutex);
+    state_->subscribers.emplace_back(&home, std::move(receiver));
+}
+
+void NameThreads::start(const std::string& name) {
+    // The new thread needs the mutex too, so it cannot end before start_thread has named it.
+    const std::lock_guard lock(state_->mutex);
+    if (state_->pending.contains(name)) return;
+    if (state_->queued.size() == kMaxQueued) {
+        state_->publish(name, fail(ErrorCode::not_found,
+                                   fmt::format("{}: {} other DNS lookups are waiting already", name,
+                                               kMaxQueued)));
+        return;
+    }
+    state_->pending.insert(name);
+    state_->queued.push_back(name);
+    if (state_->threads == kMaxThreads) return;
+    ++state_->threads;
+    start_thread("ottla-names", ThreadKind::prompt, [state = state_] { state->work(); }).detach();
+}
+
+}  // namespace ottla::io
