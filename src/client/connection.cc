@@ -80,16 +80,19 @@ Task<Result<std::unique_ptr<Connection>>> Connection::open(Ports ports,
                                                            Instant deadline) {
     CO_TRY(auto stream, co_await ports.transport.connect(endpoint, deadline, options.tls));
     auto connection = std::make_unique<Connection>(ports, std::move(stream), std::move(options));
-    Status greeted = co_await connection->ask_versions(deadline);
-    if (greeted) {
-        greeted = co_await connection->authenticate(endpoint.host, deadline);
-        if (!greeted) connection->warn_of_login(greeted.error());
-    }
+    const Status greeted = co_await connection->handshake(endpoint.host, deadline);
     if (!greeted) {
         co_await connection->close();
         co_return std::unexpected(greeted.error());
     }
     co_return connection;
+}
+
+Task<Status> Connection::handshake(std::string host, Instant deadline) {
+    CO_TRY_STATUS(co_await ask_versions(deadline));
+    const Status done = co_await authenticate(std::move(host), deadline);
+    if (!done && done.error().code != ErrorCode::cancelled) warn_of_login(done.error());
+    co_return done;
 }
 
 Task<Status> Connection::ask_versions(Instant deadline) {
@@ -294,7 +297,7 @@ void Connection::cancel(Op& op) noexcept {
 }
 
 Task<> Connection::close() {
-    end({ErrorCode::cancelled, "the connection was closed here"});
+    abort();
     co_await inside_.close();
 }
 

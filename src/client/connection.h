@@ -13,6 +13,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,11 +27,20 @@ namespace ottla::client {
 
 class SaslLogin;
 
+/// socket.connection.setup.timeout.ms and socket.connection.setup.timeout.max.ms. They cover the DNS lookup, TCP, TLS,
+/// ApiVersions and SASL.
+struct SetupTimeout {
+    Duration first{};
+    Duration max{};
+};
+
 struct ConnectionOptions {
     std::string client_id = "ottla";
     size_t max_frame_bytes = 100 * 1024 * 1024;
     TlsProfilePtr tls{};  ///< null: plaintext
     security::SaslIdentity sasl{};
+    /// Applied by a Connector. Without it, only the caller's deadline limits the setup.
+    std::optional<SetupTimeout> setup{};
 };
 
 class Connection final : OpOwner {
@@ -44,6 +54,8 @@ public:
     Connection(Ports ports, std::unique_ptr<Stream> stream, ConnectionOptions options);
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
+    /// What `open` does once it has a stream.
+    Task<Status> handshake(std::string host, Instant deadline);
 
     /// The newest version of `key` that this client and the broker have; unsupported_version if
     /// none.
@@ -94,6 +106,8 @@ public:
     [[nodiscard]] const Endpoint& peer() const { return stream_->peer(); }
     /// Fails what is in flight with `cancelled`, returns when nothing of it runs any more.
     Task<> close();
+    /// The same without waiting; `close` has to follow.
+    void abort() { end({ErrorCode::cancelled, "the connection was closed here"}); }
 
 private:
     class Answer;
