@@ -200,7 +200,9 @@ Task<Result<std::map<PartitionKey, Offset>>> ReplicaFetcher::list_offsets(
     }
     const Duration patience =
         std::chrono::milliseconds(shard_.settings().number("replica.socket.timeout.ms"));
-    auto asking = connection_->call(std::move(request), shard_.runtime().now() + patience);
+    client::Connection* const connection = connections_.active();
+    if (connection == nullptr) co_return fail(ErrorCode::cancelled, "the connection has ended");
+    auto asking = connection->call(std::move(request), shard_.runtime().now() + patience);
     CO_TRY(const auto response, co_await std::move(asking));
     std::map<PartitionKey, Offset> found;
     for (const auto& topic : response.topics) {

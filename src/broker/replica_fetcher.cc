@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "broker/peer_options.h"
 #include "broker/replicas.h"
 #include "broker/shard.h"
 
@@ -20,8 +21,11 @@ using protocol::FetchResponse;
 constexpr Duration kSyncPatience = 20ms;
 /// A change of metadata gives many partitions another leader, one after the other.
 constexpr Duration kGathering = 3ms;
-/// Also how long a shard may need to stop.
-constexpr Duration kConnectPatience = 2s;
+constexpr Duration kImageTimeout = 2s;
+/// The longest wait of a fetch that could not be interrupted, because the spare connection is not ready.
+constexpr Duration kShortPoll = 10ms;
+/// How much longer than its wait an abandoned fetch may keep the fetcher from sending long polls.
+constexpr Duration kDrainTimeout = 2s;
 constexpr Duration kFirstPause = 20ms;
 constexpr int16_t kFirstWithIds = 13;
 
@@ -29,22 +33,22 @@ Duration milliseconds(const Settings& settings, std::string_view name) {
     return std::chrono::milliseconds(std::max<int64_t>(settings.number(name), 0));
 }
 
-bool is_fenced(Shard& shard) {
-    const metadata::Broker* const self = shard.image().broker(shard.facts().id);
-    return self == nullptr || self->fenced;
+client::ConnectionOptions connection_options(const Shard& shard) {
+    auto options = peer_options(shard.facts().to_brokers, shard.facts().settings);
+    options.client_id = fmt::format("broker-{}-fetcher", shard.facts().id.value());
+    return options;
 }
 
 }  // namespace
 
-/// One request that is under way; lives in the frame of `ask` until it is answered.
-struct ReplicaFetcher::Exchange {
-    explicit Exchange(Runtime& runtime) : done(runtime) {}
-    std::optional<Answer> answer;
-    Event done;
-};
-
 ReplicaFetcher::ReplicaFetcher(Shard& shard, BrokerId leader)
-    : shard_(shard), leader_(leader), changed_(shard.runtime()), inside_(shard.runtime()) {}
+    : shard_(shard),
+      leader_(leader),
+      changed_(shard.runtime()),
+      connections_({shard.runtime(), shard.files(), shard.transport()},
+                   connection_options(shard),
+                   changed_),
+      inside_(shard.runtime()) {}
 
 void ReplicaFetcher::follow(const PartitionKey& key) {
     followed_[key] = {};
@@ -78,7 +82,26 @@ void ReplicaFetcher::look_again() {
     changed_.notify_all();
 }
 
+/// After a network cut TCP may wait as long again before it retransmits, and a machine that lost power closed nothing.
+/// A new connection has neither problem.
+bool ReplicaFetcher::has_lost_contact() {
+    const metadata::MetadataImage& image = shard_.image();
+    const metadata::Broker* const leader = image.broker(leader_);
+    const BrokerEpoch epoch = leader == nullptr ? BrokerEpoch{-1} : leader->epoch;
+    const bool is_live = image.is_alive(shard_.facts().id);
+    const bool is_leader_live = image.is_alive(leader_);
+    const bool has_restarted = std::exchange(leader_epoch_, epoch) != epoch;
+    const bool was_fenced = std::exchange(was_live_, is_live) && !is_live;
+    const bool was_leader_fenced =
+        std::exchange(was_leader_live_, is_leader_live) && !is_leader_live;
+    return has_restarted || was_fenced || was_leader_fenced;
+}
+
 void ReplicaFetcher::metadata_changed() {
+    if (has_lost_contact()) {
+        connections_.disconnect();
+        was_connected_ = false;
+    }
     for (const auto& [until, key] : resting_) {
         const auto followed = followed_.find(key);
         if (followed != followed_.end()) followed->second.rests_until = Instant{};
@@ -90,6 +113,7 @@ void ReplicaFetcher::metadata_changed() {
 
 Task<> ReplicaFetcher::close() {
     is_closing_ = true;
+    connections_.disconnect();
     changed_.notify_all();
     co_await inside_.close();
 }
@@ -146,37 +170,44 @@ Task<> ReplicaFetcher::run() {
         }
         if (shard_.image().broker(leader_) == nullptr) {
             // Roles are known before the image is that names their brokers.
-            co_await wait_for_news(now + kConnectPatience);
+            co_await wait_for_news(now + kImageTimeout);
             continue;
         }
         // Others may have come to this leader while it was called: they go along.
         Status done;
-        if (connection_) {
+        if (connections_.active() != nullptr) {
             done = co_await fetch_once();
         } else {
             done = co_await connect();
         }
-        if (!done) co_await fail_for_now(std::move(done).error());
+        // `cancelled`: the connection was closed on this side, and the next one is opened at once.
+        if (done || done.error().code == ErrorCode::cancelled) continue;
+        co_await fail_for_now(std::move(done).error());
     }
-    co_await disconnect();
+    co_await connections_.close();
+}
+
+void ReplicaFetcher::note_loss() {
+    if (std::exchange(was_connected_, false) && !has_failed_) lost_at_ = shard_.runtime().now();
 }
 
 Task<> ReplicaFetcher::fail_for_now(Error why) {
-    if (connection_ && !has_failed_) lost_at_ = shard_.runtime().now();
+    note_loss();
     if (!std::exchange(has_failed_, true) && !is_closing_) {
         shard_.log().write(
             LogLevel::warning,
             fmt::format("shard {} cannot replicate from broker {} and tries again: {}",
                         shard_.runtime().shard().value(), leader_.value(), why.detail));
     }
-    co_await disconnect();
-    if (is_closing_) co_return;
-    auto pause = shard_.runtime().sleep_for(kFirstPause * 5);
-    auto news = changed_.wait();
-    (void)co_await when_any(pause, news);
+    connections_.disconnect();
+    const Instant until = shard_.runtime().now() + kFirstPause * 5;
+    while (!is_closing_ && !has_partitions_to_add() && shard_.runtime().now() < until) {
+        co_await wait_for_news(until);
+    }
 }
 
 Task<Status> ReplicaFetcher::connect() {
+    note_loss();
     const std::string listener = peer_listeners(shard_.facts().settings).broker;
     const metadata::Broker* const broker = shard_.image().broker(leader_);
     const metadata::ListenerEndpoint* const at =
@@ -185,28 +216,17 @@ Task<Status> ReplicaFetcher::connect() {
         co_return fail(ErrorCode::broker_not_available,
                        fmt::format("it is not known on listener {}", listener));
     }
-    const Endpoint endpoint{at->host, at->port};
-    client::ConnectionOptions options;
-    options.client_id = fmt::format("broker-{}-fetcher", shard_.facts().id.value());
-    options.tls = shard_.facts().to_brokers.tls;
-    options.sasl = shard_.facts().to_brokers.sasl;
-    const Ports ports{shard_.runtime(), shard_.files(), shard_.transport()};
-    auto opening = client::Connection::open(ports, endpoint, std::move(options),
-                                            shard_.runtime().now() + kConnectPatience);
-    CO_TRY(connection_, co_await std::move(opening));
-    lost_at_.reset();
-    CO_TRY(const int16_t version, connection_->version_of(FetchRequest::kApiKey));
-    if (version < kFirstWithIds) {
-        co_return fail(ErrorCode::unsupported_version, "it is older than Kafka 3.1");
-    }
+    if (auto error = connections_.take_error()) co_return std::unexpected(*std::move(error));
+    session_.broke();
+    (void)has_lost_contact();  // Only later changes count.
+    connections_.connect({at->host, at->port});
+    if (auto error = connections_.take_error()) co_return std::unexpected(*std::move(error));
+    if (connections_.active() == nullptr) co_await changed_.wait();
     co_return Status();
 }
 
-Task<> ReplicaFetcher::disconnect() {
-    if (!connection_) co_return;
-    co_await connection_->close();
-    connection_.reset();
-    session_.broke();
+bool ReplicaFetcher::has_partitions_to_add() const {
+    return std::ranges::any_of(news_, [this](const auto& key) { return followed_.contains(key); });
 }
 
 FetchRequest ReplicaFetcher::make_request(Duration wait) const {
@@ -222,47 +242,42 @@ FetchRequest ReplicaFetcher::make_request(Duration wait) const {
     return request;
 }
 
-Task<> ReplicaFetcher::exchange(client::Connection& connection,
-                                FetchRequest request,
-                                Instant deadline,
-                                Exchange& with) {
-    auto calling = connection.call(std::move(request), deadline);
-    with.answer = co_await std::move(calling);
-    with.done.notify_all();
-}
-
 Task<std::optional<ReplicaFetcher::Answer>> ReplicaFetcher::ask(FetchRequest request) {
+    if (connections_.active() == nullptr) co_return std::nullopt;
     Runtime& runtime = shard_.runtime();
-    const bool is_parked = request.max_wait_ms > 0;
-    const Instant deadline = runtime.now() + std::chrono::milliseconds(request.max_wait_ms) +
-                             milliseconds(shard_.settings(), "replica.socket.timeout.ms");
-    Exchange with(runtime);
-    runtime.spawn(exchange(*connection_, std::move(request), deadline, with));
-    const bool was_live = !is_fenced(shard_);
-    while (!with.answer && !is_closing_) {
-        // After a cut TCP may wait as long again before it resends; a new connection does not.
-        const bool was_cut_off = was_live && is_fenced(shard_);
-        const bool gives_up = was_cut_off || (is_parked && !news_.empty());
-        auto done = with.done.wait();
-        if (gives_up) {
-            auto others = runtime.sleep_for(kGathering);
-            (void)co_await when_any(done, others);
-            break;
+    const Duration wait = std::chrono::milliseconds(request.max_wait_ms);
+    const Instant poll_end = runtime.now() + wait;
+    const Duration timeout = milliseconds(shard_.settings(), "replica.socket.timeout.ms");
+    const auto call = connections_.fetch(std::move(request), poll_end + timeout);
+    Instant abandon_at = kNever;
+    while (!call->response) {
+        const Instant now = runtime.now();
+        if (abandon_at == kNever && wait > kShortPoll && has_partitions_to_add()) {
+            abandon_at = now + kGathering;
         }
-        auto news = changed_.wait();
-        (void)co_await when_any(done, news);
+        if (now >= abandon_at && connections_.has_spare()) {
+            connections_.switch_to_spare(std::max(now, poll_end) + kDrainTimeout);
+            session_.broke();
+            co_return std::nullopt;
+        }
+        const Instant until = now < abandon_at ? abandon_at : kNever;
+        co_await wait_for_news(until);
     }
-    if (with.answer) co_return std::move(with.answer);
-    (void)co_await disconnect();
-    while (!with.answer) co_await with.done.wait();
-    co_return std::nullopt;
+    co_return std::move(call->response);
 }
 
 Task<Status> ReplicaFetcher::fetch_once() {
+    was_connected_ = true;
+    lost_at_.reset();
+    CO_TRY(const int16_t version, connections_.active()->version_of(FetchRequest::kApiKey));
+    if (version < kFirstWithIds) {
+        co_return fail(ErrorCode::unsupported_version, "it is older than Kafka 3.1");
+    }
     const Settings& settings = shard_.settings();
     const Instant now = shard_.runtime().now();
     Duration wait{};
     if (pending_.empty()) wait = milliseconds(settings, "replica.fetch.wait.max.ms");
+    if (connections_.expects_spare()) wait = std::min(wait, kShortPoll);
     if (!resting_.empty()) wait = std::min(wait, next_end_of_rest() - now);
     FetchRequest request = make_request(wait);
     const int32_t most = request.max_bytes;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // ReplicaFetcher: fetches from one leader what the partitions of this shard that follow it lack. One
-// connection, one session (replica_session.h), one request at a time; several shards make several.
+// session (replica_session.h), one request at a time; several shards make several.
 //
 //   take_news -> [wait for syncs] -> ask -> take the answer: append, learn ends, part, begin anew -> ...
 //
 // What came is durable before it is asked for more: a fetch offset is an acknowledgement, and producers with
 // acks=all wait for it. So no long poll is sent while a sync (or a cut of a log) is under way, which is over in
 // a moment: the request waits for it. Where it takes longer, the others are fetched meanwhile, without waiting at
-// the leader. A long poll that is under way when partitions come to this leader is given up with its connection.
+// the leader. A long poll that is under way when partitions come to this leader is abandoned, and the session starts
+// over on a spare connection (fetch_connections.h).
 // Below the leader's high watermark nobody waits for an acknowledgement: there fetches and syncs overlap.
 //
 // A partition that the leader refuses rests, longer and longer, and holds up no other. Memory: one answer
@@ -21,8 +22,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/fetch_connections.h"
 #include "broker/replica_session.h"
-#include "client/connection.h"
 #include "ottla/sync.h"
 #include "storage/segment/leader_epochs.h"
 
@@ -75,7 +76,6 @@ private:
         Offset start;
         Buffer records;
     };
-    struct Exchange;
     using Answer = Result<protocol::FetchResponse>;
     using Data = protocol::FetchResponse::PartitionData;
 
@@ -86,15 +86,14 @@ private:
     [[nodiscard]] Instant next_end_of_rest() const;
 
     Task<Status> connect();
-    Task<> disconnect();
+    /// True if the metadata has changed in a way that suggests that the connections are dead.
+    bool has_lost_contact();
+    [[nodiscard]] bool has_partitions_to_add() const;
     [[nodiscard]] protocol::FetchRequest make_request(Duration wait) const;
-    static Task<> exchange(client::Connection& connection,
-                           protocol::FetchRequest request,
-                           Instant deadline,
-                           Exchange& with);
     /// Nothing: it was given up.
     Task<std::optional<Answer>> ask(protocol::FetchRequest request);
     Task<Status> fetch_once();
+    void note_loss();
     Task<> fail_for_now(Error why);
 
     // replica_answers.cc
@@ -128,12 +127,17 @@ private:
     std::set<std::pair<Instant, PartitionKey>> resting_;
     std::vector<PartitionKey> strays_;
     ReplicaSession session_;
-    std::unique_ptr<client::Connection> connection_;
+    /// As of the last image: the leader's broker epoch, and whether it and this broker were unfenced.
+    BrokerEpoch leader_epoch_{-1};
+    bool was_leader_live_ = false;
+    bool was_live_ = false;
+    bool was_connected_ = false;
     bool is_running_ = false;
     bool is_closing_ = false;
     std::optional<Instant> lost_at_;
     bool has_failed_ = false;  ///< and the log says so
     Event changed_;
+    FetchConnections connections_;
     Gate inside_;
 };
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/peer_options.h"
 #include "broker/shard.h"
 #include "protocol/add_partitions_to_txn.h"
 #include "protocol/write_txn_markers.h"
@@ -22,15 +23,13 @@ using protocol::WriteTxnMarkersResponse;
 
 namespace {
 
-/// Longer than a broker waits for its followers with a marker.
-constexpr Duration kLongestCall = std::chrono::seconds(10);
+constexpr Duration kWatchInterval = std::chrono::milliseconds(250);
 
 using Transaction = AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
 using Marker = WriteTxnMarkersRequest::WritableTxnMarker;
 
 client::ConnectionOptions options_for(const Shard& shard) {
-    const PeerIdentity& own = shard.facts().to_brokers;
-    return {.tls = own.tls, .sasl = own.sasl};
+    return peer_options(shard.facts().to_brokers, shard.facts().settings);
 }
 
 Transaction to_wire(const AddAsk& ask) {
@@ -98,6 +97,7 @@ TransactionPeers::TransactionPeers(Shard& shard)
     : shard_(shard),
       for_markers_({shard.runtime(), shard.files(), shard.transport()}, options_for(shard)),
       for_questions_({shard.runtime(), shard.files(), shard.transport()}, options_for(shard)),
+      closing_(shard.runtime()),
       answered_(shard.runtime()),
       inside_(shard.runtime()) {}
 
@@ -115,11 +115,37 @@ Task<Result<typename Request::Response>> TransactionPeers::call(client::Connecti
         co_return fail(ErrorCode::broker_not_available,
                        fmt::format("broker {} has no listener {}", broker.value(), listener));
     }
-    const Instant deadline = shard_.runtime().now() + kLongestCall;
-    auto reaching = connections.to({at->host, at->port}, deadline);
-    CO_TRY(client::Connection* const connection, co_await std::move(reaching));
-    auto calling = connection->call(std::move(request), deadline);
-    co_return co_await std::move(calling);
+    const Duration timeout = interval_of(shard_.facts().settings.number("request.timeout.ms"));
+    const std::pair peer(broker, Endpoint{at->host, at->port});
+    ++in_flight_[peer];
+    if (!std::exchange(is_watching_, true)) shard_.runtime().spawn(abort_calls_to_fenced_brokers());
+    const Result<client::Connection*> connection = co_await connections.to(peer.second, kNever);
+    Result<typename Request::Response> response;
+    if (connection) {
+        auto calling = (*connection)->call(std::move(request), shard_.runtime().now() + timeout);
+        response = co_await std::move(calling);
+    } else {
+        response = std::unexpected(connection.error());
+    }
+    if (--in_flight_[peer] == 0) in_flight_.erase(peer);
+    co_return response;
+}
+
+/// A paused or cut-off broker closes no connection. Once it is fenced, others lead and coordinate in its place, and a
+/// call to it need not wait for request.timeout.ms.
+Task<> TransactionPeers::abort_calls_to_fenced_brokers() {
+    const Gate::Pass inside = inside_.enter();
+    while (!inside_.is_closed() && !in_flight_.empty()) {
+        auto closing = closing_.wait();
+        (void)co_await with_deadline(shard_.runtime(), closing,
+                                     shard_.runtime().now() + kWatchInterval);
+        for (const auto& [peer, calls] : in_flight_) {
+            if (shard_.image().is_alive(peer.first)) continue;
+            for_markers_.abort(peer.second);
+            for_questions_.abort(peer.second);
+        }
+    }
+    is_watching_ = false;
 }
 
 // Markers.
@@ -221,6 +247,7 @@ Task<> TransactionPeers::ask_rounds(BrokerId coordinator) {
 Task<> TransactionPeers::close() {
     co_await for_markers_.close();
     co_await for_questions_.close();
+    closing_.notify_all();
     co_await inside_.close();
 }
 

@@ -50,11 +50,16 @@ private:
                                                   Request request);
     Task<std::vector<ErrorCode>> order_markers(BrokerId leader, std::vector<MarkerItem> items);
     Task<> ask_rounds(BrokerId coordinator);
+    Task<> abort_calls_to_fenced_brokers();
 
     Shard& shard_;
     client::Connections for_markers_;
     client::Connections for_questions_;
     std::map<BrokerId, Line> lines_;
+    /// How many calls are in flight, by the broker and the endpoint that they went to.
+    std::map<std::pair<BrokerId, Endpoint>, size_t> in_flight_;
+    bool is_watching_ = false;
+    Event closing_;
     Event answered_;
     Gate inside_;
 };
