@@ -48,8 +48,9 @@ constexpr Setting kRows[] = {
     {"broker.id", int32, "-1", "", kStatic, "The older name of node.id."},
     {"broker.rack", string, kUnset, "", kStatic, "Rack of this node, as metadata tells it."},
     {"broker.session.timeout.ms", int32, "9000", "", kStatic,
-     "A broker that the controller has not heard for so long is fenced; a closed connection is "
-     "noticed at once."},
+     "A broker that the controller has not heard for so long is fenced; one that refuses "
+     "connections, at once. Unless this is set, on the controller or else on the broker, an Ottla "
+     "broker gets a shorter timeout that follows the network's round trip."},
     {"client.quota.callback.class", class_name, kUnset, "", kStatic, {}},
     {"cluster.id", string, kUnset, "", kStatic,
      "Id of the cluster that a node founds in empty log directories, also as CLUSTER_ID in the "
@@ -105,7 +106,9 @@ constexpr Setting kRows[] = {
      "Windows' worth of partitions that a client with a quota on changes may save up."},
     {"controller.quota.window.size.seconds", int32, "1", "1..", kStatic,
      "Length of such a window."},
-    {"controller.socket.timeout.ms", int32, "30000", "", kStatic, {}},
+    {"controller.socket.timeout.ms", int32, "30000", "", kStatic,
+     "How long a broker waits for one response of the active controller before it replaces the "
+     "connection."},
     {"cordoned.log.dirs", list, "", "", kPerBroker, {}},
     {"create.topic.policy.class.name", class_name, kUnset, "", kStatic,
      "Refused when set: Java classes cannot run here."},

@@ -72,7 +72,8 @@ Decision<protocol::BrokerHeartbeatResponse> decide_one(
     controller.sessions().heard(id, epoch,
                                 {.applied = applied,
                                  .connected = at.asker.connected,
-                                 .in_this_process = at.asker.is_this_process});
+                                 .in_this_process = at.asker.is_this_process,
+                                 .timing = declared_timing(request)});
     if (request.want_shut_down) {
         controller.sessions().leaves(id, epoch, at.next_offset, decision.records.size());
     }

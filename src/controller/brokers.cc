@@ -47,7 +47,8 @@ Controller::Controller(std::string cluster_id, const Settings& settings, TestFau
     : cluster_id_(std::move(cluster_id)),
       faults_(faults),
       effective_(settings, BrokerId{static_cast<int32_t>(settings.number("node.id"))}),
-      sessions_(std::chrono::milliseconds(settings.number("broker.session.timeout.ms"))) {}
+      sessions_(std::chrono::milliseconds(settings.number("broker.session.timeout.ms")),
+                settings.is_set("broker.session.timeout.ms")) {}
 
 std::vector<protocol::MetadataRecord> Controller::activate(
     std::vector<protocol::MetadataRecord> features) const {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/interval.h"
 #include "base/uuid.h"
 #include "controller/broker_news.h"
 #include "controller/delegation_tokens.h"
@@ -29,6 +30,13 @@ constexpr Duration kCatchUpRound = std::chrono::seconds(1);
 RateWindows quota_windows(const Settings& settings) {
     return {.count = settings.number("controller.quota.window.num"),
             .span = std::chrono::seconds(settings.number("controller.quota.window.size.seconds"))};
+}
+
+std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk& ask) {
+    if (ask.key != protocol::ApiKey::broker_heartbeat) return std::nullopt;
+    auto request = protocol::decode<protocol::BrokerHeartbeatRequest>(ask.body, ask.version);
+    if (!request) return std::nullopt;
+    return *std::move(request);
 }
 
 /// Shows the judge what is found before anything of it is changed.
@@ -149,18 +157,44 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
 }
 
 Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {
+    Offset log_end = kNoOffset;
+    Instant idle_since;
     while (is_active() && office_ == term) {
         const Instant now = ports_.runtime.now();
         controller_.sessions().advance(now);
-        const std::vector<protocol::MetadataRecord> records = upkeep_.next(controller_, now);
+        controller_.sessions().quorum_heard(raft_->raft().majority_heard(now));
+        std::vector<protocol::MetadataRecord> records = upkeep_.next(controller_, now);
+        const Offset end = raft_->raft().log_end();
+        if (std::exchange(log_end, end) != end) idle_since = now;
+        const std::optional<Duration> max_idle = max_idle_interval();
+        if (records.empty() && max_idle && now - idle_since >= *max_idle) {
+            idle_since = now;
+            if (committed_end_ == end) records.emplace_back(protocol::NoOpRecord{});
+        }
         if (records.empty()) {
+            const Instant due = std::min(upkeep_.due(controller_, now),
+                                         max_idle ? idle_since + *max_idle : kNever);
             auto news = brokers_changed_.wait();
-            (void)co_await with_deadline(ports_.runtime, news, upkeep_.due(controller_, now));
+            (void)co_await with_deadline(ports_.runtime, news, due);
             continue;
         }
         if (!propose(records)) co_return;
         co_await ports_.runtime.yield();
     }
+}
+
+/// How long the log may stand still before a NoOpRecord is written. Apache Kafka's brokers measure their metadata lag
+/// by these records. Nothing in Ottla needs them, and they cost every node a sync, so without such a broker they are
+/// written only if the operator asks for them.
+std::optional<Duration> ControllerDriver::max_idle_interval() const {
+    const int64_t interval = options_.settings.number("metadata.max.idle.interval.ms");
+    const auto needs_them = [this](const auto& one) {
+        return !one.second->fenced && controller_.sessions().is_undeclared(*one.second);
+    };
+    const bool is_wanted = options_.settings.is_set("metadata.max.idle.interval.ms") ||
+                           std::ranges::any_of(controller_.image().brokers, needs_them);
+    if (interval == 0 || !is_wanted) return std::nullopt;
+    return interval_of(interval);
 }
 
 void ControllerDriver::broker_disconnected(BrokerId id, BrokerEpoch epoch, Instant connected) {
@@ -177,15 +211,19 @@ void ControllerDriver::broker_ended(BrokerId id, BrokerEpoch epoch, Instant conn
 }
 
 /// Not for this controller to answer, but a sign that the broker's connection stands. This node may not know yet that
-/// it has registered.
-void ControllerDriver::note_heartbeat(const ControllerAsk& ask) {
-    if (ask.key != protocol::ApiKey::broker_heartbeat) return;
-    const auto request = protocol::decode<protocol::BrokerHeartbeatRequest>(ask.body, ask.version);
+/// it has registered. True if the broker is in another process and declares its timing.
+bool ControllerDriver::note_heartbeat(const ControllerAsk& ask) {
+    const auto request = heartbeat_in(ask);
+    if (!request) return false;
     access_.follow(*published_);
     const auto permitted = permit(access_, *published_, ask);
-    if (!request || !permitted || permitted->refusal) return;
+    if (!permitted || permitted->refusal) return false;
+    const std::optional<HeartbeatTiming> timing = declared_timing(*request);
+    controller_.sessions().advance(ports_.runtime.now());
     controller_.sessions().reconnected(BrokerId{request->broker_id},
-                                       BrokerEpoch{request->broker_epoch}, ask.asker.connected);
+                                       BrokerEpoch{request->broker_epoch}, ask.asker.connected,
+                                       timing);
+    return timing && !ask.asker.is_this_process;
 }
 
 /// Of a new cluster, before the transaction that founds it ends.
@@ -289,7 +327,11 @@ Task<Result<std::optional<Buffer>>> ControllerDriver::raise_kraft_version(Contro
 }
 
 Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
-    if (!is_active()) note_heartbeat(ask);
+    if (!is_active() && note_heartbeat(ask)) {
+        const protocol::BrokerHeartbeatResponse standby{
+            .error_code = wire_code(ErrorCode::not_controller), .ottla_is_standby = true};
+        co_return protocol::encode(ask.version, standby).flatten();
+    }
     CO_TRY_STATUS(require_active());
     access_.follow(controller_.image());
     const Auditing auditing{options_.audit, ports_.runtime.wall_time()};
@@ -317,12 +359,25 @@ Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
     CHECK(!decision.atomic || decision.records.size() <= kMaxRecordsPerRequest,
           "an atomic decision fits into one batch");
     CO_TRY(const raft::Proposed end, propose(decision.records));
-    const Status committed = co_await raft_->wait_committed(end);
+    const Status committed = co_await hold_response(permitted.ask, end);
     if (committed) co_return permitted.complete(std::move(decision.answer));
     // The next leader may commit it all the same.
     const bool proposed = !decision.records.empty();
     co_return fail(proposed ? ErrorCode::request_timed_out : committed.error().code,
                    committed.error().detail);
+}
+
+/// Waits for the commit. A broker sends its next heartbeat only after the response, so that time is not its silence.
+Task<Status> ControllerDriver::hold_response(const ControllerAsk& ask, raft::Proposed end) {
+    const auto heartbeat = heartbeat_in(ask);
+    if (!heartbeat) co_return co_await raft_->wait_committed(end);
+    const BrokerId id{heartbeat->broker_id};
+    const BrokerEpoch epoch{heartbeat->broker_epoch};
+    controller_.sessions().hold_response(id, epoch);
+    const Status committed = co_await raft_->wait_committed(end);
+    controller_.sessions().advance(ports_.runtime.now());
+    controller_.sessions().release_response(id, epoch);
+    co_return committed;
 }
 
 // The committed log.

@@ -152,7 +152,9 @@ private:
     Task<Status> prepare_office(raft::Proposed own);
     Task<Status> abort_open_transaction();
     Task<> look_after_brokers(LeaderEpoch term);
-    void note_heartbeat(const ControllerAsk& ask);
+    [[nodiscard]] std::optional<Duration> max_idle_interval() const;
+    bool note_heartbeat(const ControllerAsk& ask);
+    Task<Status> hold_response(const ControllerAsk& ask, raft::Proposed end);
     Status add_first_users(std::vector<protocol::MetadataRecord>& records);
     [[nodiscard]] Result<Buffer> describe_quorum(const ControllerAsk& ask) const;
     /// The refusal, if an update of features wants more than the quorum can.

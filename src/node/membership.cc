@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/interval.h"
+#include "controller/heartbeat_timing.h"
 #include "protocol/api_versions.h"
 
 namespace ottla::node {
@@ -53,6 +55,17 @@ std::string awaited_after(const Result<protocol::BrokerRegistrationResponse>& an
 
 }  // namespace
 
+MembershipOptions membership_options(BrokerId self,
+                                     const Settings& settings,
+                                     client::ConnectionOptions connection) {
+    const Duration session = interval_of(settings.number("broker.session.timeout.ms"));
+    return {.self = self,
+            .heartbeat = interval_of(settings.number("broker.heartbeat.interval.ms")),
+            .session_timeout = settings.is_set("broker.session.timeout.ms") ? session : Duration{},
+            .socket_timeout = interval_of(settings.number("controller.socket.timeout.ms")),
+            .connection = std::move(connection)};
+}
+
 Membership::Membership(Ports ports,
                        const MembershipOptions& options,
                        peers::ControllerChannel& channel,
@@ -61,7 +74,10 @@ Membership::Membership(Ports ports,
     : ports_(ports),
       self_(options.self),
       heartbeat_(options.heartbeat),
+      session_timeout_(options.session_timeout),
+      socket_timeout_(options.socket_timeout),
       connection_(options.connection),
+      handshake_(client::handshake_cost(options.connection)),
       channel_(channel),
       quorum_(quorum),
       log_(log),
@@ -162,8 +178,8 @@ void Membership::beat_now() {
 void Membership::beat_to(std::map<BrokerId, Endpoint> controllers) {
     controllers_ = std::move(controllers);
     for (const auto& [id, endpoint] : controllers_) {
-        const auto [line, is_new] = lines_.try_emplace(id);
-        line->second.at = endpoint;
+        const auto [line, is_new] = lines_.try_emplace(id, ports_, connection_);
+        if (std::exchange(line->second.at, endpoint) != endpoint) line->second.connector.cancel();
         if (is_new) ports_.runtime.spawn(keep_beating(id));
     }
 }
@@ -182,12 +198,22 @@ Task<> Membership::keep_beating(BrokerId controller) {
 
 /// Apache Kafka's controllers log every heartbeat that should have gone to another one.
 bool Membership::is_known_to(BrokerId controller, const Line& line) const {
-    return !asks_around() && controller != quorum_.active_controller() &&
+    return !asks_around() && !line.wants_heartbeats && controller != quorum_.active_controller() &&
            line.known_epoch == epoch_ && line.connection && !line.connection->has_ended();
 }
 
 Duration Membership::answer_limit() const {
-    return std::max<Duration>(heartbeat_, kShortestAnswer);
+    return std::min(std::max<Duration>(heartbeat_, kShortestAnswer), socket_timeout_);
+}
+
+Duration Membership::network_allowance() const {
+    Duration allowance{};
+    for (const auto& [id, line] : lines_) {
+        if (!line.connection || line.connection->has_ended()) continue;
+        const RoundTrip& trip = line.round_trip;
+        allowance = std::max(allowance, trip.estimate() + 2 * trip.reconnect_time(handshake_));
+    }
+    return allowance;
 }
 
 Task<Status> Membership::ping(Line& line) {
@@ -195,10 +221,12 @@ Task<Status> Membership::ping(Line& line) {
     protocol::ApiVersionsRequest greeting;
     greeting.client_software_name = "ottla";
     greeting.client_software_version = "1";
-    auto calling = line.connection->call_version(std::move(greeting), kVersion,
-                                                 ports_.runtime.now() + answer_limit());
+    const Instant sent = ports_.runtime.now();
+    auto calling =
+        line.connection->call_version(std::move(greeting), kVersion, sent + answer_limit());
     const auto answer = co_await std::move(calling);
     if (!answer) co_return std::unexpected(answer.error());
+    line.round_trip.add_sample(ports_.runtime.now() - sent);
     co_return Status();
 }
 
@@ -206,13 +234,20 @@ Task<> Membership::beat(BrokerId controller) {
     Line& line = lines_.at(controller);
     if (is_known_to(controller, line)) {
         const Status stands = co_await ping(line);
-        line.failures = stands ? 0 : 1;
-        co_return;
+        if (stands || closed_) co_return;
     }
-    const Request request = heartbeat();
+    const bool was_open = line.connection && !line.connection->has_ended();
+    Request request = heartbeat(line);
     auto asking = controller == self_ ? ask_here(request) : ask_there(line, request);
-    const Result<Response> answer = co_await std::move(asking);
+    Result<Response> answer = co_await std::move(asking);
+    if (!answer && was_open && !closed_) {
+        // The controller's grace runs from the loss of the connection, so there is no backoff.
+        request = heartbeat(line);
+        answer = co_await ask_there(line, request);
+    }
     line.failures = answer ? 0 : std::min(line.failures + 1, kMostDoublings);
+    line.is_active = answer && answer->error_code == 0;
+    line.wants_heartbeats = answer && answer->ottla_is_standby;
     if (!answer) co_return;
     const bool stands_by = answer->error_code == wire_code(ErrorCode::not_controller);
     line.known_epoch = stands_by ? BrokerEpoch{request.broker_epoch} : BrokerEpoch{-1};
@@ -230,19 +265,23 @@ Task<Result<Membership::Response>> Membership::ask_here(Request request) {
     co_return controller::read_answer<Request>(std::move(body));
 }
 
+Task<Status> Membership::connect(Line& line) {
+    if (const auto gone = std::move(line.connection)) co_await gone->close();
+    if (closed_) co_return fail(ErrorCode::cancelled, "this broker is stopping");
+    line.known_epoch = BrokerEpoch{-1};
+    const Instant began = ports_.runtime.now();
+    CO_TRY(line.connection, co_await line.connector.open(line.at));
+    line.round_trip.add_sample((ports_.runtime.now() - began) / (handshake_.round_trips - 1));
+    co_return Status();
+}
+
 Task<Result<Membership::Response>> Membership::ask_there(Line& line, Request request) {
-    const Instant deadline = ports_.runtime.now() + answer_limit();
-    if (line.connection && line.connection->has_ended()) {
-        const auto gone = std::move(line.connection);
-        co_await gone->close();
-    }
-    if (!line.connection) {
-        line.known_epoch = BrokerEpoch{-1};
-        auto opening = client::Connection::open(ports_, line.at, connection_, deadline);
-        CO_TRY(line.connection, co_await std::move(opening));
-    }
-    auto calling = line.connection->call(std::move(request), deadline);
-    co_return co_await std::move(calling);
+    if (!line.connection || line.connection->has_ended()) CO_TRY_STATUS(co_await connect(line));
+    const Instant sent = ports_.runtime.now();
+    auto calling = line.connection->call(std::move(request), sent + answer_limit());
+    CO_TRY(Response response, co_await std::move(calling));
+    line.round_trip.add_sample(ports_.runtime.now() - sent);
+    co_return response;
 }
 
 Task<> Membership::pause(const Line& line, BrokerId controller) {
@@ -254,11 +293,12 @@ Task<> Membership::pause(const Line& line, BrokerId controller) {
         co_await wake;
         co_return;
     }
-    const bool is_active = controller == quorum_.active_controller();
+    const bool is_active = line.is_active || controller == quorum_.active_controller();
     Duration span = is_active ? std::min(heartbeat_, kRhythm) : heartbeat_;
+    if (line.wants_heartbeats) span = std::min(span, controller::HeartbeatTiming::kStandbyInterval);
     if (in_a_hurry) span = kHurry;
     if (is_active && line.known_epoch == epoch_ && live_ && !wants_fence_) span = kTakingOffice;
-    if (asks_around() && !is_active) span = std::min(heartbeat_, kAskingAround);
+    if (asks_around() && !is_active) span = std::min(span, kAskingAround);
     if (line.failures > 0) span = std::min(heartbeat_, kHurry * (1 << line.failures));
     auto over = ports_.runtime.sleep_for(span);
     if (line.connection && !line.connection->has_ended()) {
@@ -269,8 +309,13 @@ Task<> Membership::pause(const Line& line, BrokerId controller) {
     }
 }
 
-Membership::Request Membership::heartbeat() const {
+Membership::Request Membership::heartbeat(const Line& line) const {
     Request request;
+    controller::declare({.interval = std::min(heartbeat_, kRhythm),
+                         .round_trip = line.round_trip.estimate(),
+                         .reconnect = line.round_trip.reconnect_time(handshake_),
+                         .session_timeout = session_timeout_},
+                        request);
     request.broker_id = self_.value();
     request.broker_epoch = epoch_.value();
     // The last one that is applied, not the one behind it.
@@ -319,7 +364,8 @@ Task<> Membership::close() {
     again_.end();
     wake_.notify_all();
     for (auto& [id, line] : lines_) {
-        if (line.connection) co_await line.connection->close();
+        line.connector.cancel();
+        if (line.connection) line.connection->abort();
     }
     co_await inside_.close();
 }

@@ -3,10 +3,11 @@
 //
 //   enter      registers with the active controller, wherever it is and however long there is none
 //   heartbeats as long as the node lives, to every controller over a connection that carries nothing else. The
-//              active one goes by them, and gets ten a second, so that it soon misses who is paused or cut off. The
-//              others hear one, and then only that the connection stands, or ends: the next active one knows at once
-//              who died together with the last. A connection that ended is opened anew at once, because the
-//              controller waits only a moment before it fences.
+//              active one goes by them, and gets ten a second, so that it soon misses who is paused or cut off. Each
+//              declares this broker's timing (controller/heartbeat_timing.h). Standbys that read it get one every
+//              400 ms, so the next active one hears this broker even before this node has learned of the election.
+//              Other standbys hear one, and then only that the connection stands. A connection that ended is opened
+//              anew at once, because the controller waits only a moment before it fences.
 //   hand_over  asks for permission to stop, which comes when others lead what this broker led
 //
 // Told that its epoch is over (somebody unregistered it, or the registration was lost with a controller), the broker
@@ -17,8 +18,9 @@
 #include <map>
 #include <memory>
 
-#include "client/connection.h"
+#include "client/connector.h"
 #include "node/patience.h"
+#include "ottla/settings.h"
 #include "peers/controller_channel.h"
 #include "protocol/broker_heartbeat.h"
 #include "protocol/broker_registration.h"
@@ -29,9 +31,17 @@ struct MembershipOptions {
     BrokerId self = kNoBroker;
     /// broker.heartbeat.interval.ms
     Duration heartbeat = std::chrono::seconds(2);
+    /// broker.session.timeout.ms if it is set, else zero.
+    Duration session_timeout{};
+    /// controller.socket.timeout.ms
+    Duration socket_timeout = std::chrono::seconds(30);
     /// What this node shows to controllers.
     client::ConnectionOptions connection{};
 };
+
+MembershipOptions membership_options(BrokerId self,
+                                     const Settings& settings,
+                                     client::ConnectionOptions connection);
 
 class Membership {
 public:
@@ -49,6 +59,9 @@ public:
     [[nodiscard]] BrokerEpoch epoch() const { return epoch_; }
     /// When an active controller last answered a heartbeat.
     [[nodiscard]] Instant last_answer() const { return last_judged_; }
+    /// What the network may add to the time between two responses of a controller: a round trip and two reconnects to
+    /// the most distant one.
+    [[nodiscard]] Duration network_allowance() const;
     /// Returns when clients are told of this broker. Until then heartbeats follow each other quickly.
     Task<Status> wait_until_live(Patience& patience);
 
@@ -72,7 +85,15 @@ public:
 private:
     /// The way to one controller.
     struct Line {
+        Line(Ports ports, client::ConnectionOptions options)
+            : connector(ports, std::move(options)) {}
+
         Endpoint at;
+        client::Connector connector;
+        RoundTrip round_trip;
+        /// What its last response on this connection said: it is active, or a standby that wants heartbeats.
+        bool is_active = false;
+        bool wants_heartbeats = false;
         std::unique_ptr<client::Connection> connection;
         int failures = 0;
         uint64_t told = 0;  ///< of news_
@@ -88,19 +109,23 @@ private:
     Task<> beat(BrokerId controller);
     Task<Result<Response>> ask_here(Request request);
     Task<Result<Response>> ask_there(Line& line, Request request);
+    Task<Status> connect(Line& line);
     /// A node whose disk hangs does not learn who is active.
     [[nodiscard]] bool asks_around() const { return wants_fence_ && !is_fenced_for_disk_; }
     [[nodiscard]] bool is_known_to(BrokerId controller, const Line& line) const;
     Task<Status> ping(Line& line);
     [[nodiscard]] Duration answer_limit() const;
     Task<> pause(const Line& line, BrokerId controller);
-    [[nodiscard]] Request heartbeat() const;
+    [[nodiscard]] Request heartbeat(const Line& line) const;
     void judge(const Request& request, const Response& response);
 
     Ports ports_;
     const BrokerId self_;
     const Duration heartbeat_;
+    const Duration session_timeout_;
+    const Duration socket_timeout_;
     const client::ConnectionOptions connection_;
+    const HandshakeCost handshake_;
     peers::ControllerChannel& channel_;
     peers::QuorumView& quorum_;
     Logger& log_;

@@ -7,6 +7,7 @@
 #include "admin/cluster_view.h"
 #include "base/interval.h"
 #include "base/uuid.h"
+#include "broker/peer_options.h"
 #include "broker/replicas.h"
 #include "broker/topic_config.h"
 #include "node/cluster_search.h"
@@ -44,8 +45,8 @@ Task<Status> lose_directory(broker::Shard& shard, std::string log_dir, Error why
     co_return Status();
 }
 
-client::ConnectionOptions options_for(const broker::PeerIdentity& identity) {
-    return {.tls = identity.tls, .sasl = identity.sasl};
+client::ConnectionOptions options_for(const broker::NodeFacts& facts) {
+    return broker::peer_options(facts.to_controllers, facts.settings);
 }
 
 Uuid next_id(Runtime& runtime) {
@@ -72,19 +73,21 @@ Node::Node(broker::NodeFacts& facts,
       partitions_(facts, shards, log),
       incarnation_(ports.files, facts.id),
       setup_(std::move(setup)),
-      link_(ports, options_for(facts.to_controllers)),
+      link_(ports, options_for(facts)),
       isr_shrinks_(shards.front()->metrics().counter(
           "ottla_isr_shrinks_total", "Replicas that left the ISR of a partition led here.")),
       isr_expands_(shards.front()->metrics().counter(
           "ottla_isr_expands_total", "Replicas that joined the ISR of a partition led here.")),
       peer_listeners_(broker::peer_listeners(facts.settings)),
-      peers_(ports, options_for(facts.to_controllers)),
-      channel_(ports.runtime, facts.id, *this, peers_),
+      peers_(ports, options_for(facts)),
+      channel_(ports.runtime,
+               facts.id,
+               *this,
+               peers_,
+               interval_of(facts.settings.number("controller.socket.timeout.ms"))),
       patience_(ports.runtime, log),
       membership_(ports,
-                  {.self = facts.id,
-                   .heartbeat = interval_of(facts.settings.number("broker.heartbeat.interval.ms")),
-                   .connection = options_for(facts.to_controllers)},
+                  membership_options(facts.id, facts.settings, options_for(facts)),
                   channel_,
                   *this,
                   log),
@@ -133,7 +136,7 @@ Task<Status> Node::open(storage::StorageSettings storage) {
 Task<Status> Node::format_directories() {
     CO_TRY(std::optional<std::string> cluster, directories_->wanted_cluster_id());
     if (directories_->are_new() && setup_.beginning == raft::Beginning::joins) {
-        auto learning = learn_cluster_id(ports_, setup_.others, options_for(facts_.to_controllers),
+        auto learning = learn_cluster_id(ports_, setup_.others, options_for(facts_),
                                          cluster, patience_);
         const Result<std::string> learned = co_await std::move(learning);
         if (!learned) {
@@ -429,7 +432,8 @@ Task<Status> Node::show_committed() {
 }
 
 Task<Result<Buffer>> Node::ask(controller::ControllerAsk ask) {
-    auto asking = channel_.ask(std::move(ask), ports_.runtime.now() + kControllerPatience);
+    const Duration timeout = interval_of(facts_.settings.number("request.timeout.ms"));
+    auto asking = channel_.ask(std::move(ask), ports_.runtime.now() + timeout);
     CO_TRY(Buffer answer, co_await std::move(asking));
     (void)co_await show_committed();
     co_return answer;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a controller tells a broker whose process has ended from one whose connection broke (ADR 97).
+#include "client/connector.h"
 #include "node/node.h"
 
 namespace ottla::node {
@@ -7,16 +8,20 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// By then the broker has been heard again, or is fenced anyway.
+/// A listener that accepts connections for this long belongs to a live process.
 constexpr Duration kLongestProbe = 200ms;
+/// Of one attempt, which needs a round trip and perhaps a DNS lookup.
+constexpr Duration kConnectTimeout = 1s;
 constexpr Duration kBetweenAttempts = 2ms;
 
 /// A process that ends closes its listeners last: a connection that is taken says nothing until it stays open.
-Task<bool> refuses_connections(Ports ports, Endpoint listener) {
+Task<bool> refuses_connections(Ports ports, Endpoint listener, Event& stop) {
     const Instant deadline = ports.runtime.now() + kLongestProbe;
     for (Duration pause = kBetweenAttempts; ports.runtime.now() < deadline; pause *= 2) {
-        auto stream = co_await ports.transport.connect(listener, deadline);
+        const Instant limit = ports.runtime.now() + kConnectTimeout;
+        auto stream = co_await client::connect_unless(ports, listener, limit, nullptr, stop);
         if (!stream && stream.error().code == ErrorCode::connection_refused) co_return true;
+        if (!stream && stream.error().code == ErrorCode::cancelled) break;
         if (stream) {
             auto end = (*stream)->read();
             (void)co_await with_deadline(ports.runtime, end, deadline);
@@ -43,7 +48,7 @@ void Node::heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected
 
 Task<> Node::probe(Endpoint listener, BrokerId broker, BrokerEpoch epoch, Instant connected) {
     const Gate::Pass pass = background_.enter();
-    const bool has_ended = co_await refuses_connections(ports_, std::move(listener));
+    const bool has_ended = co_await refuses_connections(ports_, std::move(listener), failed_);
     if (has_ended && !leaving_) quorum_->broker_ended(broker, epoch, connected);
 }
 

@@ -9,6 +9,7 @@ using protocol::ApiKey;
 
 WireQuorumLink::WireQuorumLink(Ports ports, const client::ConnectionOptions& options)
     : runtime_(ports.runtime),
+      handshake_(client::handshake_cost(options)),
       polls_(ports, options),
       questions_(ports, options),
       others_(ports, options),

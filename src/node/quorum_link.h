@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The QuorumLink of a node (raft/quorum_link.h): the metadata quorum's requests travel over connections of their own.
 // Those that wait for news at the leader (Fetch, FetchSnapshot) have one for each address, everything else another,
-// so that a vote never stands behind a long poll. A name is resolved anew for every connection. Belongs to shard 0;
+// so that a vote never stands behind a long poll. Belongs to shard 0;
 // close it before it dies (simulation excepted).
 #pragma once
 
@@ -19,6 +19,7 @@ public:
 
     Task<Result<Buffer>> ask(
         Endpoint to, protocol::ApiKey key, int16_t version, Buffer body, Instant deadline) override;
+    [[nodiscard]] HandshakeCost handshake_cost() const override { return handshake_; }
     void hang_up() override;
     /// Returns when no connection is left.
     Task<> close();
@@ -40,6 +41,7 @@ private:
         Endpoint to, protocol::ApiKey key, int16_t version, Buffer body, Instant deadline);
 
     Runtime& runtime_;
+    const HandshakeCost handshake_;
     client::Connections polls_;
     /// DescribeQuorum waits for an active controller, and so for votes and fetches: none may stand behind it.
     client::Connections questions_;

@@ -21,8 +21,6 @@ using protocol::ApiKey;
 
 /// Between two attempts, unless the leadership changes first.
 constexpr Duration kAskAgain = 50ms;
-/// Also how long a stop may wait for a controller that does not answer.
-constexpr Duration kConnectLimit = 2s;
 constexpr int16_t kEnvelopeVersion = 0;
 constexpr int16_t kPrincipalVersion = 0;
 
@@ -104,11 +102,13 @@ bool is_forwarded(ApiKey key) { return std::ranges::find(kForwarded, key) != std
 ControllerChannel::ControllerChannel(Runtime& runtime,
                                      BrokerId self,
                                      QuorumView& quorum,
-                                     Peers& peers)
+                                     Peers& peers,
+                                     Duration socket_timeout)
     : runtime_(runtime),
       self_(self),
       quorum_(quorum),
       peers_(peers),
+      socket_timeout_(socket_timeout),
       changed_(runtime),
       inside_(runtime) {
     CHECK(runtime.shard() == ShardIndex{0}, "the way to the controller starts on shard 0");
@@ -199,12 +199,12 @@ Task<ControllerChannel::Attempt> ControllerChannel::ask_here(ControllerAsk ask) 
 Task<ControllerChannel::Attempt> ControllerChannel::ask_remote(Call& call,
                                                                ControllerAsk ask,
                                                                Instant deadline) {
-    auto reaching = peers_.reach({PeerRole::controller, call.controller},
-                                 std::min(deadline, runtime_.now() + kConnectLimit));
+    auto reaching = peers_.reach({PeerRole::controller, call.controller}, deadline);
     const Result<client::Connection*> reached = co_await std::move(reaching);
     if (!reached) co_return Attempt{std::unexpected(reached.error()), true};
     if (call.is_abandoned) co_return Attempt{fail(ErrorCode::cancelled), false};
     call.is_sent = true;
+    deadline = std::min(deadline, runtime_.now() + socket_timeout_);
     client::Connection& connection = **reached;
     const bool is_own = ask.asker.is_this_process;
     if (is_forwarded(ask.key) && !is_own) {

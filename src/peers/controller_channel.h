@@ -38,7 +38,12 @@ protected:
 
 class ControllerChannel {
 public:
-    ControllerChannel(Runtime& runtime, BrokerId self, QuorumView& quorum, Peers& peers);
+    /// `socket_timeout` (controller.socket.timeout.ms) limits each attempt over the wire.
+    ControllerChannel(Runtime& runtime,
+                      BrokerId self,
+                      QuorumView& quorum,
+                      Peers& peers,
+                      Duration socket_timeout = std::chrono::seconds(30));
     ControllerChannel(const ControllerChannel&) = delete;
     ControllerChannel& operator=(const ControllerChannel&) = delete;
 
@@ -74,6 +79,7 @@ private:
     const BrokerId self_;
     QuorumView& quorum_;
     Peers& peers_;
+    const Duration socket_timeout_;
     Event changed_;
     Gate inside_;
 };

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Peers: this node's connections to the other nodes of the cluster. Who is where is learned from the
-// metadata and from the quorum; a connection is opened when somebody needs it, its name resolved anew each
-// time (containers come back with other addresses), and shared by all who talk to that node. Belongs to
-// one shard. Close it before it dies (simulation excepted).
+// metadata and from the quorum; a connection is opened when somebody needs it, and shared by all who talk to that
+// node. Belongs to one shard. Close it before it dies (simulation excepted).
 #pragma once
 
 #include <map>

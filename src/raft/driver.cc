@@ -38,6 +38,7 @@ RaftStart start_of(const MetadataLog& log, const RaftOptions& options, Runtime& 
     start.timeouts = options.timeouts;
     start.faults = options.faults;
     if (options.link != nullptr) start.seed = runtime.random();
+    if (options.link != nullptr) start.handshake = options.link->handshake_cost();
     start.quorum = log.quorum();
     start.state = log.quorum_state().value_or(QuorumState{});
     start.snapshot = log.snapshot_id();

@@ -3,6 +3,7 @@
 // the client that speaks to them stands above this module.
 #pragma once
 
+#include "base/round_trip.h"
 #include "ottla/buffer.h"
 #include "ottla/result.h"
 #include "ottla/task.h"
@@ -17,10 +18,12 @@ public:
     /// implementation speaks the newest version that both know and re-encodes; a Vote goes as it is, or not at all:
     /// unsupported_version). A Fetch may wait there for half a
     /// second: other requests to the same node must not wait behind it, and its connection stays open, because one
-    /// that closes is how a dead leader is noticed at once. Errors: those of client::Connection; connection_refused,
-    /// connection_reset and end_of_stream are taken as evidence that the process is gone.
+    /// that closes is how a dead leader is noticed at once. Errors: those of client::Connection; connection_refused is
+    /// taken as evidence that the process is gone.
     virtual Task<Result<Buffer>> ask(
         Endpoint to, protocol::ApiKey key, int16_t version, Buffer body, Instant deadline) = 0;
+
+    [[nodiscard]] virtual HandshakeCost handshake_cost() const { return {}; }
 
     /// The driver closes: whatever it has asked ends now, with `cancelled`.
     virtual void hang_up() {}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How long the members of the metadata quorum wait for each other: controller.quorum.*, with Kafka's defaults. They
-// bound what silence may cost; a connection that closes is evidence at once.
+// bound what silence may cost; a refused connection is evidence at once.
 // pure
 #pragma once
 

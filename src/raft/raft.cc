@@ -18,6 +18,7 @@ Raft::Raft(RaftStart start)
       bootstrap_servers_(std::move(start.bootstrap_servers)),
       own_endpoints_(std::move(start.own_endpoints)),
       timeouts_(start.timeouts),
+      handshake_(start.handshake),
       jitter_(start.seed),
       faults_(start.faults),
       quorum_(std::move(start.quorum)),

@@ -22,9 +22,10 @@
 //
 // and from everywhere to follower, when somebody else leads; to unattached, when a newer epoch has begun. A sole voter
 // needs nobody: it takes the next epoch and leads it in one step. Who does not vote follows, and never stands.
-// Followers fetch; a fetch says what is durable there, and so commits. A follower whose leader hangs up or is silent
-// stands for election; who comes first is a matter of turns, so that votes are rarely split. How long a silence may last
-// is learned from the intervals between the leader's answers (base/rhythm.h, docs/adr/0088).
+// Followers fetch; a fetch says what is durable there, and so commits. A follower whose leader refuses connections or is
+// silent stands for election; who comes first is a matter of turns, so that votes are rarely split. How long a silence
+// may last is learned from the intervals between the leader's answers (base/rhythm.h, docs/adr/0088). A connection that
+// is reset is replaced first, within a grace that grows with the round trip (docs/adr/0103).
 //
 // Invariants, checked here where one node can see them. The epoch never goes back, and there is one vote in each. A
 // leader led no epoch before this process took it. The first batch of an epoch is its LeaderChange record; the high
@@ -42,6 +43,7 @@
 #include <vector>
 
 #include "base/rhythm.h"
+#include "base/round_trip.h"
 #include "ottla/buffer.h"
 #include "ottla/result.h"
 #include "ottla/test_faults.h"
@@ -109,6 +111,7 @@ struct RaftStart {
     std::vector<VoterEndpoint> bootstrap_servers;
     std::vector<VoterEndpoint> own_endpoints;
     QuorumTimeouts timeouts;
+    HandshakeCost handshake;
     uint64_t seed = 0;
     TestFaults faults;
     /// If only the bootstrap checkpoint names voters, the first leader copies them into its first batch.
@@ -273,8 +276,10 @@ private:
     // raft_following.cc
     void learn(const KnownLeader& leader);
     void follow(const KnownLeader& leader);
+    void fetch_failed(ErrorCode code);
     void lost_leader();
     void heard_leader();
+    void measure_round_trip(const FetchRequest& asked, const FetchAnswer& answer);
     void leader_timed_out();
     void allow_for_own_delays();
     [[nodiscard]] Duration fetch_wait() const;
@@ -307,6 +312,7 @@ private:
     std::vector<VoterEndpoint> bootstrap_servers_;
     std::vector<VoterEndpoint> own_endpoints_;
     QuorumTimeouts timeouts_;
+    HandshakeCost handshake_;
     Jitter jitter_;
     TestFaults faults_;
 
@@ -347,6 +353,10 @@ private:
     /// Its last answer, and how regularly leaders have answered so far.
     std::optional<Instant> leader_heard_;
     Rhythm rhythm_;
+    Instant fetch_sent_;
+    RoundTrip round_trip_;
+    /// Connections to the leader that were reset since its last response.
+    int resets_ = 0;
     BrokerId silent_leader_ = kNoBroker;
     Instant last_tick_;
     /// Elections and lost leaders since this node last heard one.

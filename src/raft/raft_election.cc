@@ -46,7 +46,8 @@ Duration Raft::turn() const {
         return place(voter.key.id) < place(self_.id);
     };
     const int64_t before = std::ranges::count_if(voters().voters, is_before);
-    return std::min(kTurn * before, timeouts_.election);
+    const Duration stagger = std::max(kTurn, kTurn / 2 + 2 * round_trip_.estimate());
+    return std::min(stagger * before, timeouts_.election);
 }
 
 void Raft::time_is_up() {
@@ -61,7 +62,7 @@ void Raft::time_is_up() {
         case Role::candidate:
         case Role::prospective: lose_round(); break;
         case Role::follower:
-            if (hears_leader_) leader_timed_out();
+            if (hears_leader_ || resets_ > 0) leader_timed_out();
             // Who has no vote (any more) looks for another leader, which somebody else may have elected.
             if (may_stand() && !has_partial_log()) {
                 become_prospective();

@@ -16,11 +16,10 @@ constexpr int64_t kLargestSnapshot = 1LL << 30U;
 /// Of chance, before a node stands whose leader hung up: others notice at the same moment.
 constexpr Duration kScatter = std::chrono::milliseconds(10);
 
-/// The process at the other end is gone, or was never there. Silence is no such evidence.
-bool is_gone(ErrorCode code) {
-    return code == ErrorCode::connection_refused || code == ErrorCode::connection_reset ||
-           code == ErrorCode::end_of_stream;
-}
+/// The grace for replacing a connection that was reset, on a network without delay.
+constexpr Duration kReconnect = std::chrono::milliseconds(100);
+/// After more resets in a row the leader counts as gone: a proxy in front of a dead process never refuses.
+constexpr int kMaxResets = 2;
 
 const Answer& about(const Reply& reply) {
     return std::visit([](const auto& one) -> const Answer& { return one; }, reply);
@@ -57,6 +56,7 @@ void Raft::follow(const KnownLeader& leader) {
     become(Role::follower, {leader.epoch, leader.id, voted});
     deadline_ = now_ + timeouts_.fetch;
     hears_leader_ = false;
+    resets_ = 0;
     was_introduced_ = false;
     next_introduction_ = now_;
     leaders_high_watermark_ = kNoOffset;
@@ -104,6 +104,7 @@ Answer Raft::end_epoch(Instant now, const EndEpochRequest& request) {
             const auto place = std::ranges::find_if(request.successors, is_self);
             const int64_t before = place - request.successors.begin();
             hears_leader_ = false;
+            resets_ = 0;
             deadline_ = now_ + std::min(timeouts_.election, kScatter * 5 * before);
         }
     }
@@ -111,9 +112,25 @@ Answer Raft::end_epoch(Instant now, const EndEpochRequest& request) {
     return answer;
 }
 
-/// The leader hung up, or says that it leads no more.
+/// A refusal proves that the leader's process is gone. A reset does not, so the follower connects again at once. It
+/// grants pre-votes meanwhile, in case another voter has been refused already.
+void Raft::fetch_failed(ErrorCode code) {
+    const bool is_reset = code == ErrorCode::connection_reset || code == ErrorCode::end_of_stream;
+    if (is_reset && (hears_leader_ || resets_ > 0) && resets_ < kMaxResets) {
+        ++resets_;
+        hears_leader_ = false;
+        contacts_.leave_alone(state_.leader, now_);
+        const Duration grace = kReconnect + 2 * round_trip_.reconnect_time(handshake_);
+        deadline_ = now_ + std::min(grace, timeouts_.fetch) + turn();
+    } else if (is_reset || code == ErrorCode::connection_refused) {
+        lost_leader();
+    }
+}
+
+/// The leader's process has ended, or it says that it leads no more.
 void Raft::lost_leader() {
-    if (std::exchange(hears_leader_, false)) {
+    const bool was_reconnecting = std::exchange(resets_, 0) > 0;
+    if (std::exchange(hears_leader_, false) || was_reconnecting) {
         note(fmt::format("node {} leads the metadata quorum no more, or its process has ended",
                          state_.leader.value()));
     }
@@ -123,16 +140,26 @@ void Raft::lost_leader() {
 
 void Raft::heard_leader() {
     hears_leader_ = true;
+    const bool was_reset = std::exchange(resets_, 0) > 0;
     troubles_ = 0;
-    if (leader_heard_) rhythm_.learn(now_ - *leader_heard_, timeouts_.fetch);
+    if (leader_heard_ && !was_reset) rhythm_.learn(now_ - *leader_heard_, timeouts_.fetch);
     leader_heard_ = now_;
     deadline_ = now_ + leader_timeout() + turn();
 }
 
+/// A fetch that brings nothing new has waited at the leader for exactly as long as it asked to.
+void Raft::measure_round_trip(const FetchRequest& asked, const FetchAnswer& answer) {
+    const Duration rest = now_ - fetch_sent_ - asked.max_wait;
+    const bool is_empty = answer.batches.empty() && answer.high_watermark <= asked.high_watermark;
+    if (is_empty && rest >= Duration{} && resets_ == 0) round_trip_.add_sample(rest);
+}
+
 void Raft::leader_timed_out() {
+    const Duration silence = resets_ > 0 && leader_heard_ ? now_ - *leader_heard_ : leader_timeout();
     note(fmt::format("node {}, which leads the metadata quorum, was silent for {} ms",
-                     state_.leader.value(), leader_timeout() / std::chrono::milliseconds(1)));
+                     state_.leader.value(), silence / std::chrono::milliseconds(1)));
     hears_leader_ = false;
+    resets_ = 0;
     silent_leader_ = state_.leader;
 }
 
@@ -152,7 +179,8 @@ Duration Raft::leader_timeout() const {
 /// Time that this node spent writing, or did not run, is no silence of the leader.
 void Raft::allow_for_own_delays() {
     const Duration away = now_ - std::exchange(last_tick_, now_);
-    const bool was_paused = hears_leader_ && rhythm_.is_known() && away > 3 * fetch_wait();
+    const bool is_waiting = hears_leader_ || resets_ > 0;
+    const bool was_paused = is_waiting && rhythm_.is_known() && away > 3 * fetch_wait();
     const bool was_busy = std::exchange(was_writing_, false) || was_paused;
     if (was_busy && role_ == Role::follower) {
         deadline_ = std::max(deadline_, now_ + leader_timeout() + turn());
@@ -191,7 +219,8 @@ void Raft::fetch_from_leader() {
     request.replica = self_;
     request.log = {last_epoch(), log_end_};
     request.high_watermark = high_watermark_;
-    request.max_wait = fetch_wait();
+    request.max_wait = resets_ > 0 ? Duration{} : fetch_wait();
+    fetch_sent_ = now_;
     send(state_.leader, request);
 }
 
@@ -234,7 +263,8 @@ Status Raft::answered(Instant now, const Outgoing& asked, const Result<Reply>& r
         const bool resigned =
             answer != nullptr && (answer->error == ErrorCode::not_leader_or_follower ||
                                   answer->error == ErrorCode::broker_not_available);
-        if (resigned || (answer == nullptr && is_gone(reply.error().code))) lost_leader();
+        if (resigned) lost_leader();
+        if (answer == nullptr) fetch_failed(reply.error().code);
     }
     if (role_ == Role::unattached && is_current) ++next_server_;
     if (const auto* const piece = std::get_if<SnapshotRequest>(&asked.request)) {
@@ -254,6 +284,7 @@ Status Raft::fetched(const FetchRequest& asked, const FetchAnswer& answer) {
         if (is_ahead) wanted_ = *answer.snapshot;
         pieces_ = {};
     }
+    measure_round_trip(asked, answer);
     heard_leader();
     if (answer.diverging) return truncate(where_logs_part(*answer.diverging));
     if (answer.snapshot) return {};

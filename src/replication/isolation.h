@@ -21,17 +21,20 @@ public:
         follower_heard_ = now;
         is_isolated_ = false;
     }
-    void set_quorum_heard(bool is_heard) {
+    /// `silence` is kSilence with what the settings and the network add to it.
+    void set_quorum_heard(bool is_heard, Duration silence = kSilence) {
+        silence_ = silence;
         is_quorum_heard_ = is_heard;
         if (is_heard) is_isolated_ = false;
     }
     void produce_stalled(Instant now) {
-        is_isolated_ = !is_quorum_heard_ && now - follower_heard_ >= kSilence;
+        is_isolated_ = !is_quorum_heard_ && now - follower_heard_ >= silence_;
     }
     [[nodiscard]] bool is_isolated() const { return is_isolated_; }
 
 private:
     Instant follower_heard_;
+    Duration silence_ = kSilence;
     bool is_quorum_heard_ = true;
     bool is_isolated_ = false;
 };

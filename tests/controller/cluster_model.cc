@@ -71,7 +71,8 @@ void ClusterModel::register_node(int32_t id, Node& node) {
     node.unclean = false;
     node.life = Node::Life::on;
     if (heartbeat_ < kKafkasHeartbeat) {
-        controller.sessions().reconnected(BrokerId{id}, BrokerEpoch{node.epoch}, {});
+        controller.sessions().reconnected(BrokerId{id}, BrokerEpoch{node.epoch}, {},
+                                          HeartbeatTiming{.interval = heartbeat_});
     }
     beat(id, node);
     tell_directories(id, node);
@@ -98,6 +99,7 @@ void ClusterModel::beat(int32_t id, Node& node) {
     request.broker_id = id;
     request.broker_epoch = node.epoch;
     request.current_metadata_offset = end.value() - 1;
+    if (heartbeat_ < kKafkasHeartbeat) declare({.interval = heartbeat_}, request);
     request.want_shut_down = node.life == Node::Life::stopping;
     const auto response = ask(request);
     EXPECT_EQ(response.error_code, 0);
@@ -109,6 +111,7 @@ void ClusterModel::kill(int32_t id, bool silently) {
     nodes.at(id).life = Node::Life::off;
     if (!silently) {
         controller.sessions().disconnected(BrokerId{id}, BrokerEpoch{nodes.at(id).epoch}, kNever);
+        controller.sessions().ended(BrokerId{id}, BrokerEpoch{nodes.at(id).epoch}, kNever);
     }
 }
 

@@ -160,11 +160,11 @@ class StockConfiguration(unittest.TestCase):
                 self.assertEqual(said, [])
 
     def test_what_is_set_in_vain_is_named_once(self):
-        with Configured("server.properties", "node.id=1\ncontroller.socket.timeout.ms=1000\nnum.replica.fetchers=1\n",
+        with Configured("server.properties", "node.id=1\ncontroller.quorum.fetch.max.bytes=1000\nnum.replica.fetchers=1\n",
                         {}) as broker:
             said = [line for line in broker.lines if "without effect in this version" in line]
             self.assertEqual(len(said), 1, said)
-            self.assertTrue(said[0].endswith(": controller.socket.timeout.ms\n"), said)
+            self.assertTrue(said[0].endswith(": controller.quorum.fetch.max.bytes\n"), said)
 
 
 class UnnamedContainer(Broker):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A registered broker is alive, wants to be fenced or to shut down, or has lost directories.
+# Tags from 20000 on are Ottla's own; Kafka skips them. With them a broker asks for a short timeout (ADR 103).
 api 63 BrokerHeartbeat controller
 versions 0-2
 flexible 0
@@ -12,6 +13,10 @@ request
   want_shut_down          bool
   offline_log_dirs        [uuid]     v1+ tag 0
   cordoned_log_dirs       [uuid]?    v2+ tag 1
+  ottla_interval_ms        int32 tag 20000  # the pause between its heartbeats; 0: it declares nothing
+  ottla_round_trip_ms      int32 tag 20001
+  ottla_reconnect_ms       int32 tag 20002  # how long it needs to replace a lost connection
+  ottla_session_timeout_ms int32 tag 20003  # broker.session.timeout.ms, if that is set on the broker
 
 response
   throttle_time_ms int32
@@ -19,3 +24,4 @@ response
   is_caught_up     bool
   is_fenced        bool = true
   should_shut_down bool
+  ottla_is_standby bool tag 20000  # with NOT_CONTROLLER: this controller wants heartbeats all the same
