@@ -8,6 +8,7 @@ add_library(ottla_simulator OBJECT
     echo_world.cc group_client.cc group_history.cc groups_scenario.cc history.cc log_model.cc metadata_history.cc
     overload_scenario.cc workload_flood.cc
     quorum_scenario.cc replica_history.cc scenarios.cc
+    fencing_scenario.cc kafka_paced_broker.cc network_mood.cc
     storage_checks.cc storage_damage.cc storage_driver.cc storage_hurt.cc
     storage_points.cc storage_program.cc storage_scenario.cc storage_world.cc transaction_model.cc
     transactions_scenario.cc workload_admin.cc workload_calm.cc workload_chain.cc workload_consumer.cc
@@ -39,7 +40,7 @@ add_test(NAME sim_storage COMMAND ottla_sim --scenario storage --seeds 151..600 
 add_test(NAME sim_points COMMAND ottla_sim --scenario points --seeds 5 --quiet)
 add_test(NAME sim_transaction_points COMMAND ottla_sim --scenario transaction-points --seeds 3 --quiet)
 set_tests_properties(sim sim_storage sim_points sim_transaction_points PROPERTIES LABELS sim TIMEOUT 1500)
-foreach(scenario quorum quorum-groups quorum-transactions)
+foreach(scenario quorum quorum-groups quorum-transactions fencing)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()

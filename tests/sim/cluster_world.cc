@@ -182,6 +182,7 @@ void ClusterWorld::end_faults() {
 
 void ClusterWorld::leads_quorum(BrokerId node, LeaderEpoch epoch) {
     world.note(fmt::format("node {} leads the quorum in epoch {}", node.value(), epoch.value()));
+    quorum_leader = node;
     const std::string wrong = metadata.led(node.value(), epoch.value());
     if (!wrong.empty()) history.fail(wrong);
 }
@@ -206,6 +207,7 @@ void ClusterWorld::metadata_committed(BrokerId node, std::span<const Buffer> bat
         const BatchView view(batch.span());
         if (view.base_offset().value() >= metadata.end()) {
             has_lone_replica_ = note_records(world, view) || has_lone_replica_;
+            if (on_metadata_committed) on_metadata_committed(view);
             if (view.is_control() && !quorum_.read(view))
                 history.fail("a control record is unreadable");
         }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <span>
@@ -95,6 +96,9 @@ public:
     ReplicaHistory replication;
     const ClusterOptions options;
     const ClusterMood mood;
+    /// Hears each batch of the metadata log once. May be empty.
+    std::function<void(const BatchView&)> on_metadata_committed;
+    BrokerId quorum_leader = kNoBroker;  ///< the last one that was elected
     uint32_t clients_running = 0;
     std::set<std::string_view> rare_branches;  ///< that were reached, by name
 

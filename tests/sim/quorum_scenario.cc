@@ -6,6 +6,7 @@
 #include "tests/sim/bugs.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_scenario.h"
+#include "tests/sim/network_mood.h"
 #include "tests/sim/workload.h"
 #include "tests/sim/workload_chain.h"
 #include "tests/sim/workload_group.h"
@@ -23,6 +24,7 @@ ClusterOptions options_of(const ScenarioOptions& options) {
                            .layout = draw_layout(Random(options.seed).fork(hash_of("layout"))),
                            .rest = std::chrono::milliseconds(600),
                            .verbose = options.verbose};
+    cluster.wrong_settings = draw_timeouts(Random(options.seed).fork(hash_of("timeouts")));
     set_bug(cluster.bugs, options.bug);
     for (const WrongSetting& wrong : kWrongSettings) {
         if (options.bug == wrong.bug) cluster.wrong_settings.emplace_back(wrong.name, wrong.value);
@@ -64,6 +66,7 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
             cluster.run_for(draw_span(random, 1, 2'000));
             if (random.below(3) == 0) run_to_promise(cluster);
             faults.strike();
+            maybe_disturb_lookups(cluster);
         }
         if (random.below(2) == 0) {
             faults.end_all();
