@@ -115,19 +115,25 @@ def _carry(source, tunnels, seconds, ending):
                 os.write(tunnel, packet)
 
 
-@contextlib.contextmanager
 def delay(node, others, chance):
+    return delay_by(node, others, chance.choice((0.05, 0.2, 0.5, 1.0)))
+
+
+@contextlib.contextmanager
+def delay_by(node, others, seconds):
     """What the node sends to the others takes a detour through this process: not every kernel has netem."""
-    seconds, ending = chance.choice((0.05, 0.2, 0.5, 1.0)), threading.Event()
+    ending = threading.Event()
     tunnels = {socket.inet_aton(other.host): other.tunnel for other in others}
     carrier = threading.Thread(target=_carry, args=(node.tunnel, tunnels, seconds, ending), daemon=True)
     carrier.start()
     for other in others:
         ip("-n", node.space, "route", "add", other.host, "dev", "slow", "src", node.host)
-    yield seconds
-    ip("-n", node.space, "route", "flush", "dev", "slow")
-    ending.set()
-    carrier.join()
+    try:
+        yield seconds
+    finally:
+        ip("-n", node.space, "route", "flush", "dev", "slow")
+        ending.set()
+        carrier.join()
 
 
 def fill_disk(node, _others, chance):

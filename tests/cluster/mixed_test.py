@@ -14,6 +14,7 @@ import unittest
 import chaos
 import hung_disk_test
 import load
+import network_test
 import suite
 from harness import OTTLA, STOP_LIMIT_SECONDS, run
 from nodes import CONTROLLER_PORT, COUNT, KAFKA, Cluster, Node, address, wait_for
@@ -186,6 +187,35 @@ class Brokers(unittest.TestCase):
             with self.assertRaisesRegex(AssertionError, "Broker [23] (only supports|does not support)"):
                 suite.tool(*features, "upgrade", "--feature", "share.version=1")
             self.leads_dies_and_returns(cluster, cluster.nodes[2])
+
+
+class KafkaBroker(unittest.TestCase):
+    """Apache Kafka as the fourth node, a broker under three controllers of Ottla's."""
+
+    def test_it_is_not_fenced_in_elections_and_its_followers_keep_their_connections(self):
+        class Broker(KafkaNode):
+            LEVELS = ()
+
+            def settings(self):
+                return super().settings() | {"process.roles": "broker", "listeners": f"PLAINTEXT://{self.address}"}
+
+        class Controller(Node):
+            """With two shards and four brokers, one topic would not make every shard follow every leader."""
+
+            def settings(self):
+                return super().settings() | {"ottla.shards": 1}
+
+        with Cluster((Controller, Controller, Controller, Broker)) as cluster:
+            *controllers, _ = cluster.nodes
+            self.assertEqual(network_test.connections_for_ten_topics(cluster, controllers), 0)
+            for election in range(12):
+                active = cluster.active_controller()
+                stop, resume = (active.pause, active.resume) if election % 2 else (active.kill, active.start)
+                stop()
+                time.sleep(3)  # More than the interval of Kafka's heartbeats.
+                resume()
+                cluster.wait_in_sync("first")
+            self.assertEqual([line for line in network_test.fences(cluster) if "broker 4 " in line], [])
 
 
 class Quorum(unittest.TestCase):
