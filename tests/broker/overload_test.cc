@@ -300,7 +300,7 @@ INSTANTIATE_TEST_SUITE_P(Limits,
                                          std::pair("ottla.open.files", "400")));
 
 TEST_F(Overload, AClientBeyondMaxConnectionsIsServedOnceAnotherLeaves) {
-    set("max.connections", "3");
+    set("max.connections", "5");  // Each of the two followers holds two.
     start_cluster();
     const Flood& inside = flood(produce_frame(10));
     run_for(100ms);

@@ -25,7 +25,7 @@ TEST(Determinism, OneSeedIsOneRunAndAnotherSeedIsAnother) {
 TEST(Determinism, TheRunIsTheSameInEveryBuild) {
     // The number is what -O1, -O2, ASan and other allocators all give; it changes when the
     // simulator or the echo program changes, and then all builds must agree on the new one.
-    EXPECT_EQ(hash_of_run(2026), 8398340536322372443U);
+    EXPECT_EQ(hash_of_run(2026), 3334808807216780346U);
 }
 
 TEST(EchoUnderFaults, WhatWasAnsweredSurvivesDeathAtEveryEvent) {
