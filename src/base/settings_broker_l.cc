@@ -93,6 +93,8 @@ constexpr Setting kRows[] = {
     {"log.preallocate", boolean, "false", "", kDynamic,
      "A new segment takes log.segment.bytes of the disk with its first record, where that is "
      "no more than half of what is free; the rest is given back when it closes."},
+    {"log.remote.copy.lag.bytes", int64, "-1", "-1..", kDynamic, {}},
+    {"log.remote.copy.lag.ms", int64, "0", "-1..", kDynamic, {}},
     {"log.retention.bytes", int64, "-1", "", kDynamic,
      "Size of a partition above which its oldest segments go; -1: none."},
     {"log.retention.check.interval.ms", int64, "300000", "1..", kStatic,
@@ -124,6 +126,8 @@ constexpr Setting kRows[] = {
      "Connections from one address; more are closed."},
     {"max.connections.per.ip.overrides", string, "", "", kDynamic,
      "Addresses with limits of their own, address:limit."},
+    {"max.decompressed.message.bytes", int32, "2147483639", "1..2147483639", kDynamic,
+     "Largest record accepted in a compressed batch, after decompression."},
     {"max.incremental.fetch.session.cache.slots", int32, "1000", "0..", kStatic,
      "Fetch sessions kept, as long as memory allows; others fetch in full."},
     {"max.request.partition.size.limit", int32, "2000", "1..", kStatic,
@@ -202,6 +206,10 @@ constexpr Setting kRows[] = {
      "While there are also fewer brokers than controllers, its creation waits up to 5 seconds."},
     {"offsets.topic.segment.bytes", int32, "104857600", "1..", kStatic,
      "segment.bytes of __consumer_offsets when it is created."},
+    {"ottla.allow.new.cluster", boolean, "true", "", kStatic,
+     "Whether controllers with empty log directories may found a new cluster. Set it to false once "
+     "the cluster exists: a controller that has lost its disk then waits for one that has the "
+     "metadata, and a sole controller refuses to start."},
     {"ottla.audit.file", string, "", "", kStatic,
      "Write the audit log to this file (docs/AUDIT.md); its directory must exist."},
     {"ottla.audit.file.bytes", int64, "67108864", "1024..", kStatic,

@@ -76,6 +76,7 @@ replication::PartitionConfig partition_config(const Settings& settings,
     add_cleanup(config.log, settings, overrides);
     config.rules.compacted = config.log.compacts;
     config.rules.max_message_bytes = static_cast<size_t>(number("max.message.bytes"));
+    config.rules.max_record_bytes = static_cast<size_t>(number("max.decompressed.message.bytes"));
     config.rules.segment_bytes = static_cast<size_t>(config.log.segment_bytes);
     config.rules.timestamp_type =
         topic_text(settings, overrides, "message.timestamp.type") == "LogAppendTime"

@@ -106,6 +106,9 @@ public:
     void take(const Record& record, int32_t index) {
         if (rules_.compacted && !record.key) {
             refuse(index, "a compacted topic takes no record without a key");
+        } else if (batch_.codec() != Codec::none && record.size > rules_.max_record_bytes) {
+            refuse(index, fmt::format("a record of {} bytes, max.decompressed.message.bytes is {}",
+                                      record.size, rules_.max_record_bytes));
         } else {
             check_timestamp(record, index);
         }

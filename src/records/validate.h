@@ -40,6 +40,8 @@ struct ProduceRules {
     bool compacted = false;
     /// max.message.bytes, of the batch as sent and again after recompression.
     size_t max_message_bytes = 1024 * 1024 + 12;
+    /// max.decompressed.message.bytes, of one record of a compressed batch.
+    size_t max_record_bytes = std::numeric_limits<size_t>::max();
     /// segment.bytes.
     size_t segment_bytes = 1024UZ * 1024 * 1024;
     /// message.timestamp.type, .before.max.ms, .after.max.ms.

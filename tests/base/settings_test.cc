@@ -21,7 +21,7 @@ TEST(SettingTables, AreSortedWithoutDoublesAndEveryDefaultFitsItsOwnBounds) {
     };
     check(broker_settings());
     check(topic_settings());
-    EXPECT_EQ(topic_settings().size(), 36U) << "Kafka 4.4 has 36 topic settings";
+    EXPECT_EQ(topic_settings().size(), 37U) << "Kafka 4.4 has 37 topic settings";
 }
 
 TEST(SettingTables, EverySynonymNamesRowsThatExist) {

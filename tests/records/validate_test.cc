@@ -261,6 +261,17 @@ TEST_F(ValidateProduced, AKeylessRecordOnACompactedTopicIsListed) {
     }
 }
 
+TEST_F(ValidateProduced, TheRecordSizeLimitAppliesOnlyToCompressedBatches) {
+    rules_.max_record_bytes = 100;
+    const std::string large(200, 'v');
+    for (Codec codec : kEveryCodec) {
+        const Buffer batch = build({{0, kNow.value(), "k", "v"}, {1, kNow.value(), "k", large}},
+                                   {.compression = with(codec)});
+        EXPECT_EQ(verdict(batch.span()),
+                  codec == Codec::none ? ErrorCode::none : ErrorCode::invalid_record);
+    }
+}
+
 TEST_F(ValidateProduced, ABadTimestampOutweighsAMissingKey) {
     rules_.compacted = true;
     auto result = validate(
