@@ -11,7 +11,7 @@ OFFSETS = "org.apache.kafka.tools.GetOffsetShell"
 PERFORMANCE = "org.apache.kafka.tools.ProducerPerformance"
 VERSIONS = "org.apache.kafka.tools.BrokerApiVersionsCommand"
 CLUSTER = "org.apache.kafka.tools.ClusterTool"
-CONFIGS = "kafka.admin.ConfigCommand"
+CONFIGS = "org.apache.kafka.tools.ConfigCommand"
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 SEGMENT_BYTES = 1 << 20  # the least that Kafka allows

@@ -1,8 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- Apache Kafka itself, broker and tools, and the logging it needs: see kafka.sh. 4.3.1 is the newest release
-     of which Maven Central has both (4.4.0 came without kafka-tools); the clients have a version of their own
-     in tests/clients/java, which inherits the rest from here. -->
+<!-- Apache Kafka itself, broker and tools, and the logging it needs: see kafka.sh. tests/clients/java inherits the
+     version from here. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>ottla</groupId>
@@ -10,7 +9,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <log4j.version>2.25.4</log4j.version>
   </properties>
   <dependencies>

@@ -14,7 +14,6 @@
   <packaging>jar</packaging>
   <properties>
     <buildDirectory>${project.basedir}/../../../build/java-clients</buildDirectory>
-    <kafka-clients.version>4.4.0</kafka-clients.version>
     <maven.compiler.source>17</maven.compiler.source>
     <maven.compiler.target>17</maven.compiler.target>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -23,7 +22,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>${kafka-clients.version}</version>
+      <version>${kafka.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
