@@ -5,6 +5,7 @@
 #include "broker/transaction_coordinators.h"
 #include "coordinator/group_requests.h"
 #include "coordinator/java_string.h"
+#include "coordinator/leadership_check.h"
 
 namespace ottla::broker {
 
@@ -33,9 +34,36 @@ TransactionAnswer refusal(ErrorCode code) {
     return {.error = coordinator::coordinator_error(code)};
 }
 
+/// Such a result ends a producer or its transaction. A deposed coordinator must not give it from outdated state.
+bool is_fatal(const TransactionAnswer& result) {
+    return result.error == ErrorCode::invalid_producer_id_mapping ||
+           result.error == ErrorCode::producer_fenced ||
+           result.error == ErrorCode::invalid_txn_state || !result.missing.empty();
+}
+
+/// Succeeds only on the current coordinator of `id` (docs/adr/0092).
+Task<Status> confirm_coordinator(Shard& shard, std::string id) {
+    CO_TRY(const PartitionKey key, transaction_place(shard, id));
+    const metadata::Partition* const state =
+        shard.image().topic(key.topic_id)->partition(key.index);
+    if (state == nullptr || state->replicas.size() == 1) co_return Status();
+    const Ticket ticket{shard.next_ticket()};
+    auto work = [key, ticket](Shard& there) {
+        auto check = [](Transactions&, Ticket checked, Turn step) {
+            coordinator::check_leadership(checked, coordinator::transaction_tombstone(""),
+                                          step.effects);
+        };
+        return there.transactions().ask<coordinator::StillLeading>(key, ticket, check);
+    };
+    auto checking = shard.on(shard.owner_of(key), std::move(work));
+    CO_TRY_STATUS(co_await std::move(checking));
+    co_return Status();
+}
+
 template <class Ask>
 Task<TransactionAnswer> ask_until_free(Shard& shard, Ask ask) {
     const Instant deadline = shard.runtime().now() + shard.transactions().limits().patience;
+    bool is_confirmed = false;
     while (true) {
         const Duration patience = std::max(deadline - shard.runtime().now(), Duration::zero());
         auto asking = ask_once(shard, ask, patience);
@@ -49,6 +77,11 @@ Task<TransactionAnswer> ask_until_free(Shard& shard, Ask ask) {
                 ask.fresh = ProducerId{*id};
                 continue;
             }
+        }
+        if (is_fatal(*answer) && !std::exchange(is_confirmed, true)) {
+            const Status confirmed = co_await confirm_coordinator(shard, ask.id);
+            if (!confirmed) co_return refusal(confirmed.error().code);
+            continue;
         }
         const bool is_busy = answer->again || answer->error == ErrorCode::concurrent_transactions;
         if (!is_busy) co_return *std::move(answer);

@@ -2,6 +2,7 @@
 // How far groups have read: OffsetCommit, OffsetFetch, OffsetDelete. Coordinators know topics by name;
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
 #include "broker/transaction_coordinators.h"
+#include "coordinator/group_records.h"
 #include "coordinator/leadership_check.h"
 #include "server/handlers/common.h"
 #include "server/handlers/coordinator_call.h"
@@ -38,7 +39,8 @@ Task<Status> confirm_coordinator(Context context, std::string group) {
     const metadata::Partition* const partition = offsets->partition(place.key.index);
     if (partition == nullptr || partition->replicas.size() == 1) co_return Status();
     auto decide = [](Groups&, Ticket ticket, Turn turn) {
-        coordinator::check_leadership(ticket, turn.effects);
+        coordinator::check_leadership(ticket, coordinator::offset_tombstone("", "", -1),
+                                      turn.effects);
     };
     auto asking = ask_group<coordinator::StillLeading>(context, std::move(group), decide);
     CO_TRY_STATUS(co_await std::move(asking));
