@@ -70,6 +70,14 @@ struct TestFaults {
     bool join_isr_early = false;
     /// A leader acts on a smaller ISR before the controller has committed it.
     bool shrink_isr_unconfirmed = false;
+    /// A refused AlterPartition request clears its proposal, although an earlier attempt may still arrive.
+    bool forget_uncertain_proposal = false;
+    /// A leader takes its ISR from the AlterPartition response, ahead of the metadata.
+    bool take_isr_from_response = false;
+    /// A leader applies min.insync.replicas before the leadership of the same image, and ignores the ELR.
+    bool apply_min_isr_first = false;
+    /// Not a bug: as Apache Kafka's does, the controller writes nothing for an unchanged ISR.
+    bool ignore_unchanged_isr = false;
     /// A voter votes for a candidate whose metadata log has less than its own.
     bool vote_for_shorter_log = false;
     /// A voter that has voted in an epoch votes for a second candidate too.

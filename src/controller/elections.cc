@@ -6,6 +6,7 @@
 
 #include "controller/placement.h"
 #include "metadata/delta.h"
+#include "ottla/check.h"
 #include "ottla/settings.h"
 
 namespace ottla::controller {
@@ -30,8 +31,8 @@ bool ElectionView::is_heard(BrokerId broker) const {
 bool ElectionView::may_lead(const metadata::Partition& partition, BrokerId broker) const {
     if (!is_there(broker)) return false;
     const Uuid directory = partition.directory_of(broker);
-    const bool loses_it =
-        broker == leaving && std::ranges::find(lost_directories, directory) != lost_directories.end();
+    const bool loses_it = broker == leaving &&
+                          std::ranges::find(lost_directories, directory) != lost_directories.end();
     return !loses_it && serves(*image.broker(broker), directory);
 }
 
@@ -104,8 +105,9 @@ void update_eligible(const ElectionView& view,
     });
 }
 
-/// The new replicas are in sync: the old ones may go. Where more leave than come, the ISR must not shrink by it.
-void finish_reassignment(PartitionGoal& goal) {
+/// The new replicas are in sync: the old ones may go. Where more leave than come, the ISR must not shrink by it. Nor
+/// may it fall below min ISR, because acknowledged records would be left with fewer copies than were promised.
+void finish_reassignment(size_t needed, PartitionGoal& goal) {
     if (goal.removing.empty() && goal.adding.empty()) return;
     const auto staying = [&goal](std::vector<BrokerId> brokers) {
         std::erase_if(brokers, [&goal](BrokerId one) { return holds(goal.removing, one); });
@@ -115,6 +117,7 @@ void finish_reassignment(PartitionGoal& goal) {
     const std::vector<BrokerId> replicas = staying(goal.replicas);
     const auto in_sync = [&isr](BrokerId one) { return holds(isr, one); };
     if (isr.empty() || !std::ranges::all_of(goal.adding, in_sync)) return;
+    if (isr.size() < std::min({needed, replicas.size(), goal.isr.size()})) return;
     const bool shrinks = goal.adding.size() < goal.removing.size();
     if (shrinks && !std::ranges::all_of(replicas, in_sync)) return;
     goal.replicas = replicas;
@@ -175,6 +178,29 @@ void update_last_known(const metadata::Partition& before, Target& target) {
     }
 }
 
+/// What elections.h promises. It judges the decision, not the state before it, which another controller may have written.
+void check_target(const ElectionView& view,
+                  const metadata::Partition& before,
+                  const PartitionGoal& goal,
+                  const Target& target) {
+    const auto was_electable = [&before](BrokerId one) {
+        return before.in_isr(one) || holds(before.eligible, one);
+    };
+    for (const BrokerId one : target.eligible) {
+        CHECK(was_electable(one), "only a member of the ISR becomes an eligible leader replica");
+        CHECK(holds(goal.replicas, one), "an eligible leader replica is a replica");
+    }
+    const bool is_unclean = target.recovery_state != 0;
+    for (const BrokerId one : target.isr) {
+        CHECK(holds(goal.isr, one) || was_electable(one) || (is_unclean && one == target.leader),
+              "a replica joins the ISR at its leader's request, from the ELR, or as an unclean "
+              "leader");
+    }
+    if (target.leader == kNoBroker) return;
+    CHECK(holds(target.isr, target.leader), "the leader is a member of the ISR");
+    CHECK(view.may_lead(before, target.leader), "the leader is active and its replica is online");
+}
+
 void set_replicas(const ElectionView& view,
                   const metadata::Partition& before,
                   const PartitionGoal& goal,
@@ -206,16 +232,17 @@ std::optional<protocol::PartitionChangeRecord> change_partition(
     PartitionGoal goal) {
     const bool elr = view.image.keeps_eligible_replicas();
     drop_absent(view, partition, goal.isr);
-    finish_reassignment(goal);
+    const size_t needed = needed_in_sync(view, topic, partition);
+    finish_reassignment(needed, goal);
     Target target{partition.leader, goal.isr, partition.eligible, partition.last_known_eligible,
                   goal.leader_recovery_state};
-    const size_t needed = needed_in_sync(view, topic, partition);
     if (elr) update_eligible(view, partition, needed, target);
     std::erase_if(target.eligible, [&goal](BrokerId one) { return !holds(goal.replicas, one); });
     choose_leader(view, partition, goal, target);
     // A leader that is enough by itself commits without the other eligible ones.
     if (target.isr.size() >= needed) target.eligible.clear();
     if (elr) update_last_known(partition, target);
+    if (!view.faults.elect_outside_isr) check_target(view, partition, goal, target);
 
     protocol::PartitionChangeRecord record;
     record.partition_id = index.value();

@@ -5,6 +5,7 @@
 
 #include "controller/placement.h"
 #include "metadata/delta.h"
+#include "ottla/check.h"
 
 namespace ottla::controller {
 namespace {
@@ -112,12 +113,18 @@ Told alter_one(const ElectionView& view,
     if (code == ErrorCode::none) code = check_isr(view, *now, wanted, isr);
     if (code != ErrorCode::none) return refuse(code);
 
+    CHECK(now->leader == view.coming && now->partition_epoch == wanted.partition_epoch,
+          "only the leader changes the ISR, and only of the state that it knows");
     PartitionGoal goal(*now);
     goal.isr.clear();
     for (const auto& state : isr) goal.isr.emplace_back(state.broker_id);
     goal.leader_recovery_state = wanted.leader_recovery_state;
     if (allows_unclean_elections(view, topic)) goal.election = Election::unclean;
-    const auto change = change_partition(view, topic, index, *now, std::move(goal));
+    auto change = change_partition(view, topic, index, *now, std::move(goal));
+    // A leader proposes the current ISR in order to make its earlier requests void (docs/adr/0104).
+    if (!change && !view.faults.ignore_unchanged_isr) {
+        change = {.partition_id = index.value(), .topic_id = topic.id};
+    }
     if (change) records.emplace_back(*change);
     const bool moved =
         change && change->leader != kLeaderUnchanged && change->leader != now->leader.value();

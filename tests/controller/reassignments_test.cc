@@ -76,6 +76,16 @@ TEST_F(ReassignmentsTest, NewReplicasAreInSyncBeforeOldOnesGo) {
     EXPECT_TRUE(listed().empty());
 }
 
+TEST_F(ReassignmentsTest, DoesNotFinishIfThatWouldLeaveFewerCopiesThanMinIsr) {
+    apply({protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), "t",
+                                  "min.insync.replicas", "2"}});
+    EXPECT_EQ(move_to({3, 2}), ErrorCode::none);
+    sync({1, 3});
+    EXPECT_EQ(partition("t", 0).isr, ids({1, 3})) << "3 alone would hold what is acknowledged";
+    sync({1, 3, 2});
+    EXPECT_EQ(partition("t", 0).replicas, ids({3, 2}));
+}
+
 TEST_F(ReassignmentsTest, WhatIsThereAlreadyChangesNothing) {
     const auto decision = alter_partition_reassignments(controller.view(), request_for({{1, 2}}));
     EXPECT_EQ(decision.response.responses.at(0).partitions.at(0).error_code, 0);
