@@ -33,6 +33,11 @@ public:
     virtual void records_committed(const WitnessedReplica& replica,
                                    Offset end,
                                    LeaderEpoch last_epoch) = 0;
+    /// The replica's log was opened, synced or truncated, and is durable up to `end`. `last_epoch` is that of the
+    /// record before `end`, or kNoLeaderEpoch if the log has none.
+    virtual void records_durable(const WitnessedReplica& replica,
+                                 Offset end,
+                                 LeaderEpoch last_epoch) = 0;
 
 protected:
     ~Witness() = default;

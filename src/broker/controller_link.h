@@ -26,6 +26,8 @@ public:
     virtual Task<Result<Buffer>> ask(controller::ControllerAsk ask) = 0;
     /// Of this incarnation; -1 until it is registered.
     [[nodiscard]] virtual BrokerEpoch broker_epoch() const = 0;
+    /// Until then this node may assume that no other broker has taken over a partition that it leads.
+    [[nodiscard]] virtual Instant metadata_valid_until() = 0;
     /// Returns when the metadata says so. One that is not there any more is passed over.
     virtual Task<Status> assign_directories(std::vector<AssignedLog> logs) = 0;
     /// A log of this node is in that directory now.

@@ -15,13 +15,7 @@ void HostedPartitions::set_role(const PartitionKey& key,
         role.config = std::move(config);
         return;
     }
-    replication::Partition& partition = *open->second;
-    // Between the two steps the higher min.insync.replicas holds: with the lower one and the other state's ISR, a leader
-    // would commit records that an eligible replica lacks.
-    const bool needs_fewer = config.min_in_sync < partition.config().min_in_sync;
-    if (needs_fewer && partition.leadership() != leadership) partition.apply(leadership);
-    partition.configure(std::move(config));
-    if (partition.leadership() != leadership) partition.apply(leadership);
+    open->second->apply(leadership, std::move(config));
 }
 
 void HostedPartitions::remove(const PartitionKey& key, const Error& why) {
@@ -38,9 +32,7 @@ replication::Partition* HostedPartitions::opened(const PartitionKey& key, storag
     Role& role = node.mapped();
     auto made =
         std::make_unique<replication::Partition>(runtime_, self_, log, role.config, surroundings_);
-    // The log may have been opened with older settings.
-    made->configure(std::move(role.config));
-    made->apply(role.leadership);
+    made->apply(role.leadership, std::move(role.config));
     log.observe(made.get());
     const auto [at, fresh] = open_.emplace(key, std::move(made));
     CHECK(fresh, "a partition is opened once");

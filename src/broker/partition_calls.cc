@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/partition_calls.h"
 
+#include "broker/acknowledgements.h"
 #include "broker/limit_log.h"
 #include "broker/replicas.h"
 #include "broker/transaction_coordinators.h"
@@ -25,14 +26,6 @@ AppendOutcome refuse(Error why) {
     return std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
 }
 
-/// For acks=all.
-Status check_not_isolated(Shard& shard, const replication::Partition& partition) {
-    const bool needs_followers = partition.leadership().in_sync_replicas.size() > 1;
-    if (!needs_followers || !shard.replicas().isolation().is_isolated()) return {};
-    return fail(ErrorCode::not_leader_or_follower,
-                "this broker hears neither the controllers nor its followers");
-}
-
 bool is_idempotent(const AppendItem& item) {
     if (!item.records) return false;
     const Result<BatchView> batch = parse_batch(item.records->span());
@@ -49,7 +42,7 @@ AppendOutcome append_now(Shard& shard, const AppendItem& item, const AppendTerms
     }
     // Every retry would be stored. Idempotent batches are stored once, and keep their order that way.
     if (Status reached = check_not_isolated(shard, *partition);
-        !reached && terms.acks == -1 && !is_idempotent(item)) {
+        !reached && terms.acks != 0 && !is_idempotent(item)) {
         return refuse(std::move(reached).error());
     }
     if (shard.replicas().repairs().is_giving_way(*partition)) {
@@ -197,26 +190,6 @@ Task<Status> append_entering(Shard& shard,
     end_admissions(shard, producer.id, admissions);
     place.turn().give_back(1);
     co_return Status();
-}
-
-Task<Status> wait_for_acks(Shard& shard,
-                           PartitionKey key,
-                           const replication::Appended& what,
-                           int16_t acks,
-                           Instant deadline) {
-    while (true) {
-        replication::Partition* partition = shard.find(key);
-        if (partition == nullptr) co_return std::unexpected(shard.hosted().why_missing(key));
-        if (acks != -1) co_return co_await partition->wait_durable(what.end, what.epoch);
-        CO_TRY_STATUS(check_not_isolated(shard, *partition));
-        const bool is_replicated = partition->leadership().replicas.size() > 1;
-        const Instant stalled = shard.runtime().now() + replication::Isolation::kStall;
-        const Instant until = is_replicated ? std::min(deadline, stalled) : deadline;
-        const Status done = co_await partition->wait_committed(what.end, what.epoch, until);
-        if (done || done.error().code != ErrorCode::request_timed_out || until == deadline)
-            co_return done;
-        shard.replicas().isolation().produce_stalled(shard.runtime().now());
-    }
 }
 
 }  // namespace

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "broker/directory_assignment.h"
 #include "broker/shard.h"
 #include "metadata/directory_ids.h"
-#include "protocol/assign_replicas_to_dirs.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -152,30 +152,13 @@ Task<bool> ReplicaRepairs::give_way(PartitionKey key, std::string topic) {
 }
 
 Task<bool> ReplicaRepairs::report_lost(std::vector<PartitionKey> keys) {
-    const metadata::Broker* const self = shard_.image().broker(shard_.facts().id);
-    if (self == nullptr) co_return false;
-    protocol::AssignReplicasToDirsRequest request;
-    request.broker_id = self->id.value();
-    request.broker_epoch = self->epoch.value();
-    auto& lost = request.directories.emplace_back();
-    lost.id = metadata::kLostDirectory;
-    for (const PartitionKey& key : keys) {
-        if (lost.topics.empty() || lost.topics.back().topic_id != key.topic_id) {
-            lost.topics.push_back({key.topic_id, {}});
-        }
-        lost.topics.back().partitions.push_back({key.index.value()});
-    }
-    controller::Asker this_node;
-    this_node.is_this_process = true;
-    const auto answer = co_await shard_.ask_controller(std::move(request), std::move(this_node));
-    co_return answer && answer->error_code == 0;
+    return assign_reserved_directory(shard_, metadata::kLostDirectory, std::move(keys));
 }
 
 Task<> ReplicaRepairs::report_gathered() {
     const auto say = [this](size_t count, std::string_view what) {
-        shard_.log().write(LogLevel::warning,
-                           fmt::format("{} replica(s) of shard {} are {}", count,
-                                       shard_.runtime().shard().value(), what));
+        shard_.log().write(LogLevel::warning, fmt::format("{} replica(s) of shard {} are {}", count,
+                                                          shard_.runtime().shard().value(), what));
     };
     if (const size_t count = leaving_.size(); count > 0) {
         const bool is_reported = co_await report_lost(std::exchange(leaving_, {}));

@@ -1,31 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/replicas.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 
 #include "base/interval.h"
 #include "broker/replica_fetcher.h"
 #include "broker/shard.h"
 #include "metadata/directory_ids.h"
-#include "protocol/alter_partition.h"
+#include "replication/partition_metadata.h"
 
 namespace ottla::broker {
 
 namespace {
 
 using namespace std::chrono_literals;
-using protocol::AlterPartitionRequest;
-using protocol::AlterPartitionResponse;
-using replication::IsrAnswer;
-using replication::IsrProposal;
 using replication::Partition;
 
-/// Of one request.
-constexpr size_t kMostProposals = 2000;
-constexpr Duration kAskAgain = 50ms;
 /// Between two looks at partitions whose ISR is not complete.
 constexpr Duration kSoon = 500ms;
 /// From the death of a broker until others lead for it, also if it was the active controller.
@@ -41,33 +31,13 @@ bool is_in_sync(const Partition& partition, BrokerId replica) {
     return std::ranges::find(isr, replica) != isr.end();
 }
 
-AlterPartitionRequest::PartitionData entry_of(PartitionIndex index, const IsrProposal& proposal) {
-    AlterPartitionRequest::PartitionData entry;
-    entry.partition_index = index.value();
-    entry.leader_epoch = proposal.leader_epoch.value();
-    entry.partition_epoch = proposal.partition_epoch;
-    for (const replication::IsrMember& member : proposal.members) {
-        entry.new_isr.push_back(member.id.value());
-        entry.new_isr_with_epochs.push_back({member.id.value(), member.epoch.value()});
-    }
-    return entry;
-}
-
-IsrAnswer answer_of(const AlterPartitionResponse::PartitionData& data) {
-    IsrAnswer answer;
-    answer.error = static_cast<ErrorCode>(data.error_code);
-    answer.leader_epoch = LeaderEpoch{data.leader_epoch};
-    answer.partition_epoch = data.partition_epoch;
-    for (const int32_t id : data.isr) answer.in_sync_replicas.emplace_back(id);
-    return answer;
-}
-
 }  // namespace
 
 Replicas::Replicas(Shard& shard)
     : shard_(shard),
       feeds_(shard),
       repairs_(shard),
+      proposer_(shard),
       changed_(shard.runtime()),
       inside_(shard.runtime()) {
     replication::ReplicaSurroundings& surroundings = shard_.hosted().surroundings();
@@ -93,23 +63,16 @@ void Replicas::begin_following(const std::string& log_dir) {
     for (auto& [leader, fetcher] : fetchers_) fetcher->look_again();
 }
 
-void Replicas::know_brokers(const metadata::MetadataImage& image) {
-    newest_topics_ = image.topics;
-    if (known_.is_same(image.brokers)) return;
-    known_ = image.brokers;
-    std::map<BrokerId, replication::ActiveBroker> active;
+void Replicas::take_brokers(const metadata::MetadataImage& image) {
+    brokers_ = image.brokers;
     for (const auto& [id, broker] : image.brokers) {
         if (broker->fenced) {
             departures_.left(id, shard_.runtime().now());
-            continue;
+        } else {
+            departures_.is_there(id, shard_.runtime().now());
         }
-        departures_.is_there(id, shard_.runtime().now());
-        if (broker->in_controlled_shutdown) continue;
-        active[id] = {broker->epoch, broker->rack.value_or("")};
     }
-    replication::ReplicaTerms& terms = shard_.hosted().surroundings().terms;
-    if (active == terms.active) return;
-    terms.active = std::move(active);
+    active_ = replication::active_brokers(image);
     brokers_changed_ = true;
     changed_.notify_all();
 }
@@ -123,8 +86,8 @@ void Replicas::follow(const metadata::MetadataImage& image, const Settings& sett
         for (auto& [leader, fetcher] : fetchers_) fetcher->metadata_changed();
     }
     topics_ = image.topics;
-    brokers_ = image.brokers;
-    know_brokers(image);
+    newest_topics_ = image.topics;
+    if (others) take_brokers(image);
 }
 
 Task<> Replicas::close() {
@@ -132,6 +95,7 @@ Task<> Replicas::close() {
     changed_.notify_all();
     for (auto& [leader, fetcher] : fetchers_) co_await fetcher->close();
     co_await repairs_.close();
+    co_await proposer_.close();
     co_await inside_.close();
 }
 
@@ -174,6 +138,11 @@ void Replicas::role_changed(Partition& partition) {
     }
     led_.insert(key);
     if (!partition.replicas().has_full_isr()) under_replicated_.insert(key);
+    // Its log was opened late, in the role of an older image.
+    if (active_ && now.active && now.active->image_end < active_->image_end) {
+        brokers_changed_ = true;
+        changed_.notify_all();
+    }
     if (std::exchange(is_reviewing_, true)) return;
     shard_.runtime().spawn(review_loop());
 }
@@ -185,9 +154,9 @@ void Replicas::follower_moved(Partition& partition) {
 
 void Replicas::isr_proposed(Partition& partition) {
     if (is_closing_) return;
-    proposing_.insert(key_of(partition));
-    if (std::exchange(is_proposing_, true)) return;
-    shard_.runtime().spawn(propose_loop());
+    const PartitionKey key = key_of(partition);
+    proposer_.enqueue(key);
+    if (led_.contains(key)) under_replicated_.insert(key);
 }
 
 Task<replication::FetchAnswer> Replicas::read(Partition& partition, replication::FetchAsk ask) {
@@ -245,6 +214,7 @@ Task<> Replicas::review(bool all) {
     for (auto at = keys.begin(); at != keys.end();) {
         const PartitionKey key = *at;
         if (Partition* const partition = shard_.find(key)) {
+            if (active_) partition->apply_brokers(active_);
             partition->review_replicas();
             if (partition->replicas().has_full_isr()) {
                 under_replicated_.erase(key);
@@ -255,93 +225,6 @@ Task<> Replicas::review(bool all) {
         if (++done % kReviewsInTurn == 0) co_await shard_.runtime().yield();
         at = keys.upper_bound(key);  // They come and go meanwhile.
     }
-}
-
-Task<> Replicas::propose_loop() {
-    const Gate::Pass inside = inside_.enter();
-    co_await shard_.runtime().yield();  // Many change at once: they go together.
-    while (!is_closing_ && !proposing_.empty()) {
-        Proposals proposals = take_proposals();
-        if (proposals.empty()) continue;
-        tell_log(proposals);
-        auto proposing = propose(std::move(proposals));
-        const bool decided = co_await std::move(proposing);
-        if (decided || is_closing_) continue;
-        auto pause = shard_.runtime().sleep_for(kAskAgain);
-        (void)co_await pause;
-    }
-    is_proposing_ = false;
-}
-
-Replicas::Proposals Replicas::take_proposals() {
-    Proposals proposals;
-    while (!proposing_.empty() && proposals.size() < kMostProposals) {
-        const PartitionKey key = *proposing_.begin();
-        proposing_.erase(proposing_.begin());
-        const Partition* const partition = shard_.find(key);
-        if (partition == nullptr || !partition->isr_proposal()) continue;
-        proposals.emplace(key, *partition->isr_proposal());
-    }
-    return proposals;
-}
-
-void Replicas::tell_log(const Proposals& proposals) {
-    const auto& [key, first] = *proposals.begin();
-    if (logged_.first == key && logged_.second == first) return;
-    logged_ = {key, first};
-    const Partition* const partition = shard_.find(key);
-    if (partition == nullptr) return;
-    std::vector<int32_t> wanted;
-    for (const replication::IsrMember& member : first.members) wanted.push_back(member.id.value());
-    const TopicPartition& name = partition->log_name();
-    shard_.log().write(
-        LogLevel::info,
-        fmt::format("asks for another ISR of {} partition(s), of {}-{} for {}", proposals.size(),
-                    name.topic, name.partition.value(), fmt::join(wanted, ", ")));
-}
-
-Task<bool> Replicas::propose(Proposals proposals) {
-    AlterPartitionRequest request;
-    request.broker_id = shard_.facts().id.value();
-    const metadata::Broker* const self = shard_.image().broker(shard_.facts().id);
-    if (self != nullptr) request.broker_epoch = self->epoch.value();
-    for (const auto& [key, proposal] : proposals) {
-        const bool same = !request.topics.empty() && request.topics.back().topic_id == key.topic_id;
-        auto& topic = same ? request.topics.back() : request.topics.emplace_back();
-        topic.topic_id = key.topic_id;
-        topic.partitions.push_back(entry_of(key.index, proposal));
-    }
-    controller::Asker this_node;
-    this_node.is_this_process = true;
-    auto asking = shard_.ask_controller(std::move(request), std::move(this_node));
-    const Result<AlterPartitionResponse> response = co_await std::move(asking);
-    if (response && response->error_code == 0) co_return take_answers(proposals, *response);
-    for (const auto& [key, proposal] : proposals) proposing_.insert(key);
-    co_return false;
-}
-
-bool Replicas::take_answers(const Proposals& sent, const AlterPartitionResponse& response) {
-    std::map<PartitionKey, IsrAnswer> answers;
-    for (const auto& topic : response.topics) {
-        for (const auto& data : topic.partitions) {
-            answers[{topic.topic_id, PartitionIndex{data.partition_index}}] = answer_of(data);
-        }
-    }
-    bool decided = true;
-    for (const auto& [key, proposal] : sent) {
-        const auto answer = answers.find(key);
-        Partition* const partition = shard_.find(key);
-        if (partition == nullptr) continue;
-        if (answer == answers.end()) {
-            proposing_.insert(key);
-        } else {
-            partition->isr_answered(proposal, answer->second);
-        }
-        decided = decided && !proposing_.contains(key);
-        if (!partition->replicas().has_full_isr() && led_.contains(key))
-            under_replicated_.insert(key);
-    }
-    return decided;
 }
 
 }  // namespace ottla::broker

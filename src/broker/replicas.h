@@ -2,9 +2,8 @@
 // Replicas: what a shard does for its partitions because other brokers have replicas of them.
 //
 //   partitions that follow   a ReplicaFetcher for each leader
-//   partitions that lead     what followers fetch (replica_feed.h). ISR changes go to the controller, many
-//                            partitions in one request, one request at a time (AlterPartition); who lags or may
-//                            join is found out as time and metadata go on
+//   partitions that lead     what followers fetch (replica_feed.h). ISR changes go to the controller
+//                            (isr_proposer.h); who lags or may join is found out as time and metadata go on
 //   damaged partitions       are copied again from their leaders (replica_repairs.h)
 //
 // Partitions tell it in the middle of their own work (replication::ReplicaLink), so it takes note and acts in
@@ -16,6 +15,7 @@
 #include <set>
 
 #include "broker/departures.h"
+#include "broker/isr_proposer.h"
 #include "broker/placement.h"
 #include "broker/replica_feed.h"
 #include "broker/replica_repairs.h"
@@ -25,10 +25,6 @@
 #include "ottla/sync.h"
 #include "replication/isolation.h"
 #include "replication/partition.h"
-
-namespace ottla::protocol {
-struct AlterPartitionResponse;
-}
 
 namespace ottla::broker {
 
@@ -42,8 +38,8 @@ public:
     Replicas(const Replicas&) = delete;
     Replicas& operator=(const Replicas&) = delete;
 
-    /// Who may be in sync, from now on: before roles change, or leaders would ask for members that are gone.
-    void know_brokers(const metadata::MetadataImage& image);
+    /// Called before roles change to those of this image.
+    void prepare_roles(const metadata::MetadataImage& image) { newest_topics_ = image.topics; }
     /// The shard shows this image now.
     void follow(const metadata::MetadataImage& image, const Settings& settings);
     /// This directory's journal has begun: what is fetched can become durable. Before that nobody follows there,
@@ -68,6 +64,9 @@ public:
     [[nodiscard]] bool expects_election() const;
     [[nodiscard]] bool follows_any() const { return !followed_.empty(); }
     [[nodiscard]] const Departures& departures() const { return departures_; }
+    /// This shard's copy of ControllerLink::metadata_valid_until.
+    [[nodiscard]] bool has_current_metadata(Instant now) const { return now < valid_until_; }
+    void extend_metadata_validity(Instant until) { valid_until_ = std::max(valid_until_, until); }
     /// Nothing is fetched or proposed any more, and nothing of it runs when it returns.
     Task<> close();
 
@@ -76,7 +75,6 @@ public:
     void follower_moved(replication::Partition& partition) override;
 
 private:
-    using Proposals = std::map<PartitionKey, replication::IsrProposal>;
     struct Followed {
         BrokerId leader = kNoBroker;
         LeaderEpoch epoch;
@@ -90,16 +88,12 @@ private:
     Task<> review_loop();
     /// All of them, or those whose ISR is incomplete or changing.
     Task<> review(bool all);
-    Task<> propose_loop();
-    [[nodiscard]] Proposals take_proposals();
-    void tell_log(const Proposals& proposals);
-    /// False: something is undecided, ask again later.
-    Task<bool> propose(Proposals proposals);
-    bool take_answers(const Proposals& sent, const protocol::AlterPartitionResponse& response);
+    void take_brokers(const metadata::MetadataImage& image);
 
     Shard& shard_;
     ReplicaFeeds feeds_;
     ReplicaRepairs repairs_;
+    IsrProposer proposer_;
     ReplicationRates rates_;
     replication::Isolation isolation_;
     std::map<BrokerId, std::unique_ptr<ReplicaFetcher>> fetchers_;
@@ -108,18 +102,15 @@ private:
     std::set<PartitionKey> led_;
     /// Of them, those whose ISR is not complete: time may change that soon.
     std::set<PartitionKey> under_replicated_;
-    std::set<PartitionKey> proposing_;
-    /// The first of the request that was logged last: one that is refused again and again is logged once.
-    std::pair<PartitionKey, replication::IsrProposal> logged_;
     std::set<std::string> open_directories_;
     Departures departures_;
-    Brokers known_;
-    Brokers brokers_;  ///< whom fetchers were told about
+    Brokers brokers_;
+    replication::ActiveBrokersPtr active_;
+    Instant valid_until_;
     Topics topics_;
     /// Of the image whose roles are being set.
     Topics newest_topics_;
     bool is_reviewing_ = false;
-    bool is_proposing_ = false;
     bool is_closing_ = false;
     bool brokers_changed_ = false;
     Event changed_;

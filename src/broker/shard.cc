@@ -183,6 +183,12 @@ Task<Status> Shard::tell_moved(AssignedLog log) {
     co_return co_await on(ShardIndex{0}, std::move(work));
 }
 
+Task<Instant> Shard::metadata_valid_until() {
+    if (runtime().shard() == ShardIndex{0}) co_return controller_->metadata_valid_until();
+    auto work = [](Shard& there) { return there.metadata_valid_until(); };
+    co_return co_await on(ShardIndex{0}, std::move(work));
+}
+
 Task<Status> Shard::recreate_log(PartitionKey key, LeaderEpoch epoch) {
     if (runtime().shard() != ShardIndex{0}) {
         auto work = [key, epoch](Shard& there) { return there.recreate_log(key, epoch); };

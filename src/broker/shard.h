@@ -16,9 +16,9 @@
 #include "broker/controller_link.h"
 #include "broker/hosted_partitions.h"
 #include "broker/late_appends.h"
-#include "broker/requested_moves.h"
 #include "broker/node_facts.h"
 #include "broker/placement.h"
+#include "broker/requested_moves.h"
 #include "controller/access_rules.h"
 #include "metadata/effective_settings.h"
 #include "metadata/image.h"
@@ -163,6 +163,8 @@ public:
     Task<Result<int64_t>> next_producer_id();
     Task<Status> assign_directories(std::vector<AssignedLog> logs);
     Task<Status> tell_moved(AssignedLog log);
+    /// ControllerLink::metadata_valid_until, from any shard.
+    Task<Instant> metadata_valid_until();
     /// ControllerLink::recreate_log, from any shard.
     Task<Status> recreate_log(PartitionKey key, LeaderEpoch epoch);
     [[nodiscard]] RequestedMoves& moves() { return moves_; }

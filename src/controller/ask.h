@@ -33,6 +33,9 @@ struct ControllerAsk {
     /// Without header.
     Buffer body;
     Asker asker;
+    /// Never sent twice, and the result does not wait for this node's metadata. Any error means that the controller
+    /// may have carried the request out, or still may.
+    bool is_single_attempt = false;
 };
 
 template <protocol::RequestMessage M>

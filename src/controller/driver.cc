@@ -150,8 +150,13 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
     controller_.sessions().advance(now);
     controller_.sessions().begin_term(*published_, raft_->raft().silent_leader());
     upkeep_.begin_term(now);
-    std::vector<protocol::MetadataRecord> records = controller_.activate(options_.bootstrap);
-    if (!records.empty()) CO_TRY_STATUS(add_first_users(records));
+    std::vector<protocol::MetadataRecord> records = controller_.activate(
+        bootstrap_.proposal().empty() ? options_.bootstrap : bootstrap_.proposal());
+    if (records.empty()) {
+        records = bootstrap_.unlogged(*published_);
+    } else {
+        CO_TRY_STATUS(add_first_users(records));
+    }
     CO_TRY(const raft::Proposed levels, propose(records));
     co_return co_await raft_->wait_committed(levels);
 }
@@ -385,8 +390,11 @@ Task<Status> ControllerDriver::hold_response(const ControllerAsk& ask, raft::Pro
 Status ControllerDriver::load_snapshot(const raft::SnapshotId& id, const raft::Snapshot& snapshot) {
     delta_.emplace(metadata::MetadataImage{});
     begins_with_snapshot_ = true;
-    for (const protocol::MetadataRecord& record : snapshot.records) {
-        TRY_STATUS(delta_->replay(record));
+    bootstrap_ = {};
+    if (id.end == Offset{0}) {
+        bootstrap_ = BootstrapSnapshot(snapshot.records);
+    } else {
+        for (const auto& record : snapshot.records) TRY_STATUS(delta_->replay(record));
     }
     committed_end_ = id.end;
     committed_epoch_ = id.epoch;
@@ -398,6 +406,9 @@ Status ControllerDriver::replay_committed(const Buffer& batch) {
     const BatchView view{batch.span()};
     if (!view.is_control()) {
         TRY(const auto records, raft::decode_batch(view));
+        for (const auto& record : bootstrap_.replay_before(records)) {
+            TRY_STATUS(delta_->replay(record));
+        }
         for (const protocol::MetadataRecord& record : records) TRY_STATUS(delta_->replay(record));
     }
     new_bytes_ += static_cast<int64_t>(batch.size());

@@ -29,6 +29,7 @@
 
 #include "controller/access_rules.h"
 #include "controller/answers.h"
+#include "controller/bootstrap_snapshot.h"
 #include "controller/found_metadata.h"
 #include "controller/mutation_quotas.h"
 #include "controller/upkeep.h"
@@ -125,6 +126,7 @@ public:
     /// The last published image; empty before start().
     [[nodiscard]] metadata::ImagePtr image() const { return published_; }
     [[nodiscard]] const raft::Raft& raft() const { return raft_->raft(); }
+    [[nodiscard]] const raft::QuorumContact& contact() const { return raft_->contact(); }
     /// Of the metadata log; kNever: nothing is being written.
     [[nodiscard]] Instant writing_since() const { return raft_->busy_since(); }
     [[nodiscard]] bool is_active() const {
@@ -173,6 +175,7 @@ private:
     Upkeep upkeep_;
     AccessRules access_;
     FoundMetadata found_;
+    BootstrapSnapshot bootstrap_;
     metadata::ImagePtr published_;
     /// Committed records since published_, or since the snapshot that made it void.
     std::optional<metadata::MetadataDelta> delta_;

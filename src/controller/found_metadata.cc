@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "metadata/delta.h"
+#include "ottla/settings.h"
 #include "protocol/metadata_frame.h"
 #include "records/codec.h"
 #include "records/records.h"
@@ -20,7 +21,8 @@ bool is_read(int16_t type) {
            type == protocol::RegisterBrokerRecord::kRecordType ||
            type == protocol::BrokerRegistrationChangeRecord::kRecordType ||
            type == protocol::ConfigRecord::kRecordType ||
-           type == protocol::TopicRecord::kRecordType;
+           type == protocol::TopicRecord::kRecordType ||
+           type == protocol::RemoveTopicRecord::kRecordType;
 }
 
 }  // namespace
@@ -43,6 +45,26 @@ void FoundMetadata::keep(const protocol::MetadataRecord& record) {
     if (config->value) values.emplace(config->name, *config->value);
 }
 
+void FoundMetadata::keep_tiering(const protocol::MetadataRecord& record) {
+    constexpr std::string_view kTiering = "remote.storage.enable";
+    if (const auto* topic = std::get_if<protocol::TopicRecord>(&record)) {
+        topic_names_[topic->topic_id] = topic->name;
+    }
+    if (const auto* removal = std::get_if<protocol::RemoveTopicRecord>(&record)) {
+        const auto name = topic_names_.extract(removal->topic_id);
+        if (!name.empty()) tiered_topics_.erase(name.mapped());
+    }
+    const auto* config = std::get_if<protocol::ConfigRecord>(&record);
+    const auto topics = static_cast<int8_t>(metadata::ResourceType::topic);
+    if (config == nullptr || config->resource_type != topics || config->name != kTiering) return;
+    const TopicOverrides overrides{{config->name, config->value.value_or("false")}};
+    if (topic_override(overrides, kTiering) == "true") {
+        tiered_topics_.insert(config->resource_name);
+    } else {
+        tiered_topics_.erase(config->resource_name);
+    }
+}
+
 std::vector<Uuid> FoundMetadata::log_dirs_of(BrokerId broker) const {
     const auto at = log_dirs_.find(broker);
     return at == log_dirs_.end() ? std::vector<Uuid>() : at->second;
@@ -61,6 +83,7 @@ Status FoundMetadata::found(const protocol::MetadataRecord& record) {
         return {};
     }
     keep(record);
+    keep_tiering(record);
     used_ = used_ || std::holds_alternative<protocol::RegisterBrokerRecord>(record) ||
             std::holds_alternative<protocol::TopicRecord>(record);
     return {};

@@ -37,16 +37,21 @@ public:
     [[nodiscard]] metadata::ConfigValues settings_of(const std::string& broker) const;
     /// Of the snapshot and all that were created since. One that the image lacks was deleted.
     [[nodiscard]] const std::set<Uuid>& topics() const { return topics_; }
+    /// The names of existing topics with remote.storage.enable=true.
+    [[nodiscard]] const std::set<std::string>& tiered_topics() const { return tiered_topics_; }
 
 private:
     Status found(const protocol::MetadataRecord& record);
 
     void keep(const protocol::MetadataRecord& record);
+    void keep_tiering(const protocol::MetadataRecord& record);
 
     metadata::FeatureLevels levels_;
     std::map<BrokerId, std::vector<Uuid>> log_dirs_;
     std::map<std::string, metadata::ConfigValues> settings_;
     std::set<Uuid> topics_;
+    std::map<Uuid, std::string> topic_names_;
+    std::set<std::string> tiered_topics_;
     /// Somebody registered or made a topic.
     bool used_ = false;
 };

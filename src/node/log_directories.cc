@@ -187,6 +187,12 @@ std::optional<storage::MetadataEnd> LogDirectories::metadata_end() const {
     return directories_.front()->metadata_end();
 }
 
+std::vector<std::string> LogDirectories::paths() const {
+    std::vector<std::string> all;
+    for (const auto& directory : directories_) all.push_back(directory->path());
+    return all;
+}
+
 std::vector<Uuid> LogDirectories::directory_ids() const {
     std::vector<Uuid> ids;
     for (const auto& directory : directories_) ids.push_back(directory->meta()->directory_id);

@@ -45,6 +45,7 @@ public:
     /// Of the metadata log. To be asked before recover_and_serve.
     [[nodiscard]] raft::LastWriter last_writer() const;
     [[nodiscard]] std::optional<storage::MetadataEnd> metadata_end() const;
+    [[nodiscard]] std::vector<std::string> paths() const;
     [[nodiscard]] std::vector<Uuid> directory_ids() const;
     [[nodiscard]] std::vector<storage::ServedDirectory> served() const;
     [[nodiscard]] std::vector<storage::FoundLog> logs() const;

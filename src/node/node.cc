@@ -12,6 +12,7 @@
 #include "broker/topic_config.h"
 #include "node/cluster_search.h"
 #include "node/protection.h"
+#include "node/tiered_topics.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::node {
@@ -26,6 +27,8 @@ constexpr Duration kApplyLimit = 30s;
 constexpr Duration kFullDiskInterval = 500ms;
 /// How long the active controller is looked for, as clients wait for their brokers.
 constexpr Duration kControllerPatience = 30s;
+/// Bounds how long a lost AlterPartition request can make a leader wait for a dead follower.
+constexpr Duration kAttemptTimeout = 5s;
 /// Where the log may have to say what is missing.
 constexpr Duration kShortPatience = 2s;
 
@@ -103,6 +106,9 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     CO_TRY_STATUS(co_await format_directories());
     CO_TRY_STATUS(co_await open_quorum());
     CO_TRY_STATUS(check_found_settings());
+    const std::vector<std::string> paths = directories_->paths();
+    auto checking = check_no_tiered_logs(ports_.files, paths, quorum_->found().tiered_topics());
+    CO_TRY_STATUS(co_await std::move(checking));
     const auto given_up = facts_.settings.list("ottla.lost.directories");
     std::vector<Uuid> expected = quorum_->found().log_dirs_of(facts_.id);
     std::erase_if(expected, [&given_up](const Uuid& id) {
@@ -121,9 +127,7 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     }
     partitions_.found(directories_->logs(), directories_->copies(), directories_->served());
     const auto served = directories_->served();
-    std::vector<std::string> paths;
-    for (const storage::ServedDirectory& directory : served) paths.push_back(directory.path);
-    CO_TRY_STATUS(co_await incarnation_.open(std::move(paths), !directories_->damage().empty()));
+    CO_TRY_STATUS(co_await incarnation_.open(paths, !directories_->damage().empty()));
     for (uint32_t index = 0; index < shards_.size(); ++index) {
         auto work = [served](broker::Shard& there) { return prepare_store(there, served); };
         auto opening = shards_[0]->on(ShardIndex{index}, std::move(work));
@@ -135,6 +139,16 @@ Task<Status> Node::open(storage::StorageSettings storage) {
 
 Task<Status> Node::format_directories() {
     CO_TRY(std::optional<std::string> cluster, directories_->wanted_cluster_id());
+    if (directories_->are_new() && setup_.beginning == raft::Beginning::alone &&
+        !facts_.settings.flag("ottla.allow.new.cluster")) {
+        co_await directories_->leave_as_found();
+        co_return fail(
+            ErrorCode::invalid_config,
+            fmt::format("{} is empty and ottla.allow.new.cluster=false, so this node does "
+                        "not found a cluster: is its disk mounted? To join a cluster, "
+                        "name its controllers in controller.quorum.bootstrap.servers",
+                        directories_->paths().front()));
+    }
     if (directories_->are_new() && setup_.beginning == raft::Beginning::joins) {
         auto learning = learn_cluster_id(ports_, setup_.others, options_for(facts_),
                                          cluster, patience_);
@@ -160,6 +174,7 @@ Task<Status> Node::format_directories() {
 }
 
 Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
+    CO_TRY_STATUS(partitions_.refuse_tiered_logs(*quorum_->image()));
     // Before the metadata forgets where they were.
     CO_TRY_STATUS(partitions_.check_lost_logs(*quorum_->image()));
     // A quorum that never knew this broker may have been founded anew: these logs may be the last copies.
@@ -431,8 +446,18 @@ Task<Status> Node::show_committed() {
     co_return Status();
 }
 
+Instant Node::metadata_valid_until() {
+    const raft::QuorumContact& contact = quorum_->contact();
+    if (applied_end_ >= contact.committed_end()) valid_until_ = contact.valid_until();
+    return valid_until_;
+}
+
 Task<Result<Buffer>> Node::ask(controller::ControllerAsk ask) {
     const Duration timeout = interval_of(facts_.settings.number("request.timeout.ms"));
+    if (ask.is_single_attempt) {
+        const Instant deadline = ports_.runtime.now() + std::min(timeout, kAttemptTimeout);
+        co_return co_await channel_.ask(std::move(ask), deadline);
+    }
     auto asking = channel_.ask(std::move(ask), ports_.runtime.now() + timeout);
     CO_TRY(Buffer answer, co_await std::move(asking));
     (void)co_await show_committed();
@@ -559,6 +584,7 @@ void Node::snapshot_taken(const Status& how) {
 }
 
 void Node::quorum_failed(const Error& why) {
+    if (why.code == ErrorCode::inconsistent_cluster_id) return fail_with(why);
     fail_with({why.code, fmt::format("the metadata log is lost: {}", why.detail)});
 }
 

@@ -82,6 +82,7 @@ public:
     // ControllerLink
     Task<Result<Buffer>> ask(controller::ControllerAsk ask) override;
     [[nodiscard]] BrokerEpoch broker_epoch() const override { return membership_.epoch(); }
+    [[nodiscard]] Instant metadata_valid_until() override;
     Task<Status> assign_directories(std::vector<broker::AssignedLog> logs) override;
     void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) override;
     void log_moved(const broker::AssignedLog& log) override;
@@ -166,6 +167,7 @@ private:
     Membership membership_;
     std::deque<Published> published_;
     Offset applied_end_{0};
+    Instant valid_until_;
     bool stores_open_ = false;
     bool finishing_recovery_ = false;
     bool leaving_ = false;

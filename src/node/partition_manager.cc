@@ -10,6 +10,8 @@
 #include "broker/replicas.h"
 #include "broker/topic_config.h"
 #include "metadata/directory_ids.h"
+#include "node/tiered_topics.h"
+#include "replication/partition_metadata.h"
 #include "storage/log/offset_checkpoint.h"
 
 namespace ottla::node {
@@ -117,8 +119,21 @@ bool PartitionManager::report_missing(const metadata::MetadataImage& image,
     return any;
 }
 
+Status PartitionManager::refuse_tiered_logs(const metadata::MetadataImage& image) {
+    Status refused;
+    std::erase_if(unclaimed_, [&](const auto& found) {
+        const auto& [name, log] = found;
+        if (!is_tiered(image, name.topic)) return false;
+        if (refused) refused = std::unexpected(tiered_log_error(log.log_dir, name));
+        return true;
+    });
+    return refused;
+}
+
 Task<Status> PartitionManager::load(metadata::ImagePtr image) {
+    CO_TRY_STATUS(refuse_tiered_logs(*image));
     take_settings(*image);
+    take_brokers(*image);
     if (effective_->settings().text("ottla.durability") == "relaxed") {
         log_.write(
             LogLevel::warning,
@@ -142,6 +157,7 @@ Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::Metadat
     while (turns_.batches() >= kMostBatches) co_await turn_ended_.wait();
     const bool all = effective_->are_touched_by(changes.configs);
     if (all) take_settings(*image);
+    take_brokers(*image);
     Plan plan;
     // All of them first: a topic that was made anew needs the names of the old one.
     for (const metadata::TopicChange& change : changes.topics) plan_removals(change, plan);
@@ -193,6 +209,11 @@ void PartitionManager::take_settings(const metadata::MetadataImage& image) {
     effective_ = std::move(next);
 }
 
+void PartitionManager::take_brokers(const metadata::MetadataImage& image) {
+    if (image_ && image_->brokers.is_same(image.brokers)) return;
+    active_ = replication::active_brokers(image);
+}
+
 void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
                                       std::span<const std::string> topics) const {
     std::vector<std::string_view> relaxed;
@@ -200,7 +221,7 @@ void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
     for (const std::string& topic : topics) {
         const auto& own = image.config(metadata::ResourceType::topic, topic);
         if (broker::is_relaxed(own)) relaxed.emplace_back(topic);
-        if (topic_override(own, "remote.storage.enable") == "true") tiered.emplace_back(topic);
+        if (is_tiered(image, topic)) tiered.emplace_back(topic);
     }
     if (!relaxed.empty()) {
         log_.write(
@@ -212,9 +233,10 @@ void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
     if (!tiered.empty()) {
         log_.write(
             LogLevel::warning,
-            fmt::format("remote.storage.enable=true: this version has no tiered storage; what "
-                        "is only there cannot be read, of {}",
-                        some_of(tiered)));
+            fmt::format(
+                "remote.storage.enable=true: this version has no tiered storage. This broker "
+                "takes no new replica, and does not start again while it has one, of {}",
+                some_of(tiered)));
     }
 }
 
@@ -295,15 +317,16 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     RoleChange role;
     role.key = {topic.id, index};
     role.name = {topic.name, index};
-    role.leadership =
-        replication::Leadership{partition->leader, partition->leader_epoch,
-                                partition->partition_epoch, partition->replicas, partition->isr,
-                                partition->eligible};
+    role.leadership = replication::leadership_of(*partition, active_);
     const TopicOverrides& overrides = image.config(metadata::ResourceType::topic, topic.name);
     role.config = broker::partition_config(effective_->settings(), overrides);
     broker::set_throttles(role.config, overrides, index, facts_.id);
     role.config.rules.max_decompressed_bytes = facts_.memory.decompressed_bytes;
-    if (!hosted_.contains(role.key)) plan_log(image, *partition, role, plan);
+    if (hosted_.contains(role.key)) {
+        note_unassigned(*partition, role.key);
+    } else {
+        plan_log(image, *partition, role, plan);
+    }
     plan.roles[broker::owner_of(role.key, facts_.shard_count)].push_back(std::move(role));
 }
 
@@ -320,6 +343,8 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     if (!former.empty() && !files.found) files.log_dir = former.mapped();
     ++logs_in_directory_[files.log_dir];
     hosted_.emplace(files.key, files.log_dir);
+    role.is_tiered = is_tiered(image, role.name.topic);
+    if (role.is_tiered) return;
     take_copies(files);
     note_misplaced(partition, files);
     const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name);
@@ -380,10 +405,21 @@ void PartitionManager::take_copies(FileWork& work) {
 /// a replica there may not lead.
 void PartitionManager::note_misplaced(const metadata::Partition& partition, const FileWork& work) {
     const Uuid known = partition.directory_of(facts_.id);
-    if (directories_.size() < 2 && metadata::is_reserved_directory(known)) return;
+    const bool is_implied = directories_.size() < 2 && metadata::is_reserved_directory(known);
+    if (is_implied && known != metadata::kUnassignedDirectory) return;
     const auto at = std::ranges::find(directories_, work.log_dir, &storage::ServedDirectory::path);
     if (at->directory_id == known) return;
     misplaced_.push_back({work.key, work.log_dir});
+}
+
+/// A leader raises the partition epoch by giving up its directory assignment (broker/isr_proposer.cc).
+void PartitionManager::note_unassigned(const metadata::Partition& partition,
+                                       const broker::PartitionKey& key) {
+    if (!image_ || partition.directory_of(facts_.id) != metadata::kUnassignedDirectory) return;
+    const metadata::Partition* const before = partition_in(*image_, key);
+    if (before == nullptr || before->partition_epoch == partition.partition_epoch) return;
+    if (before->directory_of(facts_.id) == metadata::kUnassignedDirectory) return;
+    misplaced_.push_back({key, hosted_.at(key)});
 }
 
 bool PartitionManager::is_unplaced(const broker::PartitionKey& key) const {
@@ -406,7 +442,7 @@ Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
     std::vector<Task<Status>> calls;
     for (auto& [owner, roles] : plan.roles) {
         auto on_owner = [held = std::move(roles), image](broker::Shard& there) mutable {
-            there.replicas().know_brokers(*image);
+            there.replicas().prepare_roles(*image);
             return change_roles(there, std::move(held));
         };
         calls.push_back(shards_[0]->on(owner, std::move(on_owner)));

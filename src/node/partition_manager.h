@@ -43,6 +43,8 @@ public:
     /// invalid_argument when the metadata has logs of this node in a directory that is not served, and they
     /// are nowhere else: they would begin empty. ottla.lost.directories gives such a directory up.
     [[nodiscard]] Status check_lost_logs(const metadata::MetadataImage& image) const;
+    /// Fails if a directory has a log of a topic that uses tiered storage (tiered_topics.h). Such logs stay closed.
+    [[nodiscard]] Status refuse_tiered_logs(const metadata::MetadataImage& image);
     /// Before `load`: logs those of `absent` that the cluster counts on and no directory has. False: there is none.
     [[nodiscard]] bool report_missing(const metadata::MetadataImage& image,
                                       const std::vector<storage::FoundLog>& absent) const;
@@ -80,6 +82,7 @@ private:
 
     /// The settings that act at this image; says which of its values do not.
     void take_settings(const metadata::MetadataImage& image);
+    void take_brokers(const metadata::MetadataImage& image);
     /// What an operator has to know about these topics' own settings.
     void warn_of_topics(const metadata::MetadataImage& image,
                         std::span<const std::string> topics) const;
@@ -101,6 +104,7 @@ private:
     void claim_log(FileWork& work);
     void take_copies(FileWork& work);
     void note_misplaced(const metadata::Partition& partition, const FileWork& work);
+    void note_unassigned(const metadata::Partition& partition, const broker::PartitionKey& key);
     [[nodiscard]] std::string choose_directory(const metadata::MetadataImage& image,
                                                const metadata::Partition& partition);
     Task<> change_roles_of(Plan& plan, metadata::ImagePtr image);
@@ -118,6 +122,7 @@ private:
     /// What the shards show; null until `load` has ended.
     metadata::ImagePtr image_;
     metadata::EffectiveSettingsPtr effective_;
+    replication::ActiveBrokersPtr active_;
     std::vector<broker::Shard*> shards_;
     Logger& log_;
     /// A directory that was lost for a while may bring another topic's log of a name.

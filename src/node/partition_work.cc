@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "broker/replicas.h"
+#include "node/tiered_topics.h"
 #include "ottla/fan_out.h"
 
 namespace ottla::node {
@@ -35,6 +36,11 @@ void change_role(broker::Shard& shard, RoleChange& change) {
     broker::HostedPartitions& hosted = shard.hosted();
     if (!change.leadership) return hosted.remove(change.key, change.gone);
     hosted.set_role(change.key, *change.leadership, std::move(change.config));
+    if (change.is_tiered) {
+        hosted.cannot_open(change.key);
+        shard.replicas().repairs().found_unusable(change.name);
+        return say(shard, change.name, "is not replicated to this broker", tiered_replica_error());
+    }
     if (change.new_log_in.empty()) return;
     const Result<storage::Log*> log = create(shard, change.key, change.name, change.new_log_in);
     if (!log) {

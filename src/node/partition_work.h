@@ -20,6 +20,8 @@ struct RoleChange {
     /// Not empty: its log is new, and its name is free. It is made at once, in memory too.
     std::string new_log_in;
     TopicPartition name;
+    /// A new replica of a topic that uses tiered storage. It gets no log and goes offline.
+    bool is_tiered = false;
 };
 
 struct FileWork {

@@ -141,6 +141,7 @@ controller::ControllerOptions quorum_options(const broker::NodeFacts& facts,
     raft.faults = facts.faults;
     raft.joins_by_itself = settings.flag("controller.quorum.auto.join.enable");
     raft.votes_without_log = settings.flag("ottla.votes.without.log");
+    raft.may_found = settings.flag("ottla.allow.new.cluster");
     raft.limits.segment_bytes = settings.number("metadata.log.segment.bytes");
     raft.limits.segment_ms = settings.number("metadata.log.segment.ms");
     raft.retention = {settings.number("metadata.max.retention.bytes"),

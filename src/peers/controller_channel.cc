@@ -123,7 +123,7 @@ Task<Result<Buffer>> ControllerChannel::ask(ControllerAsk ask, Instant deadline)
             auto trying = try_once(ask, controller, deadline);
             Attempt attempt = co_await std::move(trying);
             CHECK(!attempt.again || !attempt.answer, "what was answered is not asked again");
-            if (!attempt.again) co_return std::move(attempt.answer);
+            if (!attempt.again || ask.is_single_attempt) co_return std::move(attempt.answer);
             last = attempt.answer.error();
         }
         if (runtime_.now() >= deadline) co_return std::unexpected(last);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "ottla/check.h"
+#include "storage/segment/file_names.h"
 
 namespace ottla::raft {
 namespace {
@@ -32,6 +33,7 @@ RaftStart start_of(const MetadataLog& log, const RaftOptions& options, Runtime& 
     start.may_vote = options.may_vote;
     start.joins_by_itself = options.joins_by_itself;
     start.votes_without_log = options.votes_without_log;
+    start.may_found = options.may_found;
     start.static_voters = options.static_voters;
     start.bootstrap_servers = unnamed(options.bootstrap_servers);
     start.own_endpoints = options.own_endpoints;
@@ -41,6 +43,8 @@ RaftStart start_of(const MetadataLog& log, const RaftOptions& options, Runtime& 
     if (options.link != nullptr) start.handshake = options.link->handshake_cost();
     start.quorum = log.quorum();
     start.state = log.quorum_state().value_or(QuorumState{});
+    start.state.founded_at = kFoundingUnknown;
+    start.is_founded = log.has_committed_first_batch();
     start.snapshot = log.snapshot_id();
     start.epochs = log.epochs();
     start.log_end = log.end();
@@ -61,6 +65,19 @@ Status check_alone(const Raft& raft, const std::string& directory) {
                 fmt::format("node {} is not the voter of its metadata log, which is node {}: "
                             "meta.properties has another node.id or directory.id",
                             raft.self().id.value(), voters.front().key.id.value()));
+}
+
+/// From the file, because the log does not open segments that a snapshot stands for. kFoundingUnknown if it is gone.
+Task<WallTime> first_batch_time(FileSystem& files, std::string directory) {
+    constexpr size_t kMaxFirstBatch = 64UZ * 1024;
+    const std::string name = storage::offset_file_name(Offset{0}, storage::kLogSuffix);
+    const auto file = co_await files.open(storage::join_path(directory, name), OpenOptions{});
+    if (!file) co_return kFoundingUnknown;
+    BlockRef block = make_block(kMaxFirstBatch);
+    const Result<size_t> length = co_await (*file)->read(0, kMaxFirstBatch, block);
+    const Buffer bytes{std::move(block), 0, length.value_or(0)};
+    BatchCursor cursor(bytes.span(), BatchCursor::Crc::check);
+    co_return cursor.next() == BatchStep::batch ? cursor.batch().max_timestamp() : kFoundingUnknown;
 }
 
 RecentBatches found_in(MetadataLog& log) {
@@ -111,8 +128,22 @@ Task<Result<std::unique_ptr<RaftDriver>>> RaftDriver::open(Ports ports,
     if (options.link == nullptr) CO_TRY_STATUS(check_alone(raft, options.directory));
     const Snapshot snapshot = log->take_snapshot();
     CO_TRY_STATUS(listener.load_snapshot(log->snapshot_id(), snapshot));
-    co_return std::unique_ptr<RaftDriver>(
+    Founding founding;
+    WallTime stored = kFoundingUnknown;
+    if (log->end() > Offset{0}) {
+        stored = log->quorum_state().value_or(QuorumState{}).founded_at;
+        founding.learn(stored);
+    }
+    if (log->end() > Offset{0} && stored == kFoundingUnknown) {
+        const WallTime first = co_await first_batch_time(ports.files, options.directory);
+        founding.first_batch(first);
+        if (log->has_committed_first_batch()) founding.committed();
+    }
+    std::unique_ptr<RaftDriver> driver(
         new RaftDriver(ports, std::move(log), std::move(raft), std::move(options), listener));
+    driver->founding_ = founding;
+    driver->stored_founded_at_ = stored;
+    co_return driver;
 }
 
 void RaftDriver::start() {
@@ -192,6 +223,8 @@ Task<> RaftDriver::run() {
         raft_.tick(ports_.runtime.now(), ports_.runtime.wall_time());
         const uint64_t promises = raft_.promises();
         RaftOutput output = raft_.take_output();
+        if (founding_.founded_at() != stored_founded_at_)
+            output.quorum_state = raft_.quorum_state();
         if (output.nothing_to_do()) {
             (void)co_await with_deadline(ports_.runtime, wake_.wait(), output.next_deadline);
             continue;
@@ -209,6 +242,7 @@ Task<Status> RaftDriver::perform(RaftOutput output, uint64_t promises) {
         if (options_.log != nullptr) options_.log->write(LogLevel::info, note);
     }
     if (output.quorum_state) {
+        output.quorum_state->founded_at = stored_founded_at_ = founding_.founded_at();
         CO_TRY_STATUS(co_await log_->write_quorum_state(*output.quorum_state, kraft_version(),
                                                         raft_.voters()));
     }
@@ -227,6 +261,8 @@ Task<Status> RaftDriver::perform(RaftOutput output, uint64_t promises) {
 }
 
 Task<Status> RaftDriver::append(std::vector<Buffer> batches) {
+    const BatchView first{batches.front().span()};
+    if (first.base_offset() == Offset{0}) founding_.first_batch(first.max_timestamp());
     for (const Buffer& batch : batches) recent_.append(batch);
     news_.notify_all();
     std::vector<Buffer> group;
@@ -259,6 +295,7 @@ Task<Status> RaftDriver::install(FetchedSnapshot snapshot) {
     files_.give_back(kFileReaders);
     snapshots_.give_back(1);
     CO_TRY_STATUS(begun);
+    founding_.first_batch(kFoundingUnknown);
     recent_.begin_again(snapshot.id.end);
     applied_ = snapshot.id.end;
     CO_TRY_STATUS(listener_.load_snapshot(snapshot.id, snapshot.content));
@@ -292,6 +329,8 @@ Task<Status> RaftDriver::apply(Offset end) {
         CO_TRY_STATUS(listener_.committed(batches));
         applied_ = BatchView{batches.back().span()}.offset_end();
     }
+    if (applied_ > Offset{0}) founding_.committed();
+    if (raft_.is_leader() && raft_.voters().is_only(raft_.self().id)) contact_.alone(applied_);
     recent_.trim(applied_, kKeptBytes);
     listener_.caught_up();
     if (raft_.is_leader()) led_ = {applied_, raft_.epoch()};

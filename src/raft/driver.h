@@ -30,7 +30,9 @@
 #include "ottla/sync.h"
 #include "ottla/witness.h"
 #include "protocol/api_key.h"
+#include "raft/founding.h"
 #include "raft/metadata_log.h"
+#include "raft/quorum_contact.h"
 #include "raft/quorum_link.h"
 #include "raft/quorum_timeouts.h"
 #include "raft/raft.h"
@@ -81,6 +83,8 @@ struct RaftOptions {
     bool joins_by_itself = false;
     /// ottla.votes.without.log
     bool votes_without_log = false;
+    /// ottla.allow.new.cluster
+    bool may_found = true;
     QuorumTimeouts timeouts;
     /// Null: there is nobody else. Outlives the driver.
     QuorumLink* link = nullptr;
@@ -108,6 +112,7 @@ public:
     [[nodiscard]] const Raft& raft() const { return raft_; }
     [[nodiscard]] bool is_leader() const { return !stopped() && raft_.is_leader(); }
     [[nodiscard]] int16_t kraft_version() const { return raft_.quorum().kraft_version(); }
+    [[nodiscard]] const QuorumContact& contact() const { return contact_; }
     /// What is committed of it.
     [[nodiscard]] int16_t applied_kraft_version() const {
         return raft_.quorum().kraft_version_before(applied_);
@@ -175,6 +180,10 @@ private:
     Task<Result<Reply>> change_voters(VoterRequest request);
     Task<Status> keep_promises();
     void witness_vote(const Request& request) const;
+    /// True, and logged, if the request comes from another cluster with the same id.
+    [[nodiscard]] bool is_from_other_cluster(const Request& request);
+    /// What a fetch response tells besides its records.
+    void note_fetch_response(const FetchRequest& request, const FetchAnswer& response);
     /// A leader whose disk hangs commits nothing, but would go on answering fetches, and nobody would stand against it.
     void resign_if_stuck();
     /// kNoOffset if nobody can say now.
@@ -189,6 +198,11 @@ private:
     const RaftOptions options_;
     RaftListener& listener_;
     RecentBatches recent_;
+    Founding founding_;
+    /// As quorum-state has it.
+    WallTime stored_founded_at_ = kFoundingUnknown;
+    Instant next_conflict_line_;
+    QuorumContact contact_;
     Offset applied_{0};
     /// How far it was applied while this node led that epoch.
     Proposed led_;

@@ -45,20 +45,45 @@ Task<> RaftDriver::send(Outgoing asked) {
                                      asked.where.host, asked.where.port));
     }
     const Status heard = raft_.answered(ports_.runtime.now(), asked, reply);
+    const auto* const fetched = reply ? std::get_if<FetchAnswer>(&*reply) : nullptr;
+    if (fetched != nullptr) note_fetch_response(std::get<FetchRequest>(asked.request), *fetched);
     if (!heard) fail_with(heard.error());
     wake_.notify_all();
     progress_.notify_all();
+}
+
+void RaftDriver::note_fetch_response(const FetchRequest& request, const FetchAnswer& response) {
+    const bool logs_match =
+        response.error == ErrorCode::none && !response.diverging && !response.snapshot;
+    if (!logs_match || raft_.role() != Role::follower || request.epoch != raft_.epoch()) return;
+    if (request.log.end > Offset{0}) founding_.learn(response.founded_at);
+    if (response.high_watermark == kNoOffset) return;
+    contact_.heard(ports_.runtime.now(), response.high_watermark, request.max_wait);
+}
+
+bool RaftDriver::is_from_other_cluster(const Request& request) {
+    constexpr Duration kLogInterval = std::chrono::minutes(1);
+    const auto led = raft_.is_leader() ? std::optional(raft_.epoch()) : std::nullopt;
+    const std::optional<std::string> conflict = founding_.conflict(request, led);
+    if (conflict && options_.log != nullptr && ports_.runtime.now() >= next_conflict_line_) {
+        next_conflict_line_ = ports_.runtime.now() + kLogInterval;
+        options_.log->write(LogLevel::error, *conflict);
+    }
+    return conflict.has_value();
 }
 
 void RaftDriver::tell_of_stranger(bool& told, const std::string& who) const {
     if (std::exchange(told, true) || options_.log == nullptr) return;
     options_.log->write(
         LogLevel::warning,
-        fmt::format("{}; this node's is {}: the cluster.id or the address of one of them is wrong",
+        fmt::format("{}; this node's is {}: the cluster.id or the address of one of them is wrong, "
+                    "or two clusters share one cluster.id (the controller's log then says which "
+                    "disk to keep)",
                     who, options_.cluster_id));
 }
 
 Task<Result<Reply>> RaftDriver::exchange(VoterEndpoint to, Request request, Instant deadline) {
+    founding_.stamp(request);
     EncodedRequest encoded = encode_request(request, options_.cluster_id);
     const Endpoint endpoint{to.host, to.port};
     auto asking = options_.link->ask(endpoint, encoded.key, encoded.version,
@@ -84,6 +109,9 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
         if (!std::exchange(heard_predecessor_, true) && options_.log != nullptr) {
             options_.log->write(LogLevel::error, kFoundedAgain);
         }
+        co_return encode_refusal(key, version, ErrorCode::inconsistent_cluster_id);
+    }
+    if (is_from_other_cluster(*request)) {
         co_return encode_refusal(key, version, ErrorCode::inconsistent_cluster_id);
     }
     auto serving = serve(*std::move(request));
@@ -142,6 +170,11 @@ Task<Result<Reply>> RaftDriver::serve_fetch(FetchRequest request) {
         wake_.notify_all();
         news_.notify_all();
     }
+    const bool is_voter = raft_.voters().has(request.replica);
+    if (is_voter && answer.error == ErrorCode::none && answer.high_watermark != kNoOffset) {
+        contact_.heard(raft_.majority_heard(now), answer.high_watermark,
+                       std::min(request.max_wait, options_.timeouts.fetch / 4));
+    }
     const auto end = [this] { return std::min(recent_.end(), raft_.readable_end()); };
     const auto has_nothing_new = [&] {
         return answer.error == ErrorCode::none && !answer.diverging && !answer.snapshot &&
@@ -156,6 +189,8 @@ Task<Result<Reply>> RaftDriver::serve_fetch(FetchRequest request) {
         answer = raft_.answer_fetch(request);
     }
     if (answer.error != ErrorCode::none || answer.diverging || answer.snapshot) co_return answer;
+    // Only for the quorum's members: no consumer should meet a field that Kafka does not have.
+    if (request.replica.id >= BrokerId{0}) answer.founded_at = founding_.founded_at();
     const auto wanted = static_cast<size_t>(std::clamp(request.max_bytes, 0, kLargestPiece));
     answer.batches = recent_.read(request.log.end, end(), wanted);
     if (answer.batches.empty() && request.log.end < end()) {

@@ -19,6 +19,9 @@ namespace ottla::raft {
 /// No election could follow one in this epoch: whoever speaks of it is mistaken, or worse.
 inline constexpr LeaderEpoch kNoNextEpoch{INT32_MAX};
 
+/// Of the `founded_at` fields, which tell apart two clusters with one cluster id (founding.h).
+inline constexpr WallTime kFoundingUnknown{0};
+
 /// Where a log ends, and the epoch of its last record. The greater one has more of what may be committed.
 struct LogEnd {
     LeaderEpoch epoch{0};
@@ -42,17 +45,20 @@ struct VoteRequest {
     bool pre_vote = false;
     /// Who is asked. Without an id: whoever gets it.
     VoterKey voter;
+    WallTime founded_at = kFoundingUnknown;
 };
 
 struct BeginEpochRequest {
     KnownLeader leader;
     VoterKey voter;
+    WallTime founded_at = kFoundingUnknown;
 };
 
 struct EndEpochRequest {
     KnownLeader leader;
     /// Who should stand first, second...
     std::vector<VoterKey> successors;
+    WallTime founded_at = kFoundingUnknown;
 };
 
 /// The fetch offset is the acknowledgement: everything before it is durable at `replica`.
@@ -64,6 +70,7 @@ struct FetchRequest {
     Offset high_watermark = kNoOffset;
     Duration max_wait{0};
     int32_t max_bytes = 1024 * 1024;
+    WallTime founded_at = kFoundingUnknown;
 };
 
 struct SnapshotRequest {
@@ -112,6 +119,7 @@ struct FetchAnswer : Answer {
     /// What the replica needs is not in the log any more; this stands for it.
     std::optional<SnapshotId> snapshot;
     std::vector<Buffer> batches;
+    WallTime founded_at = kFoundingUnknown;
 };
 
 struct SnapshotAnswer : Answer {

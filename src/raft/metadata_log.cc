@@ -307,6 +307,7 @@ Task<Status> MetadataLog::sync_names() {
 }
 
 void FoundBatches::keep(const BatchView& batch) {
+    has_metadata_records_ = has_metadata_records_ || !batch.is_control();
     bytes_ += batch.size();
     if (bytes_ <= kMostBytes) {
         batches_.push_back(Buffer::copy_of(batch.bytes()));

@@ -60,12 +60,14 @@ enum class LastWriter : uint8_t {
 class FoundBatches {
 public:
     void keep(const BatchView& batch);
+    [[nodiscard]] bool has_metadata_records() const { return has_metadata_records_; }
     [[nodiscard]] std::vector<Buffer> take() { return std::exchange(batches_, {}); }
 
 private:
     static constexpr size_t kMostBytes = 64UZ * 1024 * 1024;
     std::vector<Buffer> batches_;
     size_t bytes_ = 0;
+    bool has_metadata_records_ = false;
 };
 
 /// A part of a snapshot's file, and how large the whole is.
@@ -95,6 +97,11 @@ public:
     /// From the snapshot and the control records of the log, as open() found them.
     [[nodiscard]] const QuorumHistory& quorum() const { return quorum_; }
     [[nodiscard]] const std::optional<QuorumState>& quorum_state() const { return quorum_state_; }
+    /// What open() found proves it: a snapshot, or metadata records, which a controller writes only after its own first
+    /// batch is committed.
+    [[nodiscard]] bool has_committed_first_batch() const {
+        return snapshot_id_.end > Offset{0} || found_.has_metadata_records();
+    }
     [[nodiscard]] Offset end() const { return end_; }
     /// Where read() can begin.
     [[nodiscard]] Offset start() const {

@@ -62,7 +62,7 @@ private:
     std::string_view rest_;
 };
 
-bool read_int(std::string_view text, int32_t& value) {
+bool read_int(std::string_view text, std::integral auto& value) {
     while (text.ends_with(' ') || text.ends_with('\n')) text.remove_suffix(1);
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
     return error == std::errc{} && end == text.data() + text.size();
@@ -75,11 +75,13 @@ struct Fields {
     std::optional<Uuid> voted_directory;
     std::optional<int32_t> version;
     bool is_catching_up = false;
+    int64_t founded_at = 0;
 };
 
 bool read_field(std::string_view key, std::string_view value, Fields& fields) {
     int32_t number = 0;
     if (key == "ottlaCatchingUp") fields.is_catching_up = true;
+    if (key == "ottlaFoundedAt") return read_int(value, fields.founded_at);
     if (key == "votedDirectoryId") {
         fields.voted_directory = parse_uuid(value);
         return fields.voted_directory.has_value();
@@ -119,7 +121,10 @@ std::string voters_json(const VoterSet& voters) {
 }  // namespace
 
 std::string to_json(const QuorumState& state, int16_t kraft_version, const VoterSet& voters) {
-    const std::string_view ours = state.is_catching_up ? "\"ottlaCatchingUp\":true," : "";
+    std::string ours = state.is_catching_up ? "\"ottlaCatchingUp\":true," : "";
+    if (state.founded_at != WallTime{0}) {
+        ours += fmt::format("\"ottlaFoundedAt\":{},", state.founded_at.value());
+    }
     if (kraft_version == 0) {
         return fmt::format(
             "{{\"clusterId\":\"\",\"leaderId\":{},\"leaderEpoch\":{},\"votedId\":{},"
@@ -157,6 +162,7 @@ Result<QuorumState> parse_quorum_state(std::string_view json) {
     state.leader = BrokerId{*fields.leader};
     state.voted = {BrokerId{*fields.voted}, fields.voted_directory.value_or(Uuid{})};
     state.is_catching_up = fields.is_catching_up;
+    state.founded_at = WallTime{fields.founded_at};
     return state;
 }
 

@@ -29,6 +29,8 @@ struct QuorumState {
     /// A static voter that began without a log has only a part of it yet (ADR 93). Written as `ottlaCatchingUp`, only
     /// while it is true.
     bool is_catching_up = false;
+    /// Written as `ottlaFoundedAt`, unless it is 0 (founding.h). The driver keeps it; the core ignores it.
+    WallTime founded_at{0};
     bool operator==(const QuorumState&) const = default;
 };
 

@@ -14,6 +14,8 @@ Raft::Raft(RaftStart start)
       may_vote_(start.may_vote),
       joins_by_itself_(start.joins_by_itself),
       votes_without_log_(start.votes_without_log),
+      may_found_(start.may_found),
+      is_founded_(start.is_founded),
       static_voters_(std::move(start.static_voters)),
       bootstrap_servers_(std::move(start.bootstrap_servers)),
       own_endpoints_(std::move(start.own_endpoints)),
@@ -106,6 +108,7 @@ bool Raft::was_always_alone(Offset end) const {
 }
 
 bool Raft::may_stand() const {
+    if (!may_found_ && log_end_ == Offset{0}) return false;
     if (is_voter() || !may_vote_) return is_voter();
     const Offset named = quorum_.voters_offset();
     const VoterSet* const before = quorum_.voters_before(named);

@@ -32,8 +32,8 @@
 // watermark moves only once a majority has that record (a leader commits what came before by committing its own epoch),
 // and never beyond what is durable here. Batches follow each other without a gap. What is committed is never truncated.
 // Voters are those of the newest record in the log, committed or not; they go back with it.
-// Errors: not_controller when a proposal was built for another epoch or position; corrupt when a leader contradicts what
-// is committed: nothing changed, and one of the two has lost records.
+// Errors: not_controller when a proposal was built for another epoch or position; inconsistent_cluster_id when a leader
+// contradicts what is committed: nothing changed, and two clusters share one id.
 // pure
 #pragma once
 
@@ -107,6 +107,10 @@ struct RaftStart {
     /// A voter of a static quorum without a log may have lost the disk on which it acknowledged what is committed: it
     /// votes for nobody who has more than founders have. This says that there is nothing to wait for.
     bool votes_without_log = false;
+    /// ottla.allow.new.cluster. Without it, a candidate with an empty log is never this node, nor gets its vote.
+    bool may_found = true;
+    /// The first batch of the log is known to be committed.
+    bool is_founded = false;
     /// Who may know the leader, when no voter is known.
     std::vector<VoterEndpoint> bootstrap_servers;
     std::vector<VoterEndpoint> own_endpoints;
@@ -184,7 +188,7 @@ public:
         return was_always_alone(durable_end_) ? durable_end_ : log_end_;
     }
 
-    /// What became of a request. `corrupt` is final; every other trouble is lived with.
+    /// What became of a request. An error is final; every other trouble is lived with.
     Status answered(Instant now, const Outgoing& asked, const Result<Reply>& reply);
 
     /// How often the quorum state changed: a counter that names each of them.
@@ -308,6 +312,8 @@ private:
     bool may_vote_;
     bool joins_by_itself_;
     bool votes_without_log_;
+    bool may_found_;
+    bool is_founded_;
     VoterSet static_voters_;
     std::vector<VoterEndpoint> bootstrap_servers_;
     std::vector<VoterEndpoint> own_endpoints_;

@@ -20,6 +20,11 @@ constexpr int kMostDoublings = 6;
 
 void Raft::begin() {
     has_begun_ = true;
+    if (!may_found_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
+        note(
+            "the metadata log is empty and ottla.allow.new.cluster=false: this node waits for a "
+            "controller that has the cluster's metadata");
+    }
     if (role_ == Role::follower) {
         deadline_ = now_ + timeouts_.fetch;
         tell_leadership();
@@ -161,7 +166,7 @@ bool Raft::has_lost_log() const {
 }
 
 bool Raft::grants(const VoteRequest& request) const {
-    if (has_lost_log()) return false;
+    if (has_lost_log() || (!may_found_ && request.log.end == Offset{0})) return false;
     const bool knows_enough =
         request.log >= LogEnd{last_epoch(), log_end_} || faults_.vote_for_shorter_log;
     if (request.pre_vote) {

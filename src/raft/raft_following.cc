@@ -334,12 +334,15 @@ Offset Raft::where_logs_part(const LogEnd& diverging) const {
 }
 
 Status Raft::truncate(Offset end) {
-    const Offset committed = std::max(snapshot_.end, high_watermark_);
+    const Offset committed =
+        std::max({snapshot_.end, high_watermark_, Offset{is_founded_ ? 1 : 0}});
     if (end < committed) {
         return fail(
-            ErrorCode::corrupt,
+            ErrorCode::inconsistent_cluster_id,
             fmt::format("node {}, which leads epoch {}, has other metadata from offset {} on, but "
-                        "everything before {} was committed: one of the two has lost records",
+                        "everything before {} was committed: two clusters share one cluster.id. "
+                        "This node's metadata log is intact. Keep its disk, unless this node is "
+                        "one of those that started with an empty disk",
                         state_.leader.value(), state_.epoch.value(), end.value(),
                         committed.value()));
     }

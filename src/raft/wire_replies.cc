@@ -85,6 +85,7 @@ Result<Reply> decode_fetch(int16_t version, Buffer body) {
         endpoints_of_node(response.node_endpoints, partition.current_leader.leader_id)};
     answer.high_watermark = Offset{partition.high_watermark};
     answer.log_start = Offset{partition.log_start_offset};
+    answer.founded_at = WallTime{response.founded_at};
     if (partition.diverging_epoch.epoch >= 0) {
         answer.diverging = LogEnd{LeaderEpoch{partition.diverging_epoch.epoch},
                                   Offset{partition.diverging_epoch.end_offset}};
@@ -187,6 +188,7 @@ Wire common_response(const Answer& answer) {
 
 Buffer encode_fetch(int16_t version, const FetchAnswer& answer) {
     protocol::FetchResponse response;
+    response.founded_at = answer.founded_at.value();
     auto& topic = response.responses.emplace_back();
     topic.topic = kQuorumTopic;
     topic.topic_id = kMetadataTopicId;

@@ -54,6 +54,7 @@ EncodedRequest encode(const VoteRequest& vote, const std::string& cluster_id) {
     protocol::VoteRequest wire;
     wire.cluster_id = cluster_id;
     wire.voter_id = vote.voter.id.value();
+    wire.founded_at = vote.founded_at.value();
     auto& topic = wire.topics.emplace_back();
     topic.topic_name = kQuorumTopic;
     auto& partition = topic.partitions.emplace_back();
@@ -72,6 +73,7 @@ EncodedRequest encode(const BeginEpochRequest& begin, const std::string& cluster
     protocol::BeginQuorumEpochRequest wire;
     wire.cluster_id = cluster_id;
     wire.voter_id = begin.voter.id.value();
+    wire.founded_at = begin.founded_at.value();
     auto& topic = wire.topics.emplace_back();
     topic.topic_name = kQuorumTopic;
     auto& partition = topic.partitions.emplace_back();
@@ -95,6 +97,7 @@ EncodedRequest encode(const EndEpochRequest& end, const std::string& cluster_id)
         partition.preferred_candidates.push_back({key.id.value(), key.directory});
     }
     put_endpoints(end.leader.endpoints, wire.leader_endpoints);
+    wire.founded_at = end.founded_at.value();
     return encoded(wire);
 }
 
@@ -105,6 +108,7 @@ EncodedRequest encode(const FetchRequest& fetch, const std::string& cluster_id) 
     wire.replica_state.replica_id = fetch.replica.id.value();
     wire.max_wait_ms = milliseconds(fetch.max_wait);
     wire.max_bytes = fetch.max_bytes;
+    wire.founded_at = fetch.founded_at.value();
     auto& topic = wire.topics.emplace_back();
     topic.topic = kQuorumTopic;
     topic.topic_id = kMetadataTopicId;
@@ -201,6 +205,7 @@ Result<Request> read_vote(int16_t version, Buffer body, const std::string& clust
     vote.log = {LeaderEpoch{partition.last_offset_epoch}, Offset{partition.last_offset}};
     vote.pre_vote = partition.pre_vote;
     vote.voter = {BrokerId{wire.voter_id}, partition.voter_directory_id};
+    vote.founded_at = WallTime{wire.founded_at};
     return vote;
 }
 
@@ -213,6 +218,7 @@ Result<Request> read_begin(int16_t version, Buffer body, const std::string& clus
     begin.leader = {BrokerId{partition.leader_id}, LeaderEpoch{partition.leader_epoch},
                     endpoints_of(wire.leader_endpoints)};
     begin.voter = {BrokerId{wire.voter_id}, partition.voter_directory_id};
+    begin.founded_at = WallTime{wire.founded_at};
     return begin;
 }
 
@@ -230,6 +236,7 @@ Result<Request> read_end(int16_t version, Buffer body, const std::string& cluste
     for (const auto& one : partition.preferred_candidates) {
         end.successors.push_back({BrokerId{one.candidate_id}, one.candidate_directory_id});
     }
+    end.founded_at = WallTime{wire.founded_at};
     return end;
 }
 
@@ -248,6 +255,7 @@ Result<Request> read_fetch(int16_t version, Buffer body, const std::string& clus
     fetch.high_watermark = Offset{partition.high_watermark};
     fetch.max_wait = std::chrono::milliseconds(wire.max_wait_ms);
     fetch.max_bytes = std::min(wire.max_bytes, partition.partition_max_bytes);
+    fetch.founded_at = WallTime{wire.founded_at};
     return fetch;
 }
 

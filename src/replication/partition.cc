@@ -24,9 +24,13 @@ Partition::Partition(Runtime& runtime,
       deleted_waiters_(runtime),
       gate_(runtime) {
     durable_waiters_.release(log_.durable_end());
+    witness_durable_end();
 }
 
-void Partition::apply(const Leadership& leadership) {
+void Partition::apply(const Leadership& leadership, PartitionConfig config) {
+    config_ = std::move(config);
+    log_.configure(config_.log);
+    if (surroundings_.terms.faults.apply_min_isr_first && replicas_.is_leading()) lead();
     const bool is_other =
         leadership.leader != leadership_.leader || leadership.epoch != leadership_.epoch;
     leadership_ = leadership;
@@ -39,7 +43,14 @@ void Partition::apply(const Leadership& leadership) {
     tell_link(&ReplicaLink::role_changed);
 }
 
+void Partition::apply_brokers(const ActiveBrokersPtr& active) {
+    if (leadership_.active && leadership_.active->image_end >= active->image_end) return;
+    leadership_.active = active;
+    if (replicas_.is_leading()) lead();
+}
+
 void Partition::lead() {
+    CHECK(!is_reshaping_, "a log is not truncated while its replica leads");
     const bool is_new = !replicas_.is_leading();
     const bool begins = is_new || replicas_.epoch() != leadership_.epoch;
     if (is_new) led_since_ = leadership_.epoch;
@@ -47,9 +58,8 @@ void Partition::lead() {
     if (begins && surroundings_.witness != nullptr) {
         surroundings_.witness->leads_partition(witnessed(), log_.log_end());
     }
-    (void)replicas_.set_min_in_sync(config_.min_in_sync);
     const ReplicaSet::OwnLog log{log_.log_end(), log_.durable_end(), high_watermark()};
-    act(replicas_.lead(leadership_, log, runtime_.now()));
+    act(replicas_.lead(leadership_, config_.min_in_sync, log, runtime_.now()));
     if (begins) committed_waiters_.release(replicas_.high_watermark());
 }
 
@@ -63,12 +73,6 @@ void Partition::follow() {
 
 void Partition::tell_link(void (ReplicaLink::*what)(Partition&)) {
     if (surroundings_.link != nullptr) (surroundings_.link->*what)(*this);
-}
-
-void Partition::configure(PartitionConfig config) {
-    config_ = std::move(config);
-    log_.configure(config_.log);
-    act(replicas_.set_min_in_sync(config_.min_in_sync));
 }
 
 void Partition::leave(const Error& why) {
@@ -207,6 +211,8 @@ std::expected<Appended, AppendRefusal> Partition::append_marker(const Transactio
 
 std::expected<Appended, AppendRefusal> Partition::store(std::span<const std::byte> batch,
                                                         const std::optional<Restamp>& restamp) {
+    CHECK(replicas_.is_leading() && replicas_.epoch() == leadership_.epoch,
+          "only the leader of the current epoch assigns offsets");
     const storage::AppendRequest request{.batch = batch,
                                          .mode = storage::AppendMode::leader,
                                          .leader_epoch = leadership_.epoch,
@@ -230,7 +236,8 @@ Task<Status> Partition::wait_durable(Offset end, LeaderEpoch epoch) {
     const Gate::Pass inside = gate_.enter();
     CO_TRY_STATUS(check_written(epoch));
     auto wait = durable_waiters_.wait(end);
-    co_return co_await wait;
+    CO_TRY_STATUS(co_await wait);
+    co_return check_written(epoch);
 }
 
 Task<Status> Partition::wait_committed(Offset end, LeaderEpoch epoch, Instant deadline) {
@@ -246,8 +253,10 @@ Task<Status> Partition::wait_committed(Offset end, LeaderEpoch epoch, Instant de
     co_return Status();
 }
 
-void Partition::isr_answered(const IsrProposal& sent, const IsrAnswer& answer) {
-    act(replicas_.answered(sent, answer, runtime_.now()));
+bool Partition::isr_responded(const IsrProposal& sent, const IsrResponse& response) {
+    const ReplicaSet::Effects effects = replicas_.responded(sent, response, runtime_.now());
+    act(effects);
+    return effects.needs_epoch_bump;
 }
 
 void Partition::review_replicas() { act(replicas_.review(log_.log_end(), runtime_.now())); }
@@ -260,6 +269,8 @@ void Partition::act(const ReplicaSet::Effects& effects) {
     }
     if (!effects.high_watermark) return;
     const Offset high_watermark = *effects.high_watermark;
+    CHECK(high_watermark <= log_.durable_end(), "what is committed is durable on the leader");
+    CHECK(high_watermark >= log_.noted_high_watermark(), "the high watermark never goes back");
     note_high_watermark(high_watermark);
     committed_waiters_.release(high_watermark);
     watches_.high_watermark_moved();
@@ -274,7 +285,15 @@ void Partition::note_high_watermark(Offset end) {
     surroundings_.witness->records_committed(witnessed(), end, log_.epoch_at(end - 1));
 }
 
+void Partition::witness_durable_end() const {
+    if (surroundings_.witness == nullptr) return;
+    const Offset end = log_.durable_end();
+    const LeaderEpoch last = end > log_.log_start() ? log_.epoch_at(end - 1) : kNoLeaderEpoch;
+    surroundings_.witness->records_durable(witnessed(), end, last);
+}
+
 void Partition::durable_end_moved(storage::Log&, Offset durable_end) {
+    witness_durable_end();
     durable_waiters_.release(durable_end);
     if (replicas_.is_leading()) return act(replicas_.durable(durable_end));
     follow_high_watermark();

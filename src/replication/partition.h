@@ -188,9 +188,10 @@ public:
     Partition(const Partition&) = delete;
     Partition& operator=(const Partition&) = delete;
 
-    /// The committed metadata changed: lead, or stop leading.
-    void apply(const Leadership& leadership);
-    void configure(PartitionConfig config);
+    /// The one transition for a metadata image: role, ISR and settings change together.
+    void apply(const Leadership& leadership, PartitionConfig config);
+    /// The same for an image that changed brokers, but not this partition. Ignored unless `active` is newer.
+    void apply_brokers(const ActiveBrokersPtr& active);
     /// This broker has no part in it any more: who waits is told `why`, nobody is served.
     void leave(const Error& why);
     /// After that: returns when nobody is inside; the log may go.
@@ -206,7 +207,7 @@ public:
                                                          WallTime now);
     [[nodiscard]] Admissions& admissions() { return admissions_; }
     /// acks=1: on stable storage here. `epoch`: in which the records were written; not_leader_or_follower if
-    /// another broker has led since.
+    /// another broker has led since, also while it waited.
     Task<Status> wait_durable(Offset end, LeaderEpoch epoch);
     /// acks=all: on stable storage of every in-sync replica; request_timed_out at the deadline.
     Task<Status> wait_committed(Offset end, LeaderEpoch epoch, Instant deadline);
@@ -231,8 +232,9 @@ public:
     [[nodiscard]] const std::optional<IsrProposal>& isr_proposal() const {
         return replicas_.proposal();
     }
-    void isr_answered(const IsrProposal& sent, const IsrAnswer& answer);
-    /// Time has passed, or other brokers are active now.
+    /// Returns ReplicaSet::Effects::needs_epoch_bump.
+    [[nodiscard]] bool isr_responded(const IsrProposal& sent, const IsrResponse& response);
+    /// Time has passed.
     void review_replicas();
 
     // A follower, in the epoch of its leader: each fails with not_leader_or_follower in any other.
@@ -286,6 +288,7 @@ private:
     void follow_high_watermark();
     Task<> report_start();
     void note_high_watermark(Offset end);
+    void witness_durable_end() const;
     [[nodiscard]] WitnessedReplica witnessed() const {
         return {self_, topic_id(), log_name(), leadership_.epoch};
     }

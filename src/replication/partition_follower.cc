@@ -101,7 +101,9 @@ void Partition::follow_high_watermark() {
 
 /// Whoever waits for what was cut is told, and a role that the metadata gave meanwhile begins.
 void Partition::end_reshaping() {
+    CHECK(is_reshaping_ && !replicas_.is_leading(), "a follower is truncated once at a time");
     is_reshaping_ = false;
+    witness_durable_end();
     const Error why{ErrorCode::not_leader_or_follower, "the records gave way to another leader's"};
     durable_waiters_.fail(why, log_.durable_end());
     watches_.stir();

@@ -2,7 +2,8 @@
 #include "replication/replica_set.h"
 
 #include <algorithm>
-#include <limits>
+#include <ranges>
+#include <set>
 
 #include "ottla/check.h"
 
@@ -21,6 +22,12 @@ bool holds(const std::vector<BrokerId>& brokers, BrokerId broker) {
     return std::ranges::find(brokers, broker) != brokers.end();
 }
 
+std::vector<BrokerId> ids_of(const IsrProposal& proposal) {
+    std::vector<BrokerId> ids;
+    for (const IsrMember& member : proposal.members) ids.push_back(member.id);
+    return ids;
+}
+
 /// The high watermark passes this follower until it has caught up anew.
 void stop_waiting_for(auto& follower) {
     follower.caught_up.reset();
@@ -28,14 +35,26 @@ void stop_waiting_for(auto& follower) {
     follower.is_near = false;
 }
 
+/// Only their order matters. Without gaps they stay small, and the states of a ReplicaSet finite.
+void renumber_refusals(auto& followers) {
+    std::set<uint32_t> used = {0};
+    for (const auto& [id, follower] : followers) used.insert(follower.refusals);
+    for (auto& [id, follower] : followers) {
+        const auto rank = std::distance(used.begin(), used.find(follower.refusals));
+        follower.refusals = static_cast<uint32_t>(rank);
+    }
+}
+
 }  // namespace
 
-ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership, const OwnLog& log, Instant now) {
+ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership,
+                                     int32_t min_in_sync,
+                                     const OwnLog& log,
+                                     Instant now) {
     CHECK(leadership.leader == self_, "only the leader keeps a replica set");
-    const bool begins = !leading_ || epoch_ != leadership.epoch;
-    if (begins) {
-        followers_.clear();
-        proposal_.reset();
+    CHECK(log.durable_end <= log.end, "a log is durable at most to its end");
+    if (!leading_ || epoch_ != leadership.epoch) {
+        resign();
         refused_at_.reset();
         high_watermark_ = log.high_watermark;
         epoch_start_ = log.end;
@@ -46,31 +65,56 @@ ReplicaSet::Effects ReplicaSet::lead(const Leadership& leadership, const OwnLog&
     leading_ = true;
     epoch_ = leadership.epoch;
     own_end_ = log.durable_end;
+    min_in_sync_ = min_in_sync;
+    active_ = leadership.active;
+    take_replicas(leadership, now);
+    CHECK(leadership.partition_epoch >= partition_epoch_ || terms_->faults.take_isr_from_response,
+          "metadata images arrive in order");
+    if (leadership.partition_epoch <= partition_epoch_) return reconsider(now);
+    eligible_ = leadership.eligible;
+    if (!take_isr(leadership.in_sync_replicas, leadership.partition_epoch)) return reconsider(now);
+    // The high watermark moves first: it stood at the end of the follower that left, which could rejoin at once.
+    Effects effects{.high_watermark = advance()};
+    effects.proposes = propose_joining(now);
+    return effects;
+}
+
+void ReplicaSet::take_replicas(const Leadership& leadership, Instant now) {
     std::erase_if(followers_,
                   [&](const auto& one) { return !holds(leadership.replicas, one.first); });
     for (const BrokerId replica : leadership.replicas) {
         if (replica == self_) continue;
         const auto [at, fresh] = followers_.try_emplace(replica);
-        // Who was in sync under the last leader has as long as anybody else to report here.
+        // A member of the ISR has a whole replica.lag.time.max.ms to report to a new leader.
         if (fresh && holds(leadership.in_sync_replicas, replica)) at->second.caught_up = now;
     }
-    std::optional<Offset> moved;
-    if (leadership.partition_epoch > partition_epoch_) {
-        moved = take_isr(leadership.in_sync_replicas, leadership.partition_epoch);
+}
+
+bool ReplicaSet::take_isr(const std::vector<BrokerId>& members, int32_t partition_epoch) {
+    bool has_shrunk = false;
+    for (auto& [id, follower] : followers_) {
+        if (holds(members, id)) follower.refusals = 0;
+        if (!counts(id) || holds(members, id)) continue;
+        // Else producers would wait for one that returns soon, until it has copied all that it missed.
+        if (is_in_sync(id)) stop_waiting_for(follower);
+        has_shrunk = true;
     }
-    if (leadership.partition_epoch == partition_epoch_) eligible_ = leadership.eligible;
-    return reconsider(now, moved);
+    isr_ = members;
+    partition_epoch_ = partition_epoch;
+    clear_proposal();
+    return has_shrunk;
+}
+
+void ReplicaSet::clear_proposal() {
+    proposal_.reset();
+    joining_.clear();
+    has_uncertain_attempt_ = false;
 }
 
 void ReplicaSet::resign() {
     leading_ = false;
     followers_.clear();
-    proposal_.reset();
-}
-
-ReplicaSet::Effects ReplicaSet::set_min_in_sync(int32_t configured) {
-    min_in_sync_ = configured;
-    return {advance(), false};
+    clear_proposal();
 }
 
 ReplicaSet::Effects ReplicaSet::durable(Offset durable_end) {
@@ -112,7 +156,7 @@ ReplicaSet::Effects ReplicaSet::follower_fetched(const FollowerReport& report,
         follower.seen_end = log_end;
         follower.seen_at = now;
     }
-    follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_.max_lag));
+    follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_->max_lag));
     Effects effects = reconsider(now);
     effects.rereads = has_less;
     return effects;
@@ -122,7 +166,7 @@ ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
     if (!leading_) return {};
     for (auto& [id, follower] : followers_) {
         if (follower.end >= log_end && counts(id)) follower.caught_up = now;
-        follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_.max_lag));
+        follower.is_near = has_caught_up(follower, now, std::min(kNear, terms_->max_lag));
     }
     refused_at_.reset();
     const bool leaves = propose_leaving(log_end, now);
@@ -131,36 +175,48 @@ ReplicaSet::Effects ReplicaSet::review(Offset log_end, Instant now) {
     return effects;
 }
 
-ReplicaSet::Effects ReplicaSet::answered(const IsrProposal& sent,
-                                         const IsrAnswer& answer,
-                                         Instant now) {
-    if (!leading_ || proposal_ != sent) return {};  // The metadata said more since.
-    switch (answer.error) {
+ReplicaSet::Effects ReplicaSet::responded(const IsrProposal& sent,
+                                          const IsrResponse& response,
+                                          Instant now) {
+    if (!leading_ || proposal_ != sent) return {};  // The metadata has moved on.
+    switch (response.error) {
         case ErrorCode::none:
-            if (answer.leader_epoch != epoch_ || answer.partition_epoch < partition_epoch_) {
-                return {};
+            if (response.partition_epoch <= partition_epoch_) {
+                return {.proposes = true, .needs_epoch_bump = true};
             }
-            return reconsider(now, take_isr(answer.in_sync_replicas, answer.partition_epoch));
+            if (terms_->faults.take_isr_from_response) {
+                take_isr(ids_of(sent), response.partition_epoch);
+                return reconsider(now);
+            }
+            return {};
         case ErrorCode::ineligible_replica:
         case ErrorCode::operation_not_attempted:
-            // The only two that say for certain: it was not carried out, and nobody will do so later.
-            // Their disk may have failed: producers do not wait for them until they report again.
-            for (auto& [id, follower] : followers_) {
-                if (is_in_sync(id)) continue;
-                stop_waiting_for(follower);
-                if (counts(id)) ++follower.refusals;
-            }
-            proposal_.reset();
-            refused_at_ = now;
-            return reconsider(now);
+        case ErrorCode::invalid_request: return refused(now);
         case ErrorCode::unknown_topic_or_partition:
         case ErrorCode::unknown_topic_id:
         case ErrorCode::fenced_leader_epoch:
         case ErrorCode::invalid_update_version:
-        case ErrorCode::invalid_request:
-        case ErrorCode::new_leader_elected: return {};  // Metadata is on its way that says so.
-        default: return {std::nullopt, true};
+        case ErrorCode::new_leader_elected: return {};  // Newer metadata is on its way.
+        default: has_uncertain_attempt_ = true; return {.proposes = true};
     }
+}
+
+/// The last attempt was certainly not carried out.
+ReplicaSet::Effects ReplicaSet::refused(Instant now) {
+    // A follower's disk may have failed: producers do not wait for it until it reports again.
+    for (auto& [id, follower] : followers_) {
+        if (is_in_sync(id)) continue;
+        stop_waiting_for(follower);
+        if (holds(ids_of(*proposal_), id)) ++follower.refusals;
+    }
+    renumber_refusals(followers_);
+    refused_at_ = now;
+    if (has_uncertain_attempt_ && !terms_->faults.forget_uncertain_proposal) {
+        propose_current_isr();
+        return {.proposes = true};
+    }
+    clear_proposal();
+    return reconsider(now);
 }
 
 size_t ReplicaSet::effective_min_in_sync() const {
@@ -168,27 +224,27 @@ size_t ReplicaSet::effective_min_in_sync() const {
 }
 
 bool ReplicaSet::has_kept_enough() const {
-    const size_t proposed = proposal_ ? proposal_->members.size() : 0;
-    return std::max(isr_.size(), proposed) >= effective_min_in_sync();
+    return isr_.size() + joining_.size() >= effective_min_in_sync();
 }
 
 Offset ReplicaSet::low_watermark(Offset own_start) const {
     Offset lowest = own_start;
     for (const auto& [id, follower] : followers_) {
-        const bool may_lead = counts(id) || holds(eligible_, id);
-        if (may_lead || terms_.active.contains(id)) lowest = std::min(lowest, follower.log_start);
+        if (may_be_elected(id) || find_active(id) != nullptr) {
+            lowest = std::min(lowest, follower.log_start);
+        }
     }
     return lowest;
 }
 
 BrokerId ReplicaSet::nearest(const std::string& rack, Offset from) const {
-    const auto own = terms_.active.find(self_);
-    if (rack.empty() || (own != terms_.active.end() && own->second.rack == rack)) return kNoBroker;
+    const ActiveBroker* const own = find_active(self_);
+    if (rack.empty() || (own != nullptr && own->rack == rack)) return kNoBroker;
     BrokerId chosen = kNoBroker;
     Offset best = from;
     for (const auto& [id, follower] : followers_) {
-        const auto broker = terms_.active.find(id);
-        const bool is_near = broker != terms_.active.end() && broker->second.rack == rack;
+        const ActiveBroker* const broker = find_active(id);
+        const bool is_near = broker != nullptr && broker->rack == rack;
         // One that lags would be given up for the leader, and chosen again, for ever.
         if (!is_near || !is_in_sync(id) || follower.log_start > from || follower.end < best) {
             continue;
@@ -209,11 +265,10 @@ std::vector<ReplicaSet::Observed> ReplicaSet::observe() const {
     return all;
 }
 
-ReplicaSet::Effects ReplicaSet::reconsider(Instant now, std::optional<Offset> first) {
-    // First who joins: the high watermark may not pass them any more.
+ReplicaSet::Effects ReplicaSet::reconsider(Instant now) {
+    // Joining comes first, so that the high watermark does not pass a follower that has just reached it.
     const bool proposes = propose_joining(now);
-    const std::optional<Offset> moved = advance();
-    return {moved ? moved : first, proposes};
+    return {advance(), proposes};
 }
 
 std::optional<Offset> ReplicaSet::advance() {
@@ -221,7 +276,7 @@ std::optional<Offset> ReplicaSet::advance() {
     Offset lowest = own_end_;
     for (const auto& [id, follower] : followers_) {
         const bool is_awaited = follower.is_near && may_join(id, follower);
-        if (is_awaited || counts(id)) lowest = std::min(lowest, follower.end);
+        if (is_awaited || may_be_elected(id)) lowest = std::min(lowest, follower.end);
     }
     if (lowest <= high_watermark_) return std::nullopt;
     high_watermark_ = lowest;
@@ -233,8 +288,8 @@ bool ReplicaSet::propose_joining(Instant now) {
     if (refused_at_ && now - *refused_at_ < kAfterRefusal) return false;
     std::vector<std::pair<uint32_t, BrokerId>> joining;
     for (const auto& [id, follower] : followers_) {
-        const bool has_all =
-            follower.end >= std::max(high_watermark_, epoch_start_) || terms_.faults.join_isr_early;
+        const bool has_all = follower.end >= std::max(high_watermark_, epoch_start_) ||
+                             terms_->faults.join_isr_early;
         const bool joins = has_all && !follower.is_silent && may_join(id, follower);
         if (joins && !is_in_sync(id)) joining.emplace_back(follower.refusals, id);
     }
@@ -254,7 +309,7 @@ bool ReplicaSet::propose_leaving(Offset log_end, Instant now) {
     for (const BrokerId id : isr_) {
         const auto found = followers_.find(id);
         const bool lags = found != followers_.end() && found->second.end < log_end &&
-                          !has_caught_up(found->second, now, terms_.max_lag);
+                          !has_caught_up(found->second, now, terms_->max_lag);
         if (lags) {
             found->second.is_silent = true;
         } else {
@@ -267,13 +322,25 @@ bool ReplicaSet::propose_leaving(Offset log_end, Instant now) {
 }
 
 void ReplicaSet::propose(const std::vector<BrokerId>& members) {
+    CHECK(!proposal_ && joining_.empty(), "there is one proposal at a time");
     IsrProposal& proposal = proposal_.emplace();
     proposal.leader_epoch = epoch_;
     proposal.partition_epoch = partition_epoch_;
     for (const BrokerId id : members) {
         proposal.members.push_back({id, epoch_of(id)});
+        if (is_in_sync(id)) continue;
+        CHECK(followers_.at(id).end >= high_watermark_ || terms_->faults.join_isr_early,
+              "a new member of the ISR has every committed record");
+        joining_.push_back(id);
     }
-    if (terms_.faults.shrink_isr_unconfirmed && members.size() < isr_.size()) isr_ = members;
+    if (terms_->faults.shrink_isr_unconfirmed && members.size() < isr_.size()) isr_ = members;
+}
+
+/// Changes nothing but the partition epoch. The order is reversed because Apache Kafka's controller compares lists.
+/// Members need no broker epoch: one that restarts without its records leaves the ISR, which raises the epoch too.
+void ReplicaSet::propose_current_isr() {
+    proposal_->members.clear();
+    for (const BrokerId id : std::views::reverse(isr_)) proposal_->members.push_back({.id = id});
 }
 
 /// A follower's is the one that it fetched with, not the metadata's: it may have registered again since.
@@ -282,40 +349,31 @@ BrokerEpoch ReplicaSet::epoch_of(BrokerId replica) const {
         const auto follower = followers_.find(replica);
         return follower == followers_.end() ? BrokerEpoch{-1} : follower->second.epoch;
     }
-    const auto own = terms_.active.find(self_);
-    return own == terms_.active.end() ? BrokerEpoch{-1} : own->second.epoch;
+    const ActiveBroker* const own = find_active(self_);
+    return own == nullptr ? BrokerEpoch{-1} : own->epoch;
 }
 
-std::optional<Offset> ReplicaSet::take_isr(const std::vector<BrokerId>& members,
-                                           int32_t partition_epoch) {
-    bool has_shrunk = false;
-    for (auto& [id, follower] : followers_) {
-        if (holds(members, id)) follower.refusals = 0;
-        if (!is_in_sync(id) || holds(members, id)) continue;
-        // Else producers would wait for one that returns soon, until it has copied all that it missed.
-        stop_waiting_for(follower);
-        has_shrunk = true;
-        // The controller's answer does not say who is eligible; until the metadata does, it may be.
-        if (members.size() < effective_min_in_sync()) eligible_.push_back(id);
-    }
-    isr_ = members;
-    partition_epoch_ = partition_epoch;
-    proposal_.reset();
-    return has_shrunk ? advance() : std::nullopt;
+const ActiveBroker* ReplicaSet::find_active(BrokerId broker) const {
+    if (active_ == nullptr) return nullptr;
+    const auto found = active_->by_id.find(broker);
+    return found == active_->by_id.end() ? nullptr : &found->second;
 }
 
 bool ReplicaSet::is_in_sync(BrokerId replica) const { return holds(isr_, replica); }
 
 bool ReplicaSet::counts(BrokerId replica) const {
-    const auto is_it = [replica](const IsrMember& member) { return member.id == replica; };
-    return is_in_sync(replica) || (proposal_ && std::ranges::any_of(proposal_->members, is_it));
+    return is_in_sync(replica) || holds(joining_, replica);
+}
+
+bool ReplicaSet::may_be_elected(BrokerId replica) const {
+    return counts(replica) || (holds(eligible_, replica) && !terms_->faults.apply_min_isr_first);
 }
 
 bool ReplicaSet::may_join(BrokerId replica, const Follower& follower) const {
-    const auto broker = terms_.active.find(replica);
-    if (follower.end == kNoOffset || broker == terms_.active.end()) return false;
+    const ActiveBroker* const broker = find_active(replica);
+    if (follower.end == kNoOffset || broker == nullptr) return false;
     if (follower.log_start < deleted_before_) return false;
-    return follower.epoch == BrokerEpoch{-1} || follower.epoch == broker->second.epoch;
+    return follower.epoch == BrokerEpoch{-1} || follower.epoch == broker->epoch;
 }
 
 bool ReplicaSet::has_caught_up(const Follower& follower, Instant now, Duration within) {

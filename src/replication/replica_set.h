@@ -2,28 +2,33 @@
 // ReplicaSet: what the leader of one partition knows about its replicas, who of them is in sync, and the
 // high watermark that follows.
 //
-//   high watermark   the smallest *durable* end over the maximal ISR: committed members and those that are
-//                    proposed (KIP-704), its own included, and whoever is about to join. It stands still
-//                    while fewer than the effective min ISR are committed members (strict min ISR, KIP-966),
-//                    and never goes back while this broker leads (traps 38, 39, 85)
-//   joining the ISR  whose end reached the high watermark and the start of the leader's epoch (trap 86), and
-//                    whom the metadata shows as active with the broker epoch that it fetched with (KIP-903)
-//                    After a refusal they are proposed one at a time: the controller does not say whom it meant
-//   leaving it       who had not caught up within replica.lag.time.max.ms. The high watermark moves on first: it
-//                    stood at that follower's end, which would let it join again at once
-//   deleted records  do not come back with another leader: DeleteRecords waits for everybody who is active or can be
-//                    elected, and the others do not join before they have reported the new start
+//   high watermark   the smallest *durable* end of every replica that the controller could elect: the ISR, the
+//                    eligible leader replicas (ELR, KIP-966) and proposed members (KIP-704). It stands still while
+//                    the ISR is below the effective min ISR, and never goes back within a leader epoch
+//   joining the ISR  a follower that has reached the high watermark and the start of the leader epoch, and that the
+//                    metadata shows as active with the broker epoch of its fetch (KIP-903). After a refusal,
+//                    followers are proposed one at a time, because the controller does not say which one it refused
+//   leaving it       a follower that has not caught up within replica.lag.time.max.ms
+//   deleted records  do not come back with another leader: DeleteRecords waits for every replica that is active or can
+//                    be elected, and the others do not join before they have reported the new start
 //
-// A follower's fetch offset is its durable end (DESIGN 8), so a fetch is its report; one that has everything
-// need not report again. The controller decides about the ISR: a proposal counts until the metadata overrides
-// it, or the controller says that it was never carried out (trap 84). There is one at a time.
+// Invariants (docs/adr/0104):
+//  - `lead` is the only writer of the ISR, the ELR, min ISR and the active brokers. It takes all of them from one
+//    metadata image and then computes the high watermark once. An AlterPartition response changes none of them.
+//  - There is one proposal at a time. Its new members count until the metadata shows a higher partition epoch. A
+//    refusal clears it only if no earlier attempt has an unknown outcome. Otherwise that attempt may still arrive, and
+//    the leader proposes the current ISR in order to raise the partition epoch, which makes it void.
+//
+// A follower's fetch offset is its durable end, so a fetch is its report; one that has everything need not report again.
 // Inputs in, effects out; offsets are exclusive ends. pure
 #pragma once
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "ottla/result.h"
@@ -31,18 +36,6 @@
 #include "ottla/types.h"
 
 namespace ottla::replication {
-
-/// What the metadata says about one partition.
-struct Leadership {
-    BrokerId leader = kNoBroker;
-    LeaderEpoch epoch = kNoLeaderEpoch;
-    int32_t partition_epoch = -1;
-    std::vector<BrokerId> replicas;
-    std::vector<BrokerId> in_sync_replicas;
-    /// May be elected although they are not in sync (KIP-966).
-    std::vector<BrokerId> eligible;
-    bool operator==(const Leadership&) const = default;
-};
 
 /// A broker that may be in sync: registered, not fenced, not about to stop (KIP-841).
 struct ActiveBroker {
@@ -52,9 +45,30 @@ struct ActiveBroker {
     bool operator==(const ActiveBroker&) const = default;
 };
 
+/// The active brokers of one metadata image. Immutable, and shared by all partitions.
+struct ActiveBrokers {
+    std::map<BrokerId, ActiveBroker> by_id;
+    /// The end offset of that image: tells the newer of two.
+    Offset image_end{0};
+};
+using ActiveBrokersPtr = std::shared_ptr<const ActiveBrokers>;
+
+/// What one metadata image says about one partition.
+struct Leadership {
+    BrokerId leader = kNoBroker;
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    int32_t partition_epoch = -1;
+    std::vector<BrokerId> replicas;
+    std::vector<BrokerId> in_sync_replicas;
+    /// May be elected although they are not in sync (KIP-966).
+    std::vector<BrokerId> eligible;
+    /// Null: no broker is active.
+    ActiveBrokersPtr active;
+    bool operator==(const Leadership&) const = default;
+};
+
 /// What all replica sets of a shard go by.
 struct ReplicaTerms {
-    std::map<BrokerId, ActiveBroker> active;
     /// replica.lag.time.max.ms
     Duration max_lag = std::chrono::seconds(30);
     TestFaults faults;
@@ -84,12 +98,11 @@ struct IsrProposal {
     bool operator==(const IsrProposal&) const = default;
 };
 
-/// What the controller answers; the rest is empty with an error.
-struct IsrAnswer {
+/// The outcome of one AlterPartition attempt. An attempt that got no response has request_timed_out.
+struct IsrResponse {
     ErrorCode error = ErrorCode::none;
-    LeaderEpoch leader_epoch = kNoLeaderEpoch;
+    /// After the change; only without an error.
     int32_t partition_epoch = -1;
-    std::vector<BrokerId> in_sync_replicas;
 };
 
 class ReplicaSet {
@@ -97,8 +110,11 @@ public:
     /// What the shell has to act on; nothing when nothing changed.
     struct Effects {
         std::optional<Offset> high_watermark;
-        /// proposal() has to reach the controller, and its answer to come back.
+        /// proposal() has to be sent once, and the outcome of that attempt given to `responded`.
         bool proposes = false;
+        /// The controller took the proposal for no change, as Apache Kafka's does with an ISR of one. The partition
+        /// epoch has to be raised in another way.
+        bool needs_epoch_bump = false;
         /// A follower reported less than before, perhaps in a late fetch of a connection that it has given up. It
         /// will not say again where it is, so fetches that wait here have to.
         bool rereads = false;
@@ -118,16 +134,16 @@ public:
         Offset end = kNoOffset;    ///< durable there; none before its first report
     };
 
-    ReplicaSet(BrokerId self, const ReplicaTerms& terms) : self_(self), terms_(terms) {}
+    /// `terms` outlive it.
+    ReplicaSet(BrokerId self, const ReplicaTerms& terms) : self_(self), terms_(&terms) {}
+    bool operator==(const ReplicaSet&) const = default;
 
-    /// This broker leads with `leadership`. A new epoch forgets what followers reported; the same epoch
-    /// (another ISR, other replicas) keeps it.
-    Effects lead(const Leadership& leadership, const OwnLog& log, Instant now);
+    /// This broker leads with `leadership` and min.insync.replicas of the same image. A new leader epoch forgets what
+    /// followers reported; the same epoch keeps it.
+    Effects lead(const Leadership& leadership, int32_t min_in_sync, const OwnLog& log, Instant now);
     /// It leads no more.
     void resign();
 
-    /// min.insync.replicas as configured.
-    Effects set_min_in_sync(int32_t configured);
     /// The leader's own log is durable up to here.
     Effects durable(Offset durable_end);
     /// DeleteRecords has moved the start of the leader's own log.
@@ -137,13 +153,13 @@ public:
     [[nodiscard]] ErrorCode refuses(BrokerId follower, BrokerEpoch epoch) const;
     /// A follower that is not refused asks for what is behind `report.end`; the leader's log ends at `log_end`.
     Effects follower_fetched(const FollowerReport& report, Offset log_end, Instant now);
-    /// Time has passed, or the terms have changed: who lags leaves, who may join does.
+    /// Time has passed: followers that lag leave, and those that may join do.
     Effects review(Offset log_end, Instant now);
 
     /// What is to be asked of the controller; nothing while the ISR is as it should be.
     [[nodiscard]] const std::optional<IsrProposal>& proposal() const { return proposal_; }
-    /// proposes: it was not decided, ask again.
-    Effects answered(const IsrProposal& sent, const IsrAnswer& answer, Instant now);
+    /// The outcome of the one attempt that is in flight.
+    Effects responded(const IsrProposal& sent, const IsrResponse& response, Instant now);
 
     [[nodiscard]] bool is_leading() const { return leading_; }
     [[nodiscard]] LeaderEpoch epoch() const { return epoch_; }
@@ -181,27 +197,39 @@ private:
         bool is_silent = false;
         /// It caught up a short while ago: the high watermark waits for it although it is not in sync yet.
         bool is_near = false;
-        /// How often the controller refused to let it join since it was in sync.
+        /// 0 unless the controller has refused it since it was in sync; else its turn among the refused, from 1.
         uint32_t refusals = 0;
+        /// Ignores the fields that only measure its lag: tests/search has no clock.
+        bool operator==(const Follower& other) const {
+            return std::tie(epoch, end, log_start, is_silent, is_near, refusals) ==
+                   std::tie(other.epoch, other.end, other.log_start, other.is_silent, other.is_near,
+                            other.refusals);
+        }
     };
 
-    /// `first`: the high watermark, if it has moved just before.
-    Effects reconsider(Instant now, std::optional<Offset> first = {});
+    void take_replicas(const Leadership& leadership, Instant now);
+    /// True if a follower has left the ISR.
+    bool take_isr(const std::vector<BrokerId>& members, int32_t partition_epoch);
+    void clear_proposal();
+    Effects refused(Instant now);
+    Effects reconsider(Instant now);
     std::optional<Offset> advance();
     bool propose_joining(Instant now);
     bool propose_leaving(Offset log_end, Instant now);
     void propose(const std::vector<BrokerId>& members);
+    void propose_current_isr();
     [[nodiscard]] BrokerEpoch epoch_of(BrokerId replica) const;
-    /// The high watermark, if those who left held it back.
-    std::optional<Offset> take_isr(const std::vector<BrokerId>& members, int32_t partition_epoch);
+    /// Null unless it is active.
+    [[nodiscard]] const ActiveBroker* find_active(BrokerId broker) const;
     [[nodiscard]] bool is_in_sync(BrokerId replica) const;
     /// Committed or proposed.
     [[nodiscard]] bool counts(BrokerId replica) const;
+    [[nodiscard]] bool may_be_elected(BrokerId replica) const;
     [[nodiscard]] bool may_join(BrokerId replica, const Follower& follower) const;
     [[nodiscard]] static bool has_caught_up(const Follower& follower, Instant now, Duration within);
 
-    const BrokerId self_;
-    const ReplicaTerms& terms_;
+    BrokerId self_;
+    const ReplicaTerms* terms_;
     bool leading_ = false;
     LeaderEpoch epoch_ = kNoLeaderEpoch;
     Offset epoch_start_{0};
@@ -209,7 +237,12 @@ private:
     int32_t min_in_sync_ = 1;
     std::vector<BrokerId> isr_;
     std::vector<BrokerId> eligible_;
+    ActiveBrokersPtr active_;
     std::optional<IsrProposal> proposal_;
+    /// Proposed as new members in this partition epoch.
+    std::vector<BrokerId> joining_;
+    /// An attempt in this partition epoch has an unknown outcome.
+    bool has_uncertain_attempt_ = false;
     /// The controller refused somebody that we took for active: our metadata is behind.
     std::optional<Instant> refused_at_;
     std::map<BrokerId, Follower> followers_;

@@ -111,6 +111,7 @@ public:
         co_return protocol::encode(ask.version, metadata_.alter(*request)).flatten();
     }
     [[nodiscard]] BrokerEpoch broker_epoch() const override { return BrokerEpoch{-1}; }
+    [[nodiscard]] Instant metadata_valid_until() override { return kNever; }
     Task<Status> assign_directories(std::vector<broker::AssignedLog>) override {
         co_return Status();
     }

@@ -68,7 +68,7 @@ protected:
         set("listeners", votes ? "PLAINTEXT://:9092,CONTROLLER://:9093" : "PLAINTEXT://:9092");
         set("min.insync.replicas", "2");
         process(machine).start([&](sim::Process& self) {
-            BrokerParts parts{own, self.all_ports(), log_, {}};
+            BrokerParts parts{own, self.all_ports(), log_, faults_};
             parts.host_name = host(machine);
             auto program = std::make_unique<BrokerProgram>();
             program->broker = make_broker(std::move(parts)).value();
@@ -112,6 +112,9 @@ protected:
         return std::ranges::count_if(log_.lines,
                                      [part](const auto& line) { return line.contains(part); });
     }
+
+    /// Of the nodes that boot from now on.
+    TestFaults faults_;
 
 private:
     static Task<> serve(Broker& broker) {

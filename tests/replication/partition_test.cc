@@ -66,7 +66,7 @@ protected:
 };
 
 TEST_F(PartitionTest, AFollowersFetchWakesWithTheAppendAndAConsumersWithTheCommit) {
-    partition->apply(led_by(kSelf, 1));
+    partition->apply(led_by(kSelf, 1), {});
     Parked follower(*this, FetchIsolation::log_end, Offset{0});
     Parked consumer(*this, FetchIsolation::high_watermark, Offset{0});
     ASSERT_TRUE(follower.is_parked && consumer.is_parked);
@@ -78,7 +78,7 @@ TEST_F(PartitionTest, AFollowersFetchWakesWithTheAppendAndAConsumersWithTheCommi
 }
 
 TEST_F(PartitionTest, AnOpenTransactionDoesNotWakeWhoReadsCommittedOnes) {
-    partition->apply(led_by(kSelf, 1));
+    partition->apply(led_by(kSelf, 1), {});
     Parked committed(*this, FetchIsolation::last_stable_offset, Offset{0});
     Parked consumer(*this, FetchIsolation::high_watermark, Offset{0});
     BatchOptions options;
@@ -103,7 +103,7 @@ TEST_F(PartitionTest, AnOpenTransactionDoesNotWakeWhoReadsCommittedOnes) {
 }
 
 TEST_F(PartitionTest, ASequenceOfAnAbortedTransactionIsNoDuplicateInTheNextOne) {
-    partition->apply(led_by(kSelf, 1));
+    partition->apply(led_by(kSelf, 1), {});
     const auto send = [this](int32_t sequence, std::string_view value) {
         BatchOptions options;
         options.producer_id = ProducerId{7};
@@ -127,7 +127,7 @@ TEST_F(PartitionTest, ASequenceOfAnAbortedTransactionIsNoDuplicateInTheNextOne) 
 }
 
 TEST_F(PartitionTest, AParkedFetchCountsTheBytesThatItsEndPassed) {
-    partition->apply(led_by(kSelf, 1));
+    partition->apply(led_by(kSelf, 1), {});
     const size_t one = storage::test::make_batch(bench.codecs, "a").size();
     Parked first(*this, FetchIsolation::high_watermark, Offset{0}, 3 * one);
     append("a");
@@ -144,7 +144,7 @@ TEST_F(PartitionTest, AParkedFetchCountsTheBytesThatItsEndPassed) {
 }
 
 TEST_F(PartitionTest, AFetchThatSawAnotherEndIsNotParked) {
-    partition->apply(led_by(kSelf, 1));
+    partition->apply(led_by(kSelf, 1), {});
     append("a");
     EXPECT_FALSE(Parked(*this, FetchIsolation::log_end, Offset{0}).is_parked);
     EXPECT_TRUE(Parked(*this, FetchIsolation::log_end, Offset{1}).is_parked);
@@ -163,19 +163,19 @@ TEST_F(PartitionTest, ABatchThatCameBeforeTheLeadershipIsNotOvertaken) {
         const auto appended = partition->append_as_leader(ask, WallTime{1000}, bench.codecs);
         return appended ? ErrorCode::none : appended.error().error.code;
     };
-    partition->apply(led_by(kOther, 1));
+    partition->apply(led_by(kOther, 1), {});
     EXPECT_EQ(send(0), ErrorCode::not_leader_or_follower);
     EXPECT_EQ(send(1), ErrorCode::not_leader_or_follower);
-    partition->apply(led_by(kSelf, 2));
+    partition->apply(led_by(kSelf, 2), {});
     EXPECT_EQ(send(2), ErrorCode::kafka_storage_error);
     for (const int32_t sequence : {0, 1, 2}) EXPECT_EQ(send(sequence), ErrorCode::none);
 }
 
 TEST_F(PartitionTest, ALostLeadershipWakesEveryFetch) {
-    partition->apply(led_by(kSelf, 1));
+    partition->apply(led_by(kSelf, 1), {});
     Parked follower(*this, FetchIsolation::log_end, Offset{0});
     Parked consumer(*this, FetchIsolation::high_watermark, Offset{0});
-    partition->apply(led_by(kOther, 2));
+    partition->apply(led_by(kOther, 2), {});
     EXPECT_TRUE(follower.waiter.is_due());
     EXPECT_TRUE(consumer.waiter.is_due());
     EXPECT_FALSE(Parked(*this, FetchIsolation::high_watermark, Offset{0}).is_parked);

@@ -22,13 +22,24 @@ class ReplicaSetTest : public testing::Test {
 protected:
     ReplicaSetTest() {
         for (const BrokerId id : {kSelf, kTwo, kThree}) {
-            terms.active[id] = {BrokerEpoch{100 + id.value()},
-                                "rack-" + std::to_string(id.value())};
+            active[id] = {BrokerEpoch{100 + id.value()}, "rack-" + std::to_string(id.value())};
         }
     }
     ReplicaSet::Effects lead(const Leadership& leadership, int64_t end, int64_t known) {
         log_end = end;
-        return set.lead(leadership, {Offset{end}, Offset{end}, Offset{known}}, now);
+        current = leadership;
+        current.active = std::make_shared<const ActiveBrokers>(ActiveBrokers{active});
+        return set.lead(current, min_in_sync, {Offset{end}, Offset{end}, Offset{known}}, now);
+    }
+    /// An image that has changed only `active` or `min_in_sync`.
+    ReplicaSet::Effects same_partition() { return lead(Leadership(current), log_end, 0); }
+    /// An image with the next partition epoch.
+    ReplicaSet::Effects commit_isr(std::vector<BrokerId> isr, std::vector<BrokerId> eligible = {}) {
+        Leadership next = current;
+        ++next.partition_epoch;
+        next.in_sync_replicas = std::move(isr);
+        next.eligible = std::move(eligible);
+        return lead(next, log_end, 0);
     }
     ReplicaSet::Effects append(int64_t end) {
         log_end = end;
@@ -38,9 +49,9 @@ protected:
         const BrokerEpoch its{epoch == 0 ? 100 + follower.value() : epoch};
         return set.follower_fetched({follower, its, Offset{from}, Offset{0}}, Offset{log_end}, now);
     }
-    ReplicaSet::Effects answer(IsrAnswer answer) {
+    ReplicaSet::Effects answer(IsrResponse response) {
         const IsrProposal sent = set.proposal().value();
-        return set.answered(sent, answer, now);
+        return set.responded(sent, response, now);
     }
     std::vector<BrokerId> proposed() const {
         std::vector<BrokerId> ids;
@@ -50,6 +61,9 @@ protected:
     }
 
     ReplicaTerms terms;
+    std::map<BrokerId, ActiveBroker> active;
+    int32_t min_in_sync = 1;
+    Leadership current;
     ReplicaSet set{kSelf, terms};
     Instant now = kStart;
     int64_t log_end = 0;
@@ -82,14 +96,15 @@ TEST_F(ReplicaSetTest, AReplicaThatCopiesItsLogAgainIsNotWaitedFor) {
 TEST_F(ReplicaSetTest, ABrokerThatReturnsSoonIsNotWaitedForWhileItCatchesUp) {
     (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo, kThree}), 10, 10);
     (void)fetch(kThree, 10);
-    auto fenced = terms.active.extract(kThree);
+    auto fenced = active.extract(kThree);
     Leadership without = led({kSelf, kTwo, kThree}, {kSelf, kTwo});
     without.partition_epoch = 1;
     (void)lead(without, 10, 10);
     (void)append(1000);
     (void)fetch(kTwo, 1000);
     now = now + 5s;
-    terms.active.insert(std::move(fenced));
+    active.insert(std::move(fenced));
+    (void)same_partition();
     (void)fetch(kThree, 10);
     (void)append(1001);
     EXPECT_EQ(fetch(kTwo, 1001).high_watermark, Offset{1001});
@@ -103,16 +118,17 @@ TEST_F(ReplicaSetTest, TheLeadersOwnDurableEndCounts) {
 }
 
 TEST_F(ReplicaSetTest, TheHighWatermarkFreezesWhileTheIsrIsBelowTheMinimum) {
-    (void)set.set_min_in_sync(2);
+    min_in_sync = 2;
     (void)lead(led({kSelf, kTwo, kThree}, {kSelf}), 10, 4);
     EXPECT_FALSE(set.has_enough_in_sync());
     EXPECT_FALSE(append(12).high_watermark);
     EXPECT_EQ(set.high_watermark(), Offset{4});
-    EXPECT_EQ(set.set_min_in_sync(1).high_watermark, Offset{12});
+    min_in_sync = 1;
+    EXPECT_EQ(same_partition().high_watermark, Offset{12});
 }
 
 TEST_F(ReplicaSetTest, TheEffectiveMinimumIsAtMostTheNumberOfReplicas) {
-    (void)set.set_min_in_sync(3);
+    min_in_sync = 3;
     EXPECT_EQ(lead(led({kSelf}, {kSelf}), 2, 0).high_watermark, Offset{2});
     EXPECT_EQ(set.effective_min_in_sync(), 1U);
 }
@@ -144,25 +160,25 @@ TEST_F(ReplicaSetTest, AFollowerJoinsOnceItHasTheHighWatermarkAndTheStartOfTheEp
 }
 
 TEST_F(ReplicaSetTest, AProposedMemberCountsForTheHighWatermarkButNotForTheMinimum) {
-    (void)set.set_min_in_sync(2);
+    min_in_sync = 2;
     (void)lead(led({kSelf, kTwo}, {kSelf}), 10, 10);
     (void)fetch(kTwo, 10);
     ASSERT_EQ(proposed(), (Ids{kSelf, kTwo}));
     (void)append(12);
     EXPECT_EQ(set.high_watermark(), Offset{10}) << "one member is committed, two are needed";
-    const auto joined = answer({ErrorCode::none, LeaderEpoch{1}, 1, {kSelf, kTwo}});
+    const auto joined = commit_isr({kSelf, kTwo});
     EXPECT_FALSE(joined.high_watermark);
     EXPECT_EQ(fetch(kTwo, 12).high_watermark, Offset{12});
 }
 
 TEST_F(ReplicaSetTest, WhoIsFencedOrFetchesForAnOlderRegistrationDoesNotJoin) {
-    terms.active.erase(kTwo);
+    active.erase(kTwo);
     (void)lead(led({kSelf, kTwo, kThree}, {kSelf}), 5, 5);
     EXPECT_FALSE(fetch(kTwo, 5, 102).proposes) << "fenced";
     EXPECT_FALSE(fetch(kThree, 5, 99).proposes) << "it has registered again since (KIP-903)";
     // It has everything and fetches nothing new: the metadata brings it in.
-    terms.active[kTwo] = {BrokerEpoch{102}, {}};
-    EXPECT_TRUE(set.review(Offset{log_end}, now).proposes);
+    active[kTwo] = {BrokerEpoch{102}, {}};
+    EXPECT_TRUE(same_partition().proposes);
     EXPECT_EQ(proposed(), (Ids{kSelf, kTwo}));
 }
 
@@ -186,7 +202,7 @@ TEST_F(ReplicaSetTest, WhoLagsForTooLongLeavesAndCountsUntilThatIsCommitted) {
     EXPECT_TRUE(set.review(Offset{log_end}, now).proposes);
     EXPECT_EQ(proposed(), (Ids{kSelf, kThree}));
     EXPECT_EQ(set.high_watermark(), Offset{0});
-    const auto left = answer({ErrorCode::none, LeaderEpoch{1}, 1, {kSelf, kThree}});
+    const auto left = commit_isr({kSelf, kThree});
     EXPECT_EQ(left.high_watermark, Offset{10});
 }
 
@@ -197,7 +213,7 @@ TEST_F(ReplicaSetTest, WhoFetchesWithoutGettingAheadStaysOutside) {
     (void)fetch(kThree, 4);
     ASSERT_TRUE(set.review(Offset{10}, now).proposes);
     (void)fetch(kThree, 4);
-    const auto effects = answer({ErrorCode::none, LeaderEpoch{1}, 1, {kSelf, kTwo}});
+    const auto effects = commit_isr({kSelf, kTwo});
     EXPECT_EQ(effects.high_watermark, Offset{10});
     EXPECT_FALSE(effects.proposes);
     EXPECT_FALSE(fetch(kThree, 4).proposes);
@@ -235,7 +251,7 @@ TEST_F(ReplicaSetTest, AFollowerThatHasWhatTheLeaderHadAtItsLastFetchIsCaughtUp)
     }
 }
 
-TEST_F(ReplicaSetTest, OnlyTwoErrorsTakeAProposalBack) {
+TEST_F(ReplicaSetTest, OnlyARefusalTakesAProposalBack) {
     (void)lead(led({kSelf, kTwo}, {kSelf}), 5, 5);
     (void)fetch(kTwo, 5);
     (void)append(9);
@@ -245,10 +261,53 @@ TEST_F(ReplicaSetTest, OnlyTwoErrorsTakeAProposalBack) {
         EXPECT_FALSE(answer({.error = code}).proposes);
         EXPECT_EQ(proposed(), (Ids{kSelf, kTwo})) << "the metadata will tell";
     }
-    EXPECT_TRUE(answer({.error = ErrorCode::request_timed_out}).proposes) << "again";
-    terms.active.erase(kTwo);
     EXPECT_EQ(answer({.error = ErrorCode::ineligible_replica}).high_watermark, Offset{9});
     EXPECT_EQ(proposed(), Ids{});
+}
+
+TEST_F(ReplicaSetTest, AfterAnUnknownOutcomeAMemberCountsUntilThePartitionEpochMoves) {
+    (void)lead(led({kSelf, kTwo, kThree}, {kSelf, kTwo}), 5, 5);
+    (void)fetch(kThree, 5);
+    (void)append(9);
+    (void)fetch(kTwo, 9);
+    EXPECT_TRUE(answer({.error = ErrorCode::request_timed_out}).proposes);
+    EXPECT_EQ(proposed(), (Ids{kSelf, kTwo, kThree}));
+    EXPECT_TRUE(answer({.error = ErrorCode::ineligible_replica}).proposes);
+    EXPECT_EQ(proposed(), (Ids{kTwo, kSelf})) << "a change for every controller";
+    EXPECT_FALSE(answer({ErrorCode::none, 1}).proposes);
+    EXPECT_EQ(set.high_watermark(), Offset{5}) << "the first attempt may still arrive";
+    const auto effects = commit_isr({kTwo, kSelf});
+    EXPECT_EQ(effects.high_watermark, Offset{9});
+    EXPECT_FALSE(effects.proposes);
+}
+
+TEST_F(ReplicaSetTest, AControllerThatIgnoresAnUnchangedIsrNeedsAnotherWayToRaiseTheEpoch) {
+    (void)lead(led({kSelf, kTwo}, {kSelf}), 5, 5);
+    (void)fetch(kTwo, 5);
+    (void)answer({.error = ErrorCode::not_controller});
+    (void)answer({.error = ErrorCode::ineligible_replica});
+    ASSERT_EQ(proposed(), Ids{kSelf});
+    const auto effects = answer({ErrorCode::none, 0});
+    EXPECT_TRUE(effects.needs_epoch_bump && effects.proposes);
+    EXPECT_FALSE(append(9).high_watermark);
+}
+
+TEST_F(ReplicaSetTest, AResponseDoesNotShrinkTheIsr) {
+    (void)lead(led({kSelf, kTwo}, {kSelf, kTwo}), 0, 0);
+    (void)append(10);
+    now = now + 31s;
+    ASSERT_TRUE(set.review(Offset{10}, now).proposes);
+    EXPECT_FALSE(answer({ErrorCode::none, 1}).high_watermark);
+    min_in_sync = 2;  // The controller knew that when it decided.
+    EXPECT_FALSE(commit_isr({kSelf}, {kTwo}).high_watermark);
+    EXPECT_EQ(set.high_watermark(), Offset{0});
+}
+
+TEST_F(ReplicaSetTest, NothingIsCommittedWithoutAnEligibleLeaderReplica) {
+    (void)lead(led({kSelf, kTwo}, {kSelf, kTwo}), 5, 5);
+    (void)commit_isr({kSelf}, {kTwo});
+    EXPECT_FALSE(append(9).high_watermark) << "although min.insync.replicas is 1 here";
+    EXPECT_EQ(commit_isr({kSelf}).high_watermark, Offset{9});
 }
 
 TEST_F(ReplicaSetTest, ARefusedMemberIsNotProposedAgainAtOnce) {
@@ -268,7 +327,7 @@ TEST_F(ReplicaSetTest, NewerMetadataOverridesAProposalAndItsAnswer) {
     newer.partition_epoch = 1;
     (void)lead(newer, 5, 5);
     EXPECT_FALSE(set.proposal());
-    (void)set.answered(sent, {ErrorCode::none, LeaderEpoch{1}, 1, {kSelf}}, now);
+    (void)set.responded(sent, {ErrorCode::none, 1}, now);
     EXPECT_EQ(set.observe().front().is_in_sync, true);
     EXPECT_TRUE(fetch(kThree, 5).proposes);
 }
@@ -293,7 +352,8 @@ TEST_F(ReplicaSetTest, TheLowWatermarkIsThatOfReplicasThatLiveOrCanBeElected) {
                                    Offset{10}, now);
     }
     EXPECT_EQ(set.low_watermark(own), Offset{3});
-    terms.active.erase(kThree);
+    active.erase(kThree);
+    (void)same_partition();
     EXPECT_EQ(set.low_watermark(own), Offset{3}) << "fenced, but it can be elected";
     Leadership smaller = led({kSelf, kTwo, kThree}, {kSelf, kTwo});
     smaller.partition_epoch = 1;
@@ -307,12 +367,12 @@ TEST_F(ReplicaSetTest, TheLowWatermarkIsThatOfReplicasThatLiveOrCanBeElected) {
 }
 
 TEST_F(ReplicaSetTest, WhoWasAwayWhileRecordsWereDeletedJoinsOnlyWithoutThem) {
-    const ActiveBroker two = terms.active.extract(kTwo).mapped();
+    const ActiveBroker two = active.extract(kTwo).mapped();
     (void)lead(led({kSelf, kTwo}, {kSelf}), 10, 10);
     (void)fetch(kTwo, 10);
     set.deleted_before(Offset{8});
-    terms.active[kTwo] = two;
-    EXPECT_FALSE(set.review(Offset{10}, now).proposes);
+    active[kTwo] = two;
+    EXPECT_FALSE(same_partition().proposes);
     (void)set.follower_fetched({kTwo, two.epoch, Offset{10}, Offset{8}}, Offset{10}, now);
     EXPECT_EQ(proposed(), (Ids{kSelf, kTwo}));
 }

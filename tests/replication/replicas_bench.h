@@ -67,11 +67,12 @@ protected:
     Replica& at(int32_t id) { return *replicas_.at(BrokerId{id}); }
     Partition& partition(int32_t id) { return *at(id).partition; }
     void set_active(BrokerId broker, bool is_active) {
-        for (auto& [id, replica] : replicas_) {
-            auto& active = replica->surroundings.terms.active;
-            if (is_active) active[broker] = {BrokerEpoch{1}, {}};
-            if (!is_active) active.erase(broker);
-        }
+        ActiveBrokers next = leadership_.active ? *leadership_.active : ActiveBrokers{};
+        next.image_end = next.image_end + 1;
+        if (is_active) next.by_id[broker] = {BrokerEpoch{1}, {}};
+        if (!is_active) next.by_id.erase(broker);
+        leadership_.active = std::make_shared<const ActiveBrokers>(std::move(next));
+        for (auto& [id, replica] : replicas_) replica->partition->apply_brokers(leadership_.active);
     }
 
     /// The metadata says so, and everybody hears of it.
@@ -85,12 +86,13 @@ protected:
         leadership_.replicas = ids_;
         leadership_.in_sync_replicas.clear();
         for (const int32_t id : isr) leadership_.in_sync_replicas.emplace_back(id);
-        for (auto& [id, replica] : replicas_) replica->partition->apply(leadership_);
+        for (auto& [id, replica] : replicas_)
+            replica->partition->apply(leadership_, replica->config);
     }
     void set_min_in_sync(int32_t count) {
         for (auto& [id, replica] : replicas_) {
             replica->config.min_in_sync = count;
-            replica->partition->configure(replica->config);
+            replica->partition->apply(replica->partition->leadership(), replica->config);
         }
     }
 

@@ -229,7 +229,7 @@ TEST_F(ReplicasTest, APowerCutTakesOnlyWhatAFollowerHasNotReported) {
     fetch(2);
     at(2).power_cut();
     EXPECT_LE(partition(1).high_watermark(), at(2).log->durable_end());
-    partition(2).apply(leadership_);
+    partition(2).apply(leadership_, at(2).config);
     catch_up(2);
     EXPECT_EQ(values(2), (Values{"a", "b"}));
     EXPECT_EQ(partition(1).high_watermark(), Offset{2});

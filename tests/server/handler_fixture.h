@@ -64,6 +64,7 @@ public:
         co_return fail(ErrorCode::unsupported_version, "not in the script");
     }
     [[nodiscard]] BrokerEpoch broker_epoch() const override { return BrokerEpoch{5}; }
+    [[nodiscard]] Instant metadata_valid_until() override { return kNever; }
     Task<Status> assign_directories(std::vector<broker::AssignedLog>) override {
         co_return Status();
     }

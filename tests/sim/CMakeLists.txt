@@ -5,6 +5,7 @@ add_library(ottla_machines OBJECT
     sim_transport.cc world.cc)
 add_library(ottla_simulator OBJECT
     broker_node.cc chain_history.cc cluster_faults.cc cluster_mood.cc cluster_scenario.cc cluster_world.cc echo.cc
+    electable_history.cc workload_unclean.cc
     echo_world.cc group_client.cc group_history.cc groups_scenario.cc history.cc log_model.cc metadata_history.cc
     overload_scenario.cc workload_flood.cc
     quorum_scenario.cc replica_history.cc scenarios.cc
@@ -31,7 +32,7 @@ ottla_link_all(ottla_sim)
 
 ottla_tests(chain_history_test.cc crash_contract_test.cc determinism_test.cc group_history_test.cc history_test.cc
     log_model_test.cc metadata_history_test.cc replica_history_test.cc
-    sim_file_test.cc)
+    electable_history_test.cc sim_file_test.cc)
 
 # Every scenario holds, and each planted bug (ottla/test_faults.h) is found where it can show: the
 # first seed that does ends the test: for most of them below 30, for the worst 619 as things are.
@@ -60,7 +61,7 @@ ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group ac
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
 ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections
-    fetch-before-sync ignore-divergence join-isr-early
+    fetch-before-sync ignore-divergence join-isr-early shrink-isr-unconfirmed
     vote-for-shorter-log vote-twice commit-without-majority ignore-metadata-divergence vote-before-durable
     elect-outside-isr restart-keeps-leader-epochs)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
@@ -121,3 +122,4 @@ ottla_found_by(quorum 64 a-log-that-starts-over-commits-nothing-meanwhile)
 ottla_found_by(quorum 289 a-new-replica-does-not-bring-deleted-records-back)
 ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-committed)
 ottla_found_by(quorum-transactions 189 a-deposed-coordinator-tells-no-stable-offsets)
+ottla_found_by(quorum-transactions 61200000542 a-deposed-coordinator-fails-no-producer)

@@ -118,7 +118,8 @@ bool BrokerNode::begin_stop() {
 void BrokerNode::write(LogLevel level, std::string_view line) {
     cluster_.world.trace(hash_of(line));
     for (const RareBranch& branch : kRareBranches) {
-        if (line.contains(branch.logged)) cluster_.rare_branches.insert(branch.name);
+        if (branch.logged.empty() || !line.contains(branch.logged)) continue;
+        cluster_.rare_branches.insert(branch.name);
     }
     cluster_.world.note(fmt::format("{} log {}: {}", host, static_cast<int>(level), line));
 }

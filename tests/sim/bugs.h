@@ -33,6 +33,9 @@ inline constexpr std::array kReplicationBugs = {
     PlantedBug{"ignore-divergence", &TestFaults::ignore_divergence},
     PlantedBug{"join-isr-early", &TestFaults::join_isr_early},
     PlantedBug{"shrink-isr-unconfirmed", &TestFaults::shrink_isr_unconfirmed},
+    PlantedBug{"forget-uncertain-proposal", &TestFaults::forget_uncertain_proposal},
+    PlantedBug{"take-isr-from-response", &TestFaults::take_isr_from_response},
+    PlantedBug{"apply-min-isr-first", &TestFaults::apply_min_isr_first},
 };
 
 /// Of the metadata quorum: the quorum scenario finds them.
@@ -111,6 +114,9 @@ inline constexpr std::array kQuorumBugNames = {kBugNames[0],
                                                kReplicationBugs[1].name,
                                                kReplicationBugs[2].name,
                                                kReplicationBugs[3].name,
+                                               kReplicationBugs[4].name,
+                                               kReplicationBugs[5].name,
+                                               kReplicationBugs[6].name,
                                                kRaftBugs[0].name,
                                                kRaftBugs[1].name,
                                                kRaftBugs[2].name,

@@ -5,17 +5,41 @@
 
 #include <bitset>
 
+#include "protocol/api_key.h"
 #include "records/batch.h"
+#include "tests/sim/rare_branches.h"
+#include "tests/sim/workload.h"
 
 namespace ottla::sim {
 
 namespace {
 
-constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",       "kill-all",  "power-cut",       "power-cut-all", "pause",     "deaf",
-    "mute",       "isolate",   "cut-pair",        "cut-client",    "slow-link", "reset",
-    "step-clock", "stop",      "rolling-restart", "slow-disk",     "hung-disk", "disk-errors",
-    "disk-full",  "lose-rack", "cut-rack",        "replace-disk",  "flip-bit",  "misdirect-write"};
+constexpr std::array<std::string_view, kFaults> kNames = {"kill",
+                                                          "kill-all",
+                                                          "power-cut",
+                                                          "power-cut-all",
+                                                          "pause",
+                                                          "deaf",
+                                                          "mute",
+                                                          "isolate",
+                                                          "cut-pair",
+                                                          "cut-client",
+                                                          "slow-link",
+                                                          "reset",
+                                                          "step-clock",
+                                                          "stop",
+                                                          "rolling-restart",
+                                                          "slow-disk",
+                                                          "hung-disk",
+                                                          "disk-errors",
+                                                          "disk-full",
+                                                          "lose-rack",
+                                                          "cut-rack",
+                                                          "replace-disk",
+                                                          "flip-bit",
+                                                          "misdirect-write",
+                                                          "hold-connection",
+                                                          "late-requests"};
 
 /// Each takes one copy of acknowledged records away. A new disk counts twice: it asks the most.
 constexpr std::array kDestroying = {Fault::replace_disk, Fault::replace_disk, Fault::flip_bit,
@@ -59,6 +83,7 @@ void ClusterFaults::strike() {
     begin(allowed_.at(random_.below(allowed_.size())));
     if (has_destroyed_ || !cluster_.can_spare_a_disk() || random_.below(4) != 0) return;
     has_destroyed_ = true;
+    if (cluster_.mood.has_operator) return begin(Fault::replace_disk);
     begin(kDestroying.at(random_.below(kDestroying.size())));
 }
 
@@ -88,6 +113,41 @@ void ClusterFaults::strike_for_long() {
     end_later(Fault::stop, draw_length(), [&other] { (void)other.begin_stop(); });
 }
 
+Duration ClusterFaults::strike_past_timeouts() {
+    constexpr std::array kKinds = {Fault::kill,     Fault::kill_all,       Fault::pause,
+                                   Fault::isolate,  Fault::deaf,           Fault::mute,
+                                   Fault::cut_pair, Fault::hold_connection};
+    const Fault fault = kKinds.at(random_.below(kKinds.size()));
+    BrokerNode& node = any_node();
+    const Duration lasts = in_ms(random_.between(35'000, 130'000));
+    begin(fault, node, lasts);
+    return lasts;
+}
+
+void ClusterFaults::delay_requests(Duration lasts) {
+    using protocol::ApiKey;
+    // AlterPartition several times: a late one matters only together with other faults.
+    constexpr std::array kKeys = {ApiKey::alter_partition,
+                                  ApiKey::alter_partition,
+                                  ApiKey::alter_partition,
+                                  ApiKey::alter_partition,
+                                  ApiKey::assign_replicas_to_dirs,
+                                  ApiKey::broker_registration,
+                                  ApiKey::broker_heartbeat,
+                                  ApiKey::vote,
+                                  ApiKey::begin_quorum_epoch,
+                                  ApiKey::write_txn_markers,
+                                  ApiKey::fetch};
+    const ApiKey key = kKeys.at(random_.below(kKeys.size()));
+    const bool is_frequent = key == ApiKey::fetch || key == ApiKey::broker_heartbeat;
+    LateRequests& late = cluster_.world.network().faults.late;
+    late = {.api_key = static_cast<int16_t>(key),
+            .chance = is_frequent ? 20'000U : 600'000U,
+            .max_delay = draw_length() + in_ms(2000),
+            .reset = 500'000};
+    end_later(Fault::late_requests, lasts + in_ms(10'000), [&late] { late = {}; });
+}
+
 Duration ClusterFaults::draw_length() {
     const uint64_t kind = random_.below(8);
     if (kind < 4) return in_ms(random_.between(1, 400));
@@ -105,14 +165,18 @@ BrokerNode& ClusterFaults::other_than(const BrokerNode& node) {
 }
 
 void ClusterFaults::begin(Fault fault) {
+    BrokerNode& node = any_node();
+    const Duration lasts = draw_length();
+    begin(fault, node, lasts);
+}
+
+void ClusterFaults::begin(Fault fault, BrokerNode& node, Duration lasts) {
     for (size_t i = 0; i < kFaults; ++i) {
         if (active_[i] == 0) continue;
         const auto other = static_cast<Fault>(i);
         pairs_.insert(
             fmt::format("{}+{}", name_of(std::min(fault, other)), name_of(std::max(fault, other))));
     }
-    BrokerNode& node = any_node();
-    const Duration lasts = draw_length();
     cluster_.world.note(fmt::format("fault: {} at {} for {} ms", name_of(fault), node.host,
                                     lasts / std::chrono::milliseconds(1)));
     begin_at_node(fault, node, lasts);
@@ -144,9 +208,16 @@ void ClusterFaults::begin_at_node(Fault fault, BrokerNode& node, Duration lasts)
         case Fault::kill: node.process.kill(); return revive_later(node, lasts);
         case Fault::power_cut: node.machine.power_cut(); return revive_later(node, lasts);
         case Fault::pause: node.process.pause(); return revive_later(node, lasts);
-        case Fault::replace_disk: node.replace_disk(); return revive_later(node, lasts);
+        case Fault::replace_disk:
+            if (cluster_.electable.is_reassigning(BrokerId{node.id})) {
+                cluster_.rare_branches.insert(kDiskLostInReassignment.name);
+            }
+            node.replace_disk();
+            return revive_later(node, lasts);
         case Fault::flip_bit:
-        case Fault::misdirect_write: return damage_segment(fault, node.machine.disk());
+        case Fault::misdirect_write:
+            cluster_.electable.disk_damaged(BrokerId{node.id});
+            return damage_segment(fault, node.machine.disk());
         case Fault::kill_all:
         case Fault::power_cut_all:
             // They come back one after the other.
@@ -198,7 +269,9 @@ void ClusterFaults::begin_at_node(Fault fault, BrokerNode& node, Duration lasts)
 void ClusterFaults::damage_segment(Fault fault, SimDisk& disk) {
     std::vector<std::string> segments = disk.files();
     std::erase_if(segments, [](const std::string& path) {
-        return !path.ends_with(".log") || path.contains("__cluster_metadata");
+        // A topic with two replicas is not repaired.
+        return !path.ends_with(".log") || path.contains("__cluster_metadata") ||
+               path.contains(kUncleanTopic);
     });
     if (segments.empty()) return;
     const std::string& path = segments[random_.below(segments.size())];
@@ -261,6 +334,11 @@ void ClusterFaults::begin_in_network(Fault fault, BrokerNode& node, Duration las
     }
     if (is_deaf || is_mute) return end_later(fault, lasts, [] {});
     if (fault == Fault::reset) return network.reset_connections(node.host);
+    if (fault == Fault::late_requests) return delay_requests(lasts);
+    if (fault == Fault::hold_connection) {
+        network.hold_a_connection(node.host, lasts);
+        return end_later(fault, lasts, [] {});
+    }
     const std::string client = random_.below(2) == 0 ? "client-0" : "reader";
     if (fault == Fault::cut_pair || fault == Fault::cut_client) {
         const std::string other = fault == Fault::cut_pair ? other_than(node).host : client;
@@ -292,6 +370,7 @@ void ClusterFaults::end_all() {
     active_ = {};
     cluster_.world.note("all faults end");
     cluster_.world.network().heal_all();
+    cluster_.world.network().faults.late = {};
     for (const auto& node : cluster_.nodes) {
         const bool was_hurt = node->machine.disk().faults.sync_error != 0;
         node->machine.disk().faults = {};

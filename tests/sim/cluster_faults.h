@@ -40,8 +40,10 @@ enum class Fault : uint8_t {
     replace_disk,     ///< a node comes back with nothing
     flip_bit,         ///< in a segment of one replica
     misdirect_write,  ///< a piece of such a segment also lands at another place of it
+    hold_connection,  ///< one connection delivers nothing while the others pass
+    late_requests,    ///< of one API between nodes: they arrive after their senders have given up
 };
-inline constexpr size_t kFaults = 24;
+inline constexpr size_t kFaults = 26;
 std::string_view name_of(Fault fault);
 
 class ClusterFaults {
@@ -56,6 +58,8 @@ public:
     void strike();
     /// One node is lost in one way or another until `end_all`, and another is restarted: the cluster has to go on.
     void strike_for_long();
+    /// Begins a fault that outlasts every timeout; returns how long it lasts.
+    Duration strike_past_timeouts();
     /// All end now: every broker runs, every link is whole.
     void end_all();
 
@@ -64,6 +68,8 @@ public:
 
 private:
     void begin(Fault fault);
+    void begin(Fault fault, BrokerNode& node, Duration lasts);
+    void delay_requests(Duration lasts);
     void begin_at_node(Fault fault, BrokerNode& node, Duration lasts);
     void begin_in_network(Fault fault, BrokerNode& node, Duration lasts);
     void begin_at_rack(Fault fault, uint32_t rack, Duration lasts);

@@ -12,6 +12,7 @@
 #include "raft/quorum_state.h"
 #include "records/batch.h"
 #include "records/records.h"
+#include "tests/sim/rare_branches.h"
 #include "tests/sim/workload.h"
 
 namespace ottla::sim {
@@ -28,35 +29,14 @@ std::string joined(const std::vector<std::string>& words) {
     return fmt::to_string(fmt::join(words, ","));
 }
 
-/// For who reads a trace: each record once, when the first node applies it. True: one is of a partition that begins with
-/// a single replica in sync.
-bool note_records(World& world, const BatchView& batch) {
-    if (batch.is_control()) return false;
-    bool begins_alone = false;
-    RecordIterator records(batch, batch.payload());
-    for (Record record; records.next(record);) {
-        const auto read = protocol::decode_metadata_record(Buffer::copy_of(*record.value));
-        if (!read) continue;
-        const auto* const partition = std::get_if<protocol::PartitionRecord>(&read->record);
-        begins_alone = begins_alone || (partition != nullptr && partition->isr.size() == 1);
-        if (!world.verbose()) continue;
-        const std::string text =
-            std::visit([&read](const auto& one) { return protocol::to_json(read->version, one); },
-                       read->record);
-        world.note(fmt::format("metadata {}: {} {}",
-                               batch.base_offset().value() + record.offset_delta,
-                               protocol::name_of(read->record), text));
-    }
-    return begins_alone;
-}
-
 }  // namespace
 
 ClusterWorld::ClusterWorld(const ClusterOptions& given)
     : world(WorldOptions{.seed = given.seed, .shuffle = true, .verbose = given.verbose}),
       random(world.random_for("scenario")),
       options(given),
-      mood(draw_mood(world.random_for("mood"))) {
+      mood(draw_mood(world.random_for("mood"))),
+      only_reassigns(world.random_for("operator-kind").below(3) == 0) {
     const bool is_alone = given.layout.nodes == 1;
     for (int32_t id = 1; id <= static_cast<int32_t>(given.layout.nodes); ++id) {
         const std::string host = is_alone ? "broker" : fmt::format("broker-{}", id);
@@ -137,7 +117,8 @@ std::vector<Endpoint> ClusterWorld::bootstrap(const std::string& client) const {
 
 bool ClusterWorld::can_spare_a_disk() const {
     // An operator takes voters away; relaxed logs and failing disks have used the spare copy up.
-    if (mood.has_operator || !mood.power_may_fail || mood.disk_may_fail) return false;
+    if (mood.has_operator && !only_reassigns) return false;
+    if (!mood.power_may_fail || mood.disk_may_fail) return false;
     // Without its disk only an unclean election would give that partition a leader (ADR 93).
     if (has_lone_replica_) return false;
     const raft::VoterSet* const voters = quorum_.voters();
@@ -202,11 +183,39 @@ void ClusterWorld::votes(BrokerId node, LeaderEpoch epoch, BrokerId candidate) {
         node.value(), candidate.value(), epoch.value()));
 }
 
+/// Each batch once, when the first node applies it.
+void ClusterWorld::take_metadata(const BatchView& batch) {
+    std::vector<protocol::MetadataRecord> all;
+    RecordIterator records(batch, batch.payload());
+    for (Record record; records.next(record);) {
+        const auto read = protocol::decode_metadata_record(Buffer::copy_of(*record.value));
+        if (!read) continue;
+        all.push_back(read->record);
+        const auto* const partition = std::get_if<protocol::PartitionRecord>(&read->record);
+        if (partition != nullptr && partition->isr.size() == 1) has_lone_replica_ = true;
+        if (!world.verbose()) continue;
+        const std::string text =
+            std::visit([&read](const auto& one) { return protocol::to_json(read->version, one); },
+                       read->record);
+        world.note(fmt::format("metadata {}: {} {}",
+                               batch.base_offset().value() + record.offset_delta,
+                               protocol::name_of(read->record), text));
+    }
+    const std::string wrong = electable.metadata_committed(all);
+    if (!wrong.empty()) history.fail(wrong);
+    if (electable.has_unclean_election()) rare_branches.insert(kUncleanElection.name);
+}
+
+void ClusterWorld::forget_uncleanly_lost(const WitnessedReplica& replica) {
+    replication.forget_before(
+        replica, electable.first_valid_epoch({replica.topic_id, replica.name.partition}));
+}
+
 void ClusterWorld::metadata_committed(BrokerId node, std::span<const Buffer> batches) {
     for (const Buffer& batch : batches) {
         const BatchView view(batch.span());
         if (view.base_offset().value() >= metadata.end()) {
-            has_lone_replica_ = note_records(world, view) || has_lone_replica_;
+            if (!view.is_control()) take_metadata(view);
             if (on_metadata_committed) on_metadata_committed(view);
             if (view.is_control() && !quorum_.read(view))
                 history.fail("a control record is unreadable");
@@ -219,6 +228,7 @@ void ClusterWorld::metadata_committed(BrokerId node, std::span<const Buffer> bat
 }
 
 void ClusterWorld::leads_partition(const WitnessedReplica& replica, Offset log_end) {
+    forget_uncleanly_lost(replica);
     const std::string wrong = replication.led(replica, log_end);
     if (!wrong.empty()) history.fail(wrong);
 }
@@ -226,7 +236,16 @@ void ClusterWorld::leads_partition(const WitnessedReplica& replica, Offset log_e
 void ClusterWorld::records_committed(const WitnessedReplica& replica,
                                      Offset end,
                                      LeaderEpoch last_epoch) {
-    const std::string wrong = replication.committed(replica, end, last_epoch);
+    forget_uncleanly_lost(replica);
+    std::string wrong = replication.committed(replica, end, last_epoch);
+    if (wrong.empty()) wrong = electable.records_committed(replica, end, last_epoch);
+    if (!wrong.empty()) history.fail(wrong);
+}
+
+void ClusterWorld::records_durable(const WitnessedReplica& replica,
+                                   Offset end,
+                                   LeaderEpoch last_epoch) {
+    const std::string wrong = electable.records_durable(replica, end, last_epoch);
     if (!wrong.empty()) history.fail(wrong);
 }
 

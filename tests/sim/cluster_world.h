@@ -18,6 +18,7 @@
 #include "tests/sim/broker_node.h"
 #include "tests/sim/cluster_layout.h"
 #include "tests/sim/cluster_mood.h"
+#include "tests/sim/electable_history.h"
 #include "tests/sim/history.h"
 #include "tests/sim/machine.h"
 #include "tests/sim/metadata_history.h"
@@ -87,6 +88,9 @@ public:
     void records_committed(const WitnessedReplica& replica,
                            Offset end,
                            LeaderEpoch last_epoch) override;
+    void records_durable(const WitnessedReplica& replica,
+                         Offset end,
+                         LeaderEpoch last_epoch) override;
 
     World world;
     std::vector<std::unique_ptr<BrokerNode>> nodes;
@@ -94,8 +98,11 @@ public:
     History history;
     MetadataHistory metadata;
     ReplicaHistory replication;
+    ElectableHistory electable;
     const ClusterOptions options;
     const ClusterMood mood;
+    /// The operator keeps three replicas, min ISR and the voters, so that a disk can be lost meanwhile.
+    const bool only_reassigns;
     /// Hears each batch of the metadata log once. May be empty.
     std::function<void(const BatchView&)> on_metadata_committed;
     BrokerId quorum_leader = kNoBroker;  ///< the last one that was elected
@@ -104,6 +111,8 @@ public:
 
 private:
     bool step();
+    void take_metadata(const BatchView& batch);
+    void forget_uncleanly_lost(const WitnessedReplica& replica);
 
     raft::QuorumHistory quorum_;  ///< as it is committed
     bool has_lone_replica_ = false;

@@ -61,6 +61,7 @@ void Connection::pump(size_t index) {
             if (used >= window) return;
             const size_t length = std::min({piece.size() - at, window - used, kLargestPiece});
             std::string bytes(piece.text().substr(at, length));
+            if (index == 0 && side.written == 0) delay_if_late(bytes);
             send(1 - index, {.kind = Side::Chunk::Kind::bytes, .bytes = std::move(bytes)});
             at += length;
             side.written += length;
@@ -77,6 +78,31 @@ void Connection::send(size_t to, Side::Chunk chunk) {
     side.in_flight.push_back(std::move(chunk));
     network_.world().schedule(side.last_arrival, EventKind::network,
                               [self = shared_from_this(), to] { self->arrive(to); });
+}
+
+void Connection::hold(size_t to, Duration span) {
+    sides_[to].last_arrival = std::max(sides_[to].last_arrival, network_.world().now() + span);
+}
+
+/// The server gets the request even if the client has seen a reset.
+void Connection::delay_if_late(std::string_view request) {
+    constexpr size_t kApiKeyAt = 4;
+    const LateRequests& late = network_.faults.late;
+    if (late.api_key < 0 || request.size() < kApiKeyAt + 2) return;
+    if (request[kApiKeyAt] != 0 || request[kApiKeyAt + 1] != late.api_key) return;
+    if (!late.sender.empty() && late.sender != sides_[0].host) return;
+    Random& random = network_.random();
+    if (!random.chance(late.chance)) return;
+    const uint64_t delay = random.between(static_cast<uint64_t>(late.min_delay.count()),
+                                          static_cast<uint64_t>(late.max_delay.count()));
+    hold(1, Duration{static_cast<int64_t>(delay)});
+    if (!random.chance(late.reset)) return;
+    const Duration noticed{static_cast<int64_t>(random.below(delay / 2 + 1))};
+    network_.world().schedule_in(noticed, EventKind::network, [self = shared_from_this()] {
+        if (self->sides_[0].closed || self->sides_[0].reset) return;
+        self->set_reset(0);
+        self->send(1, {.kind = Side::Chunk::Kind::end, .bytes = {}});
+    });
 }
 
 void Connection::arrive(size_t to) {

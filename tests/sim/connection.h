@@ -64,11 +64,14 @@ public:
     /// A partition ended: what was held arrives.
     void healed();
     void reset_both();
+    /// What is sent to that side from now on arrives after `span` at the earliest.
+    void hold(size_t to, Duration span);
 
 private:
     void pump(size_t index);
     void serve(size_t index);
     void send(size_t to, Side::Chunk chunk);
+    void delay_if_late(std::string_view request);
     void arrive(size_t to);
     void arrive_at_closed(size_t to, const Side::Chunk& chunk);
     void stall(size_t to);

@@ -67,6 +67,17 @@ void Network::reset_connections(const std::string& host) {
     }
 }
 
+void Network::hold_a_connection(const std::string& host, Duration span) {
+    std::vector<std::shared_ptr<Connection>> own = open_connections();
+    std::erase_if(own, [&host](const auto& connection) {
+        const Connection::Side& client = connection->side(0);
+        return client.host != host || client.closed || client.reset;
+    });
+    if (own.empty()) return;
+    Connection& connection = *own.at(random_.below(own.size()));
+    connection.hold(random_.below(2), span);
+}
+
 std::vector<std::shared_ptr<Connection>> Network::open_connections() {
     std::vector<std::shared_ptr<Connection>> open;
     for (auto at = connections_.begin(); at != connections_.end();) {

@@ -24,6 +24,16 @@ class Machine;
 class SimListener;
 class SimTransport;
 
+/// Requests of one API are delayed on their way, as by a proxy, while other connections pass.
+struct LateRequests {
+    int16_t api_key = -1;  ///< -1: none
+    uint32_t chance = 0;   ///< per million
+    Duration min_delay{};
+    Duration max_delay{};
+    uint32_t reset = 0;  ///< chance that the sender sees a reset before the request arrives
+    std::string sender;  ///< a host; empty: any
+};
+
 struct NetworkFaults {
     Duration latency_low = std::chrono::microseconds(40);
     Duration latency_high = std::chrono::microseconds(300);
@@ -34,6 +44,7 @@ struct NetworkFaults {
     Duration stall_by = std::chrono::milliseconds(60);
     uint32_t reset = 0;  ///< a piece that arrives kills its connection instead
     size_t window = size_t{256} << 10U;
+    LateRequests late;
 };
 
 /// What happens to DNS lookups, until everything heals.
@@ -72,6 +83,8 @@ public:
     [[nodiscard]] bool is_blocked(const std::string& from, const std::string& to) const;
     /// Resets every connection, or those of one host.
     void reset_connections(const std::string& host = {});
+    /// Delays what is sent from now on in one direction of one connection of the host, until `span` is over.
+    void hold_a_connection(const std::string& host, Duration span);
 
     void add_name_fault(NameFault fault) { name_faults_.push_back(std::move(fault)); }
     /// Makes `name` resolve to these hosts. Without it, the name of a host resolves to that host.

@@ -26,6 +26,7 @@ ClusterOptions options_of(const ScenarioOptions& options) {
                            .verbose = options.verbose};
     cluster.wrong_settings = draw_timeouts(Random(options.seed).fork(hash_of("timeouts")));
     set_bug(cluster.bugs, options.bug);
+    cluster.bugs.ignore_unchanged_isr = Random(options.seed).fork(hash_of("kafka")).below(2) == 0;
     for (const WrongSetting& wrong : kWrongSettings) {
         if (options.bug == wrong.bug) cluster.wrong_settings.emplace_back(wrong.name, wrong.value);
     }
@@ -54,10 +55,18 @@ void run_to_promise(ClusterWorld& cluster) {
     }
 }
 
+/// Goes on after the clients have finished: the brokers' own timeouts are the subject.
+void outlast_timeouts(ClusterWorld& cluster, ClusterFaults& faults) {
+    ++cluster.clients_running;
+    cluster.run_for(faults.strike_past_timeouts());
+    --cluster.clients_running;
+}
+
 void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
     Random& random = cluster.random;
     set_network(cluster, cluster.mood.reset);
     Process* const operating = cluster.mood.has_operator ? &start_operator(cluster) : nullptr;
+    Process* const unclean = random.below(4) == 0 ? &start_unclean_writer(cluster) : nullptr;
     const uint64_t phases = random.between(1, 5);
     for (uint64_t i = 0; i < phases && cluster.goes_on(); ++i) {
         const Duration length = draw_span(random, 1'000, 15'000);
@@ -68,6 +77,7 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
             faults.strike();
             maybe_disturb_lookups(cluster);
         }
+        if (random.below(30) == 0) outlast_timeouts(cluster, faults);
         if (random.below(2) == 0) {
             faults.end_all();
             cluster.run_for(draw_span(random, 1, 12'000));
@@ -75,6 +85,7 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
         faults.choose();
     }
     if (operating != nullptr) operating->kill();
+    if (unclean != nullptr) unclean->kill();
     faults.end_all();
     set_network(cluster, 0);
     if (!cluster.run_to_end(std::chrono::seconds(300))) {

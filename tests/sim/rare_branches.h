@@ -11,8 +11,12 @@ namespace ottla::sim {
 
 struct RareBranch {
     std::string_view name;
-    std::string_view logged;  ///< a part of the log line
+    std::string_view
+        logged;  ///< a part of the log line; empty if the simulator notes the branch itself
 };
+
+inline constexpr RareBranch kUncleanElection{"a leader is elected uncleanly", {}};
+inline constexpr RareBranch kDiskLostInReassignment{"a disk is lost during a reassignment", {}};
 
 inline constexpr std::array kRareBranches = {
     RareBranch{"a follower truncates its log", "which its leader does not have"},
@@ -29,6 +33,10 @@ inline constexpr std::array kRareBranches = {
     RareBranch{"the quorum's leader loses its majority", "no majority of the metadata quorum"},
     RareBranch{"the voters change", "the voters of the metadata quorum become"},
     RareBranch{"the quorum's leader is removed", "this node was removed from the voters"},
+    RareBranch{"a leader cancels an uncertain AlterPartition", "cancels an earlier request"},
+    RareBranch{"a leader raises the partition epoch by its directory", "ignored an unchanged ISR"},
+    kUncleanElection,
+    kDiskLostInReassignment,
 };
 
 }  // namespace ottla::sim

@@ -17,6 +17,14 @@ std::string violation(const WitnessedReplica& replica, const std::string& what) 
 
 }  // namespace
 
+void ReplicaHistory::forget_before(const WitnessedReplica& replica, LeaderEpoch epoch) {
+    Facts& facts = partitions_[{replica.topic_id, replica.name.partition}];
+    if (epoch <= facts.first_valid_epoch) return;
+    facts.first_valid_epoch = epoch;
+    facts.high_watermarks.clear();
+    facts.written_in.clear();
+}
+
 std::string ReplicaHistory::led(const WitnessedReplica& replica, Offset log_end) {
     Facts& facts = partitions_[{replica.topic_id, replica.name.partition}];
     const auto [leader, is_new] = facts.leaders.emplace(replica.epoch, replica.node);
@@ -38,6 +46,7 @@ std::string ReplicaHistory::committed(const WitnessedReplica& replica,
                                       Offset end,
                                       LeaderEpoch last_epoch) {
     Facts& facts = partitions_[{replica.topic_id, replica.name.partition}];
+    if (replica.epoch < facts.first_valid_epoch) return {};
     Offset& highest = facts.high_watermarks.try_emplace(replica.epoch, end).first->second;
     highest = std::max(highest, end);
     const auto at = facts.written_in.try_emplace(end - 1, last_epoch).first;

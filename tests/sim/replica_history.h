@@ -21,12 +21,15 @@ public:
     /// As ottla/witness.h has them. Each gives what is wrong with it; empty when nothing is.
     std::string led(const WitnessedReplica& replica, Offset log_end);
     std::string committed(const WitnessedReplica& replica, Offset end, LeaderEpoch last_epoch);
+    /// An unclean election began `epoch`: what was committed before it may be contradicted.
+    void forget_before(const WitnessedReplica& replica, LeaderEpoch epoch);
 
 private:
     struct Facts {
         std::map<LeaderEpoch, BrokerId> leaders;
         std::map<LeaderEpoch, Offset> high_watermarks;  ///< the highest of each epoch
         std::map<Offset, LeaderEpoch> written_in;       ///< of committed records
+        LeaderEpoch first_valid_epoch{0};
     };
     std::map<std::pair<Uuid, PartitionIndex>, Facts> partitions_;
 };

@@ -6,6 +6,7 @@
 //   admin      makes the producers' topics, then creates and deletes others
 //   vandal     sends what no proper client sends; nobody waits for it
 //   operator   changes replicas, leaders, log directories, settings and voters, and deletes records, until it is killed
+//   unclean    writes to a topic with two replicas that allows unclean elections, until it is killed
 //   watch      ends when every partition has all its replicas in sync
 //   pacer      makes a topic with a leader on each broker, and writes to all its partitions for a while, with acks=all
 //   checker    at the end: reads every partition whole
@@ -20,6 +21,8 @@
 
 namespace ottla::sim {
 
+inline constexpr const char* kUncleanTopic = "unclean";
+
 std::string topic_of_producer(uint32_t number);
 /// acks of a lane: the last producer's lanes send with 1 and 0 instead of all.
 int16_t acks_of(const ClusterOptions& options, uint32_t producer, uint32_t partition);
@@ -29,6 +32,7 @@ void start_reader(ClusterWorld& world);
 void start_admin(ClusterWorld& world);
 void start_vandal(ClusterWorld& world);
 Process& start_operator(ClusterWorld& world);
+Process& start_unclean_writer(ClusterWorld& world);
 void start_calm_watch(ClusterWorld& world);
 /// `then` is called once the topic is there.
 void start_pacer(ClusterWorld& world, std::function<void()> then);

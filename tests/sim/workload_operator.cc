@@ -57,7 +57,7 @@ private:
         while (goes_on()) {
             const auto pause = static_cast<int64_t>(random_.between(1, 600));
             (void)co_await runtime_.sleep_for(std::chrono::milliseconds(pause));
-            const Deed deed = kDeeds.at(random_.below(kDeeds.size()));
+            const Deed deed = kDeeds.at(world_.only_reassigns ? 0 : random_.below(kDeeds.size()));
             const Status done = co_await (this->*deed)();
             if (done || is_conflict(done.error().code)) continue;
             expect_retriable(done.error(), "operator");
@@ -86,7 +86,8 @@ private:
 
     Task<Status> reassign() {
         CO_TRY(client::PartitionReplicas wanted, co_await any_partition());
-        const size_t count = std::min<size_t>(random_.between(2, 4), world_.brokers().size());
+        const uint64_t fewest = world_.only_reassigns ? 3 : 2;
+        const size_t count = std::min<size_t>(random_.between(fewest, 4), world_.brokers().size());
         std::vector<int32_t>& replicas = wanted.replicas.emplace();
         while (replicas.size() < count) {
             const int32_t id = world_.brokers()[random_.below(world_.brokers().size())]->id;

@@ -20,6 +20,7 @@ request
     name string
     host string
     port uint16
+  founded_at       int64 v1+ tag 10000  # Ottla's own: when the sender's cluster was founded; 0: unknown
 
 response
   error_code     int16

@@ -35,6 +35,7 @@ request
     topic_id   uuid    v13+
     partitions [int32]
   rack_id               string             v11+
+  founded_at            int64              v12+ tag 10000  # Ottla's own, in the metadata quorum: when the sender's cluster was founded; 0: unknown
 
 response
   throttle_time_ms int32
@@ -68,3 +69,4 @@ response
     host    string
     port    int32
     rack    string?
+  founded_at       int64                    v12+ tag 10000  # Ottla's own, in the metadata quorum: when the sender's cluster was founded; 0: unknown

@@ -18,6 +18,7 @@ request
       last_offset_epoch    int32
       last_offset          int64
       pre_vote             bool  v2+  # would you vote for me?
+  founded_at int64 tag 10000  # Ottla's own: when the sender's cluster was founded; 0: unknown
 
 response
   error_code     int16

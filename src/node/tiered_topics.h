@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Topics that Apache Kafka has tiered (KIP-405), which this version cannot serve. The local log of such a topic begins
+// after its log start offset. A broker without tiered storage would take the first local offset for the log start, and
+// Kafka would then delete every remote segment. So a node with such a log does not start, and a running broker takes no
+// new replica of such a topic.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "metadata/image.h"
+#include "ottla/file.h"
+#include "ottla/result.h"
+#include "ottla/task.h"
+
+namespace ottla::node {
+
+[[nodiscard]] bool is_tiered(const metadata::MetadataImage& image, std::string_view topic);
+
+/// Why a node with this log does not start.
+[[nodiscard]] Error tiered_log_error(const std::string& log_dir, const TopicPartition& name);
+/// Why a new replica is refused.
+[[nodiscard]] Error tiered_replica_error();
+
+/// Fails if one of the directories has a log of one of the topics. Only lists the directories.
+Task<Status> check_no_tiered_logs(FileSystem& files,
+                                  std::vector<std::string> log_dirs,
+                                  std::set<std::string> tiered_topics);
+
+}  // namespace ottla::node
