@@ -26,6 +26,7 @@ constexpr Duration kImageTimeout = 2s;
 constexpr Duration kShortPoll = 10ms;
 /// How much longer than its wait an abandoned fetch may keep the fetcher from sending long polls.
 constexpr Duration kDrainTimeout = 2s;
+constexpr Duration kRepeatInterval = 2s;
 constexpr Duration kFirstPause = 20ms;
 constexpr int16_t kFirstWithIds = 13;
 
@@ -52,6 +53,7 @@ ReplicaFetcher::ReplicaFetcher(Shard& shard, BrokerId leader)
 
 void ReplicaFetcher::follow(const PartitionKey& key) {
     followed_[key] = {};
+    repeat_at_ = std::min(repeat_at_, shard_.runtime().now() + kRepeatInterval);
     pending_.erase(key);
     news_.insert(key);
     changed_.notify_all();
@@ -98,6 +100,7 @@ bool ReplicaFetcher::has_lost_contact() {
 }
 
 void ReplicaFetcher::metadata_changed() {
+    repeat_at_ = std::min(repeat_at_, shard_.runtime().now() + kRepeatInterval);
     if (has_lost_contact()) {
         connections_.disconnect();
         was_connected_ = false;
@@ -266,6 +269,21 @@ Task<std::optional<ReplicaFetcher::Answer>> ReplicaFetcher::ask(FetchRequest req
     co_return std::move(call->response);
 }
 
+/// A fetch session sends offsets and the log start once. If either side has missed one, a replica outside the ISR would
+/// stay there for good.
+void ReplicaFetcher::repeat_out_of_sync() {
+    repeat_at_ = kNever;
+    for (const auto& [key, followed] : followed_) {
+        const replication::Partition* const partition = find(key);
+        if (partition == nullptr) continue;
+        if (std::ranges::count(partition->leadership().in_sync_replicas, shard_.facts().id) > 0) {
+            continue;
+        }
+        session_.repeat(key);
+        repeat_at_ = shard_.runtime().now() + kRepeatInterval;
+    }
+}
+
 Task<Status> ReplicaFetcher::fetch_once() {
     was_connected_ = true;
     lost_at_.reset();
@@ -276,7 +294,9 @@ Task<Status> ReplicaFetcher::fetch_once() {
     const Settings& settings = shard_.settings();
     const Instant now = shard_.runtime().now();
     Duration wait{};
-    if (pending_.empty()) wait = milliseconds(settings, "replica.fetch.wait.max.ms");
+    if (pending_.empty() && !session_.is_repeating()) {
+        wait = milliseconds(settings, "replica.fetch.wait.max.ms");
+    }
     if (connections_.expects_spare()) wait = std::min(wait, kShortPoll);
     if (!resting_.empty()) wait = std::min(wait, next_end_of_rest() - now);
     FetchRequest request = make_request(wait);
@@ -306,6 +326,8 @@ Task<Status> ReplicaFetcher::fetch_once() {
     const bool is_full = bytes >= static_cast<size_t>(std::max(most, 0)) / 2;
     patience_ = shard_.runtime().now() + (is_full ? Duration{} : kSyncPatience);
     take(std::move(response));
+    // After a full response, partitions are waiting for their turn and would lose it.
+    if (!is_full && shard_.runtime().now() >= repeat_at_) repeat_out_of_sync();
     if (strays_.empty()) co_return Status();
     auto finding = find_places(std::exchange(strays_, {}));
     co_return co_await std::move(finding);

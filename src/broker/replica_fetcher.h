@@ -93,6 +93,7 @@ private:
     /// Nothing: it was given up.
     Task<std::optional<Answer>> ask(protocol::FetchRequest request);
     Task<Status> fetch_once();
+    void repeat_out_of_sync();
     void note_loss();
     Task<> fail_for_now(Error why);
 
@@ -127,6 +128,8 @@ private:
     std::set<std::pair<Instant, PartitionKey>> resting_;
     std::vector<PartitionKey> strays_;
     ReplicaSession session_;
+    /// When the partitions outside their ISR are repeated next; never while there is none.
+    Instant repeat_at_ = kNever;
     /// As of the last image: the leader's broker epoch, and whether it and this broker were unfenced.
     BrokerEpoch leader_epoch_{-1};
     bool was_leader_live_ = false;

@@ -2,6 +2,7 @@
 #include "broker/replica_session.h"
 
 #include <limits>
+#include <utility>
 
 namespace ottla::broker {
 
@@ -55,7 +56,12 @@ void ReplicaSession::rests(const PartitionKey& key) {
     }
 }
 
+void ReplicaSession::repeat(const PartitionKey& key) {
+    if (told_.contains(key) && !changed_.contains(key)) repeated_.insert(key);
+}
+
 void ReplicaSession::broke() {
+    repeated_.clear();
     epoch_ = 0;  // With the old id: the leader may let go of that session.
     told_.clear();
     changed_.clear();
@@ -65,9 +71,11 @@ void ReplicaSession::broke() {
 void ReplicaSession::ask(FetchRequest& request, int32_t partition_bytes) {
     request.session_id = id_;
     request.session_epoch = epoch_;
+    std::erase_if(repeated_, [this](const PartitionKey& key) { return changed_.contains(key); });
+    changed_.insert(repeated_.begin(), repeated_.end());
     for (const PartitionKey& key : changed_) {
         const auto wanted = wanted_.find(key);
-        if (wanted == wanted_.end()) {
+        if (wanted == wanted_.end() || repeated_.contains(key)) {
             topic_for(request.forgotten_topics_data, key.topic_id)
                 .partitions.push_back(key.index.value());
             told_.erase(key);
@@ -77,7 +85,7 @@ void ReplicaSession::ask(FetchRequest& request, int32_t partition_bytes) {
             .partitions.push_back(entry_of(key.index, wanted->second, partition_bytes));
         told_.insert_or_assign(key, wanted->second);
     }
-    changed_.clear();
+    changed_ = std::exchange(repeated_, {});
 }
 
 void ReplicaSession::answered(const protocol::FetchResponse& response) {

@@ -29,6 +29,11 @@ public:
 
     void wants(const PartitionKey& key, const Position& position);
     void rests(const PartitionKey& key);
+    /// The leader forgets the partition with the next request, and gets it again with the one after that. So both
+    /// sides send its whole state once more. Does nothing if its state is about to be sent anyway.
+    void repeat(const PartitionKey& key);
+    /// The next request should not wait at the leader, because it lacks a partition.
+    [[nodiscard]] bool is_repeating() const { return !repeated_.empty(); }
     /// The connection ended while a request was under way: nobody knows what the leader knows.
     void broke();
 
@@ -50,6 +55,7 @@ private:
     std::map<PartitionKey, Position> told_;
     /// Where the two differ.
     std::set<PartitionKey> changed_;
+    std::set<PartitionKey> repeated_;
     int32_t id_ = 0;
     int32_t epoch_ = 0;
 };

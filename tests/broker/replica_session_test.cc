@@ -47,6 +47,24 @@ protected:
     protocol::FetchRequest request;
 };
 
+TEST_F(ReplicaSessionTest, ARepeatedPartitionIsForgottenAndAddedAgain) {
+    session.wants(kFirst, from(5));
+    session.wants(kSecond, from(7));
+    ask();
+    answer(9);
+    session.repeat(kFirst);
+    session.repeat(kSecond);
+    session.repeat(kThird);
+    session.wants(kSecond, from(8));
+    EXPECT_TRUE(session.is_repeating());
+    EXPECT_EQ(ask(), "9/1 1-1@8 -1-0");
+    answer(9);
+    EXPECT_FALSE(session.is_repeating());
+    EXPECT_EQ(ask(), "9/2 1-0@5");
+    answer(9);
+    EXPECT_EQ(ask(), "9/3");
+}
+
 TEST_F(ReplicaSessionTest, NamesEverythingOnceAndThenWhatChanged) {
     session.wants(kFirst, from(5));
     session.wants(kSecond, from(6));
