@@ -5,6 +5,7 @@
 import contextlib
 import io
 import pathlib
+import re
 import sys
 import tempfile
 import time
@@ -71,6 +72,11 @@ class Seeds(unittest.TestCase):
         self.assertRegex(said, r"seeds from [0-9]+, of commit [0-9a-f]+;")
         for scenario in seeds.SHARES:
             self.assertRegex(said, scenario + r": [1-9][0-9]* seeds held, 0 failed")
+
+    def test_ci_runs_every_scenario(self):
+        names = set(re.findall(r'\.name = "([a-z-]+)"', (seeds.ROOT / "tests/sim/scenarios.cc").read_text()))
+        self.assertEqual(names, set(seeds.SHARES))
+        self.assertEqual(names, set(re.findall(r" ([a-z][a-z-]+)=[0-9]+", (seeds.ROOT / ".ci/run").read_text())))
 
     def test_two_commits_have_other_seeds(self):
         self.assertNotEqual(seeds.first_seed_of("58797e54f0"), seeds.first_seed_of("4f28870aaa"))
