@@ -10,7 +10,7 @@ NO_ERROR, NO_SUCH_NAME = 0x8180, 0x8183
 
 
 class NameServer(threading.Thread):
-    """`records` maps a name to its addresses. Queries for names in `ignored` get no response; with `is_silent`, none."""
+    """`records` maps a name to its addresses. Names in `ignored` get no response; with `is_silent`, no name does."""
 
     def __init__(self, address, records):
         super().__init__(daemon=True)

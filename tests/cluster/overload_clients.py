@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients for overload tests. Each runs in a process of its own, so that none of them delays what another one measures."""
+"""Clients for overload tests. Each runs in a process of its own, so that none delays what another one measures."""
 import collections
 import contextlib
 import multiprocessing
@@ -101,8 +101,8 @@ class Pipeline:
 
 
 class RawProducers(Producers):
-    """`connections` pipelines, spread over the leaders. `load` times `in_flight` requests are outstanding on all of them
-    together; where that is fewer than one each, only some connections send."""
+    """`connections` pipelines, spread over the leaders. `load` times `in_flight` requests are outstanding on all of
+    them together; where that is fewer than one each, only some connections send."""
 
     def __init__(self, leaders, topic, connections, record_bytes, in_flight, acks=-1):
         super().__init__(record_bytes)
@@ -137,7 +137,7 @@ class RawProducers(Producers):
 
 
 class LibrdkafkaProducers(Producers):
-    """`load` producers of `count`, with default settings but for `settings`, each with `in_flight` records outstanding."""
+    """`load` producers of `count`, default but for `settings`, each with `in_flight` records outstanding."""
 
     def __init__(self, bootstrap, topic, record_bytes, in_flight, settings, count=20):
         super().__init__(record_bytes)

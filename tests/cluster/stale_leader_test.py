@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Leaders that know less than the controller: one whose AlterPartition request arrives late, under a controller of Ottla
-or of Apache Kafka, and one that was paused and replaced."""
+"""Leaders that know less than the controller: one whose AlterPartition request arrives late, under a controller of
+Ottla or of Apache Kafka, and one that was paused and replaced."""
 
 import contextlib
 import socket

@@ -27,7 +27,8 @@ def examples(page):
     blocks = re.findall(r"(?ms)^```(\w*)\n(.*?)^```", page)
     following = [*blocks[1:], ("", "")]
     return [(body, output if next_language == "text" else None)
-            for (language, body), (next_language, output) in zip(blocks, following) if language == "sh"]
+            for (language, body), (next_language, output) in zip(blocks, following, strict=False)
+            if language == "sh"]
 
 
 def words_by_line(text):
