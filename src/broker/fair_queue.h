@@ -40,6 +40,8 @@ public:
         entries_.erase(entries_.begin());
         return first;
     }
+    /// Out of turn: the waiter that would be served last.
+    Waiter& pop_back() { return *entries_.extract(std::prev(entries_.end())).mapped(); }
     [[nodiscard]] bool empty() const { return entries_.empty(); }
     [[nodiscard]] size_t size() const { return entries_.size(); }
 

@@ -39,7 +39,8 @@ void ReceiveMemory::released() {
 }
 
 void ReceiveMemory::grant(FairQueue<Receiver>& queue) {
-    Receiver& receiver = queue.pop();
+    is_turn_of_back_ = !is_turn_of_back_ && runtime().now() < serves_both_ends_until_;
+    Receiver& receiver = is_turn_of_back_ ? queue.pop_back() : queue.pop();
     receiver.queue_ = nullptr;
     queued_bytes_ -= receiver.arrived_;
     receiver.grant_ = receiver.wanted_;
@@ -97,6 +98,15 @@ Task<> ReceiveMemory::Receiver::wait_for_grant(size_t frame_size) {
         (void)co_await timed;
     }
     leave_queue();
+}
+
+void ReceiveMemory::Receiver::was_silent() {
+    ReceiveMemory& memory = *memory_;
+    if ((memory.oversized_ == this ? memory.oversized_queue_ : memory.queue_).empty()) return;
+    memory.serves_both_ends_until_ = memory.runtime().now() + 2 * kMaxSilence;
+    holder_.owner().evict(
+        fmt::format("memory is short, and its request of {} bytes stopped after {} for {} s",
+                    grant_, arrived_, kMaxSilence / std::chrono::seconds(1)));
 }
 
 void ReceiveMemory::Receiver::leave_queue() {

@@ -9,6 +9,9 @@
 // Invariants: a small frame never waits. Frames with a quarter of the limit are always let in, whatever
 // waiting and stalled connections hold. Under pressure one oversized frame arrives at a time, beside
 // the others.
+//
+// A sender that stops after its grant is evicted after kMaxSilence. More like it may be queued, so for a
+// while every second grant goes to the end of the queue: a new frame does not wait for all of them.
 #pragma once
 
 #include "broker/client_bytes.h"
@@ -19,6 +22,7 @@ namespace ottla::broker {
 class ReceiveMemory final : public ClientBytes {
 public:
     static constexpr size_t kSmallFrame = 16UZ * 1024;
+    static constexpr Duration kMaxSilence = std::chrono::seconds(2);
 
     /// The receiving side of one connection.
     class Receiver {
@@ -36,6 +40,8 @@ public:
         /// After may_grow said no: returns when the frame is granted, or after `cancel`. If the waiting
         /// connections hold too much already, the owner is evicted instead.
         Task<> wait_for_grant(size_t frame_size);
+        /// Nothing of a granted frame has arrived for kMaxSilence. Evicts the owner if another frame waits.
+        void was_silent();
         /// The frame's request has started: its grant ends.
         void end_frame();
         /// Ends the current wait and all later ones.
@@ -74,6 +80,8 @@ private:
     size_t queued_bytes_ = 0;   // held by the receivers in both queues
     size_t granted_bytes_ = 0;  // without the oversized frame
     Receiver* oversized_ = nullptr;
+    Instant serves_both_ends_until_;
+    bool is_turn_of_back_ = false;
 };
 
 }  // namespace ottla::broker

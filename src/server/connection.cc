@@ -235,12 +235,22 @@ Task<Result<std::vector<Buffer>>> Connection::fill(Instant deadline) {
     const size_t step = arriving_.has_grant()
                             ? into.size()
                             : std::max(frames_.pending(), broker::ReceiveMemory::kSmallFrame);
-    auto read = stream_->read_into(block, offset,
-                                   std::min({into.size(), step, services_.limits.fill_bytes}));
-    auto timed = with_deadline(services_.runtime, read, deadline);
-    CO_TRY(const size_t count, co_await timed);
-    frames_.filled(count, frames);
-    co_return frames;
+    const size_t max_bytes = std::min({into.size(), step, services_.limits.fill_bytes});
+    while (true) {
+        const Instant silent = services_.runtime.now() + broker::ReceiveMemory::kMaxSilence;
+        const Instant until = arriving_.has_grant() ? std::min(deadline, silent) : deadline;
+        auto read = stream_->read_into(block, offset, max_bytes);
+        auto timed = with_deadline(services_.runtime, read, until);
+        const Result<size_t> count = co_await timed;
+        if (count) {
+            frames_.filled(*count, frames);
+            co_return frames;
+        }
+        const bool was_silent = count.error().code == ErrorCode::request_timed_out;
+        if (!was_silent || until == deadline) co_return std::unexpected(count.error());
+        arriving_.was_silent();
+        if (closing_) co_return fail(ErrorCode::cancelled, "the connection is closing");
+    }
 }
 
 Result<Request> Connection::admit(Buffer frame) {

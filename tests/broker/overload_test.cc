@@ -195,6 +195,19 @@ TEST_F(Overload, AConsumerThatKeepsUpDoesNotWaitForStalledOnes) {
     EXPECT_GT(response.responses.at(0).partitions.at(0).records->size(), 100U);
 }
 
+TEST_F(Overload, AProducerDoesNotWaitForAllSendersThatStopInTheMiddleOfARequest) {
+    start_cluster();
+    const Buffer whole = produce_frame(900 * kKiB).flatten();
+    for (int i = 0; i < 300; ++i) flood(Chain(whole.slice(0, 800 * kKiB)));
+    run_for(3s);
+    for (int i = 0; i < 3; ++i) {
+        const Flood& producer = flood(produce_frame(300 * kKiB));
+        run_for(2500ms);
+        EXPECT_EQ(producer.acknowledged(), 1U) << i;
+    }
+    EXPECT_TRUE(has_line(broker(1).log, "stopped after"));
+}
+
 TEST_F(Overload, WholeBatchesThatStayBelowMinBytesDoNotDelayABacklog) {
     start_cluster(2);
     flood(produce_frame(300 * kKiB), 10);
