@@ -4,10 +4,20 @@
 #include <utility>
 
 #include "metadata/delta.h"
+#include "metadata/features.h"
 
 namespace ottla::controller {
 
 using protocol::MetadataRecord;
+
+BootstrapSnapshot::BootstrapSnapshot(Records records) : records_(std::move(records)) {
+    std::erase_if(records_, [](const MetadataRecord& record) {
+        const auto* const level = std::get_if<protocol::FeatureLevelRecord>(&record);
+        const metadata::Feature* const feature =
+            level == nullptr ? nullptr : metadata::find_feature(level->name);
+        return feature != nullptr && feature->serves == 0;
+    });
+}
 
 std::span<const MetadataRecord> BootstrapSnapshot::replay_before(const Records& batch) {
     if (records_.empty() || batch.empty() || std::exchange(has_seen_batch_, true)) return {};

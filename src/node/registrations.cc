@@ -37,7 +37,7 @@ Status check_served_levels(const metadata::MetadataImage& image) {
     if (lowered.empty()) return {};
     return fail(ErrorCode::unsupported_version,
                 fmt::format("the cluster has finalized features that this version does not serve; "
-                            "lower them under Apache Kafka first: kafka-features downgrade{}",
+                            "lower them first, through a running broker: kafka-features downgrade{}",
                             lowered));
 }
 

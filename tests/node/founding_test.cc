@@ -133,6 +133,7 @@ std::vector<protocol::MetadataRecord> levels_and_user() {
 TEST_F(Founding, LevelsAndUsersOfAKafka44FormatReachANodeThatJoins) {
     raft::SnapshotWriting first;
     for (const auto& record : levels_and_user()) first.records.push_back({record, 0});
+    first.records.push_back({protocol::FeatureLevelRecord{"share.version", 2}, 0});
     for (const int32_t id : {1, 2, 3}) {
         disk(id).prepare_directory("/data/__cluster_metadata-0");
         disk(id).put("/data/meta.properties",
