@@ -40,7 +40,13 @@ Task<Status> wait_for_acks(
         if (done) co_return done;
         const ErrorCode code = done.error().code;
         if (acks == 1 && code == ErrorCode::not_enough_replicas_after_append) co_return Status();
-        if (code != ErrorCode::request_timed_out || until == deadline) co_return done;
+        if (code != ErrorCode::request_timed_out) co_return done;
+        if (until == deadline && acks == 1) {
+            co_return fail(code,
+                           "this broker has no contact with a controller, so acks=1 waits for the "
+                           "whole ISR, and a follower has not copied the records");
+        }
+        if (until == deadline) co_return done;
         replicas.isolation().produce_stalled(runtime.now());
     }
 }

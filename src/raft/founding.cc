@@ -66,8 +66,8 @@ std::optional<std::string> Founding::conflict(const Request& request,
                   "node {} and the other nodes of the newer cluster",
                   other.id.value())
             : fmt::format(
-                  "Keep the disk of node {}: it has the original metadata. Stop this node "
-                  "and the other nodes of the newer cluster",
+                  "Keep the disk of node {} and of the controllers of its cluster: they have the "
+                  "original metadata. Stop this node and the other nodes of the newer cluster",
                   other.id.value());
     return fmt::format(
         "two clusters share one cluster.id: this node's was founded at {}, that of node {} at {}. "
