@@ -70,7 +70,10 @@ void Partition::learn_ends(LeaderEpoch epoch, Offset high_watermark, Offset log_
     const Offset wanted = std::min({log_start, high_watermark, log_.log_end()});
     const Offset start = std::min(wanted, log_.durable_end());
     const bool deletes = start > log_.log_start();
-    if (deletes) (void)log_.delete_before(start);
+    if (deletes) {
+        (void)log_.delete_before(start);
+        witness_durable_end();
+    }
     leaders_high_watermark_ = std::max(leaders_high_watermark_, high_watermark);
     follow_high_watermark();
     if (deletes) watches_.stir();  // Consumers that read here.
