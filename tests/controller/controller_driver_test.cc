@@ -22,12 +22,13 @@ TEST(ControllerDriver, FormatsItselfAndLeads) {
     EXPECT_TRUE(bench.image().is_alive(BrokerId{1}));
     EXPECT_EQ(bench.image().broker(BrokerId{1})->epoch.value(), bench.broker_epoch);
     EXPECT_EQ(bench.driver->raft().epoch(), LeaderEpoch{1});
-    // Kafka's file, byte for byte.
+    // Kafka's file, byte for byte, with one field of ours.
     const auto state = bench.bench.run(
         storage::read_file(bench.ports().files, "/data/a/__cluster_metadata-0/quorum-state", 1000));
     ASSERT_TRUE(state);
     EXPECT_EQ(state->text(), R"({"leaderId":1,"leaderEpoch":1,"votedId":-1,)"
-                             R"("votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1})");
+                             R"("votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA",)"
+                             R"("ottlaFoundedAt":1767225600002,"data_version":1})");
 }
 
 TEST(ControllerDriver, TopicsSurviveARestart) {
