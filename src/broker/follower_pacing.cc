@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/interval.h"
 #include "broker/connection_memory.h"
 #include "broker/shard.h"
 
@@ -16,7 +17,7 @@ constexpr size_t kMinPruneAt = 64;
 
 /// Far below the lag at which a follower leaves the ISR: what was taken until then has yet to be copied.
 Duration max_delay_of(const Settings& settings) {
-    const std::chrono::milliseconds max_lag(settings.number("replica.lag.time.max.ms"));
+    const Duration max_lag = interval_of(settings.number("replica.lag.time.max.ms"));
     return std::min<Duration>(1s, max_lag / 16);
 }
 
