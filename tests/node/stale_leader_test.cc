@@ -17,8 +17,8 @@ protected:
     static constexpr int32_t kFollower = 6;
 
     void SetUp() override { world_.network().faults.stall = 0; }
-    void begin(Ids replicas, const char* min_isr) {
-        ASSERT_TRUE(settings_.set("replica.lag.time.max.ms", "2000", Settings::Source::file));
+    void begin(Ids replicas, const char* min_isr, const char* max_lag_ms = "2000") {
+        ASSERT_TRUE(settings_.set("replica.lag.time.max.ms", max_lag_ms, Settings::Source::file));
         ClusterWorld::SetUp();
         boot(add_machine());
         boot(add_machine());
@@ -165,7 +165,7 @@ TEST_F(StaleLeader, WritesWithAcksOneGoOnWhileAllControllersAreDown) {
 }
 
 TEST_F(StaleLeader, WithCurrentMetadataAcksOneDoesNotWaitForFollowers) {
-    begin({kLeader, kFollower}, "2");
+    begin({kLeader, kFollower}, "2", "30000");  // With a short lag, FollowerPacing waits once.
     process(kLeader).pause();
     world_.run_for(450ms);
     process(kLeader).resume();

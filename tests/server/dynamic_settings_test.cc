@@ -111,6 +111,7 @@ constexpr Change kChanges[] = {
 constexpr std::string_view kObeyedElsewhere[] = {
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
+    "max.decompressed.message.bytes",
     "unclean.leader.election.enable",
 };
 
