@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "coordinator/group_records.h"
-#include "coordinator/groups.h"
 #include "coordinator/state_records.h"
+#include "features/groups/group_records.h"
+#include "features/groups/groups.h"
 
 namespace ottla::coordinator {
 namespace {

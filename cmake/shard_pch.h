@@ -5,6 +5,6 @@
 
 #include "pch.h"
 
-#include "broker/shard.h"
-#include "server/handlers/common.h"
-#include "server/handlers/handlers.h"
+#include "features/administration/handlers.h"
+#include "server/common.h"
+#include "shard/shard.h"

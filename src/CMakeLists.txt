@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# Order is the order of DESIGN 3: a module may only include what stands above it (tests/tidy holds that).
+# Modules from the ground up; tests/tidy/layers.py says which may include which. Every folder of features/ is one.
 add_custom_target(ottla_generated)  # what generate.py writes; protocol/ hangs its commands here
-foreach(module base protocol records storage raft metadata controller coordinator replication
-        security audit client peers broker server admin node io app)
-    if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/CMakeLists.txt)
-        add_subdirectory(${module})
-    endif()
+file(GLOB features RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS features/*)
+foreach(module base protocol records storage raft metadata controller replication security audit client peers
+        config shard coordinator server http ${features} node io app)
+    add_subdirectory(${module})
 endforeach()

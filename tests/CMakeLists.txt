@@ -22,8 +22,10 @@ function(ottla_tests)
     target_sources(ottla_unit PRIVATE ${ARGN})
 endfunction()
 
-foreach(folder base protocol records storage raft metadata controller coordinator replication
-        security audit client peers broker server admin node io app sim search golden scenarios fuzz tidy integration clients)
+file(GLOB features RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS features/*)
+foreach(folder base protocol records storage raft metadata controller replication security audit client peers
+        config shard coordinator server http ${features} broker node io app sim search golden scenarios fuzz tidy
+        integration clients)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
         add_subdirectory(${folder})
     endif()

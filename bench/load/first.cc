@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-#include "app/cli.h"
+#include "app/cli/cli.h"
 #include "load/load.h"
 #include "protocol/fetch.h"
 #include "protocol/produce.h"

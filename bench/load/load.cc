@@ -7,7 +7,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "app/cli.h"
+#include "app/cli/cli.h"
 #include "ottla/settings.h"
 
 namespace ottla::bench {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "app/arguments.h"
+#include "app/common/arguments.h"
 #include "client/client.h"
 #include "ottla/ports.h"
 

@@ -2,7 +2,7 @@
 // The closed loops and what all modes share.
 #include <fmt/format.h>
 
-#include "app/cli.h"
+#include "app/cli/cli.h"
 #include "load/load.h"
 #include "load/sequences.h"
 #include "protocol/create_topics.h"

@@ -2,7 +2,7 @@
 // A lean native load for any broker that speaks Kafka's protocol: so many connections, so many requests in
 // flight on each, for so many seconds after a warm-up. One thread, no retries, no checks of
 // checksums: what it measures is the broker. With --pid it says what the broker's process spent.
-#include "app/cli.h"
+#include "app/cli/cli.h"
 #include "io/backend.h"
 #include "load/load.h"
 

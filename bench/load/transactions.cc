@@ -2,7 +2,7 @@
 // The closed loop of `transact`: one batch and one commit per transaction, in transaction version 2 (KIP-890).
 #include <fmt/format.h>
 
-#include "app/cli.h"
+#include "app/cli/cli.h"
 #include "client/retry.h"
 #include "load/load.h"
 #include "load/sequences.h"

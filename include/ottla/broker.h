@@ -50,7 +50,7 @@ struct BrokerParts {
     uint64_t memory_limit = 0;
     /// Of the machine, as others may call it; empty: nobody knows.
     std::string host_name{};
-    /// Contents of the files that broker::key_files (broker/tls_settings.h) names.
+    /// Contents of the files that broker::key_files (config/tls_settings.h) names.
     std::map<std::string, std::string, std::less<>> key_files{};
     /// Takes new keys while the node runs; null: the first ones stay. It outlives the broker.
     KeyRenewal* key_renewal = nullptr;

@@ -4,7 +4,7 @@
 // as long as their Metrics; registration happens at start, never per request.
 //
 // Names follow Prometheus: `ottla_<what>_<unit>`, counters end in `_total`. The same name with the same labels
-// is registered once per shard; admin/exposition.h adds the shards up.
+// is registered once per shard; features/observability/exposition.h adds the shards up.
 // pure
 #pragma once
 

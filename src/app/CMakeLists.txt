@@ -5,14 +5,21 @@ else()
     set(OTTLA_YAML yaml-cpp)
 endif()
 ottla_module(app
-    SOURCES acl_command.cc acl_words.cc arguments.cc audit_command.cc broker_command.cc cli.cc client_file.cc cluster_checks.cc cluster_command.cc config_changes.cc config_command.cc config_providers.cc configuration.cc console_log.cc consume_command.cc date_time.cc
-        group_command.cc group_view.cc inspect_command.cc kafka_acls.cc kafka_configs.cc kafka_consumer_groups.cc kafka_probes.cc kafka_tools.cc
-        kafka_topics.cc kafka_user_configs.cc log_floods.cc machine_name.cc mounted_secrets.cc moving.cc offset_csv.cc offset_reset.cc output.cc placement.cc produce_command.cc quorum_command.cc quota_command.cc standard_streams.cc
-        start_command.cc storage_command.cc text_file.cc topic_command.cc topic_moves.cc topics.cc txn_command.cc user_command.cc yaml.cc
-        core_dumps.cc kafka_delegation_tokens.cc token_command.cc
-        inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc inspect/journal.cc
-        inspect/metadata.cc inspect/printers.cc inspect/producer_snapshot.cc inspect/report.cc inspect/segment.cc inspect/sums.cc
-        inspect/source.cc inspect/text_files.cc
+    SOURCES cli/acl_command.cc cli/acl_words.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc
+        cli/client_file.cc cli/cluster_checks.cc cli/cluster_command.cc cli/config_changes.cc cli/config_command.cc
+        cli/consume_command.cc cli/date_time.cc cli/group_command.cc cli/group_view.cc cli/inspect_command.cc
+        cli/moving.cc cli/offset_reset.cc cli/placement.cc cli/produce_command.cc cli/quorum_command.cc
+        cli/quota_command.cc cli/storage_command.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc
+        cli/topics.cc cli/txn_command.cc cli/user_command.cc common/arguments.cc common/config_providers.cc
+        common/configuration.cc common/core_dumps.cc common/mounted_secrets.cc common/output.cc
+        common/standard_streams.cc common/text_file.cc common/yaml.cc daemon/console_log.cc daemon/log_floods.cc
+        daemon/machine_name.cc daemon/start_command.cc inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc
+        inspect/file_source.cc inspect/indexes.cc inspect/journal.cc inspect/metadata.cc inspect/printers.cc
+        inspect/producer_snapshot.cc inspect/report.cc inspect/segment.cc inspect/source.cc inspect/sums.cc
+        inspect/text_files.cc kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc
+        kafka_tools/kafka_consumer_groups.cc kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc
+        kafka_tools/kafka_tools.cc kafka_tools/kafka_topics.cc kafka_tools/kafka_user_configs.cc
+        kafka_tools/offset_csv.cc
     LINK ${OTTLA_YAML} spdlog::spdlog)
 
 ottla_application(ottla SOURCES main.cc)

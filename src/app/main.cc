@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <array>
 
-#include "app/cli.h"
-#include "app/kafka_tools.h"
-#include "app/usage.h"
+#include "app/cli/cli.h"
+#include "app/cli/usage.h"
+#include "app/kafka_tools/kafka_tools.h"
 #include "base/printable.h"
 
 namespace ottla::app {

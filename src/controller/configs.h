@@ -2,7 +2,7 @@
 // Settings that administrators change while the cluster runs (KIP-133, KIP-339, KIP-1142): those of topics,
 // of brokers (of one, or with an empty name of all), of groups and of client metrics subscriptions. Each
 // resource of a request is changed as a whole or not at all; what may not change is refused with Kafka's
-// codes. The loggers of a broker are its own business (server/handlers/loggers.h).
+// codes. The loggers of a broker are its own business (features/administration/loggers.h).
 //
 // A broker's values are written also where they stay as they are, since Kafka's brokers read files again then
 // (KAFKA-14136). With eligible leader replicas (KIP-966) every controller judges by one min.insync.replicas:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // StateLog: the partition of an internal topic as its coordinator needs it. The broker gives it
-// (broker/group_coordinators.cc) over the replicated partition of the same shard; tests give a vector.
+// (features/groups/group_coordinators.cc) over the replicated partition of the same shard; tests give a vector.
 //
 // Errors are the partition's own: not_leader_or_follower, kafka_storage_error, not_enough_replicas ...
 // After an error nothing of that batch is in the log.

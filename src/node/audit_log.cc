@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "audit/file_sink.h"
-#include "broker/topic_config.h"
+#include "config/topic_config.h"
 #include "controller/topic_names.h"
 #include "node/audit_topic.h"
 

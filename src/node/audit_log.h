@@ -12,7 +12,7 @@
 
 #include "audit/queue.h"
 #include "audit/sink.h"
-#include "broker/shard.h"
+#include "shard/shard.h"
 
 namespace ottla::node {
 

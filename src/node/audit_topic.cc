@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "broker/partition_calls.h"
+#include "features/produce/appends.h"
 #include "protocol/produce.h"
 #include "records/records.h"
 #include "storage/segment/atomic_file.h"

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "audit/sink.h"
-#include "broker/shard.h"
 #include "client/connections.h"
+#include "shard/shard.h"
 
 namespace ottla::node {
 

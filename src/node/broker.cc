@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Broker of include/ottla/broker.h: shards, a node below and a server above them, in their
 // order, and beside them what shows how they are.
-#include "ottla/broker.h"
 #include "node/audit_log.h"
+#include "ottla/broker.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "admin/admin.h"
-#include "broker/storage_settings.h"
+#include "config/storage_settings.h"
+#include "features/observability/admin.h"
 #include "node/certificates.h"
 #include "node/node.h"
 #include "node/protection.h"

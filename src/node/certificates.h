@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/tls_profile.h"
-#include "broker/shard.h"
-#include "broker/tls_settings.h"
+#include "config/tls_settings.h"
+#include "shard/shard.h"
 
 namespace ottla::node {
 

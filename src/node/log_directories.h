@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/node_facts.h"
+#include "config/node_facts.h"
 #include "ottla/ports.h"
 #include "raft/format.h"
 #include "raft/metadata_log.h"

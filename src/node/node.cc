@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "admin/cluster_view.h"
 #include "base/interval.h"
 #include "base/uuid.h"
-#include "broker/peer_options.h"
-#include "broker/replicas.h"
-#include "broker/topic_config.h"
+#include "config/peer_options.h"
+#include "config/topic_config.h"
+#include "features/followers/replicas.h"
+#include "features/observability/cluster_view.h"
 #include "node/cluster_search.h"
 #include "node/protection.h"
 #include "node/tiered_topics.h"

@@ -27,7 +27,6 @@
 #include <optional>
 #include <vector>
 
-#include "broker/shard.h"
 #include "controller/driver.h"
 #include "node/incarnation_files.h"
 #include "node/log_directories.h"
@@ -39,6 +38,7 @@
 #include "node/registrations.h"
 #include "peers/controller_channel.h"
 #include "server/controller_office.h"
+#include "shard/shard.h"
 
 namespace ottla::node {
 

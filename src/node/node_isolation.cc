@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a node notices that it hears the metadata quorum no more.
 #include "base/interval.h"
-#include "broker/replicas.h"
+#include "features/followers/replicas.h"
 #include "node/node.h"
 
 namespace ottla::node {

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/node_facts.h"
+#include "config/node_facts.h"
 #include "ottla/result.h"
 #include "ottla/settings.h"
 

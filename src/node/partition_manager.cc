@@ -7,8 +7,8 @@
 #include <iterator>
 
 #include "base/uuid.h"
-#include "broker/replicas.h"
-#include "broker/topic_config.h"
+#include "config/topic_config.h"
+#include "features/followers/replicas.h"
 #include "metadata/directory_ids.h"
 #include "node/tiered_topics.h"
 #include "replication/partition_metadata.h"
@@ -412,7 +412,7 @@ void PartitionManager::note_misplaced(const metadata::Partition& partition, cons
     misplaced_.push_back({work.key, work.log_dir});
 }
 
-/// A leader raises the partition epoch by giving up its directory assignment (broker/isr_proposer.cc).
+/// A leader raises the partition epoch by giving up its directory assignment (features/followers/isr_proposer.cc).
 void PartitionManager::note_unassigned(const metadata::Partition& partition,
                                        const broker::PartitionKey& key) {
     if (!image_ || partition.directory_of(facts_.id) != metadata::kUnassignedDirectory) return;

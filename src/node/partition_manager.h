@@ -9,7 +9,7 @@
 //   2. every shard is shown the image and the settings that act at it
 //   3. files follow behind, while later changes are applied: logs of partitions that are gone are deleted,
 //      those that were found or have to wait for a name are opened (name_turns.h). Whoever asks for such
-//      a partition waits for it a little (broker/partition_calls.h)
+//      a partition waits for it a little (features/produce/appends.h)
 // The first image alone waits for its files: a broker that is starting serves nobody yet.
 //
 // A log on the disk that the image does not know is left alone and named in the log, unless the metadata
@@ -22,10 +22,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/shard.h"
 #include "metadata/delta.h"
 #include "node/name_turns.h"
 #include "node/partition_work.h"
+#include "shard/shard.h"
 #include "storage/directory/log_directory.h"
 
 namespace ottla::node {

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "broker/replicas.h"
+#include "features/followers/replicas.h"
 #include "node/tiered_topics.h"
 #include "ottla/fan_out.h"
 

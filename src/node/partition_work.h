@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/shard.h"
+#include "shard/shard.h"
 
 namespace ottla::node {
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/node_facts.h"
-#include "broker/tls_settings.h"
+#include "config/node_facts.h"
+#include "config/tls_settings.h"
 
 namespace ottla::node {
 

@@ -11,7 +11,7 @@
 
 #include <vector>
 
-#include "broker/node_facts.h"
+#include "config/node_facts.h"
 #include "controller/driver.h"
 #include "ottla/transport.h"
 #include "raft/format.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/node_facts.h"
+#include "config/node_facts.h"
 #include "metadata/image.h"
 #include "ottla/transport.h"
 #include "protocol/broker_registration.h"

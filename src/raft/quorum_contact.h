@@ -7,7 +7,7 @@
 // the pause. The time is shorter than the silence after which a controller replaces a broker.
 //
 // This is not a lease, because the controller does not wait for it. It narrows what acks=1 can lose
-// (broker/acknowledgements.h); acks=all does not depend on it. pure
+// (features/produce/acknowledgements.h); acks=all does not depend on it. pure
 #pragma once
 
 #include <chrono>

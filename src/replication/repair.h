@@ -12,7 +12,7 @@
 // (and min.insync.replicas) are in sync; one of them may have damage that nobody has found yet. After a truncation it
 // stays offline until it has caught up, so no leader takes it into the ISR for what it had before. A leader with too few
 // peers for that only gives up its leadership, also to an eligible replica, which may be unable to copy past the damage.
-// The shell is broker/replica_repairs.h.
+// The shell is features/followers/replica_repairs.h.
 // pure
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Permissions as Kafka names them: an operation on a kind of resource (org.apache.kafka.common.acl, KIP-11; numbers
-// as on the wire). Each row of server/handlers/api_table.cc says what its callers need.
+// as on the wire). Each row of server/api_table.cc says what its callers need.
 // pure
 #pragma once
 

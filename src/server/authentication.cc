@@ -7,10 +7,10 @@
 
 #include "base/printable.h"
 #include "base/uuid.h"
-#include "broker/limit_log.h"
 #include "controller/delegation_tokens.h"
 #include "protocol/api_table.h"
 #include "protocol/metadata_records.h"
+#include "shard/limit_log.h"
 
 namespace ottla::server {
 

@@ -12,11 +12,11 @@
 #include <optional>
 
 #include "base/external_auth.h"
-#include "broker/listener_protection.h"
-#include "broker/shard.h"
+#include "config/listener_protection.h"
 #include "security/sasl.h"
 #include "security/scram.h"
 #include "server/token_keys.h"
+#include "shard/shard.h"
 
 namespace ottla::server {
 

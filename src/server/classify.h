@@ -7,9 +7,9 @@
 // bounded memory of that class.
 #pragma once
 
-#include "broker/request_class.h"
 #include "controller/access_rules.h"
 #include "server/request.h"
+#include "server/request_class.h"
 
 namespace ottla::server {
 

@@ -18,10 +18,10 @@
 #include <deque>
 #include <memory>
 
-#include "broker/connection_memory.h"
 #include "ottla/log.h"
 #include "ottla/ports.h"
 #include "protocol/frame.h"
+#include "server/connection_memory.h"
 #include "server/request.h"
 
 namespace ottla::server {

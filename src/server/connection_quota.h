@@ -18,9 +18,9 @@
 
 #include "base/rates.h"
 #include "base/recent.h"
-#include "broker/limit_log.h"
 #include "ottla/settings.h"
 #include "ottla/sync.h"
+#include "shard/limit_log.h"
 
 namespace ottla::server {
 

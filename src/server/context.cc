@@ -2,11 +2,11 @@
 #include "server/context.h"
 
 #include "audit/queue.h"
-#include "broker/group_coordinators.h"
-#include "broker/transaction_calls.h"
-#include "broker/transaction_coordinators.h"
-#include "broker/transaction_markers.h"
-#include "server/handlers/shard_watches.h"
+#include "features/fetch/shard_watches.h"
+#include "features/groups/group_coordinators.h"
+#include "features/transactions/transaction_calls.h"
+#include "features/transactions/transaction_coordinators.h"
+#include "features/transactions/transaction_markers.h"
 
 namespace ottla::server {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "broker/shard.h"
 #include "server/controller_office.h"
 #include "server/request.h"
 #include "server/request_timer.h"
+#include "shard/shard.h"
 
 namespace ottla::broker {
 struct MarkerItem;
@@ -30,7 +30,7 @@ class ShardWatches;
 
 class Context {
 public:
-    /// `needed`: for the request as a whole, by its row of handlers/api_table.cc.
+    /// `needed`: for the request as a whole, by its row of server/api_table.cc.
     Context(broker::Shard& serving,
             Session& asking,
             const protocol::RequestHeader& head,
@@ -135,7 +135,7 @@ public:
     /// Names a question to other shards; unique in the process.
     [[nodiscard]] uint64_t next_ticket() const { return shard_->next_ticket(); }
     Task<Result<int64_t>> next_producer_id() const { return shard_->next_producer_id(); }
-    /// The coordinator of a transactional id (broker/transaction_calls.h).
+    /// The coordinator of a transactional id (features/transactions/transaction_calls.h).
     Task<coordinator::TransactionAnswer> ask_transaction(coordinator::InitAsk ask) const;
     Task<coordinator::TransactionAnswer> ask_transaction(coordinator::AddAsk ask) const;
     Task<coordinator::TransactionAnswer> ask_transaction(coordinator::EndAsk ask) const;

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "features/fetch/standing_poll.h"
+#include "server/api_table.h"
 #include "server/classify.h"
-#include "server/handlers/api_table.h"
-#include "server/handlers/standing_poll.h"
 #include "server/request_quota.h"
 
 namespace ottla::server {

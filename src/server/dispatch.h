@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Dispatch: from a frame to the row of handlers/api_table.cc that answers it. Walk A, step 3.
+// Dispatch: from a frame to the row of server/api_table.cc that answers it. Walk A, step 3.
 // A request that this broker does not understand closes the connection without an answer, as Kafka
 // does; only ApiVersions in an unknown version is answered, in version 0, so that the client can
 // ask again (traps 1, 2). The body is decoded by the row, records stay slices of the frame. The listener of

@@ -3,7 +3,7 @@
 // (Answer), and how a request relates to its neighbours on the connection (Flow).
 //
 // Kafka serves one request of a connection at a time. We run several at once where nobody can tell,
-// so the order is a property of the API (handlers/api_table.cc):
+// so the order is a property of the API (server/api_table.cc):
 //   pipelined      its ordering stage is what it does before its first suspension: requests are
 //                  started in order and messages to a shard arrive in order, so appends take their
 //                  place
@@ -14,13 +14,13 @@
 #include <memory>
 #include <string>
 
-#include "broker/request_class.h"
 #include "ottla/buffer.h"
 #include "ottla/sync.h"
 #include "ottla/transport.h"
 #include "protocol/headers.h"
 #include "security/authorizer.h"
 #include "server/authentication.h"
+#include "server/request_class.h"
 
 namespace ottla::server {
 
@@ -67,13 +67,13 @@ struct Session {
     std::unique_ptr<Authentication> authentication;
     /// Tells the older of two connections of a client, on any shard.
     Instant since;
-    /// As its ApiVersions request says (handlers/failover.h).
+    /// As its ApiVersions request says (features/administration/failover.h).
     bool is_librdkafka = false;
     bool is_gone = false;
     Event gone;  ///< the client left or is being shown the door: a long poll ends
     /// Its last fetch had to wait for records: the next one is likely to.
     bool reads_at_end = false;
-    /// The last fetch, if it found nothing (handlers/standing_poll.h).
+    /// The last fetch, if it found nothing (features/fetch/standing_poll.h).
     std::shared_ptr<StandingPoll> poll;
     /// On a controller listener: the broker whose heartbeats come on this connection.
     BrokerId broker = kNoBroker;

@@ -3,8 +3,8 @@
 
 #include "protocol/field_access.h"
 #include "protocol/message.h"
-#include "server/handlers/api_table.h"
-#include "server/handlers/charge.h"
+#include "server/api_table.h"
+#include "server/charge.h"
 
 namespace ottla::server {
 

@@ -7,8 +7,8 @@
 
 #include <optional>
 
-#include "broker/shard.h"
 #include "ottla/precise_clock.h"
+#include "shard/shard.h"
 
 namespace ottla::server {
 

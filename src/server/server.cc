@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/interval.h"
-#include "broker/descriptors.h"
+#include "config/descriptors.h"
 #include "metadata/quota_rules.h"
 
 namespace ottla::server {

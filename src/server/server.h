@@ -21,11 +21,11 @@
 #include <span>
 #include <vector>
 
-#include "broker/descriptors.h"
-#include "broker/shard.h"
+#include "config/descriptors.h"
 #include "server/connection.h"
 #include "server/connection_quota.h"
 #include "server/dispatch.h"
+#include "shard/shard.h"
 
 namespace ottla::server {
 

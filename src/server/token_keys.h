@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "broker/listener_protection.h"
-#include "broker/shard.h"
+#include "config/listener_protection.h"
+#include "shard/shard.h"
 
 namespace ottla::server {
 

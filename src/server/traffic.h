@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "ottla/metrics.h"
-#include "server/handlers/api_table.h"
+#include "server/api_table.h"
 
 namespace ottla::server {
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/arguments.h"
+#include "app/common/arguments.h"
 
 #include <gtest/gtest.h>
 
-#include "app/output.h"
+#include "app/common/output.h"
 
 namespace ottla::app {
 namespace {

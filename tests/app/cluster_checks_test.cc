@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A cluster of three on a bad day, as `ottla cluster health` tells it.
-#include "app/cluster_checks.h"
+#include "app/cli/cluster_checks.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/config_changes.h"
+#include "app/cli/config_changes.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/config_providers.h"
+#include "app/common/config_providers.h"
 
 #include <gtest/gtest.h>
 

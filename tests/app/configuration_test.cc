@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/configuration.h"
+#include "app/common/configuration.h"
 
 #include <gtest/gtest.h>
 

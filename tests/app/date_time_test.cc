@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/date_time.h"
+#include "app/cli/date_time.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/log_floods.h"
+#include "app/daemon/log_floods.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/machine_name.h"
+#include "app/daemon/machine_name.h"
 
 #include <gtest/gtest.h>
 

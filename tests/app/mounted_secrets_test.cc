@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/mounted_secrets.h"
+#include "app/common/mounted_secrets.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/offset_reset.h"
+#include "app/cli/offset_reset.h"
 
 #include <gtest/gtest.h>
 

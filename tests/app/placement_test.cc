@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/placement.h"
+#include "app/cli/placement.h"
 
 #include <gtest/gtest.h>
 

@@ -23,7 +23,7 @@
 #include "protocol/offset_for_leader_epoch.h"
 #include "protocol/unregister_broker.h"
 #include "protocol/update_features.h"
-#include "server/handlers/api_table.h"
+#include "server/api_table.h"
 #include "tests/broker/admin_apis.h"
 #include "tests/broker/broker_world.h"
 

@@ -7,7 +7,7 @@
 #include "protocol/list_groups.h"
 #include "protocol/offset_commit.h"
 #include "protocol/offset_fetch.h"
-#include "server/handlers/api_table.h"
+#include "server/api_table.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/group_apis.h"
 

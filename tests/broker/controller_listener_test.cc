@@ -7,7 +7,7 @@
 #include "protocol/describe_quorum.h"
 #include "protocol/envelope.h"
 #include "protocol/metadata.h"
-#include "server/handlers/api_table.h"
+#include "server/api_table.h"
 #include "tests/broker/broker_world.h"
 
 namespace ottla {

@@ -16,7 +16,7 @@
 #include "protocol/init_producer_id.h"
 #include "protocol/list_offsets.h"
 #include "protocol/metadata.h"
-#include "server/handlers/api_table.h"
+#include "server/api_table.h"
 #include "tests/broker/admin_apis.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/group_apis.h"

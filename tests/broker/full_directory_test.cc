@@ -3,9 +3,9 @@
 // covers broker/late_appends, broker/partition_calls
 #include <fmt/format.h>
 
-#include "broker/placement.h"
 #include "protocol/delete_topics.h"
 #include "protocol/describe_log_dirs.h"
+#include "shard/placement.h"
 #include "tests/broker/broker_world.h"
 
 namespace ottla {

@@ -17,8 +17,8 @@
 #include "protocol/offset_delete.h"
 #include "protocol/offset_fetch.h"
 #include "protocol/sync_group.h"
-#include "server/handlers/api_table.h"
-#include "server/handlers/repeats.h"
+#include "server/api_table.h"
+#include "server/repeats.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/group_apis.h"
 

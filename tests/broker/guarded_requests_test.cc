@@ -13,7 +13,7 @@
 #include "protocol/renew_delegation_token.h"
 #include "protocol/sasl_authenticate.h"
 #include "protocol/sasl_handshake.h"
-#include "server/handlers/api_table.h"
+#include "server/api_table.h"
 #include "tests/broker/admin_apis.h"
 #include "tests/broker/broker_world.h"
 

@@ -3,8 +3,8 @@
 // brokers without a quorum. The test elects; ISR changes that leaders ask for are judged as a controller does.
 #pragma once
 
-#include "broker/replicas.h"
-#include "broker/storage_settings.h"
+#include "config/storage_settings.h"
+#include "features/followers/replicas.h"
 #include "metadata/delta.h"
 #include "node/partition_manager.h"
 #include "protocol/alter_partition.h"

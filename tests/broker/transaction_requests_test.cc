@@ -15,7 +15,7 @@
 #include "protocol/offset_fetch.h"
 #include "protocol/txn_offset_commit.h"
 #include "protocol/write_txn_markers.h"
-#include "server/handlers/api_table.h"
+#include "server/api_table.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/transaction_apis.h"
 

@@ -22,8 +22,8 @@
 #include "metadata/changes.h"
 #include "protocol/alter_partition_reassignments.h"
 #include "tests/controller/cluster_model.h"
-#include "tests/coordinator/group_story.h"
 #include "tests/coordinator/stories.h"
+#include "tests/features/groups/group_story.h"
 
 namespace ottla::controller::test {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // CreateTopics, DeleteTopics, InitProducerId and DescribeConfigs, as a client sees them.
 #include "base/resource_settings.h"
-#include "server/handlers/handlers.h"
+#include "features/administration/handlers.h"
 #include "tests/server/handler_fixture.h"
 
 namespace ottla::server {

@@ -5,10 +5,10 @@
 // broker/partition_manager, broker/storage_settings
 #include <fmt/format.h>
 
-#include "broker/group_coordinators.h"
-#include "broker/storage_settings.h"
-#include "broker/transaction_coordinators.h"
-#include "server/handlers/handlers.h"
+#include "config/storage_settings.h"
+#include "features/administration/handlers.h"
+#include "features/groups/group_coordinators.h"
+#include "features/transactions/transaction_coordinators.h"
 #include "tests/server/served_shard.h"
 
 namespace ottla::server {

@@ -5,14 +5,14 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/shard.h"
 #include "metadata/delta.h"
 #include "protocol/allocate_producer_ids.h"
 #include "protocol/create_topics.h"
 #include "protocol/delete_topics.h"
 #include "protocol/message.h"
+#include "server/api_table.h"
 #include "server/dispatch.h"
-#include "server/handlers/api_table.h"
+#include "shard/shard.h"
 #include "tests/base/manual_runtime.h"
 
 namespace ottla::test {

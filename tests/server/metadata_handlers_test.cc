@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // ApiVersions, Metadata, DescribeCluster and what dispatch refuses, as a client sees them.
+#include "features/administration/handlers.h"
 #include "protocol/describe_cluster.h"
-#include "server/handlers/handlers.h"
 #include "tests/server/handler_fixture.h"
 
 namespace ottla::server {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Quotas as a client meets them: what it is told, what it gets, and what it pays for. A pause that was told is also
 // the answer's, and connection_test shows that the connection keeps to it. covers server/handlers/charge
+#include "features/administration/handlers.h"
 #include "records/records.h"
-#include "server/handlers/handlers.h"
 #include "tests/server/served_shard.h"
 
 namespace ottla::server {

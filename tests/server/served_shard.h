@@ -2,7 +2,7 @@
 // A shard that serves the partition t-0 from a simulated disk, with metadata of the test's own.
 #pragma once
 
-#include "broker/storage_settings.h"
+#include "config/storage_settings.h"
 #include "node/partition_manager.h"
 #include "server/server.h"
 #include "storage/directory/log_directory.h"

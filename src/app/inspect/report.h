@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "app/output.h"
+#include "app/common/output.h"
 #include "ottla/types.h"
 
 namespace ottla::app {

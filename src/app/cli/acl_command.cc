@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// ottla acl list|allow|deny|remove|check
+#include <fmt/format.h>
+
+#include "app/cli/acl_words.h"
+#include "app/cli/cli.h"
+#include "app/cli/usage.h"
+#include "base/ip_address.h"
+#include "client/access.h"
+#include "client/configs.h"
+
+namespace ottla::app {
+
+namespace {
+
+using security::Acl;
+
+Rows rows_of(const std::vector<Acl>& rules) {
+    Rows rows{.columns = {"principal", "effect", "operation", "resource", "host"}, .rows = {}};
+    for (const Acl& rule : rules) {
+        rows.rows.push_back({rule.principal, std::string(security::name_of(rule.effect)),
+                             std::string(security::name_of(rule.operation)), resource_text(rule),
+                             rule.host});
+    }
+    std::ranges::sort(rows.rows);
+    return rows;
+}
+
+class List final : public Command {
+public:
+    security::AclFilter filter;
+    bool removes = false;
+
+    Task<Status> run(Session session) override {
+        client::Acls acls(session.client);
+        auto asking = removes ? acls.remove({filter}, session.deadline())
+                              : acls.list(filter, session.deadline());
+        CO_TRY(const auto rules, co_await std::move(asking));
+        print(render(rows_of(rules), session.format));
+        co_return Status{};
+    }
+};
+
+class Add final : public Command {
+public:
+    std::vector<Acl> rules;
+
+    Task<Status> run(Session session) override {
+        client::Acls acls(session.client);
+        co_return co_await acls.create(rules, session.deadline());
+    }
+};
+
+/// Decides here as a broker would, with its rules and its settings, and says why.
+class Check final : public Command {
+public:
+    Acl question;
+
+    Task<Status> run(Session session) override {
+        client::Acls acls(session.client);
+        CO_TRY(const auto rules, co_await acls.list({}, session.deadline()));
+        CO_TRY(security::Authorizer::Policy policy, co_await policy_of(session));
+        security::Authorizer authorizer(std::move(policy));
+        for (const Acl& rule : rules) authorizer.add(rule);
+        const security::Verdict verdict =
+            authorizer.explain({question.principal, question.host}, question.operation,
+                               question.resource, question.name);
+        print(fmt::format("{}\n", explain(verdict)));
+        co_return Status{};
+    }
+
+private:
+    static Task<Result<security::Authorizer::Policy>> policy_of(Session session) {
+        security::Authorizer::Policy policy;
+        CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
+        if (brokers.empty()) co_return policy;
+        auto asking =
+            client::describe_configs(session.client, client::ConfigOf::broker,
+                                     std::to_string(brokers.front().value()), session.deadline());
+        CO_TRY(const auto settings, co_await std::move(asking));
+        for (const auto& setting : settings) {
+            const std::string value = setting.value.value_or("");
+            if (setting.name == "allow.everyone.if.no.acl.found") {
+                policy.allow_without_rules = value == "true";
+            }
+            if (setting.name == "super.users") policy.super_users = security::super_users(value);
+        }
+        co_return policy;
+    }
+};
+
+Result<std::unique_ptr<Command>> read_check(Arguments& arguments) {
+    auto check = std::make_unique<Check>();
+    const auto user = arguments.word();
+    const auto operation = arguments.word();
+    const auto resource = arguments.word();
+    if (!resource) return fail(ErrorCode::invalid_argument, std::string(kAclUsage));
+    TRY(check->question, parse_resource(*resource));
+    TRY(const auto operations, parse_operations(*operation));
+    check->question.principal = principal_named(*user);
+    check->question.operation = operations.front();
+    TRY(check->question.host, arguments.option_or("--host", "127.0.0.1"));
+    return check;
+}
+
+/// Brokers store such rules, as Kafka does, and then a denial protects nothing.
+Status check_can_match(const Acl& rule) {
+    const auto never = [](std::string_view what, std::string_view why) {
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("{} would never match: {}", what, why));
+    };
+    if (!rule.principal.starts_with("User:"))
+        return never(rule.principal, "a user is NAME or User:NAME");
+    if (rule.host != security::kEverything && !security::is_range(rule.host) &&
+        !parse_ip_address(rule.host)) {
+        return never(rule.host, "--host takes an address or a range, not a name");
+    }
+    if (rule.resource == security::ResourceType::topic && rule.name != security::kEverything &&
+        rule.name.contains('*')) {
+        return never(rule.name, "* stands alone or at the end of a name");
+    }
+    return {};
+}
+
+Result<std::unique_ptr<Command>> read_add(Arguments& arguments, security::Effect effect) {
+    auto add = std::make_unique<Add>();
+    const auto user = arguments.word();
+    const auto words = arguments.word();
+    std::vector<std::string> resources;
+    while (auto word = arguments.word()) resources.push_back(*std::move(word));
+    if (resources.empty()) return fail(ErrorCode::invalid_argument, std::string(kAclUsage));
+    TRY(const auto operations, parse_operations(*words));
+    TRY(const std::string host, arguments.option_or("--host", security::kEverything));
+    for (const std::string& resource : resources) {
+        TRY(Acl rule, parse_resource(resource));
+        rule.principal = principal_named(*user);
+        rule.host = host;
+        rule.effect = effect;
+        TRY_STATUS(check_can_match(rule));
+        for (const security::Operation operation : operations) {
+            rule.operation = operation;
+            add->rules.push_back(rule);
+        }
+    }
+    return add;
+}
+
+Result<std::unique_ptr<Command>> read_list(Arguments& arguments, bool removes) {
+    auto list = std::make_unique<List>();
+    list->removes = removes;
+    TRY(const auto user, arguments.option("--user"));
+    TRY(const auto operation, arguments.option("--operation"));
+    if (user) list->filter.principal = principal_named(*user);
+    if (operation) {
+        TRY(const auto operations, parse_operations(*operation));
+        list->filter.operation = operations.front();
+    }
+    if (const auto resource = arguments.word()) {
+        TRY(const Acl rule, parse_resource(*resource));
+        list->filter.resource = rule.resource;
+        list->filter.name = rule.name;
+        // What is shown is all that covers it; removed is exactly that.
+        list->filter.pattern = removes ? rule.pattern : security::PatternType::match;
+    }
+    const bool is_everything = !user && !operation && !list->filter.name;
+    if (removes && is_everything && !arguments.flag("--all")) {
+        return fail(ErrorCode::invalid_argument,
+                    "remove what? Name a resource, --user or --operation, or say --all");
+    }
+    return list;
+}
+
+Result<std::unique_ptr<Command>> read_acl_command(Arguments& arguments) {
+    const std::string verb = arguments.word().value_or("");
+    if (verb == "list") return read_list(arguments, false);
+    if (verb == "remove") return read_list(arguments, true);
+    if (verb == "allow") return read_add(arguments, security::Effect::allow);
+    if (verb == "deny") return read_add(arguments, security::Effect::deny);
+    if (verb == "check") return read_check(arguments);
+    return fail(ErrorCode::invalid_argument, std::string(kAclUsage));
+}
+
+}  // namespace
+
+int acl_command(Arguments arguments) { return run_parsed(std::move(arguments), read_acl_command); }
+
+}  // namespace ottla::app

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/acl_words.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "ottla/settings.h"
+
+namespace ottla::app {
+
+using security::Acl;
+using security::PatternType;
+using security::ResourceType;
+
+namespace {
+
+std::unexpected<Error> bad(std::string why) {
+    return fail(ErrorCode::invalid_argument, std::move(why));
+}
+
+}  // namespace
+
+Result<Acl> parse_resource(std::string_view text) {
+    Acl rule;
+    const size_t colon = std::min(text.find(':'), text.size());
+    const auto type = security::resource_type_named(text.substr(0, colon));
+    if (type == ResourceType::cluster && colon == text.size()) {
+        rule.resource = *type;
+        rule.name = security::kCluster;
+        return rule;
+    }
+    std::string_view name = text.substr(std::min(colon + 1, text.size()));
+    if (!type || *type == ResourceType::any || name.empty()) {
+        return bad(fmt::format("{}: a resource is topic:NAME, group:NAME, transactional-id:NAME or "
+                               "cluster; NAME* is all that begins so",
+                               text));
+    }
+    rule.resource = *type;
+    if (name.size() > 1 && name.ends_with('*')) {
+        name.remove_suffix(1);
+        rule.pattern = PatternType::prefixed;
+    }
+    rule.name = name;
+    return rule;
+}
+
+std::string resource_text(const Acl& rule) {
+    std::string type(security::name_of(rule.resource));
+    for (char& c : type) c = c == '_' ? '-' : static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
+    if (rule.resource == ResourceType::cluster) return type;
+    return fmt::format("{}:{}{}", type, rule.name, rule.pattern == PatternType::prefixed ? "*" : "");
+}
+
+Result<std::vector<security::Operation>> parse_operations(std::string_view text) {
+    std::vector<security::Operation> operations;
+    for (const std::string& word : split_list(text)) {
+        const auto operation = security::operation_named(word);
+        if (!operation || *operation == security::Operation::any) {
+            return bad(fmt::format("{}: an operation is one of all, read, write, create, delete, "
+                                   "alter, describe, cluster-action, describe-configs, "
+                                   "alter-configs, idempotent-write",
+                                   word));
+        }
+        operations.push_back(*operation);
+    }
+    if (operations.empty()) return bad("which operation?");
+    return operations;
+}
+
+std::string principal_named(std::string_view text) {
+    return text.contains(':') ? std::string(text) : fmt::format("User:{}", text);
+}
+
+std::string kafka_pattern(const Acl& rule) {
+    return fmt::format("ResourcePattern(resourceType={}, name={}, patternType={})",
+                       security::name_of(rule.resource), rule.name, security::name_of(rule.pattern));
+}
+
+std::string kafka_entry(const Acl& rule) {
+    return fmt::format("(principal={}, host={}, operation={}, permissionType={})", rule.principal,
+                       rule.host, security::name_of(rule.operation), security::name_of(rule.effect));
+}
+
+std::string explain(const security::Verdict& verdict) {
+    const std::string_view answer = verdict.allowed ? "allowed" : "denied";
+    switch (verdict.ground) {
+        case security::Verdict::Ground::super_user:
+            return fmt::format("{}: a super user may do everything", answer);
+        case security::Verdict::Ground::rule:
+            return fmt::format("{} by the rule: {}", answer, to_string(*verdict.rule));
+        case security::Verdict::Ground::nothing_ruled:
+            return fmt::format("{}: no rule covers this resource, and "
+                               "allow.everyone.if.no.acl.found is true",
+                               answer);
+        case security::Verdict::Ground::no_rule_allows: break;
+    }
+    return fmt::format("{}: no rule allows it", answer);
+}
+
+}  // namespace ottla::app

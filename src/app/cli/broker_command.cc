@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+// ottla broker list|drain|unregister
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "app/cli/moving.h"
+#include "app/cli/usage.h"
+#include "client/administration.h"
+#include "protocol/describe_log_dirs.h"
+
+namespace ottla::app {
+
+namespace {
+
+using protocol::DescribeLogDirsResponse;
+
+/// Of one broker's log directories together; nothing where it does not answer.
+struct Disk {
+    std::optional<int64_t> used;
+    std::optional<int64_t> free;
+};
+
+Task<Disk> ask_disk(Session session, int32_t id) {
+    Disk disk;
+    const auto connection = co_await session.client.broker(BrokerId{id}, session.deadline());
+    if (!connection) co_return disk;
+    const auto answer =
+        co_await (*connection)->call(protocol::DescribeLogDirsRequest{}, session.deadline());
+    if (!answer) co_return disk;
+    disk.used = 0;
+    for (const DescribeLogDirsResponse::DescribeLogDirsResult& directory : answer->results) {
+        if (directory.usable_bytes >= 0) disk.free = disk.free.value_or(0) + directory.usable_bytes;
+        for (const auto& topic : directory.topics) {
+            for (const auto& partition : topic.partitions) *disk.used += partition.partition_size;
+        }
+    }
+    co_return disk;
+}
+
+Cell cell_of(const std::optional<int64_t>& number) {
+    if (number) return *number;
+    return std::monostate{};
+}
+
+class List final : public Command {
+public:
+    Task<Status> run(Session session) override {
+        client::Administration administration(session.client);
+        CO_TRY(const auto cluster, co_await administration.cluster(session.deadline()));
+        CO_TRY(const Placed placed, co_await ask_placement(session));
+        CO_TRY_STATUS(co_await session.client.brokers(session.deadline()));
+        Rows rows{.columns = {"broker", "state", "rack", "address", "replicas", "preferred_leaders",
+                              "used_bytes", "free_bytes"},
+                  .rows = {}};
+        for (const auto& broker : cluster.brokers) {
+            int64_t replicas = 0;
+            int64_t leaders = 0;
+            for (const PlacedPartition& partition : placed.partitions) {
+                const bool is_there = partition.is_on(broker.broker_id);
+                replicas += is_there ? 1 : 0;
+                leaders += is_there && partition.replicas.front() == broker.broker_id ? 1 : 0;
+            }
+            Disk disk;
+            if (!broker.is_fenced) disk = co_await ask_disk(session, broker.broker_id);
+            rows.rows.push_back(
+                {int64_t{broker.broker_id}, broker.is_fenced ? "fenced" : "live",
+                 broker.rack ? Cell(*broker.rack) : Cell(std::monostate{}),
+                 to_string(Endpoint{broker.host, static_cast<uint16_t>(broker.port)}), replicas,
+                 leaders, cell_of(disk.used), cell_of(disk.free)});
+        }
+        std::ranges::sort(rows.rows);
+        print(render(rows, session.format));
+        co_return Status();
+    }
+};
+
+class Drain final : public Command {
+public:
+    int32_t broker = -1;
+    MoveWish wish;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(Placed placed, co_await ask_destinations(session));
+        Placement placement(placed.places, std::move(placed.partitions));
+        CO_TRY(auto moves, placement.drain(broker));
+        co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
+    }
+};
+
+class Unregister final : public Command {
+public:
+    int32_t broker = -1;
+    bool is_forced = false;
+
+    Task<Status> run(Session session) override {
+        client::Administration administration(session.client);
+        CO_TRY(const auto cluster, co_await administration.cluster(session.deadline()));
+        CO_TRY(const Placed placed, co_await ask_placement(session));
+        const auto known =
+            std::ranges::find(cluster.brokers, broker,
+                              &client::DescribeClusterResponse::DescribeClusterBroker::broker_id);
+        if (known != cluster.brokers.end() && !known->is_fenced) {
+            co_return fail(
+                ErrorCode::invalid_request,
+                fmt::format("broker {} runs and would register again: stop it first", broker));
+        }
+        const auto left = std::ranges::count_if(
+            placed.partitions, [this](const PlacedPartition& one) { return one.is_on(broker); });
+        if (left > 0 && !is_forced) {
+            co_return fail(
+                ErrorCode::invalid_request,
+                fmt::format(
+                    "{} partitions still have a replica on broker {}: ottla broker drain {} "
+                    "--execute moves them, --force gives them up",
+                    left, broker, broker));
+        }
+        CO_TRY_STATUS(co_await administration.unregister_broker(broker, session.deadline()));
+        const Rows rows{.columns = {"unregistered"}, .rows = {{int64_t{broker}}}};
+        print(render(rows, session.format));
+        co_return Status();
+    }
+};
+
+Result<int32_t> take_id(Arguments& arguments, std::string_view verb) {
+    const auto id = parse_node_id(arguments.word().value_or(""));
+    if (id) return *id;
+    return fail(ErrorCode::invalid_argument,
+                fmt::format("broker {} needs the id of a broker", verb));
+}
+
+Result<std::unique_ptr<Command>> read_broker_command(Arguments& arguments) {
+    const std::string verb = arguments.word().value_or("");
+    if (verb == "list") return std::make_unique<List>();
+    if (verb == "drain") {
+        auto drain = std::make_unique<Drain>();
+        TRY(drain->wish, take_move_wish(arguments));
+        TRY(drain->broker, take_id(arguments, verb));
+        return drain;
+    }
+    if (verb == "unregister") {
+        auto unregister = std::make_unique<Unregister>();
+        unregister->is_forced = arguments.flag("--force");
+        TRY(unregister->broker, take_id(arguments, verb));
+        return unregister;
+    }
+    return fail(ErrorCode::invalid_argument, std::string(kBrokerUsage));
+}
+
+}  // namespace
+
+int broker_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), read_broker_command);
+}
+
+}  // namespace ottla::app

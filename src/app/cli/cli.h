@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// The commands of the `ottla` program. Each takes its words and returns the exit code: 0 done, 1 it
+// failed (one line on stderr says why), 2 it was called wrongly. Commands that talk to a broker
+// share a `Session`: a client over one shard of the real backend.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "app/common/arguments.h"
+#include "app/common/output.h"
+#include "app/common/standard_streams.h"
+#include "client/client.h"
+
+namespace ottla::app {
+
+/// "ottla: <why>" on stderr; 2 for invalid_argument, else 1.
+int complain(const Error& error);
+
+struct Session {
+    client::Client& client;
+    OutputFormat format = OutputFormat::table;
+    Duration timeout = std::chrono::seconds(30);
+    [[nodiscard]] Instant deadline() const { return client.runtime().now() + timeout; }
+};
+
+/// Reads --bootstrap-server, --command-config, --output and --timeout-ms; what is left is the command's.
+struct SessionOptions {
+    std::vector<Endpoint> bootstrap;
+    OutputFormat format = OutputFormat::table;
+    Duration timeout = std::chrono::seconds(30);
+    /// How brokers are reached: --command-config says so.
+    client::ConnectionOptions connection{};
+};
+Result<SessionOptions> take_session_options(Arguments& arguments);
+
+/// Work of one command against a broker.
+class Command {
+public:
+    virtual ~Command() = default;
+    virtual Task<Status> run(Session session) = 0;
+    /// Whether it has something to put in order when a signal asks for its end; others end where they are.
+    [[nodiscard]] virtual bool ends_itself() const { return false; }
+    /// SIGINT, SIGTERM or SIGHUP came, for the first time: `run` should return soon.
+    virtual void interrupt() {}
+};
+int run_session(const SessionOptions& options, Command& command);
+
+/// Takes the command's own words from what a session's options left.
+using ReadCommand = Result<std::unique_ptr<Command>> (*)(Arguments&);
+/// Reads the whole command line, refuses what nobody took, and runs it.
+int run_parsed(Arguments arguments, ReadCommand read);
+/// The same once the session's options have been taken.
+int run_read(const SessionOptions& options, Arguments arguments, ReadCommand read);
+
+int start_command(Arguments arguments);
+int topic_command(Arguments arguments);
+int group_command(Arguments arguments);
+int txn_command(Arguments arguments);
+int produce_command(Arguments arguments);
+int consume_command(Arguments arguments);
+int audit_command(Arguments arguments);
+int storage_command(Arguments arguments);
+int inspect_command(Arguments arguments);
+int config_command(Arguments arguments);
+int quota_command(Arguments arguments);
+int acl_command(Arguments arguments);
+int user_command(Arguments arguments);
+int token_command(Arguments arguments);
+int cluster_command(Arguments arguments);
+int quorum_command(Arguments arguments);
+int broker_command(Arguments arguments);
+
+}  // namespace ottla::app

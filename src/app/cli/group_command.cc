@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// ottla group list|describe|rebalances|reset-offsets|delete
+#include <fmt/format.h>
+
+#include "app/cli/cli.h"
+#include "app/cli/group_view.h"
+#include "app/cli/usage.h"
+#include "base/printable.h"
+
+namespace ottla::app {
+
+namespace {
+
+Cell cell_of(const std::optional<int64_t>& number) {
+    if (number) return *number;
+    return std::monostate{};
+}
+Cell cell_of(const std::optional<Offset>& offset) {
+    if (offset) return offset->value();
+    return std::monostate{};
+}
+Cell cell_of(const std::string& text) {
+    if (!text.empty()) return text;
+    return std::monostate{};
+}
+
+class List final : public Command {
+public:
+    Task<Status> run(Session session) override {
+        client::Groups groups(session.client);
+        CO_TRY(const auto listed, co_await groups.list(session.deadline()));
+        Rows rows{.columns = {"group", "state", "type", "protocol"}, .rows = {}};
+        for (const client::ListedGroup& group : listed) {
+            rows.rows.push_back({group.id, cell_of(group.state), cell_of(group.type),
+                                 cell_of(group.protocol_type)});
+        }
+        print(render(rows, session.format));
+        co_return Status{};
+    }
+};
+
+class Describe final : public Command {
+public:
+    std::vector<std::string> names;
+
+    Task<Status> run(Session session) override {
+        Rows rows{.columns = {"group", "state", "topic", "partition", "offset", "log_end", "lag",
+                              "lag_seconds", "client", "host", "member"},
+                  .rows = {}};
+        for (const std::string& name : names) {
+            CO_TRY(GroupView view, co_await view_group(session.client, name, session.deadline()));
+            if (view.rows.empty()) view.rows.emplace_back();  // Its state is worth a line.
+            for (const GroupRow& row : view.rows) {
+                const auto waited = co_await seconds_behind(session.client, row);
+                const auto partition = row.partition;
+                rows.rows.push_back(
+                    {name, view.group.state, cell_of(partition ? partition->topic : ""),
+                     partition ? Cell(int64_t{partition->partition.value()}) : std::monostate{},
+                     cell_of(row.committed), cell_of(row.log_end), cell_of(row.lag()),
+                     cell_of(waited), cell_of(row.client_id), cell_of(row.host),
+                     cell_of(row.member_id)});
+            }
+        }
+        print(render(rows, session.format));
+        co_return Status{};
+    }
+};
+
+/// Removes the first word and the blank behind it.
+std::string take_word(std::string_view& line) {
+    std::string word(line.substr(0, line.find(' ')));
+    line.remove_prefix(std::min(word.size() + 1, line.size()));
+    return word;
+}
+
+class Rebalances final : public Command {
+public:
+    std::vector<std::string> names;
+
+    Task<Status> run(Session session) override {
+        client::Groups groups(session.client);
+        Rows rows{.columns = {"group", "time", "cause", "detail"}, .rows = {}};
+        for (const std::string& name : names) {
+            CO_TRY(const auto group, co_await groups.describe(name, session.deadline()));
+            for (std::string_view line : group.rebalance_causes) {
+                const std::string when = take_word(line);
+                const std::string kind = take_word(line);
+                rows.rows.push_back({name, when, kind, Shown{printable(line), json_string(line)}});
+            }
+        }
+        print(render(rows, session.format));
+        co_return Status{};
+    }
+};
+
+class Reset final : public Command {
+public:
+    std::string group;
+    ResetWish wish;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(const auto plan,
+               co_await plan_reset(session.client, group, wish, session.deadline()));
+        if (wish.execute) {
+            CO_TRY_STATUS(co_await commit_plan(session.client, group, plan, session.deadline()));
+        }
+        Rows rows{.columns = {"topic", "partition", "offset", "new_offset"}, .rows = {}};
+        for (const PlannedOffset& one : plan) {
+            rows.rows.push_back({one.partition.topic, int64_t{one.partition.partition.value()},
+                                 cell_of(one.from), one.to.value()});
+        }
+        print(render(rows, session.format));
+        for (const PlannedOffset& one : plan) {
+            if (one.note.empty()) continue;
+            print_error(fmt::format("ottla: {}-{}: {} is taken\n", one.partition.topic,
+                                    one.partition.partition.value(), one.note));
+        }
+        if (!wish.execute)
+            print_error("ottla: nothing was changed: --execute does what is shown\n");
+        co_return Status{};
+    }
+};
+
+class Remove final : public Command {
+public:
+    std::vector<std::string> names;
+
+    Task<Status> run(Session session) override {
+        client::Groups groups(session.client);
+        Rows rows{.columns = {"deleted"}, .rows = {}};
+        Status done;
+        for (const std::string& name : names) {
+            const Status removed = co_await groups.remove(name, session.deadline());
+            if (removed) rows.rows.push_back({name});
+            if (!removed && done) done = removed;
+        }
+        // What is gone is told, also when another name was wrong.
+        if (done || !rows.rows.empty()) print(render(rows, session.format));
+        co_return done;
+    }
+};
+
+Result<std::vector<std::string>> take_names(Arguments& arguments, std::string_view verb) {
+    std::vector<std::string> names;
+    while (auto word = arguments.word()) names.push_back(*std::move(word));
+    if (!names.empty()) return names;
+    return fail(ErrorCode::invalid_argument, fmt::format("group {} needs a name", verb));
+}
+
+Result<std::unique_ptr<Command>> read_reset(Arguments& arguments) {
+    auto reset = std::make_unique<Reset>();
+    const auto group = arguments.word();
+    if (!group) return fail(ErrorCode::invalid_argument, "group reset-offsets needs a name");
+    reset->group = *group;
+    TRY(reset->wish, take_reset_wish(arguments));
+    return reset;
+}
+
+Result<std::unique_ptr<Command>> read_group_command(Arguments& arguments) {
+    const std::string verb = arguments.word().value_or("");
+    if (verb == "list") return std::make_unique<List>();
+    if (verb == "reset-offsets") return read_reset(arguments);
+    if (verb == "describe") {
+        auto describe = std::make_unique<Describe>();
+        TRY(describe->names, take_names(arguments, verb));
+        return describe;
+    }
+    if (verb == "rebalances") {
+        auto rebalances = std::make_unique<Rebalances>();
+        TRY(rebalances->names, take_names(arguments, verb));
+        return rebalances;
+    }
+    if (verb == "delete") {
+        auto remove = std::make_unique<Remove>();
+        TRY(remove->names, take_names(arguments, verb));
+        return remove;
+    }
+    return fail(ErrorCode::invalid_argument, std::string(kGroupUsage));
+}
+
+}  // namespace
+
+int group_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), read_group_command);
+}
+
+}  // namespace ottla::app

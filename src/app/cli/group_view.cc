@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/group_view.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "client/consumer.h"
+#include "client/offsets.h"
+
+namespace ottla::app {
+
+namespace {
+
+using client::GroupOffsets;
+
+/// Log ends, without the topics that are gone: a group's offsets may outlive them.
+Task<Result<GroupOffsets>> log_ends(client::Client& client,
+                                    std::set<TopicPartition> partitions,
+                                    Instant deadline) {
+    std::vector<TopicPartition> there;
+    for (const TopicPartition& partition : partitions) {
+        const auto topic = co_await client.topic(partition.topic, false, deadline);
+        const bool is_gone = !topic && topic.error().code == ErrorCode::unknown_topic_or_partition;
+        if (!topic && !is_gone) co_return std::unexpected(topic.error());
+        if (!is_gone && topic->leaders.contains(partition.partition.value())) {
+            there.push_back(partition);
+        }
+    }
+    co_return co_await client::offsets_at(client, std::move(there), client::kLogEnd, deadline);
+}
+
+std::optional<Offset> find(const GroupOffsets& offsets, const TopicPartition& partition) {
+    const auto found = offsets.find(partition);
+    if (found == offsets.end()) return std::nullopt;
+    return found->second;
+}
+
+std::vector<GroupRow> rows_of(const client::DescribedGroup& group,
+                              const GroupOffsets& committed,
+                              const GroupOffsets& ends) {
+    std::vector<GroupRow> rows;
+    GroupOffsets nobody_reads = committed;
+    for (const auto& member : group.members) {
+        const GroupRow own{.partition = {},
+                           .committed = {},
+                           .log_end = {},
+                           .member_id = member.id,
+                           .client_id = member.client_id,
+                           .host = member.host};
+        if (member.assigned.empty()) rows.push_back(own);
+        for (const TopicPartition& partition : member.assigned) {
+            GroupRow& row = rows.emplace_back(own);
+            row.partition = partition;
+            row.committed = find(committed, partition);
+            row.log_end = find(ends, partition);
+            nobody_reads.erase(partition);
+        }
+    }
+    for (const auto& [partition, offset] : nobody_reads) {
+        GroupRow& row = rows.emplace_back();
+        row.partition = partition;
+        row.committed = offset;
+        row.log_end = find(ends, partition);
+    }
+    return rows;
+}
+
+}  // namespace
+
+std::optional<int64_t> GroupRow::lag() const {
+    if (!committed || !log_end) return std::nullopt;
+    return *log_end - *committed;
+}
+
+Task<Result<GroupView>> view_group(client::Client& client, std::string group, Instant deadline) {
+    client::Groups groups(client);
+    GroupView view;
+    CO_TRY(view.group, co_await groups.describe(group, deadline));
+    std::ranges::sort(view.group.members, {}, [](const auto& member) {
+        return std::pair(-static_cast<int64_t>(member.assigned.size()), member.id);
+    });
+    CO_TRY(const GroupOffsets committed,
+           co_await groups.committed(group, deadline, &view.committed_epochs));
+    std::set<TopicPartition> partitions;
+    for (const auto& [partition, offset] : committed) partitions.insert(partition);
+    for (const auto& member : view.group.members) {
+        partitions.insert(member.assigned.begin(), member.assigned.end());
+    }
+    CO_TRY(const GroupOffsets ends, co_await log_ends(client, std::move(partitions), deadline));
+    view.rows = rows_of(view.group, committed, ends);
+    co_return view;
+}
+
+Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row) {
+    const std::optional<int64_t> lag = row.lag();
+    if (!lag) co_return std::nullopt;
+    if (*lag <= 0) co_return 0;
+    // One batch is enough: what is asked for first in it is the oldest that waits.
+    client::Consumer reader(client, row.partition->topic, 1);
+    reader.assign({{row.partition->partition.value(), *row.committed}});
+    const auto records = co_await reader.poll(Duration{});
+    if (!records || records->empty()) co_return std::nullopt;
+    const WallTime written = records->front().timestamp;
+    if (written == kNoTimestamp) co_return std::nullopt;
+    const int64_t waited = client.runtime().wall_time().value() - written.value();
+    co_return std::max<int64_t>(waited / 1000, 0);
+}
+
+Task<Result<std::vector<TopicPartition>>> partitions_of(client::Client& client,
+                                                        std::vector<TopicChoice> topics,
+                                                        Instant deadline) {
+    std::set<TopicPartition> partitions;
+    for (const TopicChoice& choice : topics) {
+        CO_TRY(const client::Topic topic, co_await client.topic(choice.topic, false, deadline));
+        for (const PartitionIndex index : choice.partitions) {
+            partitions.insert({choice.topic, index});
+        }
+        if (!choice.partitions.empty()) continue;
+        for (const auto& [index, leader] : topic.leaders) {
+            partitions.insert({choice.topic, PartitionIndex{index}});
+        }
+    }
+    co_return std::vector(partitions.begin(), partitions.end());
+}
+
+namespace {
+
+Task<Status> check_inactive(client::Client& client, std::string group, Instant deadline) {
+    client::Groups groups(client);
+    const auto described = co_await groups.describe(group, deadline);
+    if (!described) {
+        if (described.error().code == ErrorCode::group_id_not_found) co_return Status{};
+        co_return std::unexpected(described.error());
+    }
+    if (described->is_inactive()) co_return Status{};
+    co_return fail(ErrorCode::non_empty_group,
+                   fmt::format("group {} is {} and has {} members: stop them, then set its offsets",
+                               group, described->state, described->members.size()));
+}
+
+}  // namespace
+
+Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
+                                                    std::string group,
+                                                    ResetWish wish,
+                                                    Instant deadline) {
+    const ResetTo to = wish.to;
+    CO_TRY_STATUS(co_await check_inactive(client, group, deadline));
+    client::Groups groups(client);
+    CO_TRY(const GroupOffsets committed, co_await groups.committed(group, deadline));
+    std::vector<TopicPartition> partitions;
+    if (!wish.listed.empty()) {
+        for (const auto& [partition, offset] : wish.listed) partitions.push_back(partition);
+    } else if (wish.topics.empty()) {
+        for (const auto& [partition, offset] : committed) partitions.push_back(partition);
+    } else {
+        CO_TRY(partitions, co_await partitions_of(client, std::move(wish.topics), deadline));
+    }
+    CO_TRY(const auto starts,
+           co_await client::offsets_at(client, partitions, client::kLogStart, deadline));
+    CO_TRY(const auto ends,
+           co_await client::offsets_at(client, partitions, client::kLogEnd, deadline));
+    GroupOffsets at_time;
+    if (to.kind == ResetTo::Kind::time || to.kind == ResetTo::Kind::back) {
+        const int64_t now = client.runtime().wall_time().value();
+        const int64_t time = to.kind == ResetTo::Kind::time ? to.value : now - to.value;
+        CO_TRY(at_time, co_await client::offsets_at(client, partitions, std::max<int64_t>(time, 0),
+                                                    deadline));
+    }
+    std::vector<PlannedOffset> plan;
+    for (const TopicPartition& partition : partitions) {
+        const KnownOffsets known{.start = starts.at(partition),
+                                 .end = std::max(starts.at(partition), ends.at(partition)),
+                                 .committed = find(committed, partition),
+                                 .at_time = find(at_time, partition)};
+        const auto listed = find(wish.listed, partition);
+        auto offset =
+            new_offset(listed ? ResetTo{ResetTo::Kind::offset, listed->value()} : to, known);
+        if (!offset) {
+            co_return fail(offset.error().code,
+                           fmt::format("{}-{}: {}", partition.topic, partition.partition.value(),
+                                       offset.error().detail));
+        }
+        plan.push_back({partition, known.committed, offset->offset, std::move(offset->note)});
+    }
+    co_return plan;
+}
+
+Task<Status> commit_plan(client::Client& client,
+                         std::string group,
+                         std::vector<PlannedOffset> plan,
+                         Instant deadline) {
+    GroupOffsets offsets;
+    for (const PlannedOffset& one : plan) offsets[one.partition] = one.to;
+    client::Groups groups(client);
+    co_return co_await groups.commit(group, std::move(offsets), deadline);
+}
+
+}  // namespace ottla::app

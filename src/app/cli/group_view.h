@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// What `ottla group` and `kafka-consumer-groups` show of a group and do to its offsets: how far it has read,
+// how far it is behind, and where it would begin anew.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "app/cli/offset_reset.h"
+#include "client/groups.h"
+
+namespace ottla::app {
+
+struct GroupRow {
+    std::optional<TopicPartition> partition;  ///< nothing: a member without partitions
+    std::optional<Offset> committed;
+    std::optional<Offset> log_end;  ///< nothing when the topic is gone
+    std::string member_id;          ///< empty: nobody reads it
+    std::string client_id;
+    std::string host;
+    /// Records behind the committed offset.
+    [[nodiscard]] std::optional<int64_t> lag() const;
+};
+
+struct GroupView {
+    client::DescribedGroup group;
+    /// By member, those with most partitions first, then what was committed and nobody reads.
+    std::vector<GroupRow> rows;
+    std::map<TopicPartition, int32_t> committed_epochs;
+};
+Task<Result<GroupView>> view_group(client::Client& client, std::string group, Instant deadline);
+
+/// How long the oldest record that the group has not read has waited; nothing when that cannot be told.
+Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row);
+
+struct PlannedOffset {
+    TopicPartition partition;
+    std::optional<Offset> from;
+    Offset to;
+    std::string note;  ///< why it is not what was asked for
+};
+/// Where each partition would be read from; commits nothing. non_empty_group while the group has members; one that
+/// is not there yet is planned too.
+Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
+                                                    std::string group,
+                                                    ResetWish wish,
+                                                    Instant deadline);
+Task<Status> commit_plan(client::Client& client,
+                         std::string group,
+                         std::vector<PlannedOffset> plan,
+                         Instant deadline);
+
+/// The partitions that were chosen, all of a topic by default; unknown_topic_or_partition names the topic.
+Task<Result<std::vector<TopicPartition>>> partitions_of(client::Client& client,
+                                                        std::vector<TopicChoice> topics,
+                                                        Instant deadline);
+
+}  // namespace ottla::app

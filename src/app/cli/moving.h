@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// Moves of replicas as an administrator meets them: first the plan, and nothing else. With --execute it is carried out,
+// some partitions at a time, and told until the last of them is where it should be. Whoever ends the command meanwhile
+// stops what has not begun; the cluster finishes the rest by itself.
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "app/cli/cli.h"
+#include "app/cli/placement.h"
+
+namespace ottla::app {
+
+struct MoveWish {
+    bool execute = false;
+    size_t at_once = 20;
+};
+/// --execute and --at-once N.
+Result<MoveWish> take_move_wish(Arguments& arguments);
+
+struct Placed {
+    std::vector<Place> places;
+    std::vector<PlacedPartition> partitions;
+};
+Task<Result<Placed>> ask_placement(Session session);
+/// The same for a plan: partitions that are under way count as being where they go.
+Task<Result<Placed>> ask_destinations(Session session);
+
+/// Fails, after all of `moves`, if anything is `left`.
+Task<Status> show_and_move(Session session,
+                           std::vector<Move> moves,
+                           std::vector<Left> left,
+                           MoveWish wish);
+
+/// What `ottla topic` knows of moving: reassign, balance and elect-leaders; null for another verb.
+Result<std::unique_ptr<Command>> read_moving(std::string_view verb, Arguments& arguments);
+
+}  // namespace ottla::app

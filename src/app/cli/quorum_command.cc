@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+// ottla quorum describe|add-voter|remove-voter
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "app/cli/cli.h"
+#include "app/cli/usage.h"
+#include "base/uuid.h"
+#include "client/administration.h"
+
+namespace ottla::app {
+
+namespace {
+
+using Replica = protocol::DescribeQuorumResponse::ReplicaState;
+
+/// A controller that fetched so recently is running.
+constexpr int64_t kRunningMs = 10'000;
+
+const Replica* find(const std::vector<Replica>& replicas, int32_t id) {
+    const auto found = std::ranges::find(replicas, id, &Replica::replica_id);
+    return found == replicas.end() ? nullptr : &*found;
+}
+
+/// The clock of the leader, which wrote all of these times.
+int64_t now_of(const client::Quorum& quorum) {
+    const Replica* const leader = find(quorum.state.current_voters, quorum.state.leader_id);
+    return leader == nullptr ? -1 : leader->last_fetch_timestamp;
+}
+
+void warn_of_two(int64_t voters) {
+    if (voters != 2) return;
+    print_error("ottla: two voters cannot do without either of them: have one or three\n");
+}
+
+class Describe final : public Command {
+public:
+    Task<Status> run(Session session) override {
+        client::Administration administration(session.client);
+        CO_TRY(const client::Quorum quorum, co_await administration.quorum(session.deadline()));
+        Rows rows{.columns = {"node", "role", "epoch", "log_end", "lag", "caught_up_ms_ago",
+                              "address", "directory"},
+                  .rows = {}};
+        for (const Replica& voter : quorum.state.current_voters) {
+            const bool leads = voter.replica_id == quorum.state.leader_id;
+            rows.rows.push_back(row_of(quorum, voter, leads ? "leader" : "voter"));
+        }
+        for (const Replica& observer : quorum.state.observers) {
+            rows.rows.push_back(row_of(quorum, observer, "observer"));
+        }
+        print(render(rows, session.format));
+        co_return Status();
+    }
+
+private:
+    static std::vector<Cell> row_of(const client::Quorum& quorum,
+                                    const Replica& one,
+                                    std::string role) {
+        const Replica* const leader = find(quorum.state.current_voters, quorum.state.leader_id);
+        const Cell lag = leader == nullptr || one.log_end_offset < 0
+                             ? Cell(std::monostate{})
+                             : Cell(leader->log_end_offset - one.log_end_offset);
+        const Cell caught_up = one.last_caught_up_timestamp < 0
+                                   ? Cell(std::monostate{})
+                                   : Cell(now_of(quorum) - one.last_caught_up_timestamp);
+        return {int64_t{one.replica_id},
+                std::move(role),
+                int64_t{quorum.state.leader_epoch},
+                one.log_end_offset,
+                lag,
+                caught_up,
+                address_of(quorum, one),
+                to_string(one.replica_directory_id)};
+    }
+    static Cell address_of(const client::Quorum& quorum, const Replica& one) {
+        for (const auto& node : quorum.nodes) {
+            if (node.node_id != one.replica_id || node.listeners.empty()) continue;
+            return to_string(Endpoint{node.listeners[0].host, node.listeners[0].port});
+        }
+        return std::monostate{};
+    }
+};
+
+class AddVoter final : public Command {
+public:
+    int32_t id = -1;
+    Endpoint at;
+    std::optional<std::string> listener;
+
+    Task<Status> run(Session session) override {
+        client::Administration administration(session.client);
+        CO_TRY(const client::Quorum quorum, co_await administration.quorum(session.deadline()));
+        const Replica* const observer = find(quorum.state.observers, id);
+        if (observer == nullptr) {
+            const bool is_voter = find(quorum.state.current_voters, id) != nullptr;
+            co_return fail(
+                ErrorCode::invalid_request,
+                is_voter
+                    ? fmt::format("controller {} is a voter already", id)
+                    : fmt::format("nobody with the id {} follows the metadata log: start it first",
+                                  id));
+        }
+        const client::Voter voter{id, observer->replica_directory_id};
+        CO_TRY_STATUS(
+            co_await administration.add_voter(voter, listener_of(quorum), at, session.deadline()));
+        const auto voters = static_cast<int64_t>(quorum.state.current_voters.size()) + 1;
+        print(render({.columns = {"added", "voters"}, .rows = {{int64_t{id}, voters}}},
+                     session.format));
+        warn_of_two(voters);
+        co_return Status();
+    }
+
+private:
+    /// The name under which the voters reach each other.
+    [[nodiscard]] std::string listener_of(const client::Quorum& quorum) const {
+        if (listener) return *listener;
+        const bool is_known = !quorum.nodes.empty() && !quorum.nodes[0].listeners.empty();
+        return is_known ? quorum.nodes[0].listeners[0].name : "CONTROLLER";
+    }
+};
+
+class RemoveVoter final : public Command {
+public:
+    int32_t id = -1;
+    bool is_forced = false;
+
+    Task<Status> run(Session session) override {
+        client::Administration administration(session.client);
+        CO_TRY(const client::Quorum quorum, co_await administration.quorum(session.deadline()));
+        const Replica* const voter = find(quorum.state.current_voters, id);
+        if (voter == nullptr) {
+            co_return fail(ErrorCode::invalid_request, fmt::format("{} is no voter", id));
+        }
+        const bool runs = now_of(quorum) - voter->last_fetch_timestamp < kRunningMs;
+        if (runs && !is_forced) {
+            co_return fail(
+                ErrorCode::invalid_request,
+                fmt::format(
+                    "controller {} runs, and may make itself a voter again: stop it first, wait "
+                    "ten seconds, or say --force",
+                    id));
+        }
+        const client::Voter gone{id, voter->replica_directory_id};
+        CO_TRY_STATUS(co_await administration.remove_voter(gone, session.deadline()));
+        const auto voters = static_cast<int64_t>(quorum.state.current_voters.size()) - 1;
+        print(render({.columns = {"removed", "voters"}, .rows = {{int64_t{id}, voters}}},
+                     session.format));
+        warn_of_two(voters);
+        co_return Status();
+    }
+};
+
+Result<std::unique_ptr<Command>> read_add(Arguments& arguments) {
+    auto add = std::make_unique<AddVoter>();
+    const auto id = parse_node_id(arguments.word().value_or(""));
+    const auto address = arguments.word();
+    if (!id || !address) return fail(ErrorCode::invalid_argument, std::string(kQuorumUsage));
+    add->id = *id;
+    TRY(const auto endpoints, client::parse_bootstrap(*address));
+    add->at = endpoints.front();
+    TRY(add->listener, arguments.option("--listener"));
+    return add;
+}
+
+Result<std::unique_ptr<Command>> read_remove(Arguments& arguments) {
+    auto remove = std::make_unique<RemoveVoter>();
+    const auto id = parse_node_id(arguments.word().value_or(""));
+    if (!id) return fail(ErrorCode::invalid_argument, std::string(kQuorumUsage));
+    remove->id = *id;
+    remove->is_forced = arguments.flag("--force");
+    return remove;
+}
+
+Result<std::unique_ptr<Command>> read_quorum_command(Arguments& arguments) {
+    const std::string verb = arguments.word().value_or("");
+    if (verb == "describe") return std::make_unique<Describe>();
+    if (verb == "add-voter") return read_add(arguments);
+    if (verb == "remove-voter") return read_remove(arguments);
+    return fail(ErrorCode::invalid_argument, std::string(kQuorumUsage));
+}
+
+}  // namespace
+
+int quorum_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), read_quorum_command);
+}
+
+}  // namespace ottla::app

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+// ottla topic reassign|balance|elect-leaders
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "app/cli/moving.h"
+#include "app/cli/topics.h"
+#include "client/administration.h"
+#include "ottla/settings.h"
+
+namespace ottla::app {
+
+namespace {
+
+using Names = std::set<std::string>;
+
+/// Every name has to be that of a topic; without names all topics are meant.
+Result<Names> topics_among(const std::vector<PlacedPartition>& partitions, const Names& wanted) {
+    Names all;
+    for (const PlacedPartition& partition : partitions) all.insert(partition.topic);
+    if (wanted.empty()) return all;
+    for (const std::string& name : wanted) {
+        if (all.contains(name)) continue;
+        return fail(ErrorCode::unknown_topic_or_partition,
+                    fmt::format("there is no topic {}", name));
+    }
+    return wanted;
+}
+
+class Reassign final : public Command {
+public:
+    Names names;
+    std::set<int32_t> brokers;
+    std::optional<size_t> factor;
+    MoveWish wish;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(Placed placed, co_await ask_destinations(session));
+        CO_TRY(const Names topics, topics_among(placed.partitions, names));
+        Placement placement(placed.places, std::move(placed.partitions));
+        CO_TRY(auto moves, placement.put(topics, brokers, factor));
+        co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
+    }
+};
+
+/// Partitions that are on their way stay where they were.
+class Cancel final : public Command {
+public:
+    Names names;
+
+    Task<Status> run(Session session) override {
+        client::Administration administration(session.client);
+        CO_TRY(auto under_way, co_await administration.reassignments(session.deadline()));
+        Rows rows{.columns = {"cancelled", "partition"}, .rows = {}};
+        std::erase_if(under_way, [this](const client::PartitionReplicas& one) {
+            return !names.empty() && !names.contains(one.topic);
+        });
+        for (client::PartitionReplicas& one : under_way) {
+            one.replicas.reset();
+            rows.rows.push_back({one.topic, int64_t{one.partition}});
+        }
+        if (!under_way.empty()) {
+            CO_TRY_STATUS(
+                co_await administration.reassign(std::move(under_way), session.deadline()));
+        }
+        print(render(rows, session.format));
+        co_return Status();
+    }
+};
+
+class Balance final : public Command {
+public:
+    Names names;
+    MoveWish wish;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(Placed placed, co_await ask_destinations(session));
+        CO_TRY(const Names topics, topics_among(placed.partitions, names));
+        Placement placement(placed.places, std::move(placed.partitions));
+        auto moves = placement.level(topics);
+        co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
+    }
+};
+
+class Elect final : public Command {
+public:
+    Names names;
+    client::ElectionType type = client::ElectionType::preferred;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(const Placed placed, co_await ask_placement(session));
+        CO_TRY(const Names topics, topics_among(placed.partitions, names));
+        std::vector<client::PartitionReplicas> partitions;
+        for (const PlacedPartition& one : placed.partitions) {
+            if (topics.contains(one.topic)) partitions.push_back({one.topic, one.index, {}});
+        }
+        client::Administration administration(session.client);
+        auto electing = administration.elect(type, std::move(partitions), session.deadline());
+        CO_TRY(const auto elections, co_await std::move(electing));
+        Rows rows{.columns = {"topic", "partition", "result"}, .rows = {}};
+        size_t failed = 0;
+        for (const client::Election& one : elections) {
+            const bool is_done = one.error == ErrorCode::none;
+            failed += is_done ? 0 : 1;
+            const std::string why = one.why.empty() ? std::string(name_of(one.error)) : one.why;
+            rows.rows.push_back({one.topic, int64_t{one.partition}, is_done ? "elected" : why});
+        }
+        print(render(rows, session.format));
+        if (failed == 0) co_return Status();
+        co_return fail(
+            ErrorCode::leader_not_available,
+            fmt::format("{} partitions have kept the leader that they had, or none", failed));
+    }
+};
+
+Result<std::set<int32_t>> read_brokers(const std::string& text) {
+    std::set<int32_t> brokers;
+    for (const std::string& word : split_list(text)) {
+        const auto id = parse_node_id(word);
+        if (!id) {
+            return fail(ErrorCode::invalid_argument,
+                        fmt::format("--brokers {}: must be ids, separated by commas", text));
+        }
+        brokers.insert(*id);
+    }
+    return brokers;
+}
+
+/// What is left when the options are taken.
+Names take_names(Arguments& arguments) {
+    Names names;
+    while (auto word = arguments.word()) names.insert(*std::move(word));
+    return names;
+}
+
+Result<std::unique_ptr<Command>> read_reassign(Arguments& arguments) {
+    if (arguments.flag("--cancel")) {
+        auto cancel = std::make_unique<Cancel>();
+        cancel->names = take_names(arguments);
+        return cancel;
+    }
+    auto reassign = std::make_unique<Reassign>();
+    TRY(const auto brokers, arguments.option("--brokers"));
+    if (brokers) {
+        TRY(reassign->brokers, read_brokers(*brokers));
+    }
+    TRY(const auto factor, arguments.number("--replication-factor", 1, 1000));
+    if (factor) reassign->factor = static_cast<size_t>(*factor);
+    TRY(reassign->wish, take_move_wish(arguments));
+    reassign->names = take_names(arguments);
+    if (reassign->names.empty()) {
+        return fail(ErrorCode::invalid_argument, "topic reassign needs a name");
+    }
+    if (reassign->brokers.empty() && !factor) {
+        return fail(ErrorCode::invalid_argument,
+                    "where to, or how often: --brokers 1,2,3 or --replication-factor N");
+    }
+    return reassign;
+}
+
+Result<std::unique_ptr<Command>> read_balance(Arguments& arguments) {
+    auto balance = std::make_unique<Balance>();
+    TRY(balance->wish, take_move_wish(arguments));
+    balance->names = take_names(arguments);
+    return balance;
+}
+
+Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
+    auto elect = std::make_unique<Elect>();
+    if (arguments.flag("--unclean")) elect->type = client::ElectionType::unclean;
+    elect->names = take_names(arguments);
+    // Records are lost by it: nobody does that to all topics by a word too few.
+    if (elect->type == client::ElectionType::unclean && elect->names.empty()) {
+        return fail(ErrorCode::invalid_argument,
+                    "an unclean election needs the names of its topics");
+    }
+    return elect;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Command>> read_moving(std::string_view verb, Arguments& arguments) {
+    if (verb == "reassign") return read_reassign(arguments);
+    if (verb == "balance") return read_balance(arguments);
+    if (verb == "elect-leaders") return read_elect(arguments);
+    return nullptr;
+}
+
+}  // namespace ottla::app

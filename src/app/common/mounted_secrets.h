@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Secrets that containers mount as files and name in the environment, as Kafka's image reads them:
+//
+//   KAFKA_SSL_{KEYSTORE,TRUSTSTORE}_FILENAME           a store in /etc/kafka/secrets
+//   KAFKA_SSL_{KEYSTORE,KEY,TRUSTSTORE}_CREDENTIALS    a file there with its password
+//   KAFKA_OPTS=-Djava.security.auth.login.config=FILE  Java's login configuration
+//   KAFKA_OPTS=-Djava.security.krb5.conf=FILE          Kerberos' configuration
+//
+// and RP_BOOTSTRAP_USER=NAME:PASSWORD, as in Redpanda's image, the user that a new cluster begins with.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "app/common/configuration.h"
+
+namespace ottla::app {
+
+/// `read` gives the content of a file: Result<std::string>(const std::string& name). Its errors are handed on.
+using ReadFile = Result<std::string> (*)(const std::string& name);
+Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& environment, ReadFile read);
+/// Whether a variable is one of them, and no setting by itself.
+bool names_mounted_secret(std::string_view variable);
+
+inline constexpr std::string_view kJaasFileProperty = "java.security.auth.login.config";
+/// The value of -DNAME=VALUE among options for Java; empty without one.
+std::string java_property(std::string_view options, std::string_view name);
+/// The same in this process's KAFKA_OPTS.
+std::string kafka_opts_property(std::string_view name);
+/// Points the Kerberos library to the file that KAFKA_OPTS names. Call it before any thread starts.
+void adopt_krb5_conf();
+
+}  // namespace ottla::app

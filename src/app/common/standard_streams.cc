@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/common/standard_streams.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+namespace ottla::app {
+
+namespace {
+
+std::string why_unwritten(int error) {
+    return fmt::format("standard output cannot be written: {}", std::strerror(error));
+}
+
+[[noreturn]] void end_without_reader(int error) {
+    if (error == EPIPE) std::_Exit(0);
+    print_error(fmt::format("ottla: {}\n", why_unwritten(error)));
+    std::_Exit(1);
+}
+
+}  // namespace
+
+void hold_standard_streams() {
+    std::signal(SIGPIPE, SIG_IGN);
+    for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+        if (fcntl(stream, F_GETFD) != -1 || errno != EBADF) continue;
+        // The lowest free number is this one. Opened the wrong way round, so that its use still fails.
+        if (open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY) != stream)
+            std::_Exit(1);
+    }
+}
+
+void print_later(std::string_view text) {
+    if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size()) end_without_reader(errno);
+}
+
+void print(std::string_view text) {
+    print_later(text);
+    if (std::fflush(stdout) != 0) end_without_reader(errno);
+}
+
+Result<bool> try_print(std::string_view text) {
+    const bool is_taken = std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
+    if (is_taken && std::fflush(stdout) == 0) return true;
+    if (errno == EPIPE) return false;
+    return fail(ErrorCode::io_error, why_unwritten(errno));
+}
+
+void print_error(std::string_view text) { (void)std::fwrite(text.data(), 1, text.size(), stderr); }
+
+bool output_is_terminal() { return isatty(STDOUT_FILENO) == 1; }
+
+}  // namespace ottla::app

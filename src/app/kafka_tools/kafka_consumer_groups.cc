@@ -1,0 +1,454 @@
+// SPDX-License-Identifier: Apache-2.0
+// kafka-consumer-groups --list|--describe|--delete|--reset-offsets|--delete-offsets|--validate-regex
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "app/cli/group_view.h"
+#include "app/common/text_file.h"
+#include "app/kafka_tools/kafka_tools.h"
+#include "app/kafka_tools/offset_csv.h"
+#include "coordinator/topic_pattern.h"
+#include "ottla/settings.h"
+
+namespace ottla::app {
+
+namespace {
+
+/// What Kafka's tables have where there is nothing.
+constexpr std::string_view kNothing = "-";
+constexpr size_t kLeastName = 15;
+
+template <class T>
+std::string text_of(const std::optional<T>& value) {
+    if (!value) return std::string(kNothing);
+    if constexpr (std::is_same_v<T, Offset>) {
+        return std::to_string(value->value());
+    } else {
+        return std::to_string(*value);
+    }
+}
+std::string text_of(const std::string& text) { return text.empty() ? std::string(kNothing) : text; }
+
+using Line = std::vector<std::string>;
+
+/// A line for each, the first one being the heads; names make their columns wider.
+std::string table(const std::vector<Line>& lines, std::vector<size_t> least) {
+    for (const Line& line : lines) {
+        for (size_t i = 0; i < least.size(); ++i) least[i] = std::max(least[i], line[i].size());
+    }
+    std::string text;
+    for (const Line& line : lines) text += "\n" + columns(least, line);
+    return text + "\n";
+}
+
+/// The groups that an action is about: those named, or all of consumers.
+struct GroupChoice {
+    std::vector<std::string> names;  ///< empty: all
+    [[nodiscard]] std::optional<std::string> only_one() const {
+        return names.size() == 1 ? std::optional(names.front()) : std::nullopt;
+    }
+};
+Result<GroupChoice> take_groups(Arguments& arguments) {
+    GroupChoice choice;
+    TRY(choice.names, arguments.options("--group"));
+    if (arguments.flag("--all-groups") != choice.names.empty()) {
+        return fail(ErrorCode::invalid_argument,
+                    "which groups must be said: --group GROUP, once or more, or --all-groups");
+    }
+    return choice;
+}
+
+Task<Result<std::vector<client::ListedGroup>>> consumer_groups(Session session) {
+    client::Groups groups(session.client);
+    CO_TRY(auto listed, co_await groups.list(session.deadline()));
+    std::erase_if(listed, [](const auto& group) { return !group.is_of_consumers(); });
+    co_return listed;
+}
+
+Task<Result<std::vector<std::string>>> names_of(Session session, GroupChoice choice) {
+    if (!choice.names.empty()) co_return choice.names;
+    CO_TRY(const auto listed, co_await consumer_groups(session));
+    std::vector<std::string> names;
+    for (const client::ListedGroup& group : listed) names.push_back(group.id);
+    co_return names;
+}
+
+class List final : public Command {
+public:
+    std::optional<std::string> states;  ///< "" for all: then the column is shown
+    std::optional<std::string> types;
+
+    Task<Status> run(Session session) override {
+        CO_TRY_STATUS(check("--state", states,
+                            "Stable, Empty, PreparingRebalance, CompletingRebalance, Assigning, "
+                            "Reconciling, Dead"));
+        CO_TRY_STATUS(check("--type", types, "Classic, Consumer"));
+        CO_TRY(const auto listed, co_await consumer_groups(session));
+        std::vector<Line> lines{{"GROUP"}};
+        if (types) lines.front().emplace_back("TYPE");
+        if (states) lines.front().emplace_back("STATE");
+        for (const client::ListedGroup& group : listed) {
+            if (!lets_in(types, group.type) || !lets_in(states, group.state)) continue;
+            Line& line = lines.emplace_back(Line{group.id});
+            if (types) line.push_back(capital(group.type));
+            if (states) line.push_back(group.state);
+        }
+        if (!types && !states) lines.erase(lines.begin());
+        print_lines(lines);
+        co_return Status{};
+    }
+
+private:
+    static std::string lower(std::string text) {
+        for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+        return text;
+    }
+    static std::string capital(std::string text) {
+        if (!text.empty() && text[0] >= 'a' && text[0] <= 'z')
+            text[0] = static_cast<char>(text[0] - 32);
+        return text;
+    }
+    static bool lets_in(const std::optional<std::string>& filter, const std::string& word) {
+        if (!filter || filter->empty()) return true;
+        const std::vector<std::string> words = split_list(lower(*filter));
+        return std::ranges::find(words, lower(word)) != words.end();
+    }
+    static Status check(std::string_view option,
+                        const std::optional<std::string>& filter,
+                        const std::string& known) {
+        for (const std::string& word : split_list(filter.value_or(""))) {
+            if (lets_in(known, word)) continue;
+            return fail(ErrorCode::invalid_argument,
+                        fmt::format("{} {}: must be one of {}", option, word, known));
+        }
+        return {};
+    }
+    static void print_lines(const std::vector<Line>& lines) {
+        std::vector<size_t> widths;
+        for (const Line& line : lines) {
+            widths.resize(line.size(), 20);
+            widths[0] = std::max({widths[0], kLeastName + 10, line[0].size() + 10});
+        }
+        std::string text;
+        for (const Line& line : lines) text += columns(widths, line) + "\n";
+        print(text);
+    }
+};
+
+/// Says what scripts look for, on standard error as Kafka does.
+void tell_state(const client::DescribedGroup& group) {
+    if (group.state == "Empty") {
+        print_error(fmt::format("\nConsumer group '{}' has no active members.\n", group.id));
+    } else if (group.state != "Stable") {
+        print_error(fmt::format("\nWarning: Consumer group '{}' is rebalancing.\n", group.id));
+    }
+}
+
+enum class Aspect : uint8_t { offsets, members, state };
+
+class Describe final : public Command {
+public:
+    GroupChoice choice;
+    Aspect aspect = Aspect::offsets;
+    bool verbose = false;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(const auto names, co_await names_of(session, choice));
+        for (const std::string& name : names) {
+            const auto view = co_await view_group(session.client, name, session.deadline());
+            if (!view && view.error().code == ErrorCode::group_id_not_found) {
+                co_return fail(view.error().code,
+                               fmt::format("Consumer group '{}' does not exist.", name));
+            }
+            if (!view) co_return std::unexpected(view.error());
+            tell_state(view->group);
+            if (aspect == Aspect::offsets) print(offsets_of(*view));
+            if (aspect == Aspect::members) print(members_of(view->group));
+            if (aspect == Aspect::state) print(state_of(view->group));
+        }
+        co_return Status{};
+    }
+
+private:
+    [[nodiscard]] std::string offsets_of(const GroupView& view) const {
+        std::vector<Line> lines{{"GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET",
+                                 "LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"}};
+        for (const GroupRow& row : view.rows) {
+            if (!row.partition) continue;
+            lines.push_back({view.group.id, row.partition->topic,
+                             std::to_string(row.partition->partition.value()),
+                             text_of(row.committed), text_of(row.log_end), text_of(row.lag()),
+                             text_of(row.member_id), text_of(row.host), text_of(row.client_id)});
+            if (!verbose) continue;
+            const auto epoch = view.committed_epochs.find(*row.partition);
+            const bool is_known = epoch != view.committed_epochs.end();
+            lines.back().insert(lines.back().begin() + 3,
+                                text_of(is_known ? std::to_string(epoch->second) : ""));
+        }
+        if (lines.size() == 1) return {};
+        std::vector<size_t> widths{kLeastName, kLeastName, 10,         15, 15,
+                                   15,         kLeastName, kLeastName, 0};
+        if (verbose) {
+            lines.front().insert(lines.front().begin() + 3, "LEADER-EPOCH");
+            widths.insert(widths.begin() + 3, 15);
+        }
+        return table(lines, std::move(widths));
+    }
+
+    /// "orders:0,1;payments:2"
+    static std::string assignment_of(const std::vector<TopicPartition>& partitions) {
+        std::string text;
+        const TopicPartition* last = nullptr;
+        for (const TopicPartition& one : partitions) {
+            const bool goes_on = last != nullptr && last->topic == one.topic;
+            if (last != nullptr) text += goes_on ? "," : ";";
+            if (!goes_on) text += one.topic + ":";
+            text += std::to_string(one.partition.value());
+            last = &one;
+        }
+        return text_of(text);
+    }
+
+    [[nodiscard]] std::string members_of(const client::DescribedGroup& group) const {
+        const bool has_static = std::ranges::any_of(
+            group.members, [](const auto& member) { return member.instance_id.has_value(); });
+        Line heads{"GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS"};
+        std::vector<size_t> widths{kLeastName, kLeastName, kLeastName, kLeastName, 15};
+        if (has_static) {
+            heads.insert(heads.begin() + 2, "GROUP-INSTANCE-ID");
+            widths.insert(widths.begin() + 2, 17);
+        }
+        if (verbose) {
+            heads.insert(heads.end(), {"CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH",
+                                       "TARGET-ASSIGNMENT"});
+            widths.insert(widths.end(), {15, 20, 15, 20});
+        }
+        std::vector<Line> lines{heads};
+        for (const auto& member : group.members) {
+            Line line{group.id, member.id, member.host, member.client_id,
+                      std::to_string(member.assigned.size())};
+            if (has_static) line.insert(line.begin() + 2, member.instance_id.value_or(""));
+            if (verbose) {
+                line.insert(line.end(),
+                            {text_of(member.epoch), assignment_of(member.assigned),
+                             text_of(group.target_epoch), assignment_of(member.target)});
+            }
+            lines.push_back(std::move(line));
+        }
+        return lines.size() == 1 ? std::string() : table(lines, std::move(widths));
+    }
+
+    [[nodiscard]] std::string state_of(const client::DescribedGroup& group) const {
+        const std::string coordinator =
+            fmt::format("{}  ({})", to_string(group.endpoint), group.coordinator.value());
+        Line heads{"GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "#MEMBERS"};
+        Line line{group.id, coordinator, text_of(group.assignor), group.state,
+                  std::to_string(group.members.size())};
+        std::vector<size_t> widths{kLeastName, 25, 20, 20, 0};
+        if (verbose) {
+            heads.insert(heads.end() - 1, {"GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"});
+            line.insert(line.end() - 1, {text_of(group.epoch), text_of(group.target_epoch)});
+            widths = {kLeastName, 25, 20, 20, 15, 25, 0};
+        }
+        return table({heads, line}, std::move(widths));
+    }
+};
+
+class Delete final : public Command {
+public:
+    GroupChoice choice;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(const auto names, co_await names_of(session, choice));
+        client::Groups groups(session.client);
+        std::vector<std::string> deleted;
+        Status done;
+        for (const std::string& name : names) {
+            const Status removed = co_await groups.remove(name, session.deadline());
+            if (removed) deleted.push_back(name);
+            if (!removed && done) done = removed;
+        }
+        if (!deleted.empty()) {
+            print(fmt::format("Deletion of requested consumer groups ('{}') was successful.\n",
+                              fmt::join(deleted, ", ")));
+        }
+        co_return done;
+    }
+};
+
+/// A group that cannot be reset, an active one for instance, does not hold up the others.
+class Reset final : public Command {
+public:
+    GroupChoice choice;
+    ResetWish wish;
+    std::optional<OffsetsByGroup> from_file;
+    bool exports = false;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(const auto names, co_await names_of(session, choice));
+        Status last_failure;
+        for (const std::string& name : names) {
+            if (from_file && choice.names.empty() && !from_file->contains(name)) continue;
+            Status done = co_await reset(session, name);
+            if (done) continue;
+            if (!last_failure) complain(last_failure.error());
+            last_failure = std::move(done);
+        }
+        if (!last_failure && planned_.empty()) co_return last_failure;
+        print(exports ? offset_csv(planned_, !choice.only_one()) : planned_table());
+        if (!wish.execute) print_error("Nothing was changed: --execute does what is shown.\n");
+        co_return last_failure;
+    }
+
+private:
+    Task<Status> reset(Session session, std::string group) {
+        ResetWish own = wish;
+        if (from_file) {
+            const auto found = from_file->find(group);
+            if (found == from_file->end()) {
+                co_return fail(ErrorCode::not_found,
+                               fmt::format("--from-file has no offsets of group {}", group));
+            }
+            own.listed = found->second;
+        }
+        CO_TRY(const auto plan,
+               co_await plan_reset(session.client, group, own, session.deadline()));
+        if (wish.execute) {
+            CO_TRY_STATUS(co_await commit_plan(session.client, group, plan, session.deadline()));
+        }
+        for (const PlannedOffset& one : plan) {
+            planned_[group][one.partition] = one.to;
+            if (one.note.empty()) continue;
+            print_error(fmt::format("{}-{}: {} is taken\n", one.partition.topic,
+                                    one.partition.partition.value(), one.note));
+        }
+        co_return Status{};
+    }
+
+    [[nodiscard]] std::string planned_table() const {
+        std::vector<Line> lines{{"GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"}};
+        for (const auto& [group, offsets] : planned_) {
+            for (const auto& [where, offset] : offsets) {
+                lines.push_back({group, where.topic, std::to_string(where.partition.value()),
+                                 std::to_string(offset.value())});
+            }
+        }
+        return table(lines, {30, 30, 10, 15});
+    }
+
+    OffsetsByGroup planned_;
+};
+
+class DeleteOffsets final : public Command {
+public:
+    std::string group;
+    std::vector<TopicChoice> topics;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(auto partitions, co_await partitions_of(session.client, topics, session.deadline()));
+        client::Groups groups(session.client);
+        CO_TRY(const auto results,
+               co_await groups.forget_offsets(group, std::move(partitions), session.deadline()));
+        std::vector<Line> lines{{"TOPIC", "PARTITION", "STATUS"}};
+        Status done;
+        for (const auto& [partition, code] : results) {
+            const bool is_done = code == ErrorCode::none;
+            lines.push_back({partition.topic, std::to_string(partition.partition.value()),
+                             is_done ? "Successful" : fmt::format("Error: {}", name_of(code))});
+            if (is_done || !done) continue;
+            done = fail(code, fmt::format("some offsets of group {} are still there: {}", group,
+                                          name_of(code)));
+        }
+        if (done)
+            print(fmt::format("Request succeeded for deleting offsets from group {}.\n", group));
+        print(table(lines, {kLeastName, 10, 15}));
+        co_return done;
+    }
+};
+
+Result<std::unique_ptr<Command>> read_describe(Arguments& arguments) {
+    auto describe = std::make_unique<Describe>();
+    TRY(describe->choice, take_groups(arguments));
+    const bool offsets = arguments.flag("--offsets");
+    const bool members = arguments.flag("--members");
+    const bool state = arguments.flag("--state");
+    if (int{offsets} + int{members} + int{state} > 1) {
+        return fail(ErrorCode::invalid_argument,
+                    "--offsets, --members and --state exclude each other");
+    }
+    if (members) describe->aspect = Aspect::members;
+    if (state) describe->aspect = Aspect::state;
+    describe->verbose = arguments.flag("--verbose");
+    return describe;
+}
+
+Result<std::unique_ptr<Command>> read_reset(Arguments& arguments) {
+    auto reset = std::make_unique<Reset>();
+    TRY(reset->choice, take_groups(arguments));
+    reset->exports = arguments.flag("--export");
+    TRY(const auto file, arguments.option("--from-file"));
+    if (!file) {
+        TRY(reset->wish, take_reset_wish(arguments));
+        return reset;
+    }
+    // As in Kafka these may stand there, but the file alone says which partitions are meant.
+    arguments.flag("--all-topics");
+    TRY_STATUS(take_topic_choices(arguments));
+    TRY(reset->wish.execute, take_execute(arguments));
+    TRY(const std::string text, read_text_file(*file));
+    TRY(reset->from_file, parse_offset_csv(text, reset->choice.only_one()));
+    return reset;
+}
+
+Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
+    constexpr std::array<std::string_view, 5> kActions = {"--list", "--describe", "--delete",
+                                                          "--reset-offsets", "--delete-offsets"};
+    TRY(const std::string_view action, take_action(arguments, kActions));
+    if (action == "--describe") return read_describe(arguments);
+    if (action == "--reset-offsets") return read_reset(arguments);
+    if (action == "--list") {
+        auto list = std::make_unique<List>();
+        list->states = arguments.flag_or_option("--state");
+        list->types = arguments.flag_or_option("--type");
+        return list;
+    }
+    if (action == "--delete") {
+        auto remove = std::make_unique<Delete>();
+        TRY(remove->choice, take_groups(arguments));
+        return remove;
+    }
+    auto forget = std::make_unique<DeleteOffsets>();
+    TRY(const auto group, arguments.option("--group"));
+    TRY(forget->topics, take_topic_choices(arguments));
+    if (!group || forget->topics.empty()) {
+        return fail(ErrorCode::invalid_argument, "--delete-offsets needs --group and --topic");
+    }
+    forget->group = *group;
+    return forget;
+}
+
+/// By RE2, as coordinators read subscriptions (KIP-848). A broker may be named, but is not asked.
+Status validate_regex(const std::string& text, Arguments& arguments) {
+    TRY_STATUS(arguments.option("--bootstrap-server"));
+    TRY_STATUS(arguments.option("--command-config"));
+    TRY_STATUS(arguments.finish());
+    TRY_STATUS(coordinator::TopicPattern::parse(text));
+    print(fmt::format("The regular expression `{}` is valid.\n", text));
+    return {};
+}
+
+}  // namespace
+
+int kafka_consumer_groups(Arguments arguments) {
+    const auto regex = arguments.option("--validate-regex");
+    if (!regex) return complain(regex.error());
+    if (!*regex) return run_kafka_tool(std::move(arguments), read_command);
+    const Status valid = validate_regex(**regex, arguments);
+    return valid ? 0 : complain(valid.error());
+}
+
+}  // namespace ottla::app

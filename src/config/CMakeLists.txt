@@ -1,0 +1,3 @@
+ottla_module(config
+    SOURCES descriptors.cc internal_topics.cc listener_protection.cc memory_plan.cc node_facts.cc
+        storage_settings.cc tls_settings.cc topic_config.cc)

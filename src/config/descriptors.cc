@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/descriptors.h"
+
+#include <algorithm>
+
+namespace ottla::broker {
+namespace {
+
+/// Listeners, event queues, the metadata log, standard streams, what the libraries have.
+constexpr int64_t kReserve = 64;
+/// Journal files and whatever else a shard opens for a moment in a directory.
+constexpr int64_t kForEachJournal = 32;
+constexpr int64_t kFewestSegments = 4;
+/// More only hold inodes in memory: opening one again costs some microseconds.
+constexpr int64_t kMostSegments = 4096;
+/// Segment files can be closed and opened again, connections cannot. So files get kFirstSegments,
+/// connections the next kFirstConnections, and the rest is halved.
+constexpr int64_t kFirstSegments = 256;
+constexpr int64_t kFirstConnections = 4096;
+/// Connections of one shard to other nodes.
+constexpr int64_t kOutgoing = 16;
+constexpr int64_t kFewestControllerConnections = 32;
+constexpr int64_t kFewestProvisional = 4;
+
+}  // namespace
+
+Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
+    Descriptors shares;
+    const int64_t all = settings.number("ottla.open.files");
+    if (all <= 0) return shares;
+    const bool old_name = !settings.is_set("log.dirs") && settings.is_set("log.dir");
+    const auto directories = settings.list(old_name ? "log.dir" : "log.dirs").size();
+    const auto journals = static_cast<int64_t>(std::max<size_t>(directories, 1)) * int64_t{shards};
+    const int64_t left = all - kReserve - kForEachJournal * journals;
+    const int64_t for_segments =
+        std::max(std::min(left / 4, kFirstSegments), (left - kFirstConnections) / 2);
+    const int64_t segments = std::clamp(for_segments / journals, kFewestSegments, kMostSegments);
+    shares.segments = static_cast<size_t>(segments);
+    shares.controller_connections =
+        std::clamp(left / 32, kFewestControllerConnections, shares.controller_connections);
+    const int64_t provisional = std::clamp(left / 32 / shards, kFewestProvisional,
+                                           static_cast<int64_t>(shares.provisional));
+    shares.provisional = static_cast<size_t>(provisional);
+    // Each shard holds up to a backlog of accepted connections for each listener.
+    const int64_t queued =
+        std::min(settings.number("socket.listen.backlog.size") * std::ssize(settings.list("listeners")),
+                 std::max<int64_t>(left / 16 / shards, 0));
+    const int64_t uncounted =
+        shares.controller_connections + (provisional + queued + kOutgoing) * shards;
+    const int64_t connections = left - segments * journals;
+    shares.connections = std::max<int64_t>(connections - std::min(uncounted, connections / 2), 1);
+    return shares;
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/listener_protection.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/interval.h"
+#include "base/listener_settings.h"
+#include "base/numbers.h"
+#include "config/node_facts.h"
+#include "security/jaas.h"
+#include "security/login_config.h"
+#include "security/scram.h"
+
+namespace ottla::broker {
+
+namespace {
+
+using metadata::SecurityProtocol;
+using security::JaasModule;
+using security::login_module_of;
+
+constexpr std::pair<SecurityProtocol, std::string_view> kProtocols[] = {
+    {SecurityProtocol::plaintext, "PLAINTEXT"},
+    {SecurityProtocol::ssl, "SSL"},
+    {SecurityProtocol::sasl_plaintext, "SASL_PLAINTEXT"},
+    {SecurityProtocol::sasl_ssl, "SASL_SSL"}};
+
+/// Where users and passwords stand.
+constexpr std::string_view kLogin = "sasl.jaas.config";
+
+std::unexpected<Error> bad(std::string detail) {
+    return fail(ErrorCode::invalid_config, std::move(detail));
+}
+
+std::string lower(std::string_view text) {
+    std::string result(text);
+    std::ranges::transform(result, result.begin(), [](char c) {
+        return static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+    });
+    return result;
+}
+
+/// From a mounted file: what is for this listener, else what is for all.
+Result<std::optional<JaasModule>> mounted_module(const Settings& settings,
+                                                 std::string_view listener,
+                                                 std::string_view mechanism) {
+    const std::string text = settings.find("ottla.jaas.config").value_or("");
+    if (text.empty()) return std::nullopt;
+    TRY(const security::JaasFile file, security::parse_jaas_file(text));
+    for (const std::string& context :
+         {lower(listener) + ".KafkaServer", std::string("KafkaServer")}) {
+        const auto found = file.find(context);
+        if (found == file.end()) continue;
+        for (const JaasModule& module : found->second) {
+            if (module.is(login_module_of(mechanism))) return module;
+        }
+    }
+    return std::nullopt;
+}
+
+/// Kafka reads sasl.jaas.config of brokers only with the names of listener and mechanism in front.
+Result<std::optional<JaasModule>> find_module(const Settings& settings,
+                                              std::string_view listener,
+                                              std::string_view mechanism) {
+    const std::string name =
+        fmt::format("listener.name.{}.{}.{}", lower(listener), lower(mechanism), kLogin);
+    if (!settings.is_set(name)) return mounted_module(settings, listener, mechanism);
+    auto module = security::parse_jaas_entry(settings.text(name));
+    if (!module) return bad(fmt::format("{}: {}", name, module.error().detail));
+    if (!module->is(login_module_of(mechanism))) {
+        return bad(fmt::format("{}: {} goes with {}, not with {}", name, mechanism,
+                               login_module_of(mechanism), module->name));
+    }
+    return *std::move(module);
+}
+
+Status add_plain_users(const Settings& settings, std::string_view listener, SaslRules& rules) {
+    TRY(const auto module, find_module(settings, listener, security::kPlain));
+    rules.saslauthd_socket =
+        listener_text(settings, listener, "ottla.saslauthd.socket").value_or("");
+    if (!module && !rules.saslauthd_socket.empty()) return {};
+    if (!module) {
+        return bad(fmt::format(
+            "listener {}: PLAIN needs its users: listener.name.{}.plain.sasl.jaas.config="
+            "org.apache.kafka.common.security.plain.PlainLoginModule required "
+            "user_NAME=\"PASSWORD\";",
+            listener, lower(listener)));
+    }
+    constexpr std::string_view kUser = "user_";
+    for (const auto& [option, value] : module->options) {
+        if (option.starts_with(kUser)) {
+            rules.plain_users.emplace(option.substr(kUser.size()), value);
+        }
+    }
+    return {};
+}
+
+/// Kafka 4.4 wants to know for whom and from whom tokens are, unless it is told that this does not matter.
+Result<BearerRules> bearer_rules(const Settings& settings, std::string_view listener) {
+    const auto text = [&](std::string_view name) {
+        return mechanism_text(settings, listener, security::kBearer, name).value_or("");
+    };
+    const auto missing = [listener](std::string_view name, std::string_view why) {
+        return bad(fmt::format("listener {}: OAUTHBEARER needs {}: {}", listener, name, why));
+    };
+    BearerRules rules;
+    rules.keys_url = text("sasl.oauthbearer.jwks.endpoint.url");
+    rules.tokens.audiences = split_list(text("sasl.oauthbearer.expected.audience"));
+    rules.tokens.issuer = text("sasl.oauthbearer.expected.issuer");
+    rules.tokens.user_claim = text("sasl.oauthbearer.sub.claim.name");
+    const auto number = [&text](std::string_view name) {
+        return whole_number<int64_t>(text(name)).value_or(0);
+    };
+    rules.tokens.clock_skew = std::chrono::seconds(number("sasl.oauthbearer.clock.skew.seconds"));
+    rules.keys_refresh = interval_of(number("sasl.oauthbearer.jwks.endpoint.refresh.ms"));
+    rules.tokens.is_unsecured =
+        rules.keys_url.empty() && text("ottla.oauthbearer.allow.unsecured") == "true";
+    if (rules.tokens.is_unsecured) return rules;
+    const bool is_known = rules.keys_url.starts_with("file://") ||
+                          rules.keys_url.starts_with("http://") ||
+                          rules.keys_url.starts_with("https://");
+    if (!is_known) {
+        return missing("sasl.oauthbearer.jwks.endpoint.url",
+                       "where the issuer's keys are, as file, http or https; tokens that nobody "
+                       "signed are taken only with ottla.oauthbearer.allow.unsecured=true");
+    }
+    if (rules.tokens.audiences.empty() &&
+        text("sasl.oauthbearer.allow.unverified.audience") != "true") {
+        return missing("sasl.oauthbearer.expected.audience",
+                       "else tokens for other services would do");
+    }
+    if (rules.tokens.issuer.empty() && text("sasl.oauthbearer.allow.unverified.issuer") != "true") {
+        return missing("sasl.oauthbearer.expected.issuer", "the `iss` of its tokens");
+    }
+    return rules;
+}
+
+Result<GssapiRules> gssapi_rules(const Settings& settings, std::string_view listener) {
+    TRY(security::SaslIdentity own, own_identity(settings, listener, security::kGssapi));
+    if (!own.kerberos.uses_keytab) {
+        return bad(fmt::format(
+            "listener {}: to accept clients, Krb5LoginModule needs useKeyTab=true", listener));
+    }
+    const auto written =
+        listener_text(settings, listener, "sasl.kerberos.principal.to.local.rules");
+    TRY(auto names, security::KerberosRules::parse(split_list(written.value_or(""))));
+    return GssapiRules{std::move(own.kerberos), std::move(names)};
+}
+
+Result<SaslRules> sasl_rules(const Settings& settings, std::string_view listener) {
+    SaslRules rules;
+    rules.mechanisms =
+        split_list(listener_text(settings, listener, "sasl.enabled.mechanisms").value_or(""));
+    if (rules.mechanisms.empty()) {
+        return bad(fmt::format("listener {}: sasl.enabled.mechanisms is empty", listener));
+    }
+    rules.failure_delay =
+        std::chrono::milliseconds(settings.number("connection.failed.authentication.delay.ms"));
+    rules.max_token_bytes = static_cast<size_t>(settings.number("sasl.server.max.receive.size"));
+    for (const std::string& mechanism : rules.mechanisms) {
+        if (mechanism == security::kPlain) {
+            TRY_STATUS(add_plain_users(settings, listener, rules));
+        } else if (mechanism == security::kBearer) {
+            TRY(rules.bearer, bearer_rules(settings, listener));
+        } else if (mechanism == security::kGssapi) {
+            TRY(rules.gssapi, gssapi_rules(settings, listener));
+        } else if (!security::scram_mechanism_named(mechanism)) {
+            return bad(
+                fmt::format("listener {}: the SASL mechanism {} is not supported; "
+                            "sasl.enabled.mechanisms may name PLAIN, SCRAM-SHA-256, "
+                            "SCRAM-SHA-512, OAUTHBEARER and GSSAPI",
+                            listener, mechanism));
+        }
+        const auto reauthentication =
+            mechanism_text(settings, listener, mechanism, "connections.max.reauth.ms");
+        rules.sessions[mechanism] = std::chrono::milliseconds(std::max<int64_t>(
+            whole_number<int64_t>(reauthentication.value_or("0")).value_or(0), 0));
+    }
+    return rules;
+}
+
+}  // namespace
+
+std::string_view name_of(SecurityProtocol protocol) {
+    return std::ranges::find(kProtocols, protocol, [](const auto& row) { return row.first; })
+        ->second;
+}
+
+Result<SecurityProtocol> protocol_of(const Settings& settings, std::string_view listener) {
+    std::string name = listener_name(listener);
+    for (const std::string& written : settings.list("listener.security.protocol.map")) {
+        const std::string entry = listener_name(written);
+        const size_t colon = entry.find(':');
+        if (colon != std::string::npos && entry.substr(0, colon) == name) {
+            name = entry.substr(colon + 1);
+            break;
+        }
+    }
+    for (const auto& [protocol, text] : kProtocols) {
+        if (text == name) return protocol;
+    }
+    // As in Kafka the map need not name a listener of controllers.
+    const auto controllers = settings.list("controller.listener.names");
+    const bool of_controllers = std::ranges::find(controllers, name) != controllers.end();
+    if (of_controllers && !settings.is_set("listener.security.protocol.map")) {
+        return SecurityProtocol::plaintext;
+    }
+    return bad(
+        fmt::format("listener {}: {} is no security protocol; listener.security.protocol.map "
+                    "says which one it has (a controller's belongs in controller.listener.names)",
+                    listener, name));
+}
+
+Result<ListenerProtection> protection_of(const Settings& settings, std::string_view listener) {
+    ListenerProtection protection;
+    TRY(protection.protocol, protocol_of(settings, listener));
+    if (protection.has_sasl()) {
+        TRY(protection.sasl, sasl_rules(settings, listener));
+    }
+    const auto rules = listener_text(settings, listener, "ssl.principal.mapping.rules");
+    TRY(protection.principals, security::PrincipalRules::parse(rules.value_or("DEFAULT")));
+    return protection;
+}
+
+Result<security::SaslIdentity> own_identity(const Settings& settings,
+                                            std::string_view listener,
+                                            std::string_view mechanism) {
+    TRY(const auto module, find_module(settings, listener, mechanism));
+    if (!module) {
+        return bad(fmt::format(
+            "listener {}: the SASL mechanism {} needs a login: "
+            "listener.name.{}.{}.sasl.jaas.config={} required ...; or "
+            "KafkaServer in the JAAS file",
+            listener, mechanism, lower(listener), lower(mechanism), login_module_of(mechanism)));
+    }
+    auto identity = security::read_login(*module, settings, listener, mechanism);
+    if (!identity) return bad(fmt::format("listener {}: {}", listener, identity.error().detail));
+    return identity;
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/storage_settings.h"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+
+#include "base/interval.h"
+#include "config/descriptors.h"
+
+namespace ottla::broker {
+namespace {
+
+/// A decimal of Kafka's, "1.7976931348623157E308" for no limit.
+uint64_t bytes_per_second(const std::string& text) {
+    double value = 0;
+    std::from_chars(text.data(), text.data() + text.size(), value);
+    constexpr double kMost = 1e18;
+    return value >= kMost ? std::numeric_limits<uint64_t>::max()
+                          : static_cast<uint64_t>(std::max(value, 1.0));
+}
+
+}  // namespace
+
+storage::StorageSettings storage_settings(const Settings& settings, const NodeFacts& facts) {
+    storage::StorageSettings storage;
+    storage.faults = facts.faults;
+    storage.cleaner_enabled = settings.flag("log.cleaner.enable");
+    storage.cleaner_backoff = interval_of(settings.number("log.cleaner.backoff.ms"));
+    storage.cleaner_map_bytes = static_cast<size_t>(std::max<int64_t>(
+                                    settings.number("log.cleaner.dedupe.buffer.size"), 1 << 20)) /
+                                facts.shard_count;
+    storage.cleaner_io_bytes = static_cast<size_t>(
+        std::max<int64_t>(settings.number("log.cleaner.io.buffer.size"), 64 * 1024));
+    const uint64_t rate = bytes_per_second(settings.text("log.cleaner.io.max.bytes.per.second"));
+    const bool limited = rate != std::numeric_limits<uint64_t>::max();
+    storage.cleaner_bytes_per_second = limited ? rate / facts.shard_count + 1 : rate;
+    storage.retention_check_interval =
+        interval_of(settings.number("log.retention.check.interval.ms"));
+    const auto scrub = static_cast<uint64_t>(settings.number("ottla.scrub.bytes.per.second"));
+    storage.scrub_bytes_per_second = scrub == 0 ? 0 : scrub / facts.shard_count + 1;
+    storage.scrub_interval = interval_of(settings.number("ottla.scrub.interval.ms"));
+    storage.shards = facts.shard_count;
+    const int64_t reserve = settings.number("ottla.disk.reserve.bytes");
+    if (reserve >= 0) storage.disk_reserve_bytes = static_cast<uint64_t>(reserve);
+    storage.open_files = share_descriptors(settings, facts.shard_count).segments;
+    storage.index_cache_bytes = facts.memory.index_cache_bytes;
+    storage.chunk_budget_bytes = facts.memory.hot_tail_bytes;
+    storage.journal_file_bytes = facts.memory.journal_file_bytes;
+    storage.replay_bytes = facts.memory.replay_bytes;
+    storage.direct_flush = facts.memory.direct_flush;
+    storage.cleaner_map_bytes = std::min(storage.cleaner_map_bytes, facts.memory.cleaner_map_bytes);
+    return storage;
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/tls_settings.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "base/listener_settings.h"
+#include "config/node_facts.h"
+#include "security/key_store.h"
+
+namespace ottla::broker {
+
+namespace {
+
+constexpr std::string_view kKeyStore = "ssl.keystore.location";
+constexpr std::string_view kTrustStore = "ssl.truststore.location";
+
+class Stores {
+public:
+    Stores(const Settings& settings, std::string_view listener, const KeyFiles& files)
+        : settings_(settings), listener_(listener), files_(files) {}
+
+    [[nodiscard]] std::string text(std::string_view name) const {
+        return listener_text(settings_, listener_, name).value_or("");
+    }
+
+    /// Without any: both are empty.
+    [[nodiscard]] Result<security::OwnKey> own_key() const {
+        const security::StorePasswords passwords{text("ssl.keystore.password"),
+                                                 text("ssl.key.password")};
+        const std::string chain = text("ssl.keystore.certificate.chain");
+        if (!chain.empty()) {
+            return named(
+                "ssl.keystore.key",
+                security::read_own_key(text("ssl.keystore.key") + "\n" + chain, passwords));
+        }
+        if (text(kKeyStore).empty()) return security::OwnKey{};
+        TRY(const std::string store, content(kKeyStore));
+        return named(kKeyStore, security::read_own_key(store, passwords));
+    }
+    [[nodiscard]] Result<std::string> trusted() const {
+        const std::string inline_pem = text("ssl.truststore.certificates");
+        if (!inline_pem.empty()) {
+            return named("ssl.truststore.certificates", security::read_trusted(inline_pem, ""));
+        }
+        if (text(kTrustStore).empty()) return std::string();
+        TRY(const std::string store, content(kTrustStore));
+        return named(kTrustStore, security::read_trusted(store, text("ssl.truststore.password")));
+    }
+
+private:
+    [[nodiscard]] Result<std::string> content(std::string_view name) const {
+        const auto found = files_.find(text(name));
+        if (found != files_.end()) return found->second;
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("listener {}: {}={}: this file cannot be read", listener_, name,
+                                text(name)));
+    }
+    template <class T>
+    [[nodiscard]] Result<T> named(std::string_view name, Result<T> read) const {
+        if (read) return read;
+        const bool is_file = name.ends_with(".location");
+        return fail(read.error().code,
+                    fmt::format("listener {}: {}{}: {}", listener_, name,
+                                is_file ? "=" + text(name) : "", read.error().detail));
+    }
+
+    const Settings& settings_;
+    std::string_view listener_;
+    const KeyFiles& files_;
+};
+
+Result<std::shared_ptr<TlsProfile>> common_profile(const Stores& stores) {
+    auto profile = std::make_shared<TlsProfile>();
+    TRY(security::OwnKey own, stores.own_key());
+    profile->certificates = std::move(own.certificates);
+    profile->key = std::move(own.key);
+    TRY(profile->trusted, stores.trusted());
+    profile->protocols = split_list(stores.text("ssl.enabled.protocols"));
+    profile->ciphers = split_list(stores.text("ssl.cipher.suites"));
+    return profile;
+}
+
+/// Kafka lets only a listener's own setting ask for certificates where SASL says who a client is.
+std::string client_auth(const Settings& settings,
+                        std::string_view listener,
+                        metadata::SecurityProtocol protocol) {
+    const std::string asked = listener_text(settings, listener, "ssl.client.auth").value_or("none");
+    const bool is_own = has_own_text(settings, listener, "ssl.client.auth");
+    return protocol == metadata::SecurityProtocol::ssl || is_own ? asked : "none";
+}
+
+}  // namespace
+
+std::vector<std::string> key_files(const Settings& settings) {
+    std::set<std::string> names;
+    const auto listeners = parse_listeners(settings.text("listeners"));
+    if (!listeners) return {};
+    std::vector<std::string> all = {peer_listeners(settings).broker,
+                                    peer_listeners(settings).controller};
+    for (const ListenerConfig& listener : *listeners) all.push_back(listener.name);
+    for (const std::string& listener : all) {
+        for (const std::string_view name : {kKeyStore, kTrustStore}) {
+            names.insert(listener_text(settings, listener, name).value_or(""));
+        }
+    }
+    names.erase("");
+    return {names.begin(), names.end()};
+}
+
+Result<TlsProfilePtr> serving_profile(const Settings& settings,
+                                      std::string_view listener,
+                                      metadata::SecurityProtocol protocol,
+                                      const KeyFiles& files) {
+    TRY(const auto profile, common_profile(Stores(settings, listener, files)));
+    if (profile->key.empty()) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("listener {}: TLS needs a key and a certificate; "
+                                "ssl.keystore.location names the file that has them",
+                                listener));
+    }
+    const std::string asked = client_auth(settings, listener, protocol);
+    if (asked == "required") profile->client_certificate = ClientCertificate::required;
+    if (asked == "requested") profile->client_certificate = ClientCertificate::requested;
+    return profile;
+}
+
+Result<TlsProfilePtr> connecting_profile(const Settings& settings,
+                                         std::string_view listener,
+                                         const KeyFiles& files) {
+    const Stores stores(settings, listener, files);
+    TRY(const auto profile, common_profile(stores));
+    profile->checks_host = !stores.text("ssl.endpoint.identification.algorithm").empty();
+    return profile;
+}
+
+}  // namespace ottla::broker

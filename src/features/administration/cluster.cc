@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/format.h>
+
+#include "base/printable.h"
+#include "features/administration/handlers.h"
+#include "server/common.h"
+
+namespace ottla::server {
+
+namespace {
+constexpr int8_t kBrokers = 1;
+constexpr int8_t kControllers = 2;
+
+void list_brokers(const Context& context,
+                  bool with_fenced,
+                  protocol::DescribeClusterResponse& response) {
+    response.controller_id = some_live_broker(context);
+    for (const auto& [id, broker] : context.image().brokers) {
+        if (broker->fenced && !with_fenced) continue;
+        const auto endpoint = endpoint_for(context, *broker);
+        if (!endpoint) continue;
+        response.brokers.push_back(
+            {id.value(), endpoint->host, endpoint->port, broker->rack, broker->fenced});
+    }
+}
+
+/// Whoever asks a controller speaks to the active one from then on.
+void list_controllers(const Context& context, protocol::DescribeClusterResponse& response) {
+    response.controller_id = context.office->active_controller().value();
+    for (const auto& [id, controller] : context.image().controllers) {
+        for (const metadata::ListenerEndpoint& at : controller->endpoints) {
+            if (at.listener != context.session.listener) continue;
+            const bool dialled = id == context.node().id && context.node().auto_advertise &&
+                                 context.image().controllers.size() == 1;
+            const Endpoint endpoint = dialled ? context.session.local : Endpoint{at.host, at.port};
+            response.brokers.push_back({id.value(), endpoint.host, endpoint.port, {}, false});
+        }
+    }
+}
+
+template <class Response>
+void log_voter_change(const Context& context,
+                      int32_t voter,
+                      std::string_view done,
+                      const Response& response) {
+    const bool is_done = response.error_code == 0;
+    context.log(LogLevel::info,
+                fmt::format("node {} {}{} the voters of the metadata quorum for {}{}", voter,
+                            is_done ? "" : "not ", done, client_of(context),
+                            is_done ? "" : ": " + response.error_message.value_or("")));
+}
+
+}  // namespace
+
+Task<protocol::DescribeClusterResponse> handle_describe_cluster(
+    Context context, protocol::DescribeClusterRequest request) {
+    protocol::DescribeClusterResponse response;
+    const int8_t described = context.office != nullptr ? kControllers : kBrokers;
+    if (request.endpoint_type != described) {
+        const bool known =
+            request.endpoint_type == kBrokers || request.endpoint_type == kControllers;
+        response.error_code = to_wire(known ? ErrorCode::mismatched_endpoint_type
+                                            : ErrorCode::unsupported_endpoint_type);
+        response.error_message =
+            fmt::format("this listener describes {}, not type {}",
+                        context.office != nullptr ? "controllers (type 2)" : "brokers (type 1)",
+                        request.endpoint_type);
+        co_return response;
+    }
+    response.endpoint_type = described;
+    response.cluster_id = context.node().cluster_id;
+    if (context.office != nullptr) {
+        list_controllers(context, response);
+    } else {
+        list_brokers(context, request.include_fenced_brokers, response);
+    }
+    if (request.include_cluster_authorized_operations) {
+        response.cluster_authorized_operations = cluster_operations(context);
+    }
+    co_return response;
+}
+
+Task<protocol::DescribeQuorumResponse> handle_describe_quorum(
+    Context context, protocol::DescribeQuorumRequest request) {
+    auto asking = context.ask_controller(std::move(request));
+    co_return or_refusal(co_await std::move(asking));
+}
+
+Task<protocol::AddRaftVoterResponse> handle_add_raft_voter(Context context,
+                                                           protocol::AddRaftVoterRequest request) {
+    auto asking = context.ask_controller(request);
+    protocol::AddRaftVoterResponse response = or_refusal(co_await std::move(asking));
+    log_voter_change(context, request.voter_id, "added to", response);
+    co_return response;
+}
+
+Task<protocol::RemoveRaftVoterResponse> handle_remove_raft_voter(
+    Context context, protocol::RemoveRaftVoterRequest request) {
+    auto asking = context.ask_controller(request);
+    protocol::RemoveRaftVoterResponse response = or_refusal(co_await std::move(asking));
+    log_voter_change(context, request.voter_id, "removed from", response);
+    co_return response;
+}
+
+Task<protocol::UnregisterBrokerResponse> handle_unregister_broker(
+    Context context, protocol::UnregisterBrokerRequest request) {
+    auto asking = context.ask_controller(request);
+    protocol::UnregisterBrokerResponse response = or_refusal(co_await std::move(asking));
+    const std::string outcome = response.error_code == 0
+                                    ? "unregistered"
+                                    : "not unregistered: " + response.error_message.value_or("");
+    context.log(LogLevel::info,
+                fmt::format("broker {} for {} {}", request.broker_id, client_of(context), outcome));
+    co_return response;
+}
+
+Task<protocol::UpdateFeaturesResponse> handle_update_features(
+    Context context, protocol::UpdateFeaturesRequest request) {
+    auto asking = context.ask_controller(request);
+    protocol::UpdateFeaturesResponse response = or_refusal(co_await std::move(asking));
+    if (request.validate_only) co_return response;
+    std::string wanted;
+    for (const auto& update : request.feature_updates) {
+        wanted += fmt::format("{}{}={}", wanted.empty() ? "" : ", ", update.feature,
+                              update.max_version_level);
+    }
+    const std::string outcome = response.error_code == 0 ? "finalized" : "not finalized";
+    context.log(LogLevel::info, fmt::format("feature levels {} for {}: {}", outcome,
+                                            client_of(context), quoted(wanted)));
+    co_return response;
+}
+
+}  // namespace ottla::server

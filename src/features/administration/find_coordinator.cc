@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// FindCoordinator: whoever leads the partition that a group or a transactional id falls into. The first
+// question creates its topic; until that is there the answer is "not available", and clients ask again.
+// Its presence in ApiVersions also tells librdkafka that lz4 is supported (docs/adr/0031).
+#include <fmt/format.h>
+
+#include "coordinator/java_string.h"
+#include "features/administration/handlers.h"
+#include "features/groups/handlers/coordinator_call.h"
+#include "features/transactions/transaction_coordinators.h"
+#include "server/common.h"
+
+namespace ottla::server {
+
+namespace {
+
+using protocol::FindCoordinatorRequest;
+using protocol::FindCoordinatorResponse;
+using Coordinator = FindCoordinatorResponse::Coordinator;
+
+constexpr int8_t kGroupKey = 0;
+constexpr int8_t kTransactionKey = 1;
+constexpr int16_t kFirstWithMany = 4;
+
+Coordinator refuse(const std::string& key, ErrorCode code, std::string why) {
+    return {.key = key,
+            .node_id = kNoBroker.value(),
+            .host = "",
+            .port = -1,
+            .error_code = to_wire(code),
+            .error_message = std::move(why)};
+}
+
+/// Whoever leads the partition of `topic` that `key` falls into.
+Coordinator find_leader(const Context& context, std::string_view topic, const std::string& key) {
+    const std::string name(topic);
+    const metadata::TopicPtr found = context.image().topic(name);
+    if (!found) {
+        context.auto_create(name);
+        return refuse(key, ErrorCode::coordinator_not_available,
+                      fmt::format("{} is being created", name));
+    }
+    const auto count = static_cast<int32_t>(found->partitions.size());
+    const PartitionIndex index = coordinator::partition_of(key, count);
+    const metadata::Partition* partition = found->partition(index);
+    const metadata::Broker* leader =
+        partition == nullptr ? nullptr : context.image().broker(partition->leader);
+    const bool is_alive = leader != nullptr && context.image().is_alive(leader->id);
+    const auto endpoint = is_alive ? endpoint_for(context, *leader) : std::nullopt;
+    if (!endpoint) {
+        return refuse(
+            key, ErrorCode::coordinator_not_available,
+            fmt::format("{}-{} has no leader that this listener reaches", name, index.value()));
+    }
+    return {.key = key,
+            .node_id = leader->id.value(),
+            .host = endpoint->host,
+            .port = endpoint->port,
+            .error_code = 0,
+            .error_message = ""};
+}
+
+Coordinator find(const Context& context, int8_t type, const std::string& key) {
+    using enum security::ResourceType;
+    const security::ResourceType kind = type == kTransactionKey ? transactional_id : group;
+    if (!context.may(security::Operation::describe, kind, key)) {
+        const Error why = controller::not_authorized(kind);
+        return refuse(key, why.code, why.detail);
+    }
+    if (type == kGroupKey) return find_leader(context, broker::kGroupTopic, key);
+    if (type == kTransactionKey) return find_leader(context, broker::kTransactionTopic, key);
+    return refuse(key, ErrorCode::invalid_request,
+                  fmt::format("no coordinator has keys of type {} here", type));
+}
+
+}  // namespace
+
+Task<FindCoordinatorResponse> handle_find_coordinator(Context context,
+                                                      FindCoordinatorRequest request) {
+    FindCoordinatorResponse response;
+    if (context.version() >= kFirstWithMany) {
+        for (const std::string& key : request.coordinator_keys) {
+            response.coordinators.push_back(find(context, request.key_type, key));
+        }
+        co_return response;
+    }
+    const Coordinator answer = find(context, request.key_type, request.key);
+    response.error_code = answer.error_code;
+    response.error_message = answer.error_message;
+    response.node_id = answer.node_id;
+    response.host = answer.host;
+    response.port = answer.port;
+    co_return response;
+}
+
+}  // namespace ottla::server

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Walk C: the active controller decides, wherever it is; the answer comes when it is committed and this
+// node has applied it.
+#include <fmt/format.h>
+
+#include "controller/refusal.h"
+#include "features/administration/handlers.h"
+#include "server/common.h"
+
+namespace ottla::server {
+
+namespace {
+
+/// One request may name thousands: a line each for the first, the rest are counted.
+constexpr size_t kMostNamed = 10;
+
+std::string_view name_in(const std::string& name) { return name; }
+std::string_view name_in(const std::optional<std::string>& name) {
+    return name ? std::string_view(*name) : std::string_view();
+}
+
+template <class Results>
+void log_refusals(const Context& context, std::string_view what, const Results& results) {
+    size_t refused = 0;
+    for (const auto& result : results) {
+        if (result.error_code == 0 || ++refused > kMostNamed) continue;
+        context.log(
+            LogLevel::info,
+            fmt::format("{} {} by {} refused: {} {}", what,
+                        topic_text(context, name_in(result.name), result.topic_id),
+                        client_of(context), name_of(static_cast<ErrorCode>(result.error_code)),
+                        result.error_message.value_or("")));
+    }
+    if (refused <= kMostNamed) return;
+    context.log(LogLevel::info, fmt::format("{} by {} refused for {} more", what,
+                                            client_of(context), refused - kMostNamed));
+}
+
+/// Records are gone for good with a topic: who asked is kept for those who will look for them.
+void log_deletions(const Context& context, const protocol::DeleteTopicsResponse& response) {
+    size_t deleted = 0;
+    std::string topics;
+    for (const auto& result : response.responses) {
+        if (result.error_code != 0 || ++deleted > kMostNamed) continue;
+        topics += deleted == 1 ? "" : ", ";
+        topics += topic_text(context, name_in(result.name), result.topic_id);
+    }
+    if (deleted == 0) return;
+    if (deleted > kMostNamed) topics += fmt::format(" and {} more", deleted - kMostNamed);
+    context.log(LogLevel::info,
+                fmt::format("deleted for {}: topic {}", client_of(context), topics));
+}
+
+/// Trap 23: what a new topic is like is told to who may see its settings.
+void hide_details(const Context& context, protocol::CreateTopicsResponse& response) {
+    for (auto& result : response.topics) {
+        const bool may_see =
+            context.may(security::Operation::describe_configs, security::ResourceType::topic,
+                        result.name, Audited::never);
+        if (!result.configs) result.configs.emplace();
+        if (result.error_code != 0 || may_see) continue;
+        result.topic_config_error_code = to_wire(ErrorCode::topic_authorization_failed);
+        result.num_partitions = -1;
+        result.replication_factor = -1;
+        result.configs->clear();
+    }
+}
+
+}  // namespace
+
+Task<protocol::CreateTopicsResponse> handle_create_topics(Context context,
+                                                          protocol::CreateTopicsRequest request) {
+    auto creating = context.ask_controller(request);
+    const auto answer = co_await std::move(creating);
+    protocol::CreateTopicsResponse response =
+        answer ? *answer : controller::refuse(request, answer.error());
+    hide_details(context, response);
+    log_refusals(context, "create topic", response.topics);
+    co_return response;
+}
+
+Task<protocol::DeleteTopicsResponse> handle_delete_topics(Context context,
+                                                          protocol::DeleteTopicsRequest request) {
+    if (!context.node().settings.flag("delete.topic.enable")) {
+        const ErrorCode code =
+            context.version() < 3 ? ErrorCode::invalid_request : ErrorCode::topic_deletion_disabled;
+        co_return controller::refuse(request, {code, "delete.topic.enable is false"});
+    }
+    auto deleting = context.ask_controller(request);
+    const auto answer = co_await std::move(deleting);
+    protocol::DeleteTopicsResponse response =
+        answer ? *answer : controller::refuse(request, answer.error());
+    log_refusals(context, "delete topic", response.responses);
+    log_deletions(context, response);
+    co_return response;
+}
+
+}  // namespace ottla::server

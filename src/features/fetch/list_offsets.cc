@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <map>
+
+#include "features/administration/handlers.h"
+#include "features/produce/appends.h"
+#include "server/by_owner.h"
+#include "server/common.h"
+
+namespace ottla::server {
+
+namespace {
+
+using protocol::ListOffsetsRequest;
+using protocol::ListOffsetsResponse;
+using PartitionAnswer = ListOffsetsResponse::ListOffsetsPartitionResponse;
+using Asked = ByOwner<broker::ListOffsetsItem>;
+
+/// The first version that knows a negative timestamp: latest, earliest, max timestamp (KIP-734),
+/// earliest local (KIP-405), latest tiered (KIP-1005), earliest pending upload (KIP-1023).
+bool knows(int16_t version, int64_t timestamp) {
+    if (timestamp >= -2) return true;
+    switch (timestamp) {
+        case -3: return version >= 7;
+        case -4: return version >= 8;
+        case -5: return version >= 9;
+        case -6: return version >= 11;
+        default: return false;
+    }
+}
+
+constexpr int16_t kFirstNotAvailable = 5;
+
+void fill(PartitionAnswer& answer,
+          const Result<storage::TimestampedOffset>& found,
+          int16_t version) {
+    if (!found) {
+        const ErrorCode code = found.error().code;
+        const bool is_old =
+            code == ErrorCode::offset_not_available && version < kFirstNotAvailable;  // Trap 54.
+        answer.error_code = to_wire(is_old ? ErrorCode::leader_not_available : code);
+        return;
+    }
+    answer.timestamp = found->timestamp.value();
+    answer.offset = found->offset.value();
+    answer.leader_epoch = found->leader_epoch.value();
+}
+
+/// Every partition has its place in the answer; given back are those that somebody has to be asked about.
+Asked place_answers(const Context& context,
+                    const ListOffsetsRequest& request,
+                    ListOffsetsResponse& response) {
+    Asked asked;
+    std::map<std::pair<std::string, int32_t>, size_t> seen;
+    for (const auto& topic : request.topics) {
+        for (const auto& partition : topic.partitions)
+            ++seen[{topic.name, partition.partition_index}];
+    }
+    for (size_t t = 0; t < request.topics.size(); ++t) {
+        const auto& wanted = request.topics[t];
+        const metadata::TopicPtr topic = context.image().topic(wanted.name);
+        auto& answers = response.topics.emplace_back();
+        answers.name = wanted.name;
+        const bool allowed =
+            context.may(security::Operation::describe, security::ResourceType::topic, wanted.name);
+        for (const auto& partition : wanted.partitions) {
+            PartitionAnswer& answer = answers.partitions.emplace_back();
+            answer.partition_index = partition.partition_index;
+            const PartitionIndex index{partition.partition_index};
+            if (!allowed) {
+                answer.error_code = to_wire(ErrorCode::topic_authorization_failed);
+            } else if (seen[{wanted.name, partition.partition_index}] > 1) {
+                answer.error_code = to_wire(ErrorCode::invalid_request);
+            } else if (!knows(context.version(), partition.timestamp)) {
+                answer.error_code = to_wire(ErrorCode::unsupported_version);
+            } else if (!topic || topic->partition(index) == nullptr) {
+                answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
+            } else {
+                const broker::PartitionKey key{topic->id, index};
+                const replication::ListOffsetsAsk question{
+                    .timestamp = partition.timestamp,
+                    .current_leader_epoch = LeaderEpoch{partition.current_leader_epoch},
+                    .replica = BrokerId{request.replica_id},
+                    .committed = request.isolation_level == 1};
+                asked.add(context.owner_of(key), {key, question},
+                          {t, answers.partitions.size() - 1});
+            }
+        }
+    }
+    return asked;
+}
+
+}  // namespace
+
+Task<ListOffsetsResponse> handle_list_offsets(Context context, ListOffsetsRequest request) {
+    ListOffsetsResponse response;
+    auto asking = ask<Result<storage::TimestampedOffset>>(
+        context, place_answers(context, request, response), &broker::list_offsets_group);
+    const auto answers = co_await std::move(asking);
+    for (const auto& [place, found] : answers) {
+        fill(response.topics[place.topic].partitions[place.partition], found, context.version());
+    }
+    co_return response;
+}
+
+}  // namespace ottla::server

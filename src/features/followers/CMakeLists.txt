@@ -1,0 +1,3 @@
+ottla_module(followers
+    SOURCES directory_assignment.cc fetch_connections.cc isr_proposer.cc replica_answers.cc replica_fetcher.cc
+        replica_repairs.cc replica_session.cc replicas.cc replication_rates.cc)

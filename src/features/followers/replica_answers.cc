@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a leader answers to a ReplicaFetcher, partition by partition.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "features/followers/replica_fetcher.h"
+#include "features/followers/replicas.h"
+#include "ottla/fan_out.h"
+#include "protocol/list_offsets.h"
+#include "shard/shard.h"
+
+namespace ottla::broker {
+
+namespace {
+
+using namespace std::chrono_literals;
+using protocol::FetchRequest;
+using protocol::FetchResponse;
+using protocol::ListOffsetsRequest;
+
+constexpr Duration kFirstRest = 10ms;
+/// The journal makes room in less.
+constexpr Duration kRoomRest = 5ms;
+constexpr size_t kLogsAtOnce = 16;  ///< that are cut
+constexpr int64_t kLatest = -1;
+constexpr int64_t kEarliest = -2;
+
+/// After an unclean election the leader may write offsets that were deleted here, and a log's start never goes back.
+bool needs_new_log(replication::Partition& partition, BrokerId self, Offset common_end) {
+    return common_end < partition.log().log_start() &&
+           std::ranges::count(partition.leadership().in_sync_replicas, self) == 0;
+}
+
+}  // namespace
+
+replication::Partition* ReplicaFetcher::find(const PartitionKey& key) const {
+    replication::Partition* const partition = shard_.find(key);
+    const bool is_ours = partition != nullptr && partition->leadership().leader == leader_;
+    return is_ours ? partition : nullptr;
+}
+
+void ReplicaFetcher::take(FetchResponse response) {
+    std::vector<Parting> partings;
+    for (auto& topic : response.responses) {
+        for (Data& data : topic.partitions) {
+            const PartitionKey key{topic.topic_id, PartitionIndex{data.partition_index}};
+            const bool parts = data.error_code == 0 && data.diverging_epoch.end_offset >= 0;
+            const ReplicaSession::Position* const asked = session_.asked(key);
+            if (!parts || asked == nullptr) {
+                take_one(key, data);
+                continue;
+            }
+            const storage::EpochEnd leaders{LeaderEpoch{data.diverging_epoch.epoch},
+                                            Offset{data.diverging_epoch.end_offset}};
+            partings.push_back({key, asked->current_epoch, leaders});
+            session_.rests(key);
+        }
+    }
+    session_.answered(response);
+    if (!partings.empty()) shard_.runtime().spawn(part(std::move(partings)));
+}
+
+void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
+    const ReplicaSession::Position* const asked = session_.asked(key);
+    replication::Partition* const partition = find(key);
+    const bool is_current = asked != nullptr && partition != nullptr && followed_.contains(key) &&
+                            partition->leadership().epoch == asked->current_epoch;
+    if (!is_current) return;  // It was told already, and looks at the partition anew.
+    // A repair truncated the log while the request was under way: the answer would leave a gap.
+    if (asked->from > partition->log().log_end()) return moved(key);
+    const Settings& settings = shard_.settings();
+    const Duration longest = std::chrono::milliseconds(settings.number("replica.fetch.backoff.ms"));
+    switch (static_cast<ErrorCode>(data.error_code)) {
+        case ErrorCode::none: break;
+        case ErrorCode::offset_out_of_range:
+            // Whatever becomes of the search for its place, it is asked for again.
+            strays_.push_back(key);
+            return rest(key, longest);
+        case ErrorCode::unknown_topic_id:
+        case ErrorCode::not_leader_or_follower:
+        case ErrorCode::fenced_leader_epoch:
+        case ErrorCode::unknown_leader_epoch:
+            // One of us has not seen the newest metadata yet.
+            return rest(key, longest);
+        default:
+            complain(key,
+                     fmt::format("broker {} cannot give what {} lacks: {}", leader_.value(),
+                                 partition->log().path(), name_of(ErrorCode{data.error_code})));
+            return rest(key, longest);
+    }
+    const LeaderEpoch epoch = asked->current_epoch;
+    if (data.records && !data.records->empty()) {
+        take_records(key, *partition, data);
+    } else {
+        followed_[key].rest = {};
+    }
+    partition->learn_ends(epoch, Offset{data.high_watermark}, Offset{data.log_start_offset});
+    if (partition->log().log_end() >= Offset{data.high_watermark}) {
+        shard_.replicas().repairs().caught_up(partition->log_name());
+    }
+}
+
+void ReplicaFetcher::take_records(const PartitionKey& key,
+                                  replication::Partition& partition,
+                                  Data& data) {
+    const LeaderEpoch epoch = partition.leadership().epoch;
+    shard_.replicas().fetched(partition, data.records->size());
+    const Status taken = partition.append_as_follower(epoch, data.records->flatten());
+    data.records.reset();
+    session_.rests(key);
+    if (!taken && taken.error().code != ErrorCode::would_block) {
+        complain(key, fmt::format("what broker {} sent for {} cannot be kept: {}", leader_.value(),
+                                  partition.log().path(), taken.error().detail));
+        const int64_t longest = shard_.settings().number("replica.fetch.backoff.ms");
+        return rest(key, std::chrono::milliseconds(longest));
+    }
+    followed_[key].rest = {};
+    news_.insert(key);
+    if (!taken) rest(key, kRoomRest);
+}
+
+void ReplicaFetcher::complain(const PartitionKey& key, std::string_view what) {
+    if (followed_[key].rest == Duration{}) shard_.log().write(LogLevel::warning, what);
+}
+
+void ReplicaFetcher::rest(const PartitionKey& key, Duration longest) {
+    Followed& followed = followed_[key];
+    followed.rest = std::min(std::max(followed.rest * 2, kFirstRest), longest);
+    rest_until(key, shard_.runtime().now() + followed.rest);
+}
+
+void ReplicaFetcher::rest_until(const PartitionKey& key, Instant end) {
+    followed_[key].rests_until = end;
+    resting_.emplace(end, key);
+    session_.rests(key);
+}
+
+/// What was queued in another epoch does nothing, and `follow` has forgotten it.
+void ReplicaFetcher::set_reshaping(const PartitionKey& key, LeaderEpoch epoch, bool is) {
+    const auto followed = followed_.find(key);
+    const replication::Partition* const partition = find(key);
+    if (followed == followed_.end() || partition == nullptr) return;
+    if (partition->leadership().epoch == epoch) followed->second.is_reshaping = is;
+}
+
+Task<> ReplicaFetcher::part(std::vector<Parting> partings) {
+    const Gate::Pass inside = inside_.enter();
+    for (const Parting& one : partings) set_reshaping(one.key, one.epoch, true);
+    auto each = [this, &partings](size_t i) { return part_one(partings[i]); };
+    auto all = fan_out(shard_.runtime(), partings.size(), kLogsAtOnce, each);
+    (void)co_await std::move(all);
+}
+
+Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
+    replication::Partition* const partition = find(parting.key);
+    if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
+        needs_new_log(*partition, shard_.facts().id, parting.leaders.end)) {
+        shard_.log().write(LogLevel::warning,
+                           fmt::format("{} is deleted and copied again: it differs from its leader "
+                                       "from offset {} on, before its own start",
+                                       partition->log().path(), parting.leaders.end.value()));
+        leave(parting.key);
+        co_return co_await shard_.recreate_log(parting.key, parting.epoch);
+    }
+    if (partition != nullptr) {
+        const Offset before = partition->log().log_end();
+        auto parts = partition->part_at(parting.epoch, parting.leaders);
+        const Status done = co_await std::move(parts);
+        replication::Partition* const after = find(parting.key);
+        if (done && after != nullptr && after->log().log_end() < before) {
+            shard_.log().write(
+                LogLevel::info,
+                fmt::format("{} gave up {} record(s) from {} on, which its leader does not have",
+                            after->log().path(), before - after->log().log_end(),
+                            after->log().log_end().value()));
+        }
+        if (!done && followed_.contains(parting.key)) rest(parting.key, 1s);
+    }
+    set_reshaping(parting.key, parting.epoch, false);
+    moved(parting.key);
+    co_return Status();
+}
+
+Task<Result<std::map<PartitionKey, Offset>>> ReplicaFetcher::list_offsets(
+    std::vector<PartitionKey> keys, int64_t timestamp) {
+    ListOffsetsRequest request;
+    request.replica_id = shard_.facts().id.value();
+    std::map<std::string, Uuid> ids;
+    for (const PartitionKey& key : keys) {
+        replication::Partition* const partition = find(key);
+        if (partition == nullptr) continue;
+        const std::string& name = partition->log_name().topic;
+        ids.emplace(name, key.topic_id);
+        const bool same = !request.topics.empty() && request.topics.back().name == name;
+        auto& topic = same ? request.topics.back() : request.topics.emplace_back();
+        topic.name = name;
+        topic.partitions.push_back(
+            {key.index.value(), partition->leadership().epoch.value(), timestamp});
+    }
+    const Duration patience =
+        std::chrono::milliseconds(shard_.settings().number("replica.socket.timeout.ms"));
+    client::Connection* const connection = connections_.active();
+    if (connection == nullptr) co_return fail(ErrorCode::cancelled, "the connection has ended");
+    auto asking = connection->call(std::move(request), shard_.runtime().now() + patience);
+    CO_TRY(const auto response, co_await std::move(asking));
+    std::map<PartitionKey, Offset> found;
+    for (const auto& topic : response.topics) {
+        const auto id = ids.find(topic.name);
+        for (const auto& partition : topic.partitions) {
+            if (partition.error_code != 0 || id == ids.end()) continue;
+            found.emplace(PartitionKey{id->second, PartitionIndex{partition.partition_index}},
+                          Offset{partition.offset});
+        }
+    }
+    co_return found;
+}
+
+/// As Kafka's followers do: below the leader's start they begin anew there, beyond its end they go back to it.
+Task<Status> ReplicaFetcher::find_places(std::vector<PartitionKey> strays) {
+    CO_TRY(const auto starts, co_await list_offsets(strays, kEarliest));
+    std::vector<Anew> anew;
+    std::vector<PartitionKey> beyond;
+    for (const PartitionKey& key : strays) {
+        replication::Partition* const partition = find(key);
+        const auto start = starts.find(key);
+        if (partition == nullptr || start == starts.end()) continue;
+        if (start->second > partition->log().log_end()) {
+            anew.push_back({key, partition->leadership().epoch, start->second, {}});
+        } else {
+            beyond.push_back(key);
+        }
+    }
+    std::vector<Parting> partings;
+    if (!beyond.empty()) {
+        CO_TRY(const auto ends, co_await list_offsets(beyond, kLatest));
+        for (const PartitionKey& key : beyond) {
+            replication::Partition* const partition = find(key);
+            const auto end = ends.find(key);
+            if (partition == nullptr || end == ends.end()) continue;
+            const replication::FollowerPosition own = partition->position();
+            if (end->second >= own.from) continue;
+            partings.push_back({key, own.current_epoch, {own.last_epoch, end->second}});
+        }
+    }
+    if (!partings.empty()) shard_.runtime().spawn(part(std::move(partings)));
+    if (anew.empty()) co_return Status();
+    co_return co_await fetch_from_start(std::move(anew));
+}
+
+/// Outside the session: it is not their own end that they ask from. Nor do they tell where their logs start, or
+/// the leader would count what is before that place as durable here, and perhaps take them into the ISR.
+Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
+    FetchRequest request = make_request({});
+    request.session_epoch = -1;
+    std::map<PartitionKey, Anew*> by_key;
+    for (Anew& one : ones) {
+        by_key.emplace(one.key, &one);
+        auto& topic = request.topics.emplace_back();
+        topic.topic_id = one.key.topic_id;
+        FetchRequest::FetchPartition entry;
+        entry.partition = one.key.index.value();
+        entry.current_leader_epoch = one.epoch.value();
+        entry.fetch_offset = one.start.value();
+        entry.partition_max_bytes =
+            static_cast<int32_t>(shard_.settings().number("replica.fetch.max.bytes"));
+        topic.partitions.push_back(entry);
+    }
+    auto asking = ask(std::move(request));
+    std::optional<Answer> answer = co_await std::move(asking);
+    if (!answer) co_return Status();
+    CO_TRY(FetchResponse response, *std::move(answer));
+    std::vector<Anew> found;
+    for (auto& topic : response.responses) {
+        for (Data& data : topic.partitions) {
+            const auto one = by_key.find({topic.topic_id, PartitionIndex{data.partition_index}});
+            if (one == by_key.end() || data.error_code != 0) continue;
+            if (data.records) one->second->records = data.records->flatten();
+            found.push_back(std::move(*one->second));
+            by_key.erase(one);
+        }
+    }
+    if (!found.empty()) shard_.runtime().spawn(begin_anew(std::move(found)));
+    co_return Status();
+}
+
+Task<> ReplicaFetcher::begin_anew(std::vector<Anew> ones) {
+    const Gate::Pass inside = inside_.enter();
+    for (const Anew& one : ones) set_reshaping(one.key, one.epoch, true);
+    auto each = [this, &ones](size_t i) { return begin_one(ones[i]); };
+    auto all = fan_out(shard_.runtime(), ones.size(), kLogsAtOnce, each);
+    (void)co_await std::move(all);
+}
+
+Task<Status> ReplicaFetcher::begin_one(Anew& one) {
+    replication::Partition* const partition = find(one.key);
+    if (partition != nullptr) {
+        shard_.log().write(
+            LogLevel::info,
+            fmt::format("{} starts over at offset {}: its leader has deleted what is before",
+                        partition->log().path(), one.start.value()));
+        auto beginning = partition->begin_anew(one.epoch, one.start, std::move(one.records));
+        const Status begun = co_await std::move(beginning);
+        if (!begun && followed_.contains(one.key)) rest(one.key, 1s);
+    }
+    set_reshaping(one.key, one.epoch, false);
+    moved(one.key);
+    co_return Status();
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+// ReplicaFetcher: fetches from one leader what the partitions of this shard that follow it lack. One
+// session (replica_session.h), one request at a time; several shards make several.
+//
+//   take_news -> [wait for syncs] -> ask -> take the answer: append, learn ends, part, begin anew -> ...
+//
+// What came is durable before it is asked for more: a fetch offset is an acknowledgement, and producers with
+// acks=all wait for it. So no long poll is sent while a sync (or a cut of a log) is under way, which is over in
+// a moment: the request waits for it. Where it takes longer, the others are fetched meanwhile, without waiting at
+// the leader. A long poll that is under way when partitions come to this leader is abandoned, and the session starts
+// over on a spare connection (fetch_connections.h).
+// Below the leader's high watermark nobody waits for an acknowledgement: there fetches and syncs overlap.
+//
+// A partition that the leader refuses rests, longer and longer, and holds up no other. Memory: one answer
+// (replica.fetch.response.max.bytes, or one batch). Belongs to the shard; close it before it dies.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "features/followers/fetch_connections.h"
+#include "features/followers/replica_session.h"
+#include "ottla/sync.h"
+#include "storage/segment/leader_epochs.h"
+
+namespace ottla::replication {
+class Partition;
+}
+
+namespace ottla::broker {
+
+class Shard;
+
+class ReplicaFetcher {
+public:
+    ReplicaFetcher(Shard& shard, BrokerId leader);
+    ReplicaFetcher(const ReplicaFetcher&) = delete;
+    ReplicaFetcher& operator=(const ReplicaFetcher&) = delete;
+
+    /// The partition follows this leader, perhaps in another epoch than before.
+    void follow(const PartitionKey& key);
+    void leave(const PartitionKey& key);
+    /// It has synced, was cut, or begins elsewhere now.
+    void moved(const PartitionKey& key);
+    /// Replicas::may_follow says more.
+    void look_again();
+    /// The leader may have another address, or know more: nobody rests any longer.
+    void metadata_changed();
+    Task<> close();
+    /// When the connection to the leader failed, unless there is a new one.
+    [[nodiscard]] const std::optional<Instant>& lost_at() const { return lost_at_; }
+
+private:
+    struct Followed {
+        /// After the last refusal.
+        Duration rest{};
+        Instant rests_until;
+        /// A cut or a new beginning is queued. Asked for meanwhile, it would get a second one, which would take
+        /// away what it has fetched and reported behind the first.
+        bool is_reshaping = false;
+    };
+    /// What the leader said about where a log parts from its own.
+    struct Parting {
+        PartitionKey key;
+        LeaderEpoch epoch;
+        storage::EpochEnd leaders;
+    };
+    /// The leader has nothing below `start`, and this replica nothing from there on.
+    struct Anew {
+        PartitionKey key;
+        LeaderEpoch epoch;
+        Offset start;
+        Buffer records;
+    };
+    using Answer = Result<protocol::FetchResponse>;
+    using Data = protocol::FetchResponse::PartitionData;
+
+    Task<> run();
+    Task<> wait_for_news(Instant until);
+    void take_news();
+    void look_at(const PartitionKey& key);
+    [[nodiscard]] Instant next_end_of_rest() const;
+
+    Task<Status> connect();
+    /// True if the metadata has changed in a way that suggests that the connections are dead.
+    bool has_lost_contact();
+    [[nodiscard]] bool has_partitions_to_add() const;
+    [[nodiscard]] protocol::FetchRequest make_request(Duration wait) const;
+    /// Nothing: it was given up.
+    Task<std::optional<Answer>> ask(protocol::FetchRequest request);
+    Task<Status> fetch_once();
+    void repeat_out_of_sync();
+    void note_loss();
+    Task<> fail_for_now(Error why);
+
+    // replica_answers.cc
+    void take(protocol::FetchResponse response);
+    void take_one(const PartitionKey& key, Data& data);
+    void take_records(const PartitionKey& key, replication::Partition& partition, Data& data);
+    /// Once, until the partition goes on.
+    void complain(const PartitionKey& key, std::string_view what);
+    void rest(const PartitionKey& key, Duration longest);
+    void rest_until(const PartitionKey& key, Instant end);
+    [[nodiscard]] replication::Partition* find(const PartitionKey& key) const;
+    void set_reshaping(const PartitionKey& key, LeaderEpoch epoch, bool is);
+    Task<> part(std::vector<Parting> partings);
+    Task<Status> part_one(const Parting& parting);
+    Task<> begin_anew(std::vector<Anew> ones);
+    Task<Status> begin_one(Anew& one);
+    /// Of partitions that the leader finds out of range.
+    Task<Status> find_places(std::vector<PartitionKey> strays);
+    Task<Result<std::map<PartitionKey, Offset>>> list_offsets(std::vector<PartitionKey> keys,
+                                                              int64_t timestamp);
+    Task<Status> fetch_from_start(std::vector<Anew> ones);
+
+    Shard& shard_;
+    const BrokerId leader_;
+    std::map<PartitionKey, Followed> followed_;
+    /// To be looked at before the next request.
+    std::set<PartitionKey> news_;
+    /// Back in a moment.
+    std::set<PartitionKey> pending_;
+    Instant patience_;  ///< with those
+    std::set<std::pair<Instant, PartitionKey>> resting_;
+    std::vector<PartitionKey> strays_;
+    ReplicaSession session_;
+    /// When the partitions outside their ISR are repeated next; never while there is none.
+    Instant repeat_at_ = kNever;
+    /// As of the last image: the leader's broker epoch, and whether it and this broker were unfenced.
+    BrokerEpoch leader_epoch_{-1};
+    bool was_leader_live_ = false;
+    bool was_live_ = false;
+    bool was_connected_ = false;
+    bool is_running_ = false;
+    bool is_closing_ = false;
+    std::optional<Instant> lost_at_;
+    bool has_failed_ = false;  ///< and the log says so
+    Event changed_;
+    FetchConnections connections_;
+    Gate inside_;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/followers/replica_repairs.h"
+
+#include <fmt/format.h>
+
+#include "features/followers/directory_assignment.h"
+#include "metadata/directory_ids.h"
+#include "shard/shard.h"
+#include "storage/segment/atomic_file.h"
+#include "storage/segment/file_names.h"
+
+namespace ottla::broker {
+namespace {
+
+using namespace std::chrono_literals;
+using replication::Partition;
+using Step = replication::Repair::Step;
+
+constexpr Duration kTurn = 100ms;
+/// Of one request; the others have the next turn.
+constexpr size_t kMostGathered = 2000;
+/// Between two attempts, and up to as long again: two damaged replicas should not try at the same moment.
+constexpr uint64_t kBackoffSeconds = 60;
+
+std::string last_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+/// Where the log has to end so that what its leader sends fits behind it.
+Task<Result<Offset>> truncation_point(Partition& partition, Offset damage) {
+    const Offset start = partition.log().log_start();
+    // A compacted log goes as a whole: the leader may have cleaned away tombstones and markers that a kept part needs.
+    if (damage == start || (damage > start && !partition.log().config().compacts)) co_return damage;
+    // After DeleteRecords the log may start inside a batch. That one cannot be appended again, so it stays.
+    const replication::FetchAsk ask{.from = start, .at_least_one = true, .from_any = true};
+    const replication::FetchAnswer first = co_await partition.fetch(ask);
+    if (first.error != ErrorCode::none)
+        co_return fail(first.error, "its first batch is unreadable");
+    const Buffer bytes = first.records.flatten();
+    BatchCursor cursor(bytes.span());
+    const bool stays = cursor.next() == BatchStep::batch && cursor.batch().base_offset() < start;
+    co_return stays ? cursor.batch().offset_end() : start;
+}
+
+}  // namespace
+
+ReplicaRepairs::ReplicaRepairs(Shard& shard) : shard_(shard), inside_(shard.runtime()) {}
+
+Task<> ReplicaRepairs::close() { return inside_.close(); }
+
+ReplicaRepairs::Entry& ReplicaRepairs::entry_of(const TopicPartition& name) {
+    Entry& entry = entries_[name];
+    if (!inside_.is_closed() && !std::exchange(is_running_, true)) shard_.runtime().spawn(run());
+    return entry;
+}
+
+void ReplicaRepairs::segment_damaged(const std::string& path, bool unreadable) {
+    const auto folder = storage::parse_log_directory(last_name(storage::parent_path(path)));
+    const auto base = storage::parse_offset_file(last_name(path), storage::kLogSuffix);
+    if (!folder || folder->kind != storage::LogDirectoryKind::log || !base) return;
+    // A truncation reads the segment in which the log is to end.
+    const Offset from = unreadable ? *base - 1 : *base;
+    Entry& entry = entry_of(folder->log);
+    entry.repair.damaged(from);
+    if (entry.repair.damage() == from) entry.path = path;
+}
+
+void ReplicaRepairs::set_full(const std::string& log_dir, bool is_full) {
+    if (!is_full) return static_cast<void>(full_directories_.erase(log_dir));
+    full_directories_.insert(log_dir);
+    for (const auto& [key, partition] : shard_.hosted().all()) look_at(*partition);
+}
+
+void ReplicaRepairs::look_at(Partition& partition) {
+    const bool is_full = full_directories_.contains(partition.log().log_dir());
+    if (is_full && partition.leadership().replicas.size() > 1) (void)entry_of(partition.log_name());
+}
+
+bool ReplicaRepairs::is_giving_way(Partition& partition) const {
+    const auto entry = entries_.find(partition.log_name());
+    if (entry == entries_.end() || !entry->second.repair.damage()) return false;
+    const metadata::TopicPtr topic = shard_.image().topic(partition.topic_id());
+    if (topic == nullptr) return false;
+    const metadata::Partition* const state = topic->partition(partition.log_name().partition);
+    if (state == nullptr) return false;
+    // Roles change before the image does.
+    if (state->partition_epoch != partition.leadership().partition_epoch) return true;
+    return entry->second.repair.next(*state, shard_.facts().id, partition.config().min_in_sync,
+                                     shard_.runtime().now()) == Step::go_offline;
+}
+
+void ReplicaRepairs::caught_up(const TopicPartition& name) {
+    const auto entry = entries_.find(name);
+    if (entry != entries_.end()) entry->second.repair.caught_up();
+}
+
+Task<> ReplicaRepairs::run() {
+    const Gate::Pass inside = inside_.enter();
+    while (!inside_.is_closed() && !entries_.empty()) {
+        (void)co_await shard_.runtime().sleep_for(kTurn);
+        for (auto at = entries_.begin(); at != entries_.end() && !inside_.is_closed();) {
+            const bool goes_on = co_await advance(at->first, at->second);
+            at = goes_on ? std::next(at) : entries_.erase(at);
+        }
+        if (!inside_.is_closed()) co_await report_gathered();
+    }
+    is_running_ = false;
+}
+
+Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
+    const BrokerId self = shard_.facts().id;
+    const metadata::TopicPtr topic = shard_.image().topic(name.topic);
+    if (topic == nullptr) co_return shard_.image().broker(self) == nullptr;  // Still starting.
+    const PartitionKey key{topic->id, name.partition};
+    Partition* const partition = shard_.find(key);
+    if (partition == nullptr && entry.is_unusable) co_return co_await give_way(key, name.topic);
+    if (partition == nullptr) co_return shard_.hosted().is_opening(key);
+    if (partition->log().is_offline()) co_return false;
+    // Roles change before the image does.
+    const metadata::Partition* const state = topic->partition(name.partition);
+    if (state == nullptr || state->partition_epoch != partition->leadership().partition_epoch) {
+        co_return true;
+    }
+    const int32_t min_in_sync = partition->config().min_in_sync;
+    entry.repair.set_lacks_space(full_directories_.contains(partition->log().log_dir()),
+                                 shard_.runtime().now());
+    switch (entry.repair.next(*state, self, min_in_sync, shard_.runtime().now())) {
+        case Step::wait: break;
+        case Step::go_offline: co_await go_offline(*partition, entry); break;
+        case Step::truncate: co_await truncate(key, entry); break;
+        case Step::go_online: co_await go_online(*partition, entry); break;
+        case Step::done: co_return false;
+    }
+    co_return true;
+}
+
+// A partition may go away during any wait, so these keep none over one. A request that fails is made again in
+// the next turn.
+
+/// False: nothing is left to do.
+Task<bool> ReplicaRepairs::give_way(PartitionKey key, std::string topic) {
+    const metadata::Partition* const state = shard_.image().topic(topic)->partition(key.index);
+    const bool has_failed = shard_.hosted().why_missing(key).code == ErrorCode::kafka_storage_error;
+    if (!has_failed || state == nullptr || state->replicas.size() == 1 ||
+        state->directory_of(shard_.facts().id) == metadata::kLostDirectory)
+        co_return false;
+    const bool is_reported = co_await report_lost({key});
+    if (!is_reported) co_return true;
+    shard_.log().write(LogLevel::warning,
+                       fmt::format("the replica of {}-{} is offline: unless it only lacks space, "
+                                   "mend or delete its folder, and start this node again",
+                                   topic, key.index.value()));
+    co_return true;  // Its log may have opened meanwhile.
+}
+
+Task<bool> ReplicaRepairs::report_lost(std::vector<PartitionKey> keys) {
+    return assign_reserved_directory(shard_, metadata::kLostDirectory, std::move(keys));
+}
+
+Task<> ReplicaRepairs::report_gathered() {
+    const auto say = [this](size_t count, std::string_view what) {
+        shard_.log().write(LogLevel::warning, fmt::format("{} replica(s) of shard {} are {}", count,
+                                                          shard_.runtime().shard().value(), what));
+    };
+    if (const size_t count = leaving_.size(); count > 0) {
+        const bool is_reported = co_await report_lost(std::exchange(leaving_, {}));
+        if (is_reported) say(count, "offline until there is space");
+    }
+    if (const size_t count = returning_.size(); count > 0) {
+        const Status assigned = co_await shard_.assign_directories(std::exchange(returning_, {}));
+        if (assigned) say(count, "online again");
+    }
+}
+
+Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
+    const PartitionKey key{partition.topic_id(), partition.log_name().partition};
+    if (!entry.repair.damage()) {
+        entry.repair.going_offline();
+        if (leaving_.size() < kMostGathered) leaving_.push_back(key);
+        co_return;
+    }
+    const std::string path = partition.log().path();
+    if (*entry.repair.damage() + 1 < partition.log().log_start()) {
+        const auto segment = co_await shard_.files().status(entry.path);
+        if (!segment) co_return entry.repair.damage_deleted();
+    }
+    entry.repair.going_offline();
+    const bool is_reported = co_await report_lost({key});
+    if (!is_reported) co_return;
+    shard_.log().write(LogLevel::warning,
+                       fmt::format("repair: {} is damaged and has left the ISR", path));
+}
+
+Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
+    const Offset damage = *entry.repair.damage();
+    const Result<Offset> end = co_await truncation_point(*shard_.find(key), damage);
+    Partition* partition = shard_.find(key);
+    if (partition == nullptr || !partition->is_following()) co_return;
+    const Offset end_before = partition->log().log_end();
+    Status cut = end ? Status() : std::unexpected(end.error());
+    const storage::EpochEnd place{kNoLeaderEpoch, end.value_or(kNoOffset)};
+    if (cut) cut = co_await partition->part_at(partition->leadership().epoch, place);
+    partition = shard_.find(key);
+    if (partition == nullptr || (!cut && cut.error().code == ErrorCode::would_block)) co_return;
+    const storage::Log& log = partition->log();
+    if (!cut && log.log_end() == end_before) {
+        entry.repair.going_online(next_attempt());
+        shard_.log().write(LogLevel::error, fmt::format("repair: {} cannot be truncated: {}",
+                                                        log.path(), cut.error().detail));
+        co_return;
+    }
+    entry.repair.truncated(damage);
+    shard_.log().write(LogLevel::info, fmt::format("repair: {} is copied again from offset {} on",
+                                                   log.path(), log.log_end().value()));
+}
+
+Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
+    // A full replica that was needed holds up writers until it goes again: only long enough not to go with others.
+    const Duration spread = std::chrono::milliseconds(1000 + shard_.runtime().random() % 2000);
+    const bool is_damaged = entry.repair.damage().has_value();
+    entry.repair.going_online(is_damaged ? next_attempt() : shard_.runtime().now() + spread);
+    const storage::Log& log = partition.log();
+    AssignedLog home{{log.topic_id(), log.name().partition}, log.log_dir()};
+    if (entry.path.empty()) {
+        if (returning_.size() < kMostGathered) returning_.push_back(std::move(home));
+        co_return;
+    }
+    const std::string path = log.path();
+    std::vector<AssignedLog> logs{std::move(home)};
+    const Status assigned = co_await shard_.assign_directories(std::move(logs));
+    if (!assigned) co_return;
+    if (entry.repair.damage()) {
+        shard_.log().write(LogLevel::warning,
+                           fmt::format("repair: {} stays damaged for now; it is copied again when "
+                                       "two other replicas, and min.insync.replicas, are in sync",
+                                       path));
+    } else {
+        shard_.log().write(LogLevel::info, fmt::format("repair: {} is online again", path));
+    }
+}
+
+Instant ReplicaRepairs::next_attempt() const {
+    const uint64_t seconds = kBackoffSeconds + shard_.runtime().random() % kBackoffSeconds;
+    return shard_.runtime().now() + std::chrono::seconds(seconds);
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/groups/group_coordinators.h"
+
+#include "ottla/check.h"
+#include "shard/shard.h"
+
+namespace ottla::broker {
+
+namespace {
+
+coordinator::MigrationPolicy migration_policy(std::string policy) {
+    std::ranges::transform(policy, policy.begin(), [](char c) {
+        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    });
+    return {.upgrade = policy == "upgrade" || policy == "bidirectional",
+            .downgrade = policy == "downgrade" || policy == "bidirectional"};
+}
+
+coordinator::ConsumerGroupSettings consumer_settings(const Settings& settings) {
+    const auto number = [&settings](std::string_view name) { return settings.number(name); };
+    std::vector<std::string> assignors = settings.list("group.consumer.assignors");
+    if (assignors.empty()) assignors = {"uniform"};
+    return {.session_timeout = {number("group.consumer.session.timeout.ms"),
+                                number("group.consumer.min.session.timeout.ms"),
+                                number("group.consumer.max.session.timeout.ms")},
+            .heartbeat_interval = {number("group.consumer.heartbeat.interval.ms"),
+                                   number("group.consumer.min.heartbeat.interval.ms"),
+                                   number("group.consumer.max.heartbeat.interval.ms")},
+            .assignment_interval = {number("group.consumer.assignment.interval.ms"),
+                                    number("group.consumer.min.assignment.interval.ms"),
+                                    number("group.consumer.max.assignment.interval.ms")},
+            .max_size = static_cast<size_t>(number("group.consumer.max.size")),
+            .assignors = std::move(assignors),
+            .migration = migration_policy(settings.text("group.consumer.migration.policy"))};
+}
+
+}  // namespace
+
+coordinator::GroupSettings group_settings(const Settings& settings) {
+    const auto number = [&settings](std::string_view name) {
+        return static_cast<int32_t>(settings.number(name));
+    };
+    return {.min_session_timeout_ms = number("group.min.session.timeout.ms"),
+            .max_session_timeout_ms = number("group.max.session.timeout.ms"),
+            .initial_rebalance_delay_ms = number("group.initial.rebalance.delay.ms"),
+            .max_size = static_cast<size_t>(settings.number("group.max.size")),
+            .offset_metadata_max_bytes =
+                static_cast<size_t>(settings.number("offset.metadata.max.bytes")),
+            .offsets_retention_ms = settings.number("offsets.retention.minutes") * 60'000,
+            .offsets_check_interval_ms = settings.number("offsets.retention.check.interval.ms"),
+            .consumer = consumer_settings(settings)};
+}
+
+GroupCoordinators::GroupCoordinators(Shard& shard)
+    : Coordinators(shard, kGroupTopic), access_(shard.access()) {
+    configure(shard.facts().settings);
+    if (access_.authorizer() != nullptr) cluster_.authorize_by(*this);
+}
+
+bool GroupCoordinators::may_describe(const coordinator::Asker& who, std::string_view topic) const {
+    const std::string_view host = std::string_view(who.host).substr(1);  // Behind its slash.
+    return access_.allow({who.principal, host}, security::Operation::describe,
+                         security::ResourceType::topic, topic);
+}
+
+void GroupCoordinators::configure(const Settings& settings) {
+    settings_ = group_settings(settings);
+    settings_.faults = shard().facts().faults;
+    for (const auto& [key, one] : all()) {
+        static_cast<coordinator::Groups&>(*one->machine).configure(settings_);
+    }
+}
+
+void GroupCoordinators::follow(const metadata::MetadataImage& image) {
+    cluster_.see(image);
+    Coordinators::follow(image);
+}
+
+std::unique_ptr<coordinator::Machine> GroupCoordinators::make_machine() {
+    return std::make_unique<coordinator::Groups>(settings_, cluster_);
+}
+
+Task<Status> forget_request(Shard& shard, PartitionKey key, coordinator::Ticket ticket) {
+    shard.groups().forget(key, ticket);
+    co_return Status();
+}
+
+void GroupCoordinators::topics_deleted(const std::set<std::string>& names) {
+    for (const auto& [key, one] : all()) shard().runtime().spawn(drop_topics(*one, names));
+}
+
+Task<> GroupCoordinators::drop_topics(One& one, std::set<std::string> names) {
+    auto& groups = static_cast<coordinator::Groups&>(*one.machine);
+    auto drop = [&groups, &names](coordinator::Turn turn) { groups.topics_deleted(names, turn); };
+    auto telling = one.state.tell(drop);
+    co_await std::move(telling);
+}
+
+Task<Status> GroupCoordinators::end_transaction(PartitionKey key, TransactionMarker marker) {
+    const coordinator::Ticket ticket{shard().next_ticket()};
+    auto write = [marker](coordinator::Groups&, coordinator::Ticket asked, coordinator::Turn turn) {
+        coordinator::Write end{.marker = marker};
+        end.replies.push_back({asked, coordinator::Answer::of(ErrorCode::none), {}});
+        turn.effects.writes.push_back(std::move(end));
+    };
+    auto writing = ask<ErrorCode>(key, ticket, write);
+    const Result<ErrorCode> written = co_await std::move(writing);
+    if (!written) co_return std::unexpected(written.error());
+    co_return Status();
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+// A group changes its protocol with whoever joins it: at once while it is empty, else as far as
+// group.consumer.migration.policy allows.
+#include <fmt/format.h>
+
+#include "features/groups/consumer/consumer_records.h"
+#include "features/groups/group_records.h"
+#include "features/groups/group_requests.h"
+#include "features/groups/groups.h"
+#include "features/groups/migration.h"
+
+namespace ottla::coordinator {
+
+namespace {
+
+std::unexpected<Error> stays_classic(const std::string& group, std::string_view why) {
+    return fail(
+        ErrorCode::group_id_not_found,
+        fmt::format("Cannot upgrade classic group {} to consumer group because {}.", group, why));
+}
+
+}  // namespace
+
+Result<std::vector<StateRecord>> Groups::upgrade(const ClassicGroup& group) const {
+    if (group.is(State::empty)) return std::vector<StateRecord>{group_tombstone(group.id())};
+    if (!settings_.consumer.migration.upgrade) {
+        return stays_classic(group.id(), "online upgrade is disabled");
+    }
+    if (!group.is_consumer_type()) {
+        return stays_classic(group.id(), "the group does not use the consumer embedded protocol");
+    }
+    if (group.members().size() > settings_.consumer.max_size) {
+        return stays_classic(group.id(), "the group size exceeds the consumer group maximum size");
+    }
+    auto records = upgraded(group, cluster_);
+    if (!records) return stays_classic(group.id(), records.error().detail);
+    return records;
+}
+
+void Groups::heartbeat_consumer(Ticket ticket,
+                                const Asker& who,
+                                const protocol::ConsumerGroupHeartbeatRequest& request,
+                                Turn turn) {
+    const std::string& id = request.group_id;
+    ClassicGroup* classic = find(id);
+    std::vector<StateRecord> first;
+    if (classic != nullptr && request.member_epoch == 0) {
+        auto records = upgrade(*classic);
+        if (!records) return turn.effects.reply(ticket, error_answer(records.error()));
+        first = *std::move(records);
+    } else if (classic != nullptr || foreign_.contains(id)) {
+        const Error why{ErrorCode::group_id_not_found,
+                        fmt::format("Group {} is not a consumer group.", id)};
+        return turn.effects.reply(ticket, error_answer(why));
+    }
+    const bool is_written = consumers_.heartbeat(ticket, who, request, std::move(first), turn);
+    if (classic == nullptr || !is_written) return;
+    // Whoever waits for a generation joins again, and finds a consumer group.
+    std::vector<std::string> members;
+    for (const auto& [name, member] : classic->members()) members.push_back(name);
+    const int16_t code = wire_code(ErrorCode::rebalance_in_progress);
+    for (const std::string& name : members) {
+        ClassicMember& member = *classic->find(name);
+        // Its session did not count while it waited; if the upgrade is not written, it does again.
+        if (member.is_joining() || member.syncing) keep_alive(*classic, member, turn);
+        if (const auto joining = classic->take_joining(member)) {
+            protocol::JoinGroupResponse again;
+            again.error_code = code;
+            again.member_id = name;
+            turn.effects.reply(*joining, std::move(again));
+        }
+        if (const auto syncing = std::exchange(member.syncing, std::nullopt)) {
+            turn.effects.reply(*syncing, protocol::SyncGroupResponse{.error_code = code});
+        }
+    }
+}
+
+void Groups::join_after_consumers(Ticket ticket,
+                                  const Asker& who,
+                                  const protocol::JoinGroupRequest& request,
+                                  Turn turn) {
+    if (!request.member_id.empty()) {
+        const auto unknown = error_answer(request, ErrorCode::unknown_member_id);
+        return turn.effects.reply(ticket, unknown);
+    }
+    Write write;
+    add_group_tombstones(*consumers_.find(request.group_id), write.records);
+    write.next = follow_up([this, ticket, who, request](const Status& appended, Turn next) {
+        if (appended) return join(ticket, who, request, next);
+        next.effects.reply(ticket, error_answer(request, coordinator_error(appended.error().code)));
+    });
+    turn.effects.writes.push_back(std::move(write));
+}
+
+void Groups::begin_as_classic(const std::string& id, std::string why, Turn turn) {
+    ClassicGroup& group = *find(id);
+    for (const auto& [name, member] : group.members()) keep_alive(group, member, turn);
+    if (why.empty()) return;
+    rebalance(group,
+              {RebalanceKind::coordinator,
+               fmt::format("all its members speak the classic protocol now ({})", why)},
+              turn);
+}
+
+}  // namespace ottla::coordinator

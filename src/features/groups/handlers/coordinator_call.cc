@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/groups/handlers/coordinator_call.h"
+
+#include "base/uuid.h"
+#include "coordinator/java_string.h"
+
+namespace ottla::server {
+
+Result<CoordinatorPlace> coordinator_of(const Context& context, std::string_view group) {
+    const metadata::TopicPtr topic = context.image().topic(broker::kGroupTopic);
+    if (!topic) return fail(ErrorCode::not_coordinator, "there is no __consumer_offsets yet");
+    const auto partitions = static_cast<int32_t>(topic->partitions.size());
+    const broker::PartitionKey key{topic->id, coordinator::partition_of(group, partitions)};
+    return CoordinatorPlace{context.owner_of(key), key};
+}
+
+coordinator::Asker joining_client(const Context& context) {
+    const uint64_t high = context.runtime().random();
+    const uint64_t low = context.runtime().random();
+    return {std::string(context.client_id()), "/" + context.session.peer.host, context.version(),
+            make_uuid(high, low), context.session.identity};
+}
+
+LetGo::LetGo(Context context, CoordinatorPlace place, coordinator::Ticket ticket)
+    : context_(context), place_(place), ticket_(ticket), changed_(context.runtime()) {
+    context.runtime().spawn(watch());
+}
+
+Task<> LetGo::watch() {
+    if (context_.session.is_gone) {
+        co_await context_.runtime().yield();  // The question goes first.
+    } else {
+        auto gone = context_.session.gone.wait();
+        auto answered = changed_.wait();
+        (void)co_await when_any(gone, answered);
+    }
+    if (!is_answered_) co_await forget();
+    is_watching_ = false;
+    changed_.notify_all();
+}
+
+Task<> LetGo::forget() {
+    auto work = [key = place_.key, ticket = ticket_](broker::Shard& there) {
+        return broker::forget_request(there, key, ticket);
+    };
+    auto forgetting = context_.on(place_.owner, std::move(work));
+    (void)co_await std::move(forgetting);
+}
+
+Task<> LetGo::answered() {
+    is_answered_ = true;
+    changed_.notify_all();
+    while (is_watching_) co_await changed_.wait();
+}
+
+}  // namespace ottla::server

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// How a handler asks the coordinator of a group: find its partition, go to the shard that owns it, ask
+// the machine, and let go when the client does.
+#pragma once
+
+#include <string>
+
+#include "features/groups/group_coordinators.h"
+#include "features/groups/group_requests.h"
+#include "server/context.h"
+
+namespace ottla::server {
+
+struct CoordinatorPlace {
+    ShardIndex owner;
+    broker::PartitionKey key;
+};
+
+/// not_coordinator while there is no `__consumer_offsets`: clients ask FindCoordinator, which makes it.
+Result<CoordinatorPlace> coordinator_of(const Context& context, std::string_view group);
+/// What a group remembers of this client. Draws a fresh id.
+coordinator::Asker joining_client(const Context& context);
+
+/// Ends a parked request when its client is gone; lives in the frame that waits for the answer. What
+/// watches refers to it and is a root of its own, so it touches nothing here when it is destroyed.
+class LetGo {
+public:
+    LetGo(Context context, CoordinatorPlace place, coordinator::Ticket ticket);
+    /// The answer is here; returns when nothing refers to this object any more.
+    Task<> answered();
+
+private:
+    Task<> watch();
+    Task<> forget();
+
+    Context context_;
+    CoordinatorPlace place_;
+    coordinator::Ticket ticket_;
+    bool is_answered_ = false;
+    bool is_watching_ = true;
+    Event changed_;
+};
+
+/// `decide(Groups&, Ticket, Turn)` at the coordinator of `group`.
+template <class Response, class Decide>
+Task<Result<Response>> ask_group(Context context, std::string group, Decide decide) {
+    CO_TRY(const CoordinatorPlace place, coordinator_of(context, group));
+    const coordinator::Ticket ticket{context.next_ticket()};
+    auto work = [key = place.key, ticket, held = std::move(decide)](broker::Shard& there) mutable {
+        return there.groups().template ask<Response>(key, ticket, std::move(held));
+    };
+    auto asking = context.on(place.owner, std::move(work));
+    LetGo client(context, place, ticket);
+    Result<Response> answer = co_await std::move(asking);
+    co_await client.answered();
+    if (!answer) answer.error().code = coordinator::coordinator_error(answer.error().code);
+    co_return answer;
+}
+
+}  // namespace ottla::server

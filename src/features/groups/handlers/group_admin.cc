@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+// ListGroups, DescribeGroups, DeleteGroups. A list is made of what every shard of this broker
+// coordinates; clients ask all brokers.
+#include <fmt/format.h>
+
+#include "features/administration/handlers.h"
+#include "features/groups/handlers/coordinator_call.h"
+#include "server/common.h"
+#include "server/repeats.h"
+
+namespace ottla::server {
+
+using coordinator::Groups;
+using coordinator::Ticket;
+using coordinator::Turn;
+using protocol::DeleteGroupsResponse;
+using protocol::DescribeGroupsResponse;
+using protocol::ListGroupsRequest;
+using protocol::ListGroupsResponse;
+
+namespace {
+
+using Listed = std::vector<ListGroupsResponse::ListedGroup>;
+using Described = std::vector<DescribeGroupsResponse::DescribedGroup>;
+using Deleted = std::vector<DeleteGroupsResponse::DeletableGroupResult>;
+
+/// Everything of one shard. A partition that went elsewhere meanwhile is listed there.
+Task<Result<Listed>> list_shard(broker::Shard& shard, ListGroupsRequest request) {
+    Listed listed;
+    for (const broker::PartitionKey& key : shard.groups().led()) {
+        auto decide = [&request](Groups& groups, Ticket ticket, Turn turn) {
+            groups.list(ticket, request, turn);
+        };
+        const Ticket ticket{shard.next_ticket()};
+        auto asking = shard.groups().ask<Listed>(key, ticket, decide);
+        Result<Listed> some = co_await std::move(asking);
+        if (!some && some.error().code == ErrorCode::not_coordinator) continue;
+        if (!some) co_return std::unexpected(std::move(some).error());
+        listed.insert(listed.end(), some->begin(), some->end());
+    }
+    co_return listed;
+}
+
+bool may(const Context& context, security::Operation operation, std::string_view group) {
+    return context.may(operation, security::ResourceType::group, group);
+}
+
+Task<DescribeGroupsResponse::DescribedGroup> describe_one(Context context, std::string group) {
+    DescribeGroupsResponse::DescribedGroup refused;
+    refused.group_id = group;
+    refused.error_code = to_wire(ErrorCode::group_authorization_failed);
+    if (!may(context, security::Operation::describe, group)) co_return refused;
+    auto decide = [version = context.version(), group](Groups& groups, Ticket ticket, Turn turn) {
+        groups.describe(ticket, version, {group}, turn);
+    };
+    auto asking = ask_group<Described>(context, group, decide);
+    Result<Described> described = co_await std::move(asking);
+    if (described) co_return std::move(described->front());
+    refused.error_code = to_wire(described.error().code);
+    co_return refused;
+}
+
+Task<DeleteGroupsResponse::DeletableGroupResult> delete_one(Context context, std::string group) {
+    if (!may(context, security::Operation::remove, group)) {
+        co_return DeleteGroupsResponse::DeletableGroupResult{
+            .group_id = group, .error_code = to_wire(ErrorCode::group_authorization_failed)};
+    }
+    auto decide = [group](Groups& groups, Ticket ticket, Turn turn) {
+        groups.delete_groups(ticket, {group}, turn);
+    };
+    auto asking = ask_group<Deleted>(context, group, decide);
+    Result<Deleted> deleted = co_await std::move(asking);
+    if (deleted) co_return std::move(deleted->front());
+    co_return DeleteGroupsResponse::DeletableGroupResult{
+        .group_id = group, .error_code = to_wire(deleted.error().code)};
+}
+
+}  // namespace
+
+Task<ListGroupsResponse> handle_list_groups(Context context, ListGroupsRequest request) {
+    std::vector<Task<Result<Listed>>> lists;
+    for (uint32_t index = 0; index < context.shard_count(); ++index) {
+        auto work = [request](broker::Shard& there) { return list_shard(there, request); };
+        lists.push_back(context.on(ShardIndex{index}, std::move(work)));
+    }
+    auto all = when_all(context.runtime(), std::move(lists));
+    const std::vector<Result<Listed>> answers = co_await std::move(all);
+    ListGroupsResponse response;
+    for (const Result<Listed>& some : answers) {
+        if (!some) {
+            // A list with holes would be taken for the whole truth.
+            response.error_code = to_wire(coordinator::coordinator_error(some.error().code));
+            response.groups.clear();
+            co_return response;
+        }
+        response.groups.insert(response.groups.end(), some->begin(), some->end());
+    }
+    if (context.may_cluster(security::Operation::describe, Audited::if_allowed)) co_return response;
+    // Trap 26: who may not see all is shown his own, without an error.
+    std::erase_if(response.groups, [&context](const auto& group) {
+        return !context.may(security::Operation::describe, security::ResourceType::group,
+                            group.group_id, Audited::never);
+    });
+    co_return response;
+}
+
+Task<DescribeGroupsResponse> handle_describe_groups(Context context,
+                                                    protocol::DescribeGroupsRequest request) {
+    Repeats<std::string>().thin_out(request.groups);
+    std::vector<Task<DescribeGroupsResponse::DescribedGroup>> asked;
+    for (const std::string& group : request.groups) asked.push_back(describe_one(context, group));
+    auto all = when_all(context.runtime(), std::move(asked));
+    DescribeGroupsResponse response;
+    response.groups = co_await std::move(all);
+    for (auto& group : response.groups) {
+        const bool tells = request.include_authorized_operations && group.error_code == 0;
+        if (tells) {
+            group.authorized_operations =
+                context.operations(security::ResourceType::group, group.group_id);
+        }
+    }
+    co_return response;
+}
+
+Task<DeleteGroupsResponse> handle_delete_groups(Context context,
+                                                protocol::DeleteGroupsRequest request) {
+    const std::set<std::string> names(request.groups_names.begin(), request.groups_names.end());
+    std::vector<Task<DeleteGroupsResponse::DeletableGroupResult>> asked;
+    for (const std::string& group : names) asked.push_back(delete_one(context, group));
+    auto all = when_all(context.runtime(), std::move(asked));
+    DeleteGroupsResponse response;
+    response.results = co_await std::move(all);
+    co_return response;
+}
+
+}  // namespace ottla::server

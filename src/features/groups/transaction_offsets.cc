@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/groups/transaction_offsets.h"
+
+#include "features/groups/group_coordinators.h"
+#include "features/transactions/transaction_coordinators.h"
+#include "shard/shard.h"
+#include "storage/segment/producer_state.h"
+
+namespace ottla::broker {
+
+using protocol::TxnOffsetCommitRequest;
+using protocol::TxnOffsetCommitResponse;
+
+namespace {
+
+Error not_here() {
+    return {ErrorCode::not_coordinator, "this broker does not coordinate the group"};
+}
+
+/// Has the coordinator of the transaction to be asked first?
+Result<bool> begins_here(Shard& shard,
+                         replication::Partition& partition,
+                         const TransactionTerms& terms,
+                         coordinator::ProducerIdentity producer) {
+    const auto known = partition.log().producers().find(producer.id);
+    if (known && producer.epoch < known->epoch) {
+        return fail(ErrorCode::invalid_producer_epoch, "a newer producer has written there");
+    }
+    const bool is_open = known && known->transaction_start && known->epoch == producer.epoch;
+    const bool is_verified =
+        terms.entry == TransactionEntry::add || shard.transactions().limits().verifies_all;
+    return !is_open && is_verified;
+}
+
+}  // namespace
+
+Task<Result<TxnOffsetCommitResponse>> commit_in_transaction(Shard& shard,
+                                                            PartitionKey key,
+                                                            TransactionTermsPtr terms,
+                                                            int16_t version,
+                                                            TxnOffsetCommitRequest request) {
+    replication::Partition* partition = shard.find(key);
+    if (partition == nullptr) co_return std::unexpected(not_here());
+    const coordinator::ProducerIdentity producer{ProducerId{request.producer_id},
+                                                 ProducerEpoch{request.producer_epoch}};
+    CO_TRY(const bool begins, begins_here(shard, *partition, *terms, producer));
+    std::vector<Admission> admissions;
+    if (begins) {
+        auto admitting = admit(shard, terms, producer, {key});
+        admissions = co_await std::move(admitting);
+        const ErrorCode code = admissions.front().code;
+        if (code != ErrorCode::none) {
+            end_admissions(shard, producer.id, admissions);
+            co_return fail(code, "the coordinator of the transaction did not let the group in");
+        }
+    }
+    auto decide = [version, &request](coordinator::Groups& groups, coordinator::Ticket ticket,
+                                      coordinator::Turn turn) {
+        groups.commit_in_transaction(ticket, version, request, turn);
+    };
+    auto committing = shard.groups().ask<TxnOffsetCommitResponse>(
+        key, coordinator::Ticket{shard.next_ticket()}, decide);
+    auto response = co_await std::move(committing);
+    end_admissions(shard, producer.id, admissions);
+    co_return response;
+}
+
+}  // namespace ottla::broker

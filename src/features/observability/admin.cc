@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/observability/admin.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
+
+#include "config/node_facts.h"
+
+namespace ottla::admin {
+
+namespace {
+
+constexpr std::string_view kSetting = "admin.listener";
+/// Some hundred microseconds.
+constexpr int64_t kPartitionsInTurn = 4096;
+
+Task<Status> answer_at_all(broker::Shard& there) {
+    (void)there;
+    co_return Status();
+}
+
+void add_shards(const std::vector<ShardView>& views, Exposition& out) {
+    for (const ShardView& view : views) {
+        const auto gauge = [&out](std::string_view name, std::string_view help, int64_t value) {
+            out.gauge(name, help, static_cast<double>(value));
+        };
+        gauge("ottla_leaders", "Partitions that this node leads.", view.leaders);
+        gauge("ottla_followers", "Partitions that this node follows.", view.followers);
+        gauge("ottla_under_replicated_partitions",
+              "Partitions led here with fewer replicas in sync than there are.",
+              view.under_replicated);
+        gauge("ottla_under_min_isr_partitions",
+              "Partitions led here with too few replicas in sync for acks=all.",
+              view.under_min_isr);
+        for (const auto& [log_dir, bytes] : view.bytes) {
+            out.gauge("ottla_log_directory_used_bytes",
+                      "Bytes of the partitions in a log directory.", static_cast<double>(bytes),
+                      label("directory", log_dir));
+        }
+    }
+}
+
+/// Shards have different partitions: the worst of all counts.
+void add_replica_lag(const std::vector<ShardView>& views, Exposition& out) {
+    std::map<BrokerId, int64_t> worst;
+    for (const ShardView& view : views) {
+        for (const auto& [follower, lag] : view.lag)
+            worst[follower] = std::max(worst[follower], lag);
+    }
+    for (const auto& [follower, lag] : worst) {
+        out.gauge("ottla_replica_lag_records",
+                  "Records that a follower lacks in the worst of the partitions led here.",
+                  static_cast<double>(lag), label("follower", std::to_string(follower.value())));
+    }
+}
+
+void add_rebalances(const ShardView& shard, Exposition& out) {
+    for (const GroupRebalances& one : shard.rebalances) {
+        out.counter("ottla_group_rebalances_total", "Rebalances of a group, by cause.",
+                    static_cast<double>(one.count),
+                    label("group", one.group) + "," + label("cause", one.cause));
+    }
+}
+
+void add_group_lag(const Lags& lags, Exposition& out) {
+    for (const auto& [whose, lag] : lags) {
+        const std::string labels = label("group", whose.first) + "," + label("topic", whose.second);
+        out.gauge("ottla_group_lag_records", "Records of a topic that a group has not read yet.",
+                  static_cast<double>(lag.records), labels);
+        out.gauge("ottla_group_lag_seconds",
+                  "How long the oldest record that a group has not read has been there.",
+                  seconds(lag.age), labels);
+    }
+}
+
+}  // namespace
+
+Admin::Admin(std::span<broker::Shard* const> shards, const NodeView& node)
+    : shards_(shards.begin(), shards.end()),
+      first_(*shards.front()),
+      node_(node),
+      server_({first_.runtime(), first_.files(), first_.transport()}, *this),
+      group_lag_(first_) {}
+
+Status Admin::listen() {
+    const Settings& settings = first_.facts().settings;
+    const std::string text = settings.text(kSetting);
+    if (text.empty()) return {};
+    const auto parsed = broker::parse_listeners("ADMIN://" + text);
+    if (!parsed || parsed->size() != 1) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("{}={}: must be one address, host:port", kSetting, text));
+    }
+    auto bound = server_.listen({parsed->front().host, parsed->front().port});
+    if (bound) {
+        endpoint_ = *std::move(bound);
+        return {};
+    }
+    const std::string why = fmt::format("{}={}: {}", kSetting, text, bound.error().detail);
+    if (settings.is_set(kSetting)) return fail(bound.error().code, why);
+    // Several nodes on one machine: the first has it.
+    first_.log().write(LogLevel::info, why + "; no metrics and no health checks of this node");
+    return {};
+}
+
+Task<> Admin::close() {
+    co_await group_lag_.close();  // A page may wait for the leaders of others.
+    co_await server_.close();
+}
+
+Task<HttpResponse> Admin::page(HttpRequest request) {
+    if (request.method != "GET" && request.method != "HEAD") {
+        co_return HttpResponse{.status = 405, .body = "there is nothing to change here\n"};
+    }
+    if (request.path == "/health/live") co_return co_await live();
+    if (request.path == "/health/ready") co_return co_await ready();
+    if (request.path == "/metrics") co_return co_await metrics();
+    co_return HttpResponse{.status = 404,
+                           .body = "there are /health/live, /health/ready and /metrics\n"};
+}
+
+/// A shard that is stuck never answers, and so does this page: the probe gives up.
+Task<HttpResponse> Admin::live() {
+    for (uint32_t index = 0; index < shards_.size(); ++index) {
+        auto asking = first_.on(ShardIndex{index}, answer_at_all);
+        (void)co_await std::move(asking);
+    }
+    co_return HttpResponse{.body = "live\n"};
+}
+
+Task<HttpResponse> Admin::ready() {
+    auto asking = view_health();
+    const Health health = co_await std::move(asking);
+    const std::vector<std::string> reasons = health.why_not_ready();
+    if (reasons.empty()) co_return HttpResponse{.body = "ready\n"};
+    co_return HttpResponse{.status = 503, .body = fmt::format("{}\n", fmt::join(reasons, "\n"))};
+}
+
+Task<Health> Admin::view_health() {
+    Health health{.phase = node_.phase(),
+                  .active_controller = node_.active_controller(),
+                  .is_broker = first_.facts().is_broker};
+    const metadata::Broker* const self = first_.image().broker(first_.facts().id);
+    health.is_fenced = self == nullptr || self->fenced || first_.is_withdrawn();
+    auto counting = view_cluster();
+    health.cluster = co_await std::move(counting);
+    co_return health;
+}
+
+Task<ClusterView> Admin::view_cluster() {
+    const auto topics = first_.image().topics;
+    if (topics.is_same(counted_)) co_return cluster_;
+    ClusterView view;
+    int64_t pause_at = kPartitionsInTurn;
+    for (const auto& [name, topic] : topics) {
+        view.count(*topic, first_.facts().id);
+        if (view.partitions < pause_at) continue;
+        pause_at = view.partitions + kPartitionsInTurn;
+        co_await first_.runtime().yield();
+    }
+    counted_ = topics;
+    cluster_ = view;
+    co_return view;
+}
+
+Task<std::vector<ShardView>> Admin::view_shards() {
+    std::vector<Task<ShardView>> asking;
+    for (uint32_t index = 0; index < shards_.size(); ++index) {
+        asking.push_back(first_.on(ShardIndex{index}, look_at));
+    }
+    auto all = when_all(first_.runtime(), std::move(asking));
+    co_return co_await std::move(all);
+}
+
+Task<std::vector<Admin::Disk>> Admin::view_disks() {
+    std::vector<Disk> disks;
+    for (const storage::DirectoryUse& use : first_.store().uses()) {
+        disks.push_back({.log_dir = use.log_dir, .is_offline = use.is_offline, .space = {}});
+    }
+    for (Disk& disk : disks) {
+        if (disk.is_offline) continue;
+        auto asking = first_.files().space(disk.log_dir);
+        const Result<DiskSpace> space = co_await std::move(asking);
+        if (space) disk.space = *space;
+    }
+    co_return disks;
+}
+
+void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
+    const auto gauge = [&out](std::string_view name, std::string_view help, int64_t value) {
+        out.gauge(name, help, static_cast<double>(value));
+    };
+    const metadata::MetadataImage& image = first_.image();
+    gauge("ottla_cluster_brokers", "Registered brokers.",
+          static_cast<int64_t>(image.brokers.size()));
+    gauge("ottla_cluster_live_brokers", "Brokers that are not fenced.",
+          static_cast<int64_t>(image.live_brokers().size()));
+    gauge("ottla_cluster_topics", "Topics of the cluster.",
+          static_cast<int64_t>(image.topics.size()));
+    gauge("ottla_cluster_partitions", "Partitions of the cluster.", cluster.partitions);
+    gauge("ottla_cluster_offline_partitions", "Partitions that nobody leads.", cluster.offline);
+    gauge("ottla_cluster_under_replicated_partitions",
+          "Partitions of the cluster with fewer replicas in sync than there are.",
+          cluster.under_replicated);
+    gauge("ottla_cluster_reassigning_partitions", "Partitions on their way to other brokers.",
+          cluster.reassigning);
+    gauge("ottla_replicas_not_in_sync", "Replicas of this node that are not in sync.",
+          cluster.behind);
+    const BrokerId active = node_.active_controller();
+    gauge("ottla_active_controller", "1 on the node that leads the metadata quorum.",
+          active == first_.facts().id ? 1 : 0);
+    gauge("ottla_controller_known", "1 while this node knows an active controller.",
+          active == kNoBroker ? 0 : 1);
+    gauge("ottla_metadata_end_offset", "How far this node has applied the metadata log.",
+          image.end.value());
+    gauge("ottla_quorum_epoch", "Epoch of the last metadata record that was applied.",
+          image.epoch.value());
+}
+
+Task<HttpResponse> Admin::metrics() {
+    Exposition out;
+    for (const broker::Shard* shard : shards_) out.add(shard->metrics());
+    auto asking = view_health();
+    const Health health = co_await std::move(asking);
+    out.gauge("ottla_ready", "1 while /health/ready says so.",
+              health.why_not_ready().empty() ? 1 : 0);
+    add_cluster(health.cluster, out);
+    auto looking = view_shards();
+    std::vector<ShardView> shards = co_await std::move(looking);
+    add_shards(shards, out);
+    add_replica_lag(shards, out);
+    auto finding = view_disks();
+    const std::vector<Disk> disks = co_await std::move(finding);
+    for (const Disk& disk : disks) {
+        const std::string labels = label("directory", disk.log_dir);
+        out.gauge("ottla_log_directory_offline", "1 for a log directory that failed.",
+                  disk.is_offline ? 1 : 0, labels);
+        if (!disk.space) continue;
+        out.gauge("ottla_log_directory_free_bytes", "Free space of the disk of a log directory.",
+                  static_cast<double>(disk.space->free), labels);
+        out.gauge("ottla_log_directory_size_bytes", "Size of the disk of a log directory.",
+                  static_cast<double>(disk.space->size), labels);
+    }
+    std::vector<GroupPosition> positions;
+    for (ShardView& shard : shards) {
+        add_rebalances(shard, out);
+        positions.insert(positions.end(), std::make_move_iterator(shard.positions.begin()),
+                         std::make_move_iterator(shard.positions.end()));
+    }
+    auto measuring = group_lag_.measure(std::move(positions));
+    const Lags lags = co_await std::move(measuring);
+    add_group_lag(lags, out);
+    co_return HttpResponse{.body = out.text(), .type = "text/plain; version=0.0.4; charset=utf-8"};
+}
+
+}  // namespace ottla::admin

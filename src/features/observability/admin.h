@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// Admin: what a node shows to those who look after it, over HTTP on `admin.listener`.
+//
+//   /health/live    the process answers, on every shard; else it is to be restarted
+//   /health/ready   clients are served, and all replicas of this node are in sync: a script that waits for it may
+//                   restart the next node. Otherwise 503, and why
+//   /metrics        for Prometheus (docs/OPERATIONS.md says what to watch)
+//
+// It answers from the first moment of a start until a stop closes the logs. Requests of clients count in the Metrics of
+// their shards as they go; everything else is looked at when somebody asks, each shard by itself. Belongs to shard 0.
+// Close it before it dies (simulation excepted).
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "features/observability/exposition.h"
+#include "features/observability/group_lag.h"
+#include "features/observability/health.h"
+#include "http/http_server.h"
+#include "shard/shard.h"
+
+namespace ottla::admin {
+
+/// What only the node as a whole knows.
+class NodeView {
+public:
+    [[nodiscard]] virtual Phase phase() const = 0;
+    [[nodiscard]] virtual BrokerId active_controller() const = 0;
+
+protected:
+    ~NodeView() = default;
+};
+
+class Admin final : public HttpPages {
+public:
+    /// Before the shards run; all of them outlive it.
+    Admin(std::span<broker::Shard* const> shards, const NodeView& node);
+
+    /// Where admin.listener says. An address that is taken is an error only if somebody has asked for it.
+    Status listen();
+    [[nodiscard]] const std::optional<Endpoint>& endpoint() const { return endpoint_; }
+    Task<> close();
+
+    Task<HttpResponse> page(HttpRequest request) override;
+
+private:
+    struct Disk {
+        std::string log_dir;
+        bool is_offline = false;
+        std::optional<DiskSpace> space;
+    };
+
+    Task<HttpResponse> live();
+    Task<HttpResponse> ready();
+    Task<HttpResponse> metrics();
+    Task<ClusterView> view_cluster();
+    Task<Health> view_health();
+    Task<std::vector<ShardView>> view_shards();
+    Task<std::vector<Disk>> view_disks();
+    void add_cluster(const ClusterView& cluster, Exposition& out) const;
+
+    std::vector<broker::Shard*> shards_;
+    broker::Shard& first_;
+    const NodeView& node_;
+    HttpServer server_;
+    GroupLag group_lag_;
+    std::optional<Endpoint> endpoint_;
+    /// The topics that `cluster_` was counted from.
+    decltype(metadata::MetadataImage::topics) counted_;
+    ClusterView cluster_;
+};
+
+}  // namespace ottla::admin

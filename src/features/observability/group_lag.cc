@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/observability/group_lag.h"
+
+#include <algorithm>
+
+#include "protocol/list_offsets.h"
+
+namespace ottla::admin {
+
+namespace {
+
+using protocol::ListOffsetsRequest;
+
+constexpr Duration kPatience = std::chrono::seconds(2);
+constexpr int64_t kLatest = -1;
+
+client::ConnectionOptions options_for(const broker::PeerIdentity& identity) {
+    return {.client_id = "ottla-metrics", .tls = identity.tls, .sasl = identity.sasl};
+}
+
+}  // namespace
+
+GroupLag::GroupLag(broker::Shard& first)
+    : first_(first),
+      connections_({first.runtime(), first.files(), first.transport()},
+                   options_for(first.facts().to_brokers)) {}
+
+Task<Lags> GroupLag::measure(std::vector<GroupPosition> positions) {
+    std::map<broker::PartitionKey, Offset> smallest;
+    std::vector<broker::PartitionKey> keys;
+    for (const GroupPosition& one : positions) {
+        const metadata::TopicPtr topic = first_.image().topic(one.topic);
+        const broker::PartitionKey key{topic ? topic->id : Uuid(), one.partition};
+        keys.push_back(key);
+        if (topic == nullptr) continue;
+        Offset& least = smallest.try_emplace(key, one.committed).first->second;
+        least = std::min(least, one.committed);
+    }
+    std::set<broker::PartitionKey> wanted;
+    for (const auto& [key, least] : smallest) wanted.insert(key);
+    auto asking = ends_of(std::move(wanted));
+    const Ends ends = co_await std::move(asking);
+    const Instant now = first_.runtime().now();
+    std::erase_if(histories_,
+                  [&smallest](const auto& one) { return !smallest.contains(one.first); });
+    for (const auto& [key, end] : ends) histories_[key].see(now, end, smallest.at(key));
+
+    Lags lags;
+    for (size_t i = 0; i < positions.size(); ++i) {
+        const auto end = ends.find(keys[i]);
+        if (end == ends.end()) continue;
+        Lag& lag = lags[{positions[i].group, positions[i].topic}];
+        lag.records += std::max<int64_t>(end->second - positions[i].committed, 0);
+        lag.age = std::max(lag.age, histories_[keys[i]].age(now, positions[i].committed));
+    }
+    co_return lags;
+}
+
+Task<Ends> GroupLag::ends_of(std::set<broker::PartitionKey> wanted) {
+    std::map<ShardIndex, Keys> by_owner;
+    for (const broker::PartitionKey& key : wanted) by_owner[first_.owner_of(key)].push_back(key);
+    Ends ends;
+    for (const auto& [shard, keys] : by_owner) {
+        auto work = [some = keys](broker::Shard& there) { return ends_here(there, some); };
+        auto asking = first_.on(shard, std::move(work));
+        Ends some = co_await std::move(asking);
+        ends.merge(some);
+    }
+    std::map<BrokerId, Keys> by_leader;
+    for (const broker::PartitionKey& key : wanted) {
+        const metadata::TopicPtr topic = first_.image().topic(key.topic_id);
+        const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
+        const bool has_leader = partition != nullptr && partition->leader != kNoBroker;
+        if (has_leader && !ends.contains(key)) by_leader[partition->leader].push_back(key);
+    }
+    std::vector<Task<Ends>> asking;
+    for (auto& [leader, keys] : by_leader) asking.push_back(ask_leader(leader, std::move(keys)));
+    auto all = when_all(first_.runtime(), std::move(asking));
+    std::vector<Ends> answers = co_await std::move(all);
+    for (Ends& some : answers) ends.merge(some);
+    co_return ends;
+}
+
+Task<Ends> GroupLag::ask_leader(BrokerId leader, Keys keys) {
+    Ends ends;
+    const metadata::Broker* const known = first_.image().broker(leader);
+    const std::string listener = broker::peer_listeners(first_.facts().settings).broker;
+    const auto* const at = known == nullptr ? nullptr : known->endpoint(listener);
+    if (at == nullptr) co_return ends;
+    ListOffsetsRequest request;
+    request.replica_id = -1;
+    std::map<std::string, Uuid> ids;
+    for (const broker::PartitionKey& key : keys) {
+        const metadata::TopicPtr topic = first_.image().topic(key.topic_id);
+        if (topic == nullptr) continue;
+        if (ids.emplace(topic->name, topic->id).second) request.topics.push_back({topic->name, {}});
+        request.topics.back().partitions.push_back({key.index.value(), -1, kLatest});
+    }
+    const Instant deadline = first_.runtime().now() + kPatience;
+    auto reaching = connections_.to({at->host, at->port}, deadline);
+    const Result<client::Connection*> connection = co_await std::move(reaching);
+    if (!connection) co_return ends;
+    auto calling = (*connection)->call(std::move(request), deadline);
+    const auto response = co_await std::move(calling);
+    if (!response) co_return ends;
+    for (const auto& topic : response->topics) {
+        for (const auto& partition : topic.partitions) {
+            if (partition.error_code != 0 || !ids.contains(topic.name)) continue;
+            ends[{ids.at(topic.name), PartitionIndex{partition.partition_index}}] =
+                Offset{partition.offset};
+        }
+    }
+    co_return ends;
+}
+
+}  // namespace ottla::admin

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// GroupLag: how far the groups that this node coordinates are behind, in records and in seconds. Where the
+// partitions end is known here for those that have a replica on this node; the leaders of the others are asked, and
+// what does not answer soon is left out of this look. Belongs to shard 0. Close it before it dies (simulation
+// excepted).
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "client/connections.h"
+#include "features/observability/end_history.h"
+#include "features/observability/shard_view.h"
+
+namespace ottla::admin {
+
+/// Of one group in one topic.
+struct Lag {
+    int64_t records = 0;
+    Duration age{};  ///< of the oldest record that it has not read
+};
+/// By group and topic.
+using Lags = std::map<std::pair<std::string, std::string>, Lag>;
+
+class GroupLag {
+public:
+    explicit GroupLag(broker::Shard& first);
+
+    Task<Lags> measure(std::vector<GroupPosition> positions);
+    Task<> close() { return connections_.close(); }
+
+private:
+    using Keys = std::vector<broker::PartitionKey>;
+    Task<Ends> ends_of(std::set<broker::PartitionKey> wanted);
+    Task<Ends> ask_leader(BrokerId leader, Keys keys);
+
+    broker::Shard& first_;
+    client::Connections connections_;
+    std::map<broker::PartitionKey, EndHistory> histories_;
+};
+
+}  // namespace ottla::admin

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/produce/follower_pacing.h"
+
+#include <algorithm>
+
+#include "base/interval.h"
+#include "server/connection_memory.h"
+#include "shard/shard.h"
+
+namespace ottla::broker {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr size_t kMinPruneAt = 64;
+
+/// Far below the lag at which a follower leaves the ISR: what was taken until then has yet to be copied.
+Duration max_delay_of(const Settings& settings) {
+    const Duration max_lag = interval_of(settings.number("replica.lag.time.max.ms"));
+    return std::min<Duration>(1s, max_lag / 16);
+}
+
+}  // namespace
+
+FollowerPacing::FollowerPacing(Shard& shard)
+    : shard_(shard),
+      max_delay_(max_delay_of(shard.facts().settings)),
+      max_bytes_(shard.facts().memory.direct_flush ? max_unreplicated_bytes(shard.facts().memory)
+                                                   : UINT64_MAX) {}
+
+void FollowerPacing::forget_closed_partitions() {
+    std::erase_if(partitions_,
+                  [this](const auto& one) { return shard_.find(one.first) == nullptr; });
+    prune_at_ = std::max(partitions_.size() * 2, kMinPruneAt);
+}
+
+bool FollowerPacing::is_behind(const PartitionKey& key) {
+    replication::Partition* const partition = shard_.find(key);
+    if (partition == nullptr || partition->leadership().in_sync_replicas.size() < 2) return false;
+    if (partitions_.size() >= prune_at_) forget_closed_partitions();
+    const Instant now = shard_.runtime().now();
+    const Offset committed = partition->high_watermark();
+    const LeaderEpoch epoch = partition->leadership().epoch;
+    const uint64_t bytes = partition->log().size_bytes();
+    Progress& progress = partitions_[key];
+    if (progress.epoch != epoch || committed >= progress.sampled_end) {
+        progress = {epoch, partition->log().log_end(), now, committed, now, bytes};
+        return false;
+    }
+    if (std::exchange(progress.high_watermark, committed) != committed) progress.moved_at = now;
+    const uint64_t appended = bytes - std::min(bytes, progress.sampled_bytes);
+    const bool lags = now - progress.sampled_at > max_delay_ || appended > max_bytes_;
+    return lags && now - progress.moved_at < kStallTimeout;
+}
+
+Task<> FollowerPacing::wait(PartitionKey key, Offset end, LeaderEpoch epoch, Instant deadline) {
+    shard_.limits().reached(Limit::follower_lag);
+    while (replication::Partition* const partition = shard_.find(key)) {
+        const Offset before = partition->high_watermark();
+        const Instant until = std::min(deadline, shard_.runtime().now() + kStallTimeout);
+        const Status committed = co_await partition->wait_committed(end, epoch, until);
+        if (committed || committed.error().code != ErrorCode::request_timed_out) co_return;
+        const replication::Partition* const still = shard_.find(key);
+        if (until == deadline || still == nullptr || still->high_watermark() == before) co_return;
+    }
+}
+
+}  // namespace ottla::broker

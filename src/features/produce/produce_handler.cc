@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+// Walk A, steps 4 and 10: partitions of a request are looked up in this shard's image, grouped by
+// owning shard, sent there in one message each before anything waits, and gathered again in request
+// order.
+#include <fmt/format.h>
+
+#include "config/topic_config.h"
+#include "features/administration/handlers.h"
+#include "features/produce/appends.h"
+#include "features/produce/follower_pacing.h"
+#include "server/api_table.h"
+#include "server/by_owner.h"
+#include "server/charge.h"
+#include "server/leader_hints.h"
+
+namespace ottla::server {
+
+namespace {
+
+using protocol::ProduceRequest;
+using protocol::ProduceResponse;
+using PartitionAnswer = ProduceResponse::PartitionProduceResponse;
+
+constexpr int16_t kFirstWithIds = 13;
+constexpr int16_t kFirstWithHints = 10;
+constexpr int16_t kFirstWithZstd = 7;
+/// Clients that know TRANSACTION_ABORTABLE, and those that leave it to us to add partitions (KIP-890).
+constexpr int16_t kFirstAbortable = 11;
+constexpr int16_t kFirstAdding = 12;
+constexpr std::string_view kAdminClient = "__admin_client";
+
+using Appends = ByOwner<broker::AppendItem>;
+
+void set_error(PartitionAnswer& answer, ErrorCode code, std::string_view why) {
+    answer.error_code = to_wire(code);
+    answer.base_offset = kNoOffset.value();
+    if (!why.empty()) answer.error_message = why;
+}
+
+bool has_transactional_records(const ProduceRequest& request) {
+    return std::ranges::any_of(request.topic_data, [](const auto& topic) {
+        return std::ranges::any_of(topic.partition_data, [](const auto& partition) {
+            const auto& records = partition.records;
+            if (!records) return false;
+            const auto batch = parse_batch(records->span());
+            return batch && batch->is_transactional();
+        });
+    });
+}
+
+broker::TransactionTermsPtr transaction_of(const Context& context, const ProduceRequest& request) {
+    if (!request.transactional_id || !has_transactional_records(request)) return nullptr;
+    using enum broker::TransactionEntry;
+    const int16_t version = context.version();
+    const broker::TransactionEntry entry = version >= kFirstAdding      ? add
+                                           : version >= kFirstAbortable ? verify_or_abort
+                                                                        : verify;
+    return std::make_shared<const broker::TransactionTerms>(*request.transactional_id, entry);
+}
+
+/// What is wrong with the request as a whole, if anything.
+Error refusal_of_all(const Context& context, const ProduceRequest& request) {
+    if (request.acks < -1 || request.acks > 1) {
+        return {ErrorCode::invalid_required_acks,
+                fmt::format("acks is -1, 0 or 1, not {}", request.acks)};
+    }
+    if (!request.transactional_id && has_transactional_records(request)) {
+        return {ErrorCode::transactional_id_authorization_failed,
+                "records of a transaction need its transactional id"};
+    }
+    using enum security::ResourceType;
+    if (request.transactional_id && has_transactional_records(request) &&
+        !context.may(security::Operation::write, transactional_id, *request.transactional_id)) {
+        return controller::not_authorized(transactional_id);
+    }
+    return {ErrorCode::none, {}};
+}
+
+Error topic_refusal(const Context& context,
+                    std::string_view name,
+                    const metadata::Topic* topic) {
+    if (topic != nullptr) name = topic->name;
+    // Whether a topic exists is not told to who may not write to it.
+    if (!name.empty() &&
+        !context.may(security::Operation::write, security::ResourceType::topic, name)) {
+        return controller::not_authorized(security::ResourceType::topic);
+    }
+    if (topic == nullptr) {
+        const bool by_id = context.version() >= kFirstWithIds;
+        return {by_id ? ErrorCode::unknown_topic_id : ErrorCode::unknown_topic_or_partition, {}};
+    }
+    if (broker::is_internal_topic(topic->name) && context.client_id() != kAdminClient) {
+        return {ErrorCode::invalid_topic_exception, "clients do not write to internal topics"};
+    }
+    return {ErrorCode::none, {}};
+}
+
+void fill(PartitionAnswer& answer, const broker::AppendOutcome& outcome) {
+    if (outcome) {
+        answer.base_offset = outcome->base_offset.value();
+        answer.log_append_time_ms = outcome->log_append_time.value();
+        answer.log_start_offset = outcome->log_start.value();
+        return;
+    }
+    const replication::AppendRefusal& refusal = outcome.error();
+    set_error(answer, refusal.error.code, refusal.error.detail);
+    answer.log_start_offset = refusal.log_start.value();
+    for (const RecordError& record : refusal.records) {
+        answer.record_errors.push_back({record.index, record.message});
+    }
+}
+
+void add_leader_hints(const Context& context, ProduceResponse& response) {
+    if (context.version() < kFirstWithHints) return;
+    for (auto& topic : response.responses) {
+        for (PartitionAnswer& answer : topic.partition_responses) {
+            if (answer.error_code != to_wire(ErrorCode::not_leader_or_follower)) continue;
+            add_leader_hint(context, find_topic(context, topic.name, topic.topic_id),
+                            PartitionIndex{answer.index}, answer, response);
+        }
+    }
+}
+
+void log_refusals(const Context& context, const ProduceResponse& response) {
+    size_t refused = 0;
+    const PartitionAnswer* first = nullptr;
+    std::string topic;
+    for (const auto& answers : response.responses) {
+        for (const PartitionAnswer& answer : answers.partition_responses) {
+            if (answer.error_code == 0) continue;
+            ++refused;
+            if (first == nullptr) {
+                first = &answer;
+                topic = topic_text(context, answers.name, answers.topic_id);
+            }
+        }
+    }
+    if (first == nullptr) return;
+    context.log(
+        LogLevel::info,
+        fmt::format("produce of {} refused for {} partition(s), first {} of topic {}: {} {}",
+                    client_of(context), refused, first->index, topic,
+                    name_of(static_cast<ErrorCode>(first->error_code)),
+                    first->error_message.value_or("")));
+}
+
+/// Groups by owner what can be appended; the rest has its answer already.
+Appends place_answers(const Context& context, ProduceRequest& request, ProduceResponse& response) {
+    Appends appends;
+    const Error whole = refusal_of_all(context, request);
+    for (size_t t = 0; t < request.topic_data.size(); ++t) {
+        auto& data = request.topic_data[t];
+        auto& answers = response.responses.emplace_back();
+        answers.name = data.name;
+        answers.topic_id = data.topic_id;
+        const metadata::TopicPtr topic = find_topic(context, data.name, data.topic_id);
+        const Error refusal =
+            whole.code != ErrorCode::none ? whole : topic_refusal(context, data.name, topic.get());
+        for (auto& partition : data.partition_data) {
+            PartitionAnswer& answer = answers.partition_responses.emplace_back();
+            answer.index = partition.index;
+            const PartitionIndex index{partition.index};
+            if (refusal.code != ErrorCode::none) {
+                set_error(answer, refusal.code, refusal.detail);
+            } else if (topic->partition(index) == nullptr) {
+                set_error(answer, ErrorCode::unknown_topic_or_partition, {});
+            } else {
+                const broker::PartitionKey key{topic->id, index};
+                appends.add(context.owner_of(key), {key, std::move(partition.records)},
+                            {t, answers.partition_responses.size() - 1});
+            }
+            partition.records.reset();
+        }
+    }
+    return appends;
+}
+
+/// For producers that do not wait for replication themselves (features/produce/follower_pacing.h).
+Task<std::vector<broker::AppendOutcome>> append_paced(broker::Shard& there,
+                                                      std::vector<broker::AppendItem> items,
+                                                      broker::AppendTerms terms) {
+    // Half of the request's time: the response has to arrive before the client gives up.
+    const Instant deadline = there.runtime().now() + terms.timeout / 2;
+    std::vector<broker::PartitionKey> keys;
+    keys.reserve(items.size());
+    for (const broker::AppendItem& item : items) keys.push_back(item.key);
+    auto appending = broker::append_group(there, std::move(items), std::move(terms));
+    std::vector<broker::AppendOutcome> outcomes = co_await std::move(appending);
+    broker::FollowerPacing& pacing = there.follower_pacing();
+    for (size_t i = 0; i < keys.size(); ++i) {
+        if (!outcomes[i] || !pacing.is_behind(keys[i])) continue;
+        co_await pacing.wait(keys[i], outcomes[i]->end, outcomes[i]->epoch, deadline);
+    }
+    co_return outcomes;
+}
+
+}  // namespace
+
+Task<ProduceResponse> handle_produce(Context context, ProduceRequest request) {
+    ProduceResponse response;
+    // Its records say in which transaction it is: before they are taken out of it.
+    const broker::AppendTerms terms{request.acks, context.version() >= kFirstWithZstd,
+                                    std::chrono::milliseconds(std::max(request.timeout_ms, 0)),
+                                    transaction_of(context, request)};
+    Appends appends = place_answers(context, request, response);
+    auto appending = ask<broker::AppendOutcome>(
+        context, std::move(appends),
+        [terms](broker::Shard& there, std::vector<broker::AppendItem> items) {
+            if (terms.acks != -1) return append_paced(there, std::move(items), terms);
+            return broker::append_group(there, std::move(items), terms);
+        });
+    const auto outcomes = co_await std::move(appending);
+    for (const auto& [place, outcome] : outcomes) {
+        fill(response.responses[place.topic].partition_responses[place.partition], outcome);
+    }
+    add_leader_hints(context, response);
+    log_refusals(context, response);
+    co_return response;
+}
+
+Task<Answer> serve_produce(Context context, Buffer body) {
+    const auto bytes = static_cast<double>(body.size());
+    auto request = decode_body<ProduceRequest>(std::move(body), context.version());
+    if (!request) co_return Answer::closing(request.error().detail);
+    const bool answered = request->acks != 0;
+    auto producing = handle_produce(context, *std::move(request));
+    ProduceResponse response = co_await std::move(producing);
+    Answer answer;
+    if (auto share = quota_of(context, metadata::QuotaType::produced_bytes)) {
+        auto charging =
+            charge(context, metadata::QuotaType::produced_bytes, *std::move(share), bytes);
+        answer.pause = co_await std::move(charging);
+        response.throttle_time_ms = to_milliseconds(answer.pause);
+    }
+    if (answered) {
+        answer.frame =
+            protocol::response_frame(context.header.correlation_id, context.version(), response);
+        co_return answer;
+    }
+    for (const auto& topic : response.responses) {
+        for (const PartitionAnswer& partition : topic.partition_responses) {
+            if (partition.error_code == 0) continue;
+            co_return Answer::closing("a produce request with acks=0 failed");
+        }
+    }
+    co_return answer;
+}
+
+}  // namespace ottla::server

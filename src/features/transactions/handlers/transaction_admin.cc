@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+// What finds and ends transactions that hang: ListTransactions, DescribeTransactions, DescribeProducers,
+// and WriteTxnMarkers, which is also how coordinators of other brokers have their markers written here.
+#include "controller/refusal.h"
+#include "coordinator/topic_pattern.h"
+#include "features/administration/handlers.h"
+#include "features/groups/group_requests.h"
+#include "features/produce/appends.h"
+#include "features/transactions/transaction_coordinators.h"
+#include "features/transactions/transaction_markers.h"
+#include "server/by_owner.h"
+#include "server/common.h"
+#include "server/repeats.h"
+
+namespace ottla::server {
+
+using coordinator::Ticket;
+using coordinator::Transactions;
+using coordinator::Turn;
+using protocol::DescribeProducersRequest;
+using protocol::DescribeProducersResponse;
+using protocol::DescribeTransactionsRequest;
+using protocol::DescribeTransactionsResponse;
+using protocol::ListTransactionsRequest;
+using protocol::ListTransactionsResponse;
+using protocol::WriteTxnMarkersRequest;
+using protocol::WriteTxnMarkersResponse;
+
+namespace {
+
+using Listed = std::vector<ListTransactionsResponse::TransactionState>;
+using Described = std::vector<DescribeTransactionsResponse::TransactionState>;
+
+/// Everything of one shard. A partition that went elsewhere meanwhile is listed there.
+Task<Result<Listed>> list_shard(broker::Shard& shard, ListTransactionsRequest request) {
+    Listed listed;
+    for (const broker::PartitionKey& key : shard.transactions().led()) {
+        auto decide = [&request](Transactions& transactions, Ticket ticket, Turn turn) {
+            transactions.list(ticket, request, turn);
+        };
+        const Ticket ticket{shard.next_ticket()};
+        auto asking = shard.transactions().ask<Listed>(key, ticket, decide);
+        Result<Listed> some = co_await std::move(asking);
+        if (!some && some.error().code == ErrorCode::not_coordinator) continue;
+        if (!some) co_return std::unexpected(std::move(some).error());
+        listed.insert(listed.end(), some->begin(), some->end());
+    }
+    co_return listed;
+}
+
+Task<Result<Described>> describe_at_coordinator(Context context, std::string id) {
+    CO_TRY(const broker::PartitionKey key, context.transaction_place(id));
+    auto work = [key, id](broker::Shard& there) {
+        auto decide = [id](Transactions& transactions, Ticket ticket, Turn turn) {
+            transactions.describe(ticket, {id}, turn);
+        };
+        const Ticket ticket{there.next_ticket()};
+        return there.transactions().ask<Described>(key, ticket, decide);
+    };
+    auto asking = context.on(context.owner_of(key), std::move(work));
+    co_return co_await std::move(asking);
+}
+
+bool may_see(const Context& context, std::string_view id, Audited audited = Audited::always) {
+    return context.may(security::Operation::describe, security::ResourceType::transactional_id, id,
+                       audited);
+}
+
+Task<DescribeTransactionsResponse::TransactionState> describe_one(Context context, std::string id) {
+    DescribeTransactionsResponse::TransactionState refused;
+    refused.transactional_id = id;
+    refused.error_code = to_wire(ErrorCode::invalid_request);
+    if (id.empty()) co_return refused;
+    refused.error_code = to_wire(ErrorCode::transactional_id_authorization_failed);
+    if (!may_see(context, id)) co_return refused;
+    auto describing = describe_at_coordinator(context, id);
+    Result<Described> described = co_await std::move(describing);
+    if (described) {
+        std::erase_if(described->front().topics, [&context](const auto& one) {
+            return !context.may(security::Operation::describe, security::ResourceType::topic,
+                                one.topic, Audited::never);
+        });
+        co_return std::move(described->front());
+    }
+    refused.error_code = to_wire(coordinator::coordinator_error(described.error().code));
+    co_return refused;
+}
+
+}  // namespace
+
+Task<ListTransactionsResponse> handle_list_transactions(Context context,
+                                                        ListTransactionsRequest request) {
+    ListTransactionsResponse response;
+    std::optional<coordinator::TopicPattern> wanted;
+    if (!request.transactional_id_pattern.value_or("").empty()) {
+        auto pattern = coordinator::TopicPattern::parse(*request.transactional_id_pattern);
+        if (!pattern) {
+            response.error_code = to_wire(pattern.error().code);
+            co_return response;
+        }
+        wanted = *std::move(pattern);
+    }
+    std::vector<Task<Result<Listed>>> lists;
+    for (uint32_t index = 0; index < context.shard_count(); ++index) {
+        auto work = [request](broker::Shard& there) { return list_shard(there, request); };
+        lists.push_back(context.on(ShardIndex{index}, std::move(work)));
+    }
+    auto all = when_all(context.runtime(), std::move(lists));
+    const std::vector<Result<Listed>> answers = co_await std::move(all);
+    for (const std::string& state : request.state_filters) {
+        if (!coordinator::is_transaction_state(state)) {
+            response.unknown_state_filters.push_back(state);
+        }
+    }
+    for (const Result<Listed>& some : answers) {
+        if (!some) {
+            // A list with holes would be taken for the whole truth.
+            response.error_code = to_wire(coordinator::coordinator_error(some.error().code));
+            response.transaction_states.clear();
+            co_return response;
+        }
+        for (const auto& one : *some) {
+            if (wanted && !wanted->matches(one.transactional_id)) continue;
+            if (!may_see(context, one.transactional_id, Audited::never)) continue;
+            response.transaction_states.push_back(one);
+        }
+    }
+    co_return response;
+}
+
+Task<DescribeTransactionsResponse> handle_describe_transactions(
+    Context context, DescribeTransactionsRequest request) {
+    Repeats<std::string>().thin_out(request.transactional_ids);
+    std::vector<Task<DescribeTransactionsResponse::TransactionState>> asked;
+    for (const std::string& id : request.transactional_ids) {
+        asked.push_back(describe_one(context, id));
+    }
+    auto all = when_all(context.runtime(), std::move(asked));
+    DescribeTransactionsResponse response;
+    response.transaction_states = co_await std::move(all);
+    co_return response;
+}
+
+Task<DescribeProducersResponse> handle_describe_producers(Context context,
+                                                          DescribeProducersRequest request) {
+    thin_out_partitions(request.topics);
+    DescribeProducersResponse response;
+    ByOwner<broker::PartitionKey> asked;
+    for (size_t t = 0; t < request.topics.size(); ++t) {
+        const auto& wanted = request.topics[t];
+        const bool is_name = is_valid_topic_name(wanted.name);
+        const metadata::TopicPtr topic = context.image().topic(wanted.name);
+        auto& answers = response.topics.emplace_back();
+        answers.name = wanted.name;
+        const bool allowed =
+            context.may(security::Operation::read, security::ResourceType::topic, wanted.name);
+        for (const int32_t partition : wanted.partition_indexes) {
+            auto& answer = answers.partitions.emplace_back();
+            answer.partition_index = partition;
+            const PartitionIndex index{partition};
+            if (!allowed) {
+                answer.error_code = to_wire(ErrorCode::topic_authorization_failed);
+                answer.error_message = "Reading the topic is not allowed.";
+            } else if (!is_name) {
+                answer.error_code = to_wire(ErrorCode::invalid_topic_exception);
+                answer.error_message = "This is not a valid topic name.";
+            } else if (!topic || topic->partition(index) == nullptr) {
+                answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
+                answer.error_message = "There is no such topic or partition.";
+            } else {
+                const broker::PartitionKey key{topic->id, index};
+                asked.add(context.owner_of(key), key, {t, answers.partitions.size() - 1});
+            }
+        }
+    }
+    auto asking = ask<Result<std::vector<storage::ProducerFacts>>>(context, std::move(asked),
+                                                                   &broker::producers_group);
+    const auto answers = co_await std::move(asking);
+    for (const auto& [place, producers] : answers) {
+        auto& answer = response.topics[place.topic].partitions[place.partition];
+        if (!producers) {
+            answer.error_code = to_wire(producers.error().code);
+            continue;
+        }
+        for (const storage::ProducerFacts& one : *producers) {
+            answer.active_producers.push_back(
+                {.producer_id = one.id.value(),
+                 .producer_epoch = one.epoch.value(),
+                 .last_sequence = one.last_sequence,
+                 .last_timestamp = one.last_timestamp.value(),
+                 .coordinator_epoch = one.coordinator_epoch,
+                 .current_txn_start_offset = one.transaction_start.value_or(kNoOffset).value()});
+        }
+    }
+    co_return response;
+}
+
+Task<WriteTxnMarkersResponse> handle_write_txn_markers(Context context,
+                                                       WriteTxnMarkersRequest request) {
+    const bool allowed =
+        context.may_cluster(security::Operation::cluster_action, Audited::if_allowed) ||
+        context.may_cluster(security::Operation::alter);
+    if (!allowed) {
+        co_return controller::refuse(request,
+                                     controller::not_authorized(security::ResourceType::cluster));
+    }
+    context.exempt_from_request_quota();
+    WriteTxnMarkersResponse response;
+    std::vector<broker::MarkerItem> items;
+    for (const auto& asked : request.markers) {
+        const TransactionMarker marker{.producer = ProducerId{asked.producer_id},
+                                       .epoch = ProducerEpoch{asked.producer_epoch},
+                                       .end = {asked.transaction_result, asked.coordinator_epoch},
+                                       .version = asked.transaction_version};
+        auto& result = response.markers.emplace_back();
+        result.producer_id = asked.producer_id;
+        for (const auto& topic : asked.topics) {
+            const metadata::TopicPtr known = context.image().topic(topic.name);
+            auto& answers = result.topics.emplace_back();
+            answers.name = topic.name;
+            for (const int32_t partition : topic.partition_indexes) {
+                const PartitionIndex index{partition};
+                const bool is_there = known && known->partition(index) != nullptr;
+                const ErrorCode code =
+                    is_there ? ErrorCode::none : ErrorCode::unknown_topic_or_partition;
+                answers.partitions.push_back({partition, to_wire(code)});
+                if (is_there) items.push_back({{known->id, index}, marker});
+            }
+        }
+    }
+    auto writing = context.write_markers(std::move(items));
+    const std::vector<ErrorCode> codes = co_await std::move(writing);
+    size_t next = 0;
+    for (auto& marker : response.markers) {
+        for (auto& topic : marker.topics) {
+            for (auto& answer : topic.partitions) {
+                if (answer.error_code == 0) answer.error_code = to_wire(codes[next++]);
+            }
+        }
+    }
+    co_return response;
+}
+
+}  // namespace ottla::server

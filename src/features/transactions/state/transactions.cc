@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/transactions/state/transactions.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "base/printable.h"
+
+namespace ottla::coordinator {
+
+namespace {
+
+using std::chrono::milliseconds;
+using enum TransactionState;
+
+/// What the finisher gets at once: as many as fill a batch of the log when they are complete.
+constexpr size_t kEndingsAtOnce = 1000;
+/// Two-phase commit (KIP-939): the transaction manager decides, however long it takes.
+constexpr int32_t kNoTimeout = std::numeric_limits<int32_t>::max();
+
+}  // namespace
+
+const KnownTransaction* Transactions::known(const std::string& id) const {
+    const auto found = known_.find(id);
+    return found == known_.end() ? nullptr : &found->second.known;
+}
+
+const Transaction* Transactions::find(const std::string& id) const {
+    const KnownTransaction* found = known(id);
+    return found == nullptr ? nullptr : &found->transaction;
+}
+
+void Transactions::answer(Ticket ticket, const InitAsk& ask, Duration patience, Turn turn) {
+    act(ticket, ask.id, decide(known(ask.id), ask, settings_.version, turn.moment.wall), patience,
+        turn);
+}
+
+void Transactions::answer(Ticket ticket, const AddAsk& ask, Duration patience, Turn turn) {
+    Decision decision = decide(known(ask.id), ask, turn.moment.wall);
+    if (decision.answer.error == ErrorCode::none && !ask.verifies) {
+        KnownTransaction& entry = known_.at(ask.id).known;
+        const bool begins = !entry.transaction.is(ongoing);
+        entry.connected = begins ? ask.connected : std::max(entry.connected, ask.connected);
+    }
+    act(ticket, ask.id, std::move(decision), patience, turn);
+}
+
+void Transactions::answer(Ticket ticket, const EndAsk& ask, Duration patience, Turn turn) {
+    act(ticket, ask.id, decide(known(ask.id), ask, turn.moment.wall), patience, turn);
+}
+
+void Transactions::act(
+    Ticket ticket, const std::string& id, Decision decision, Duration patience, Turn turn) {
+    if (decision.is_busy && patience > Duration::zero()) {
+        deadlines_.set({id, ticket}, turn.moment.now + patience);
+        return;
+    }
+    if (decision.next) {
+        write(id, std::move(decision), ticket, turn);
+        return;
+    }
+    const auto found = known_.find(id);
+    const Offset depends_on = found == known_.end() ? Offset{0} : found->second.end;
+    turn.effects.reply(ticket, std::move(decision.answer), depends_on);
+}
+
+void Transactions::write(const std::string& id,
+                         Decision decision,
+                         std::optional<Ticket> ticket,
+                         Turn turn) {
+    const Transaction& next = *decision.next;
+    const Transaction* before = find(id);
+    const bool begins = next.is(ongoing) && !before->is(ongoing);
+    if (begins && next.timeout_ms != kNoTimeout) {
+        deadlines_.set({id, {}}, turn.moment.now + milliseconds(next.timeout_ms));
+    }
+    continued_.reset();
+    if (next.is(empty)) continued_ = {id, next.producer, decision.continues};
+    Write write;
+    write.records.push_back(transaction_record(id, next, settings_.version));
+    if (ticket) write.replies.push_back({*ticket, Answer::of(std::move(decision.answer)), {}});
+    if (next.is_ending() && finisher_) {
+        // It hears of it when the decision can no longer be lost, and asks again.
+        write.replies.push_back({*finisher_, Answer::of(std::vector<EndingTransaction>()), {}});
+        finisher_.reset();
+    }
+    turn.effects.writes.push_back(std::move(write));
+}
+
+void Transactions::next_endings(Ticket ticket, uint64_t after, Turn turn) {
+    std::vector<EndingTransaction> found;
+    Offset decided{0};
+    for (auto at = endings_.upper_bound(after); at != endings_.end(); ++at) {
+        const Entry& entry = known_.at(at->second);
+        const Transaction& ending = entry.known.transaction;
+        found.push_back({at->first, at->second, ending.producer, ending.is(prepare_commit),
+                         ending.client_version, ending.partitions});
+        decided = std::max(decided, entry.end);
+        if (found.size() == kEndingsAtOnce) break;
+    }
+    if (found.empty()) {
+        finisher_ = ticket;
+    } else {
+        turn.effects.reply(ticket, std::move(found), decided);
+    }
+}
+
+void Transactions::finished(Ticket ticket, const std::vector<uint64_t>& orders, Turn turn) {
+    Write write{.atomic = false};
+    for (const uint64_t order : orders) {
+        const auto found = endings_.find(order);
+        if (found == endings_.end()) continue;
+        const std::string& id = found->second;
+        const Transaction& ending = known_.at(id).known.transaction;
+        write.records.push_back(
+            transaction_record(id, complete(ending, turn.moment.wall), settings_.version));
+        release_waiting(id, turn);
+    }
+    const size_t count = write.records.size();
+    if (count == 0) {
+        turn.effects.reply(ticket, count, end_);
+        return;
+    }
+    write.replies.push_back({ticket, Answer::of(count), {}});
+    turn.effects.writes.push_back(std::move(write));
+}
+
+/// They ask again behind what is being written now.
+void Transactions::release_waiting(const std::string& id, Turn turn) {
+    const DueKey first{id, Ticket{1}};
+    deadlines_.cancel_while(first, [&](const DueKey& key) {
+        if (key.id != id) return false;
+        turn.effects.reply(key.waiting, TransactionAnswer{.again = true});
+        return true;
+    });
+}
+
+void Transactions::loaded(Turn turn) {
+    const Moment& moment = turn.moment;
+    cleanup_.begin_at(moment.now + milliseconds(settings_.expiration_interval_ms));
+    for (const auto& [id, entry] : known_) {
+        const Transaction& open = entry.known.transaction;
+        if (!open.is(ongoing) || open.timeout_ms == kNoTimeout) continue;
+        const int64_t left = open.started.value() + open.timeout_ms - moment.wall.value();
+        const int64_t most = std::max(open.timeout_ms, 0);
+        deadlines_.set({id, {}}, moment.now + milliseconds(std::clamp<int64_t>(left, 0, most)));
+    }
+}
+
+void Transactions::expire(Turn turn) {
+    while (const auto due = deadlines_.take_due(turn.moment.now)) {
+        if (due->waiting == Ticket{}) {
+            abort_overdue(due->id, turn);
+        } else {
+            turn.effects.reply(due->waiting,
+                               TransactionAnswer{.error = ErrorCode::concurrent_transactions});
+        }
+    }
+    forget_unused(turn);
+}
+
+void Transactions::abort_overdue(const std::string& id, Turn turn) {
+    const Transaction* open = find(id);
+    if (open == nullptr || !open->is(ongoing)) return;
+    turn.effects.notes.push_back(fmt::format(
+        "the transaction of {} (producer {}, epoch {}) is aborted: it was open for "
+        "longer than its transaction.timeout.ms, {} ms",
+        quoted(id), open->producer.id.value(), open->producer.epoch.value(), open->timeout_ms));
+    Decision decision;
+    decision.next = abort_by_coordinator(*open, settings_.version, turn.moment.wall);
+    write(id, std::move(decision), std::nullopt, turn);
+    // In case that this is not written.
+    deadlines_.set({id, {}}, turn.moment.now + milliseconds(std::max(open->timeout_ms, 1000)));
+}
+
+void Transactions::forget_unused(Turn turn) {
+    Write write{.atomic = false};
+    const auto visit = [&](const std::string& id, const auto& entry) -> size_t {
+        const Transaction& one = entry.known.transaction;
+        const bool is_in_use = one.is(ongoing) || one.is_ending();
+        const int64_t unused = turn.moment.wall.value() - one.updated.value();
+        if (!is_in_use && unused >= settings_.expiration_ms)
+            write.records.push_back(transaction_tombstone(id));
+        return 1;
+    };
+    cleanup_.take_slice(turn.moment.now, milliseconds(settings_.expiration_interval_ms), known_,
+                        visit);
+    if (write.records.empty()) return;
+    turn.effects.notes.push_back(
+        fmt::format("{} transactional ids have expired", write.records.size()));
+    turn.effects.writes.push_back(std::move(write));
+}
+
+ProducerEpoch Transactions::last_epoch_of(const std::string& id,
+                                          const KnownTransaction& before,
+                                          const Transaction& next) const {
+    if (!next.is(empty)) return last_epoch(before, next);
+    const bool is_own = continued_ && continued_->id == id && continued_->producer == next.producer;
+    return is_own ? continued_->from : kNoProducerEpoch;
+}
+
+Status Transactions::replay(const RecordPlace& place, const StateRecord& record) {
+    end_ = place.offset + 1;
+    TRY(const std::optional<std::string> id, transactional_id(record));
+    if (!id) return {};  // Left as it is, for whoever knows it.
+    if (!record.value) {
+        const auto found = known_.find(*id);
+        if (found == known_.end()) return {};
+        endings_.erase(found->second.order);
+        known_.erase(found);
+        return {};
+    }
+    TRY(Transaction next, read_transaction(*record.value));
+    Entry& entry = known_[*id];
+    entry.known.last_epoch = last_epoch_of(*id, entry.known, next);
+    entry.known.transaction = std::move(next);
+    entry.end = end_;
+    endings_.erase(std::exchange(entry.order, 0));
+    if (entry.known.transaction.is_ending()) {
+        entry.order = ++orders_;
+        endings_.emplace(entry.order, *id);
+    }
+    return {};
+}
+
+}  // namespace ottla::coordinator

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/transactions/transaction_calls.h"
+
+#include "coordinator/java_string.h"
+#include "coordinator/leadership_check.h"
+#include "features/groups/group_requests.h"
+#include "features/transactions/transaction_coordinators.h"
+#include "shard/shard.h"
+
+namespace ottla::broker {
+
+using coordinator::Ticket;
+using coordinator::TransactionAnswer;
+using coordinator::Transactions;
+using coordinator::Turn;
+
+namespace {
+
+template <class Ask>
+Task<Result<TransactionAnswer>> ask_once(Shard& shard, Ask ask, Duration patience) {
+    CO_TRY(const PartitionKey key, transaction_place(shard, ask.id));
+    const Ticket ticket{shard.next_ticket()};
+    auto work = [key, ticket, patience, held = std::move(ask)](Shard& there) {
+        auto decide = [held, patience](Transactions& transactions, Ticket asked, Turn turn) {
+            transactions.answer(asked, held, patience, turn);
+        };
+        return there.transactions().template ask<TransactionAnswer>(key, ticket, decide);
+    };
+    auto asking = shard.on(shard.owner_of(key), std::move(work));
+    co_return co_await std::move(asking);
+}
+
+TransactionAnswer refusal(ErrorCode code) {
+    return {.error = coordinator::coordinator_error(code)};
+}
+
+/// Such a result ends a producer or its transaction. A deposed coordinator must not give it from outdated state.
+bool is_fatal(const TransactionAnswer& result) {
+    return result.error == ErrorCode::invalid_producer_id_mapping ||
+           result.error == ErrorCode::producer_fenced ||
+           result.error == ErrorCode::invalid_txn_state || !result.missing.empty();
+}
+
+/// Succeeds only on the current coordinator of `id` (docs/adr/0092).
+Task<Status> confirm_coordinator(Shard& shard, std::string id) {
+    CO_TRY(const PartitionKey key, transaction_place(shard, id));
+    const metadata::Partition* const state =
+        shard.image().topic(key.topic_id)->partition(key.index);
+    if (state == nullptr || state->replicas.size() == 1) co_return Status();
+    const Ticket ticket{shard.next_ticket()};
+    auto work = [key, ticket](Shard& there) {
+        auto check = [](Transactions&, Ticket checked, Turn step) {
+            coordinator::check_leadership(checked, coordinator::transaction_tombstone(""),
+                                          step.effects);
+        };
+        return there.transactions().ask<coordinator::StillLeading>(key, ticket, check);
+    };
+    auto checking = shard.on(shard.owner_of(key), std::move(work));
+    CO_TRY_STATUS(co_await std::move(checking));
+    co_return Status();
+}
+
+template <class Ask>
+Task<TransactionAnswer> ask_until_free(Shard& shard, Ask ask) {
+    const Instant deadline = shard.runtime().now() + shard.transactions().limits().patience;
+    bool is_confirmed = false;
+    while (true) {
+        const Duration patience = std::max(deadline - shard.runtime().now(), Duration::zero());
+        auto asking = ask_once(shard, ask, patience);
+        Result<TransactionAnswer> answer = co_await std::move(asking);
+        if (!answer) co_return refusal(answer.error().code);
+        if constexpr (requires { ask.fresh; }) {
+            if (answer->wants_id) {
+                auto allocating = shard.next_producer_id();
+                const Result<int64_t> id = co_await std::move(allocating);
+                if (!id) co_return refusal(id.error().code);
+                ask.fresh = ProducerId{*id};
+                continue;
+            }
+        }
+        if (is_fatal(*answer) && !std::exchange(is_confirmed, true)) {
+            const Status confirmed = co_await confirm_coordinator(shard, ask.id);
+            if (!confirmed) co_return refusal(confirmed.error().code);
+            continue;
+        }
+        const bool is_busy = answer->again || answer->error == ErrorCode::concurrent_transactions;
+        if (!is_busy) co_return *std::move(answer);
+        if (shard.runtime().now() >= deadline) {
+            co_return TransactionAnswer{.error = ErrorCode::concurrent_transactions};
+        }
+    }
+}
+
+}  // namespace
+
+Result<PartitionKey> transaction_place(const Shard& shard, std::string_view id) {
+    const metadata::TopicPtr topic = shard.image().topic(kTransactionTopic);
+    if (!topic) return fail(ErrorCode::not_coordinator, "there is no __transaction_state yet");
+    const auto partitions = static_cast<int32_t>(topic->partitions.size());
+    return PartitionKey{topic->id, coordinator::partition_of(id, partitions)};
+}
+
+Task<TransactionAnswer> ask_transaction(Shard& shard, coordinator::InitAsk ask) {
+    return ask_until_free(shard, std::move(ask));
+}
+
+Task<TransactionAnswer> ask_transaction(Shard& shard, coordinator::AddAsk ask) {
+    return ask_until_free(shard, std::move(ask));
+}
+
+Task<TransactionAnswer> ask_transaction(Shard& shard, coordinator::EndAsk ask) {
+    return ask_until_free(shard, std::move(ask));
+}
+
+Task<TransactionAnswer> ask_anywhere(Shard& shard, coordinator::AddAsk ask) {
+    const Result<PartitionKey> key = transaction_place(shard, ask.id);
+    if (!key) co_return refusal(key.error().code);
+    const metadata::Partition* const partition =
+        shard.image().topic(key->topic_id)->partition(key->index);
+    if (partition == nullptr || partition->leader == kNoBroker) {
+        co_return refusal(ErrorCode::not_coordinator);
+    }
+    const BrokerId leader = partition->leader;
+    auto asking = leader == shard.facts().id
+                      ? ask_transaction(shard, std::move(ask))
+                      : shard.transactions().peers().ask(leader, std::move(ask));
+    co_return co_await std::move(asking);
+}
+
+}  // namespace ottla::broker

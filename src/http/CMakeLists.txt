@@ -1,0 +1,2 @@
+ottla_module(http
+    SOURCES http.cc http_server.cc)

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// ControllerLink: what a shard wants of the rest of its node when it needs the active controller. Called on
+// shard 0 only. Errors are Kafka's own, not_controller when there is none.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "controller/ask.h"
+#include "ottla/result.h"
+#include "ottla/task.h"
+#include "shard/placement.h"
+
+namespace ottla::broker {
+
+/// Where a replica of this broker lies, or is about to.
+struct AssignedLog {
+    PartitionKey key;
+    std::string log_dir;
+};
+
+class ControllerLink {
+public:
+    virtual ~ControllerLink() = default;
+    /// The bytes of the controller's answer, wherever it runs, once this node shows what the answer says.
+    virtual Task<Result<Buffer>> ask(controller::ControllerAsk ask) = 0;
+    /// Of this incarnation; -1 until it is registered.
+    [[nodiscard]] virtual BrokerEpoch broker_epoch() const = 0;
+    /// Until then this node may assume that no other broker has taken over a partition that it leads.
+    [[nodiscard]] virtual Instant metadata_valid_until() = 0;
+    /// Returns when the metadata says so. One that is not there any more is passed over.
+    virtual Task<Status> assign_directories(std::vector<AssignedLog> logs) = 0;
+    /// A log of this node is in that directory now.
+    virtual void log_moved(const AssignedLog& log) = 0;
+    /// A follower outside the ISR gets a new, empty log, unless the leader epoch changes first.
+    virtual void recreate_log(const PartitionKey& key, LeaderEpoch epoch) = 0;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/limit_log.h"
+
+#include <fmt/format.h>
+
+#include <string>
+#include <string_view>
+
+namespace ottla::broker {
+
+namespace {
+
+constexpr Duration kLogInterval = std::chrono::minutes(1);
+
+struct Row {
+    Limit limit;
+    std::string_view label;
+    /// Info for back-pressure, which only slows clients down. Warning where a client is not served.
+    LogLevel level;
+    /// A format string; its argument is the value of the limit. Empty if the caller logs each occurrence.
+    std::string_view effect;
+};
+
+using enum Limit;
+using enum LogLevel;
+
+// clang-format off
+constexpr std::array<Row, kLimits> kRows = {{
+    {replication_request_memory, "replication_request_memory", warning,
+     "requests of followers use their {} bytes, so large ones wait (ottla.memory.bytes)"},
+    {internal_request_memory, "internal_request_memory", warning,
+     "requests of other nodes use their {} bytes, so further ones wait (ottla.memory.bytes)"},
+    {general_request_memory, "general_request_memory", info,
+     "group, metadata and admin requests use their {} bytes, so further ones wait "
+     "(ottla.memory.bytes, queued.max.request.bytes)"},
+    {fetch_request_memory, "fetch_request_memory", info,
+     "Fetch requests use their {} bytes, so large ones wait (ottla.memory.bytes, queued.max.request.bytes)"},
+    {produce_request_memory, "produce_request_memory", info,
+     "Produce requests in progress use their {} bytes, so producers are slowed down "
+     "(ottla.memory.bytes, queued.max.request.bytes)"},
+    {receive_memory, "receive_memory", info,
+     "requests that are being received use their {} bytes, so large ones are read in turn (ottla.memory.bytes)"},
+    {response_memory, "response_memory", info,
+     "responses that clients have not read use their {} bytes, so fetches return less or wait (ottla.memory.bytes)"},
+    {queued_responses, "queued_responses", info,
+     "a connection has more than {} bytes of unread responses, so its next request waits"},
+    {requests_in_flight, "requests_in_flight", info,
+     "a connection has {} requests in flight, so its next one waits (queued.max.requests)"},
+    {request_size, "request_size", info, ""},
+    {journal, "journal", info,
+     "records arrive faster than the disk takes them, so appends wait for the journal"},
+    {follower_lag, "follower_lag", info,
+     "in-sync followers fall behind, so producers with acks=0 or acks=1 are slowed down"},
+    {fetch_sessions, "fetch_sessions", info,
+     "the fetch session cache is full at {} sessions, so consumers without one send full fetches "
+     "(max.incremental.fetch.session.cache.slots, ottla.memory.bytes)"},
+    {follower_fetch_sessions, "follower_fetch_sessions", warning,
+     "followers have {} fetch sessions, so the least recently used one is closed"},
+    {client_quota, "client_quota", info,
+     "a client has exceeded its quota and is throttled"},
+    {max_connections, "max_connections", warning,
+     "there are {} connections, so new clients wait until one is closed (max.connections)"},
+    {open_files, "open_files", warning,
+     "the open files limit allows {} connections, so new ones wait until one is closed "
+     "(ulimit -n, ottla.open.files)"},
+    {connections_per_ip, "connections_per_ip", warning,
+     "an address has {} connections, so its new ones are closed (max.connections.per.ip)"},
+    {connection_rate, "connection_rate", warning,
+     "clients open more than {} connections a second, so new ones wait (max.connection.creation.rate)"},
+    {connection_rate_per_ip, "connection_rate_per_ip", warning,
+     "an address opens more than {} connections a second, so its new ones are closed "
+     "(quota connection_creation_rate)"},
+    {unauthenticated_connections, "unauthenticated_connections", warning,
+     "{} connections of a listener have not authenticated yet, so new ones wait or replace the oldest"},
+    {provisional_connections, "provisional_connections", warning,
+     "{} clients wait for a connection slot on the inter-broker listener, so the oldest is closed"},
+    {controller_connections, "controller_connections", warning,
+     "the controller listener has {} connections, so new ones wait or replace one that sent no request "
+     "(ulimit -n, ottla.open.files)"},
+    {external_logins, "external_logins", warning,
+     "too many logins wait for Kerberos or saslauthd, so further ones fail"},
+}};
+// clang-format on
+
+constexpr bool is_in_order() {
+    for (size_t i = 0; i < kRows.size(); ++i) {
+        if (static_cast<size_t>(kRows[i].limit) != i) return false;
+    }
+    return true;
+}
+static_assert(is_in_order());
+
+}  // namespace
+
+LimitLog::LimitLog(Runtime& runtime, Metrics& metrics, Logger& log) : runtime_(runtime), log_(log) {
+    for (size_t i = 0; i < kLimits; ++i) {
+        states_[i].counter = &metrics.counter("ottla_limit_reached_total",
+                                              "Times that a limit delayed or refused something.",
+                                              fmt::format("limit=\"{}\"", kRows[i].label));
+    }
+}
+
+void LimitLog::reached(Limit limit, uint64_t value) {
+    const Row& row = kRows[static_cast<size_t>(limit)];
+    State& state = states_[static_cast<size_t>(limit)];
+    state.counter->add();
+    if (row.effect.empty()) return;
+    const Instant now = runtime_.now();
+    if (state.logged_at && now - *state.logged_at < kLogInterval) return;
+    std::string line =
+        fmt::format("limit {} reached on shard {}: ", row.label, runtime_.shard().value()) +
+        fmt::format(fmt::runtime(row.effect), value);
+    if (state.logged_at) {
+        line += fmt::format("; {} times since it was last logged",
+                            state.counter->value() - state.count_when_logged);
+    }
+    state.logged_at = now;
+    state.count_when_logged = state.counter->value();
+    log_.write(row.level, line);
+}
+
+uint64_t LimitLog::count(Limit limit) const {
+    return states_[static_cast<size_t>(limit)].counter->value();
+}
+
+}  // namespace ottla::broker

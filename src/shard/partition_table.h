@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// The partitions of one shard, from the moment that the metadata gives this broker a part in them.
+//
+//   set_role  ->  opening  -- opened ------>  open      requests find it
+//                    |
+//                    +------- cannot_open ->  failed    requests get kafka_storage_error, until open_again
+//   remove    ->  out of sight at once; let_go returns when nobody is inside its log any more
+//
+// Roles change in memory, for all partitions of a change at once, and files follow behind
+// (node/partition_manager.h): a failover of thousands of partitions waits for no disk.
+//
+// Invariants: a partition that is open has the role that was set last; one that was removed keeps its
+// Partition, for whoever is still inside, until let_go. Until then it may get a role again, but no log: the
+// one of its earlier run is still to go. Belongs to one shard.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "ottla/sync.h"
+#include "replication/partition.h"
+#include "shard/placement.h"
+
+namespace ottla::broker {
+
+class HostedPartitions {
+public:
+    HostedPartitions(Runtime& runtime, BrokerId self)
+        : self_(self), changed_(runtime), runtime_(runtime) {}
+
+    /// Leader or follower, with these settings, from now on; whether its log is open or not.
+    void set_role(const PartitionKey& key,
+                  const replication::Leadership& leadership,
+                  replication::PartitionConfig config);
+    /// This broker has no part in it any more: who waits is told `why`.
+    void remove(const PartitionKey& key, const Error& why);
+
+    /// The log is there. Null if the partition was removed meanwhile: the log is to go.
+    replication::Partition* opened(const PartitionKey& key, storage::Log& log);
+    void cannot_open(const PartitionKey& key);
+    /// One that failed is opening again. False: it was removed meanwhile.
+    [[nodiscard]] bool open_again(const PartitionKey& key);
+    /// Of a partition that was removed: nobody is inside its log any more, which may go.
+    Task<> let_go(PartitionKey key);
+    /// The shard stops: all of them are removed and let go.
+    Task<> close(Error why);
+
+    /// Null unless its log is open.
+    [[nodiscard]] replication::Partition* find(const PartitionKey& key) const;
+    /// Those whose log is open.
+    [[nodiscard]] const std::map<PartitionKey, std::unique_ptr<replication::Partition>>& all()
+        const {
+        return open_;
+    }
+    /// What its log has to be opened with; null if nothing has to be.
+    [[nodiscard]] const storage::LogConfig* config_of_opening(const PartitionKey& key) const;
+    [[nodiscard]] bool is_opening(const PartitionKey& key) const {
+        return config_of_opening(key) != nullptr;
+    }
+    /// What a client is told that asks for a partition which find does not have.
+    [[nodiscard]] Error why_missing(const PartitionKey& key) const;
+    /// What the partitions go by as replicas, and whom they tell.
+    [[nodiscard]] replication::ReplicaSurroundings& surroundings() { return surroundings_; }
+    /// Returns when it is not opening any more, or at the deadline.
+    Task<> wait_while_opening(PartitionKey key, Instant deadline);
+
+private:
+    /// Without a log.
+    struct Role {
+        replication::Leadership leadership;
+        replication::PartitionConfig config;
+        bool failed = false;
+    };
+
+    const BrokerId self_;
+    replication::ReplicaSurroundings surroundings_;
+    std::map<PartitionKey, std::unique_ptr<replication::Partition>> open_;
+    std::map<PartitionKey, Role> waiting_;
+    /// Removed, and not let go of; null where the log was not open.
+    std::multimap<PartitionKey, std::unique_ptr<replication::Partition>> leaving_;
+    Event changed_;
+    Runtime& runtime_;
+};
+
+}  // namespace ottla::broker

@@ -1,2 +1,0 @@
-ottla_tests(admin_test.cc cluster_view_test.cc end_history_test.cc exposition_test.cc health_test.cc http_server_test.cc
-    http_test.cc)

@@ -1,0 +1,1 @@
+ottla_tests(internal_topics_test.cc listener_protection_test.cc memory_plan_test.cc node_facts_test.cc)

@@ -1,0 +1,1 @@
+ottla_tests(fetch_sessions_test.cc)

@@ -1,0 +1,1 @@
+ottla_tests(replica_session_test.cc replication_rates_test.cc)

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/observability/end_history.h"
+
+#include <gtest/gtest.h>
+
+namespace ottla::admin {
+namespace {
+
+using namespace std::chrono_literals;
+
+Instant at(Duration since) { return Instant{} + since; }
+
+TEST(EndHistory, TellsSinceWhenAnOffsetWaits) {
+    EndHistory history;
+    history.see(at(0s), Offset{100}, Offset{100});
+    history.see(at(10s), Offset{200}, Offset{100});
+    history.see(at(20s), Offset{200}, Offset{100});
+    EXPECT_EQ(history.age(at(20s), Offset{150}), 15s);  // written between the first two looks
+    EXPECT_EQ(history.age(at(20s), Offset{100}), 20s);
+    EXPECT_EQ(history.age(at(20s), Offset{200}), 0s);  // still to come
+}
+
+TEST(EndHistory, WhatWasThereBeforeTheFirstLookIsAsOldAsThat) {
+    EndHistory history;
+    history.see(at(5s), Offset{100}, Offset{10});
+    EXPECT_EQ(history.age(at(8s), Offset{10}), 3s);
+}
+
+TEST(EndHistory, ALogThatWasCutBeginsAnew) {
+    EndHistory history;
+    history.see(at(0s), Offset{100}, Offset{50});
+    history.see(at(10s), Offset{500}, Offset{50});
+    history.see(at(20s), Offset{60}, Offset{50});
+    EXPECT_EQ(history.age(at(20s), Offset{60}), 0s);
+    EXPECT_EQ(history.age(at(21s), Offset{55}), 1s);
+}
+
+TEST(EndHistory, AGroupThatNeverReadsCostsFewSamplesAndStaysRoughlyRight) {
+    EndHistory history;
+    for (int64_t second = 0; second <= 100'000; second += 15) {
+        history.see(at(std::chrono::seconds(second)), Offset{second * 10}, Offset{0});
+        ASSERT_LE(history.size(), EndHistory::kMost);
+    }
+    const Instant now = at(99'990s);
+    for (const int64_t behind : {30, 1'000, 50'000}) {
+        const auto age = history.age(now, Offset{(99'990 - behind) * 10});
+        const double told = std::chrono::duration<double>(age).count();
+        EXPECT_NEAR(told, static_cast<double>(behind), static_cast<double>(behind) * 0.1) << behind;
+    }
+}
+
+}  // namespace
+}  // namespace ottla::admin

@@ -1,0 +1,1 @@
+ottla_tests(http_server_test.cc http_test.cc)

@@ -1,0 +1,1 @@
+ottla_tests(partition_table_test.cc)
