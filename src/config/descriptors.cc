@@ -42,9 +42,9 @@ Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
                                            static_cast<int64_t>(shares.provisional));
     shares.provisional = static_cast<size_t>(provisional);
     // Each shard holds up to a backlog of accepted connections for each listener.
-    const int64_t queued =
-        std::min(settings.number("socket.listen.backlog.size") * std::ssize(settings.list("listeners")),
-                 std::max<int64_t>(left / 16 / shards, 0));
+    const int64_t queued = std::min(
+        settings.number("socket.listen.backlog.size") * std::ssize(settings.list("listeners")),
+        std::max<int64_t>(left / 16 / shards, 0));
     const int64_t uncounted =
         shares.controller_connections + (provisional + queued + kOutgoing) * shards;
     const int64_t connections = left - segments * journals;

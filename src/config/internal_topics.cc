@@ -3,18 +3,17 @@
 
 #include <algorithm>
 
+#include "config/internal_topic_names.h"
+
 namespace ottla::broker {
 
 namespace {
 
 using Topic = protocol::CreateTopicsRequest::CreatableTopic;
 
-constexpr std::string_view kOffsets = "__consumer_offsets";
-constexpr std::string_view kTransactions = "__transaction_state";
-
 /// Of an internal topic, in a cluster of so many brokers.
 int16_t replicas(std::string_view name, const Settings& settings, size_t brokers) {
-    const int64_t wanted = name == kOffsets
+    const int64_t wanted = name == kGroupTopic
                                ? settings.number("offsets.topic.replication.factor")
                                : settings.number("transaction.state.log.replication.factor");
     return static_cast<int16_t>(std::clamp<int64_t>(static_cast<int64_t>(brokers), 1, wanted));
@@ -22,7 +21,7 @@ int16_t replicas(std::string_view name, const Settings& settings, size_t brokers
 
 void shape_offsets(Topic& topic, const Settings& settings, const metadata::MetadataImage& image) {
     topic.num_partitions = static_cast<int32_t>(settings.number("offsets.topic.num.partitions"));
-    topic.replication_factor = replicas(kOffsets, settings, image.brokers.size());
+    topic.replication_factor = replicas(kGroupTopic, settings, image.brokers.size());
     topic.configs = {{"cleanup.policy", "compact"},
                      {"segment.bytes", settings.text("offsets.topic.segment.bytes")},
                      {"compression.type", "producer"}};
@@ -33,7 +32,7 @@ void shape_transactions(Topic& topic,
                         const metadata::MetadataImage& image) {
     topic.num_partitions =
         static_cast<int32_t>(settings.number("transaction.state.log.num.partitions"));
-    topic.replication_factor = replicas(kTransactions, settings, image.brokers.size());
+    topic.replication_factor = replicas(kTransactionTopic, settings, image.brokers.size());
     topic.configs = {{"cleanup.policy", "compact"},
                      {"segment.bytes", settings.text("transaction.state.log.segment.bytes")},
                      {"min.insync.replicas", settings.text("transaction.state.log.min.isr")},
@@ -50,15 +49,15 @@ Topic automatic_topic(const std::string& name,
     topic.name = name;
     topic.num_partitions = -1;
     topic.replication_factor = -1;
-    if (name == kOffsets) shape_offsets(topic, settings, image);
-    if (name == kTransactions) shape_transactions(topic, settings, image);
+    if (name == kGroupTopic) shape_offsets(topic, settings, image);
+    if (name == kTransactionTopic) shape_transactions(topic, settings, image);
     return topic;
 }
 
 bool expects_more_brokers(const std::string& name,
                           const Settings& settings,
                           const metadata::MetadataImage& image) {
-    if (name != kOffsets && name != kTransactions) return false;
+    if (name != kGroupTopic && name != kTransactionTopic) return false;
     size_t voters = settings.list("controller.quorum.voters").size();
     if (voters == 0) voters = settings.list("controller.quorum.bootstrap.servers").size();
     return replicas(name, settings, image.brokers.size()) < replicas(name, settings, voters);

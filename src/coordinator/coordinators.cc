@@ -3,26 +3,30 @@
 
 #include <fmt/format.h>
 
+#include "config/node_facts.h"
 #include "ottla/check.h"
-#include "shard/shard.h"
+#include "ottla/log.h"
+#include "records/codec.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
 
 namespace ottla::broker {
 
-Coordinators::One::One(Shard& shard,
+Coordinators::One::One(const Services& services,
                        PartitionKey where,
                        std::unique_ptr<coordinator::Machine> made,
                        coordinator::MachineTerms terms)
     : key(where),
-      log(shard, where),
+      log(services, where),
       machine(std::move(made)),
-      state(shard.runtime(), *machine, log, shard.codecs(), shard.log(), std::move(terms)),
-      helpers(shard.runtime()),
-      resigned(shard.runtime()) {}
+      state(services.ports.runtime, *machine, log, services.codecs, services.log, std::move(terms)),
+      helpers(services.ports.runtime),
+      resigned(services.ports.runtime) {}
 
-Coordinators::Coordinators(Shard& shard, std::string_view topic)
-    : shard_(shard), name_(topic), retiring_(shard.runtime()) {}
+Coordinators::Coordinators(const Services& services, std::string_view topic)
+    : Feature(services), services_(services), name_(topic), retiring_(services.ports.runtime) {}
 
-void Coordinators::follow(const metadata::MetadataImage& image) {
+void Coordinators::on_metadata(const metadata::MetadataImage& image) {
     const metadata::TopicPtr topic = image.topic(name_);
     if (topic == topic_) return;
     topic_ = topic;
@@ -31,7 +35,7 @@ void Coordinators::follow(const metadata::MetadataImage& image) {
         for (const auto& [index, partition] : topic->partitions) {
             const PartitionKey key{topic->id, index};
             const bool is_here =
-                partition->leader == shard_.facts().id && shard_.find(key) != nullptr;
+                partition->leader == services_.node.id && services_.partitions.find(key) != nullptr;
             if (is_here) leads.emplace(key, partition->leader_epoch);
         }
     }
@@ -49,10 +53,10 @@ void Coordinators::follow(const metadata::MetadataImage& image) {
     }
 }
 
-void Coordinators::partition_opened(const PartitionKey& key) {
+void Coordinators::on_partition_open(const PartitionKey& key) {
     if (!topic_ || topic_->id != key.topic_id) return;
     topic_ = nullptr;
-    follow(shard_.image());
+    on_metadata(services_.metadata.image());
 }
 
 void Coordinators::start(PartitionKey key, LeaderEpoch epoch) {
@@ -60,9 +64,9 @@ void Coordinators::start(PartitionKey key, LeaderEpoch epoch) {
     terms.name = fmt::format("{}-{}", name_, key.index.value());
     terms.epoch = epoch;
     terms.commit_timeout =
-        std::chrono::milliseconds(shard_.facts().settings.number("offsets.commit.timeout.ms"));
-    terms.faults = shard_.facts().faults;
-    auto one = std::make_unique<One>(shard_, key, make_machine(), std::move(terms));
+        std::chrono::milliseconds(services_.node.settings.number("offsets.commit.timeout.ms"));
+    terms.faults = services_.node.faults;
+    auto one = std::make_unique<One>(services_, key, make_machine(), std::move(terms));
     one->state.start();
     started(*one);
     const bool is_first = led_.emplace(key, std::move(one)).second;
@@ -73,7 +77,7 @@ void Coordinators::let_go(std::unique_ptr<One> one) {
     one->state.resign();
     one->resigned.notify_all();
     leaving_.push_back(std::move(one));
-    shard_.runtime().spawn(retire(leaving_.back().get()));
+    runtime().spawn(retire(leaving_.back().get()));
 }
 
 Task<> Coordinators::retire(One* one) {
@@ -83,9 +87,10 @@ Task<> Coordinators::retire(One* one) {
     std::erase_if(leaving_, [one](const auto& held) { return held.get() == one; });
 }
 
-void Coordinators::resign() {
+Task<> Coordinators::resign() {
     for (auto& [key, one] : led_) let_go(std::move(one));
     led_.clear();
+    co_return;
 }
 
 std::vector<PartitionKey> Coordinators::led() const {

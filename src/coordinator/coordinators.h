@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Coordinators: the partitions of one internal topic that this shard leads, each with the state machine
 // whose log it is. Whoever leads a partition coordinates what falls into it, so coordinators come and
-// go with leadership: `follow` is called with every image that the shard shows. What they coordinate
-// is said by group_coordinators.h and transaction_coordinators.h.
+// go with leadership: `on_metadata` starts and retires them. A feature with a coordinator derives from
+// this class and supplies the state machine.
 //
 // Invariants: one coordinator a partition and leader epoch; one that lost its epoch answers everybody
 // at once and dies when nothing of it runs any more. Belongs to the shard.
@@ -16,26 +16,21 @@
 #include "coordinator/replicated_machine.h"
 #include "coordinator/state_partition.h"
 #include "metadata/image.h"
+#include "shard/feature.h"
 #include "shard/placement.h"
 
 namespace ottla::broker {
 
-class Shard;
-
-class Coordinators {
+class Coordinators : public Feature {
 public:
-    Coordinators(Shard& shard, std::string_view topic);
-    virtual ~Coordinators() = default;
-    Coordinators(const Coordinators&) = delete;
-    Coordinators& operator=(const Coordinators&) = delete;
+    Coordinators(const Services& services, std::string_view topic);
 
-    virtual void follow(const metadata::MetadataImage& image);
-    /// Its log came later than the image that says who leads it.
-    void partition_opened(const PartitionKey& key);
-    /// The shard stops: everybody is answered.
-    void resign();
-    /// After resign, and once the partitions are closed.
-    Task<> close() { return retiring_.close(); }
+    void on_metadata(const metadata::MetadataImage& image) override;
+    void on_partition_open(const PartitionKey& key) override;
+    /// Every waiting request gets not_coordinator.
+    Task<> resign() override;
+    Task<> stop() override { return retiring_.close(); }
+
     /// Those that are led here, loading or not.
     [[nodiscard]] std::vector<PartitionKey> led() const;
     /// The client that asked is gone.
@@ -43,7 +38,7 @@ public:
 
 protected:
     struct One {
-        One(Shard& shard,
+        One(const Services& services,
             PartitionKey where,
             std::unique_ptr<coordinator::Machine> made,
             coordinator::MachineTerms terms);
@@ -77,14 +72,13 @@ protected:
         co_return co_await std::move(asking);
     }
     [[nodiscard]] const std::map<PartitionKey, std::unique_ptr<One>>& all() const { return led_; }
-    [[nodiscard]] Shard& shard() const { return shard_; }
 
 private:
     void start(PartitionKey key, LeaderEpoch epoch);
     void let_go(std::unique_ptr<One> one);
     Task<> retire(One* one);
 
-    Shard& shard_;
+    const Services& services_;
     const std::string name_;
     metadata::TopicPtr topic_;
     std::map<PartitionKey, std::unique_ptr<One>> led_;

@@ -3,8 +3,10 @@
 
 #include <fmt/format.h>
 
-#include "features/transactions/transaction_coordinators.h"
-#include "shard/shard.h"
+#include "records/codec.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
+#include "storage/log/log_store.h"
 
 namespace ottla::broker {
 
@@ -16,7 +18,7 @@ Error not_here() {
 
 }  // namespace
 
-replication::Partition* StatePartition::find() const { return shard_.find(key_); }
+replication::Partition* StatePartition::find() const { return partitions_.find(key_); }
 
 Offset StatePartition::log_start() const {
     replication::Partition* partition = find();
@@ -71,16 +73,16 @@ Result<Offset> StatePartition::append(LeaderEpoch epoch, Buffer batch) {
     replication::AppendAsk ask;
     ask.records = std::move(batch);
     ask.origin = AppendOrigin::coordinator;
-    ask.must_be_admitted = shard_.transactions().limits().verifies_all;
-    const WallTime now = shard_.runtime().wall_time();
-    auto appended = partition->append_as_leader(ask, now, shard_.codecs());
+    ask.must_be_admitted = metadata_.verifies_transactions();
+    const WallTime now = runtime_.wall_time();
+    auto appended = partition->append_as_leader(ask, now, codecs_);
     if (!appended) return std::unexpected(std::move(appended.error().error));
     return appended->base_offset;
 }
 
 Result<Offset> StatePartition::append_marker(LeaderEpoch epoch, const TransactionMarker& marker) {
     TRY(replication::Partition* const partition, find_led(epoch));
-    auto appended = partition->append_marker(marker, shard_.runtime().wall_time());
+    auto appended = partition->append_marker(marker, runtime_.wall_time());
     if (!appended) return std::unexpected(std::move(appended.error().error));
     return appended->base_offset;
 }
@@ -89,7 +91,7 @@ Task<> StatePartition::wait_for_room() {
     replication::Partition* partition = find();
     if (partition == nullptr) co_return;
     const std::string directory = partition->log().log_dir();
-    co_await shard_.store().wait_for_room(directory);
+    co_await store_.wait_for_room(directory);
 }
 
 Task<Status> StatePartition::wait_committed(LeaderEpoch epoch,

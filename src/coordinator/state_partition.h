@@ -6,6 +6,7 @@
 
 #include "coordinator/state_log.h"
 #include "shard/placement.h"
+#include "shard/services.h"
 
 namespace ottla::replication {
 class Partition;
@@ -13,11 +14,15 @@ class Partition;
 
 namespace ottla::broker {
 
-class Shard;
-
 class StatePartition final : public coordinator::StateLog {
 public:
-    StatePartition(Shard& shard, PartitionKey key) : shard_(shard), key_(key) {}
+    StatePartition(const Services& services, PartitionKey key)
+        : runtime_(services.ports.runtime),
+          codecs_(services.codecs),
+          metadata_(services.metadata),
+          partitions_(services.partitions),
+          store_(services.store),
+          key_(key) {}
 
     [[nodiscard]] Offset log_start() const override;
     [[nodiscard]] Offset log_end() const override;
@@ -34,7 +39,11 @@ private:
     /// The partition, if this broker leads it in `epoch`.
     [[nodiscard]] Result<replication::Partition*> find_led(LeaderEpoch epoch) const;
 
-    Shard& shard_;
+    Runtime& runtime_;
+    Codecs& codecs_;
+    const MetadataView& metadata_;
+    PartitionTable& partitions_;
+    storage::LogStore& store_;
     PartitionKey key_;
 };
 

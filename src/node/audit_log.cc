@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 
 #include "audit/file_sink.h"
+#include "config/node_facts.h"
 #include "config/topic_config.h"
 #include "controller/topic_names.h"
 #include "node/audit_topic.h"
+#include "ottla/log.h"
 
 namespace ottla::node {
 
@@ -22,7 +24,7 @@ constexpr uint64_t kFailuresBeforeWarning = 5;
 constexpr size_t kMaxPendingBytes = 1024UZ * 1024;
 constexpr uint64_t kLinesPerTurn = 64;
 
-Task<std::vector<std::string>> take_events(broker::Shard& shard, bool is_last) {
+Task<std::vector<std::string>> take_events(server::Frontend& shard, bool is_last) {
     const WallTime now = shard.runtime().wall_time();
     if (is_last) shard.audit()->end_window(now);
     co_return shard.audit()->take(now);
@@ -42,40 +44,43 @@ Status check_audit_settings(const Settings& settings) {
                 fmt::format("ottla.audit.topic={}: not a name for an ordinary topic", topic));
 }
 
-AuditLog::AuditLog(std::span<broker::Shard* const> shards)
-    : first_(*shards.front()),
-      key_(first_.facts().settings.find("ottla.audit.key").value_or("")),
+AuditLog::AuditLog(server::Frontend& first, broker::Produce& produce)
+    : first_(first),
+      produce_(produce),
+      key_(first_.services().node.settings.find("ottla.audit.key").value_or("")),
       stops_(first_.runtime()),
       inside_(first_.runtime()) {
-    const Settings& settings = first_.facts().settings;
+    const Settings& settings = first_.services().node.settings;
     if (settings.text("ottla.audit.file").empty() && settings.text("ottla.audit.topic").empty())
         return;
     const audit::QueueLimits limits{
         .bytes = static_cast<size_t>(settings.number("ottla.audit.queue.bytes")),
         .window_ms = settings.number("ottla.audit.sample.ms")};
-    for (broker::Shard* shard : shards) {
-        Counter& dropped = shard->metrics().counter("ottla_audit_dropped_events_total",
-                                                    "Audit events that found their queue full.");
-        shard->audit_to(queues_.emplace_back(limits, dropped));
+    for (uint32_t index = 0; index < first.router().count(); ++index) {
+        server::Frontend& shard = first.instance_on(ShardIndex{index});
+        Counter& dropped = shard.services().metrics.counter(
+            "ottla_audit_dropped_events_total", "Audit events that found their queue full.");
+        shard.audit_to(queues_.emplace_back(limits, dropped));
     }
-    pending_bytes_ = &first_.metrics().gauge("ottla_audit_pending_bytes",
-                                             "Audit lines that could not be stored yet.");
+    pending_bytes_ = &first_.services().metrics.gauge("ottla_audit_pending_bytes",
+                                                      "Audit lines that could not be stored yet.");
 }
 
 Task<Status> AuditLog::start(std::string directory) {
     if (queues_.empty()) co_return Status();
-    const Settings& settings = first_.facts().settings;
+    const Settings& settings = first_.services().node.settings;
     std::unique_ptr<audit::Sink> sink;
     if (const std::string topic = settings.text("ottla.audit.topic"); !topic.empty()) {
         destination_ = "topic " + topic;
-        sink = std::make_unique<AuditTopic>(first_, topic, directory + "/.ottla-audit-outbox");
+        sink = std::make_unique<AuditTopic>(first_.services(), produce_, topic,
+                                            directory + "/.ottla-audit-outbox");
     } else {
         destination_ = settings.text("ottla.audit.file");
         audit::FileOptions options{
             .path = destination_,
             .rotate_bytes = static_cast<uint64_t>(settings.number("ottla.audit.file.bytes")),
             .kept = static_cast<size_t>(settings.number("ottla.audit.file.count"))};
-        sink = std::make_unique<audit::FileSink>(first_.files(), std::move(options));
+        sink = std::make_unique<audit::FileSink>(first_.services().ports.files, std::move(options));
     }
     const Result<audit::Resumed> resumed = co_await sink->open();
     if (!resumed) {
@@ -84,7 +89,7 @@ Task<Status> AuditLog::start(std::string directory) {
     }
     sink_ = std::move(sink);
     head_ = resumed->head;
-    head_.node = first_.facts().id.value();
+    head_.node = first_.services().node.id.value();
     add_own_event(fmt::format(R"("event":"start","discarded_bytes":{})", resumed->discarded_bytes));
     first_.runtime().spawn(write_loop());
     co_return Status();
@@ -103,9 +108,9 @@ Task<> AuditLog::stop() {
     if (closed) {
         log_head();
     } else {
-        first_.log().write(LogLevel::error,
-                           fmt::format("audit log {}: {} bytes are not stored: {}", destination_,
-                                       sink_->pending_bytes(), closed.error().detail));
+        first_.services().log.write(
+            LogLevel::error, fmt::format("audit log {}: {} bytes are not stored: {}", destination_,
+                                         sink_->pending_bytes(), closed.error().detail));
     }
 }
 
@@ -122,8 +127,8 @@ Task<> AuditLog::write_loop() {
 }
 
 Task<> AuditLog::collect() {
-    for (uint32_t index = 0; index < first_.count(); ++index) {
-        auto work = [is_last = stopping_](broker::Shard& there) {
+    for (uint32_t index = 0; index < first_.router().count(); ++index) {
+        auto work = [is_last = stopping_](server::Frontend& there) {
             return take_events(there, is_last);
         };
         auto taking = first_.on(ShardIndex{index}, std::move(work));
@@ -146,7 +151,7 @@ void AuditLog::report(const Status& flushed) {
         const bool had_warned = std::exchange(failures_, 0) >= kFailuresBeforeWarning;
         if (had_warned || first_.runtime().now() >= next_head_in_log_) log_head();
     } else if (++failures_ == kFailuresBeforeWarning) {
-        first_.log().write(
+        first_.services().log.write(
             LogLevel::warning,
             fmt::format("audit log {} cannot be written, trying on: {} ({})", destination_,
                         flushed.error().detail, name_of(flushed.error().code)));
@@ -156,8 +161,9 @@ void AuditLog::report(const Status& flushed) {
 /// The server log usually leaves the machine: `ottla audit verify --expect` takes the hash from there.
 void AuditLog::log_head() {
     next_head_in_log_ = first_.runtime().now() + kHeadInterval;
-    first_.log().write(LogLevel::info, fmt::format("audit log {} is at seq {}, hash {}",
-                                                   destination_, head_.sequence, head_.hash));
+    first_.services().log.write(LogLevel::info,
+                                fmt::format("audit log {} is at seq {}, hash {}", destination_,
+                                            head_.sequence, head_.hash));
 }
 
 }  // namespace ottla::node

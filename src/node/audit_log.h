@@ -7,12 +7,17 @@
 
 #include <deque>
 #include <memory>
-#include <span>
 #include <string>
 
 #include "audit/queue.h"
 #include "audit/sink.h"
-#include "shard/shard.h"
+#include "ottla/metrics.h"
+#include "ottla/settings.h"
+#include "server/frontend.h"
+
+namespace ottla::broker {
+class Produce;
+}  // namespace ottla::broker
 
 namespace ottla::node {
 
@@ -21,8 +26,8 @@ Status check_audit_settings(const Settings& settings);
 
 class AuditLog {
 public:
-    /// Before the shards run.
-    explicit AuditLog(std::span<broker::Shard* const> shards);
+    /// Those of shard 0; after the shards are joined and before they run.
+    AuditLog(server::Frontend& first, broker::Produce& produce);
 
     /// `directory`: a log directory that this node has locked. A node that cannot open its audit log
     /// does not start.
@@ -37,7 +42,8 @@ private:
     void report(const Status& flushed);
     void log_head();
 
-    broker::Shard& first_;
+    server::Frontend& first_;
+    broker::Produce& produce_;
     const std::string key_;
     std::deque<audit::Queue> queues_;  // by shard, and touched only there
     std::string destination_;          // for messages

@@ -3,9 +3,13 @@
 
 #include <fmt/format.h>
 
-#include "features/produce/appends.h"
+#include "config/node_facts.h"
 #include "protocol/produce.h"
+#include "records/codec.h"
 #include "records/records.h"
+#include "shard/metadata_view.h"
+#include "shard/shard_router.h"
+#include "shard/topic_creator.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::node {
@@ -19,19 +23,27 @@ constexpr int16_t kLastProduceByName = 12;
 
 }  // namespace
 
-AuditTopic::AuditTopic(broker::Shard& shard, std::string topic, std::string outbox)
-    : shard_(shard),
+AuditTopic::AuditTopic(const broker::Services& services,
+                       broker::Produce& produce,
+                       std::string topic,
+                       std::string outbox)
+    : runtime_(services.ports.runtime),
+      files_(services.ports.files),
+      node_(services.node),
+      codecs_(services.codecs),
+      router_(services.router),
+      metadata_(services.metadata),
+      topic_creator_(services.topic_creator),
+      produce_(produce),
       topic_(std::move(topic)),
       outbox_(std::move(outbox)),
-      connections_(
-          {.runtime = shard.runtime(), .files = shard.files(), .transport = shard.transport()},
-          {.client_id = "ottla-audit",
-           .tls = shard.facts().to_brokers.tls,
-           .sasl = shard.facts().to_brokers.sasl}) {}
+      connections_(services.ports,
+                   {.client_id = "ottla-audit",
+                    .tls = services.node.to_brokers.tls,
+                    .sasl = services.node.to_brokers.sasl}) {}
 
 Task<Result<audit::Resumed>> AuditTopic::open() {
-    const Result<Buffer> saved =
-        co_await storage::read_file(shard_.files(), outbox_, kMaxOutboxBytes);
+    const Result<Buffer> saved = co_await storage::read_file(files_, outbox_, kMaxOutboxBytes);
     if (!saved && saved.error().code == ErrorCode::not_found) co_return audit::Resumed();
     if (!saved) co_return std::unexpected(saved.error());
     const std::string_view lines = as_text(saved->span());
@@ -47,8 +59,8 @@ Task<Result<audit::Resumed>> AuditTopic::open() {
 }
 
 Task<Status> AuditTopic::flush() {
-    const bool has_joined = !shard_.image().live_brokers().empty();
-    if (has_joined && !shard_.image().topic(topic_)) shard_.auto_create(topic_);
+    const bool has_joined = !metadata_.image().live_brokers().empty();
+    if (has_joined && !metadata_.image().topic(topic_)) topic_creator_.create(topic_);
     return deliver_pending();
 }
 
@@ -61,7 +73,7 @@ Task<Status> AuditTopic::close() {
 
 Task<Status> AuditTopic::save_outbox() {
     const Buffer content = Buffer::copy_of(last_delivered_ + pending_);
-    CO_TRY_STATUS(co_await storage::replace_file(shard_.files(), outbox_, content));
+    CO_TRY_STATUS(co_await storage::replace_file(files_, outbox_, content));
     saved_bytes_ = pending_.size();
     co_return Status();
 }
@@ -80,9 +92,9 @@ Task<Status> AuditTopic::deliver_pending() {
 }
 
 Result<Buffer> AuditTopic::make_batch(std::string_view lines) {
-    const std::string key = fmt::to_string(shard_.facts().id.value());
-    const WallTime now = shard_.runtime().wall_time();
-    BatchBuilder builder(shard_.codecs(), {});
+    const std::string key = fmt::to_string(node_.id.value());
+    const WallTime now = runtime_.wall_time();
+    BatchBuilder builder(codecs_, {});
     while (!lines.empty()) {
         const std::string_view line = lines.substr(0, lines.find('\n'));
         builder.append(now, as_bytes(key), as_bytes(line));
@@ -92,32 +104,30 @@ Result<Buffer> AuditTopic::make_batch(std::string_view lines) {
 }
 
 Task<Status> AuditTopic::append(Buffer batch) {
-    const metadata::TopicPtr topic = shard_.image().topic(topic_);
+    const metadata::TopicPtr topic = metadata_.image().topic(topic_);
     if (!topic || topic->partition(kPartition) == nullptr) {
         co_return fail(ErrorCode::unknown_topic_or_partition, "the topic does not exist");
     }
     const BrokerId leader = topic->partition(kPartition)->leader;
-    auto appending = leader == shard_.facts().id
-                         ? append_here({topic->id, kPartition}, std::move(batch))
-                         : append_at(leader, std::move(batch));
+    auto appending = leader == node_.id ? append_here({topic->id, kPartition}, std::move(batch))
+                                        : append_at(leader, std::move(batch));
     co_return co_await std::move(appending);
 }
 
 Task<Status> AuditTopic::append_here(broker::PartitionKey key, Buffer batch) {
-    auto work = [item = broker::AppendItem{key, std::move(batch)}](broker::Shard& owner) mutable {
+    auto work = [item = broker::AppendItem{key, std::move(batch)}](broker::Produce& owner) mutable {
         std::vector<broker::AppendItem> items;
         items.push_back(std::move(item));
-        return broker::append_group(owner, std::move(items),
-                                    {.timeout = kAppendTimeout, .transaction = {}});
+        return owner.append(std::move(items), {.timeout = kAppendTimeout, .transaction = {}});
     };
-    const auto outcomes = co_await shard_.on(shard_.owner_of(key), std::move(work));
+    const auto outcomes = co_await produce_.on(router_.owner_of(key), std::move(work));
     if (!outcomes.front()) co_return std::unexpected(outcomes.front().error().error);
     co_return Status();
 }
 
 Task<Status> AuditTopic::append_at(BrokerId leader, Buffer batch) {
-    const std::string listener = broker::peer_listeners(shard_.facts().settings).broker;
-    const metadata::Broker* const known = shard_.image().broker(leader);
+    const std::string listener = broker::peer_listeners(node_.settings).broker;
+    const metadata::Broker* const known = metadata_.image().broker(leader);
     const metadata::ListenerEndpoint* const at =
         known == nullptr ? nullptr : known->endpoint(listener);
     if (at == nullptr) {
@@ -131,7 +141,7 @@ Task<Status> AuditTopic::append_at(BrokerId leader, Buffer batch) {
     data.name = topic_;
     data.partition_data.push_back({kPartition.value(), std::move(batch)});
 
-    const Instant deadline = shard_.runtime().now() + kAppendTimeout;
+    const Instant deadline = runtime_.now() + kAppendTimeout;
     auto reaching = connections_.to({at->host, at->port}, deadline);
     CO_TRY(client::Connection* const connection, co_await std::move(reaching));
     CO_TRY(const auto answer,

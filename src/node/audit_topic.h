@@ -12,13 +12,17 @@
 
 #include "audit/sink.h"
 #include "client/connections.h"
-#include "shard/shard.h"
+#include "features/produce/produce.h"
+#include "shard/services.h"
 
 namespace ottla::node {
 
 class AuditTopic final : public audit::Sink {
 public:
-    AuditTopic(broker::Shard& shard, std::string topic, std::string outbox);
+    AuditTopic(const broker::Services& services,
+               broker::Produce& produce,
+               std::string topic,
+               std::string outbox);
 
     Task<Result<audit::Resumed>> open() override;
     Task<Status> flush() override;
@@ -32,7 +36,14 @@ private:
     Task<Status> append_here(broker::PartitionKey key, Buffer batch);
     Task<Status> append_at(BrokerId leader, Buffer batch);
 
-    broker::Shard& shard_;
+    Runtime& runtime_;
+    FileSystem& files_;
+    const broker::NodeFacts& node_;
+    Codecs& codecs_;
+    broker::ShardRouter& router_;
+    const broker::MetadataView& metadata_;
+    broker::TopicCreator& topic_creator_;
+    broker::Produce& produce_;
     const std::string topic_;
     const std::string outbox_;
     client::Connections connections_;

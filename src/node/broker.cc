@@ -11,6 +11,7 @@
 #include "config/storage_settings.h"
 #include "features/observability/admin.h"
 #include "node/certificates.h"
+#include "node/features.h"
 #include "node/node.h"
 #include "node/protection.h"
 #include "server/server.h"
@@ -77,18 +78,21 @@ class WholeBroker final : public Broker, private admin::NodeView {
 public:
     WholeBroker(broker::NodeFacts facts, node::QuorumSetup setup, BrokerParts parts)
         : facts_(std::move(facts)), ports_(std::move(parts.shards)), log_(parts.log) {
+        std::vector<node::Features> features;
         for (const Ports& ports : ports_) {
             shards_.push_back(std::make_unique<broker::Shard>(
                 ports, facts_, log_, broker::storage_settings(facts_.settings, facts_)));
             pointers_.push_back(shards_.back().get());
+            features.push_back(node::add_features(*shards_.back()));
         }
-        audit_ = std::make_unique<node::AuditLog>(pointers_);
-        node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, ports_[0], log_);
-        server_ = std::make_unique<server::Server>(pointers_);
+        const node::Features& first = features.front();
+        const broker::Services& services = shards_.front()->services();
+        node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, first.frontend);
+        audit_ = std::make_unique<node::AuditLog>(first.frontend, first.produce);
+        server_ = std::make_unique<server::Server>(first.frontend);
         const admin::NodeView& view = *this;
-        admin_ = std::make_unique<admin::Admin>(pointers_, view);
-        certificates_ =
-            std::make_unique<node::Certificates>(*pointers_.front(), facts_, parts.key_renewal);
+        admin_ = std::make_unique<admin::Admin>(services, first.monitor, view);
+        certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
     }
 
     Task<Status> start() override {

@@ -4,7 +4,10 @@
 #include <fmt/format.h>
 
 #include "base/listener_settings.h"
+#include "ottla/log.h"
+#include "ottla/metrics.h"
 #include "security/key_store.h"
+#include "shard/metadata_view.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::node {
@@ -25,29 +28,30 @@ constexpr std::string_view kStoreSettings[] = {
 
 }  // namespace
 
-Certificates::Certificates(broker::Shard& first,
-                           const broker::NodeFacts& facts,
-                           KeyRenewal* renewal)
-    : first_(first),
-      facts_(facts),
+Certificates::Certificates(const broker::Services& services, KeyRenewal* renewal)
+    : runtime_(services.ports.runtime),
+      files_(services.ports.files),
+      log_(services.log),
+      metrics_(services.metrics),
+      facts_(services.node),
       renewal_(renewal),
-      wake_(first.runtime()),
-      inside_(first.runtime()) {
-    for (const auto& [listener, protection] : facts.protections)
+      wake_(services.ports.runtime),
+      inside_(services.ports.runtime) {
+    for (const auto& [listener, protection] : facts_.protections)
         add(listener, true, protection->tls);
-    const broker::PeerListeners peers = broker::peer_listeners(facts.settings);
-    add(peers.broker, false, facts.to_brokers.tls);
-    add(peers.controller, false, facts.to_controllers.tls);
-    if (!places_.empty()) first.watch_settings(*this);
+    const broker::PeerListeners peers = broker::peer_listeners(facts_.settings);
+    add(peers.broker, false, facts_.to_brokers.tls);
+    add(peers.controller, false, facts_.to_controllers.tls);
+    if (!places_.empty()) services.metadata.watch_settings(*this);
 }
 
 void Certificates::add(std::string listener, bool serves, const TlsProfilePtr& profile) {
     if (!profile) return;
     Place place{.listener = std::move(listener), .serves = serves, .known = profile};
     if (serves) {
-        place.shown = &first_.metrics().gauge("ottla_certificate_expiry_timestamp_seconds",
-                                              "When the certificate of a listener runs out.",
-                                              fmt::format("listener=\"{}\"", place.listener));
+        place.shown = &metrics_.gauge("ottla_certificate_expiry_timestamp_seconds",
+                                      "When the certificate of a listener runs out.",
+                                      fmt::format("listener=\"{}\"", place.listener));
     }
     keep(place, profile);
     places_.push_back(std::move(place));
@@ -64,7 +68,7 @@ Task<> Certificates::start(Settings settings) {
     if (places_.empty()) co_return;
     settings_ = std::move(settings);
     co_await look_everywhere();
-    first_.runtime().spawn(watch());
+    runtime_.spawn(watch());
 }
 
 void Certificates::settings_changed(const Settings& settings) {
@@ -110,7 +114,7 @@ Status Certificates::check_change(const Place& place, const TlsProfile& next) co
     }
     if (place.listener != broker::peer_listeners(settings_).broker) return {};
     // Brokers are changed one at a time, so old and new stores meet each other.
-    const WallTime now = first_.runtime().wall_time();
+    const WallTime now = runtime_.wall_time();
     Status trusted = security::check_trusted(next.certificates, old.trusted, now);
     if (trusted && next.trusted != old.trusted) {
         trusted = security::check_trusted(old.certificates, next.trusted, now);
@@ -130,7 +134,7 @@ Task<> Certificates::watch() {
     const Gate::Pass pass = inside_.enter();
     while (pass && !stopping_) {
         warn_of_ends();
-        auto over = first_.runtime().sleep_for(kBetweenLooks);
+        auto over = runtime_.sleep_for(kBetweenLooks);
         auto woken = wake_.wait();
         if (!settings_are_new_) (void)co_await when_any(over, woken);
         if (!stopping_) co_await look_everywhere();
@@ -152,8 +156,7 @@ Task<Certificates::Stores> Certificates::read_stores(const Place& place, Setting
         const std::string path = listener_text(settings, place.listener, name).value_or("");
         stores.basis += path + '\0';
         if (path.empty()) continue;
-        const Result<Buffer> content =
-            co_await storage::read_file(first_.files(), path, kMostBytes);
+        const Result<Buffer> content = co_await storage::read_file(files_, path, kMostBytes);
         if (!content) continue;
         stores.files[path] = as_text(content->span());
         stores.basis += stores.files[path];
@@ -171,14 +174,14 @@ Task<> Certificates::look(Place& place) {
     const Status renewed =
         profile ? renewal_->renew_keys(place.known, **profile) : std::unexpected(profile.error());
     if (!renewed) {
-        first_.log().write(LogLevel::warning, fmt::format("{}; the keys that listener {} had go on",
-                                                          renewed.error().detail, place.listener));
+        log_.write(LogLevel::warning, fmt::format("{}; the keys that listener {} had go on",
+                                                  renewed.error().detail, place.listener));
         co_return;
     }
     keep(place, *profile);
-    first_.log().write(LogLevel::info,
-                       fmt::format("listener {}: new keys for connections {}", place.listener,
-                                   place.serves ? "from others" : "to others"));
+    log_.write(LogLevel::info,
+               fmt::format("listener {}: new keys for connections {}", place.listener,
+                           place.serves ? "from others" : "to others"));
 }
 
 Result<TlsProfilePtr> Certificates::make_profile(const Place& place,
@@ -190,18 +193,18 @@ Result<TlsProfilePtr> Certificates::make_profile(const Place& place,
 }
 
 void Certificates::warn_of_ends() {
-    const Instant now = first_.runtime().now();
+    const Instant now = runtime_.now();
     if (now < next_warning_) return;
     next_warning_ = now + 24h;
     for (const Place& place : places_) {
         if (!place.valid_until || !place.serves) continue;
-        const int64_t left = place.valid_until->value() - first_.runtime().wall_time().value();
+        const int64_t left = place.valid_until->value() - runtime_.wall_time().value();
         if (left > kWarnedDays * kDayMs) continue;
-        first_.log().write(
-            LogLevel::warning,
-            left <= 0 ? fmt::format("listener {}: its certificate has run out", place.listener)
-                      : fmt::format("listener {}: its certificate runs out in {} days",
-                                    place.listener, left / kDayMs));
+        log_.write(LogLevel::warning,
+                   left <= 0
+                       ? fmt::format("listener {}: its certificate has run out", place.listener)
+                       : fmt::format("listener {}: its certificate runs out in {} days",
+                                     place.listener, left / kDayMs));
     }
 }
 

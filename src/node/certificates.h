@@ -10,15 +10,18 @@
 #include <vector>
 
 #include "base/tls_profile.h"
+#include "config/node_facts.h"
 #include "config/tls_settings.h"
-#include "shard/shard.h"
+#include "ottla/metrics.h"
+#include "shard/metadata_view.h"
+#include "shard/services.h"
 
 namespace ottla::node {
 
 class Certificates final : private broker::SettingsWatcher {
 public:
     /// `renewal` null: keys stay as they are.
-    Certificates(broker::Shard& first, const broker::NodeFacts& facts, KeyRenewal* renewal);
+    Certificates(const broker::Services& services, KeyRenewal* renewal);
     /// Before the first connection: `settings` may name other stores than the configuration file.
     Task<> start(Settings settings);
     Task<> stop();
@@ -56,7 +59,10 @@ private:
                                        const broker::KeyFiles& files) const;
     void warn_of_ends();
 
-    broker::Shard& first_;
+    Runtime& runtime_;
+    FileSystem& files_;
+    Logger& log_;
+    Metrics& metrics_;
     const broker::NodeFacts& facts_;
     KeyRenewal* const renewal_;
     std::vector<Place> places_;

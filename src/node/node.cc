@@ -8,7 +8,6 @@
 #include "base/uuid.h"
 #include "config/peer_options.h"
 #include "config/topic_config.h"
-#include "features/followers/replicas.h"
 #include "features/observability/cluster_view.h"
 #include "node/cluster_search.h"
 #include "node/protection.h"
@@ -39,7 +38,7 @@ Task<Status> prepare_store(broker::Shard& shard,
 
 Task<Status> begin_writing(broker::Shard& shard, std::string log_dir) {
     CO_TRY_STATUS(co_await shard.store().begin_writing(log_dir));
-    shard.replicas().begin_following(log_dir);
+    shard.partitions().replica_events().begin_following(log_dir);
     co_return Status();
 }
 
@@ -67,37 +66,37 @@ double milliseconds(Duration span) {
 Node::Node(broker::NodeFacts& facts,
            QuorumSetup setup,
            std::span<broker::Shard* const> shards,
-           Ports ports,
-           Logger& log)
+           server::Frontend& frontend)
     : facts_(facts),
       shards_(shards.begin(), shards.end()),
-      ports_(ports),
-      log_(log),
-      partitions_(facts, shards, log),
-      incarnation_(ports.files, facts.id),
+      frontend_(frontend),
+      ports_(frontend.services().ports),
+      log_(frontend.services().log),
+      partitions_(facts, shards, log_),
+      incarnation_(ports_.files, facts.id),
       setup_(std::move(setup)),
-      link_(ports, options_for(facts)),
-      isr_shrinks_(shards.front()->metrics().counter(
+      link_(ports_, options_for(facts)),
+      isr_shrinks_(frontend.services().metrics.counter(
           "ottla_isr_shrinks_total", "Replicas that left the ISR of a partition led here.")),
-      isr_expands_(shards.front()->metrics().counter(
+      isr_expands_(frontend.services().metrics.counter(
           "ottla_isr_expands_total", "Replicas that joined the ISR of a partition led here.")),
       peer_listeners_(broker::peer_listeners(facts.settings)),
-      peers_(ports, options_for(facts)),
-      channel_(ports.runtime,
+      peers_(ports_, options_for(facts)),
+      channel_(ports_.runtime,
                facts.id,
                *this,
                peers_,
                interval_of(facts.settings.number("controller.socket.timeout.ms"))),
-      patience_(ports.runtime, log),
-      membership_(ports,
+      patience_(ports_.runtime, log_),
+      membership_(ports_,
                   membership_options(facts.id, facts.settings, options_for(facts)),
                   channel_,
                   *this,
-                  log),
-      published_changed_(ports.runtime),
-      applied_(ports.runtime),
-      failed_(ports.runtime),
-      background_(ports.runtime) {
+                  log_),
+      published_changed_(ports_.runtime),
+      applied_(ports_.runtime),
+      failed_(ports_.runtime),
+      background_(ports_.runtime) {
     for (broker::Shard* shard : shards_) shard->join(shards_, *this, *this);
 }
 
@@ -248,7 +247,7 @@ Task<> Node::take_offline(std::string log_dir, Error why) {
 Task<Status> Node::open_quorum() {
     controller::ControllerOptions options = quorum_options(facts_, setup_);
     options.raft.witness = facts_.witness;
-    options.audit = shards_.front()->audit();
+    options.audit = frontend_.audit();
     options.bootstrap = directories_->identity().bootstrap;
     options.raft.directory = directories_->identity().metadata_log;
     options.raft.last_writer = directories_->last_writer();

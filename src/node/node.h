@@ -27,6 +27,7 @@
 #include <optional>
 #include <vector>
 
+#include "config/node_facts.h"
 #include "controller/driver.h"
 #include "node/incarnation_files.h"
 #include "node/log_directories.h"
@@ -36,8 +37,10 @@
 #include "node/quorum_link.h"
 #include "node/quorum_setup.h"
 #include "node/registrations.h"
+#include "ottla/log.h"
 #include "peers/controller_channel.h"
 #include "server/controller_office.h"
+#include "server/frontend.h"
 #include "shard/shard.h"
 
 namespace ottla::node {
@@ -50,8 +53,7 @@ public:
     Node(broker::NodeFacts& facts,
          QuorumSetup setup,
          std::span<broker::Shard* const> shards,
-         Ports ports,
-         Logger& log);
+         server::Frontend& frontend);
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;
 
@@ -145,6 +147,7 @@ private:
 
     broker::NodeFacts& facts_;
     std::vector<broker::Shard*> shards_;
+    server::Frontend& frontend_;  ///< of shard 0
     Ports ports_;
     Logger& log_;
     PartitionManager partitions_;

@@ -27,8 +27,8 @@ Task<storage::PendingWrite> oldest_write_of(broker::Shard& shard) {
     co_return shard.store().oldest_write();
 }
 
-Task<Status> withdraw(broker::Shard& shard, bool is) {
-    shard.set_withdrawn(is);
+Task<Status> withdraw(server::Frontend& frontend, bool is) {
+    frontend.set_withdrawn(is);
     co_return Status();
 }
 
@@ -50,8 +50,8 @@ Task<> Node::set_withdrawn(bool is) {
                    "this broker is fenced and turns clients away until its disks answer");
     }
     for (uint32_t index = 0; index < shards_.size(); ++index) {
-        auto work = [is](broker::Shard& there) { return withdraw(there, is); };
-        (void)co_await shards_[0]->on(ShardIndex{index}, std::move(work));
+        auto work = [is](server::Frontend& there) { return withdraw(there, is); };
+        (void)co_await frontend_.on(ShardIndex{index}, std::move(work));
     }
 }
 
@@ -79,7 +79,7 @@ Task<> Node::watch_disks() {
         membership_.want_fence(watch.hangs() && (membership_.wants_fence() ||
                                                  may_hold_others_up(*quorum_, facts_.id, now)));
         const bool is_fenced = membership_.is_fenced_for_disk();
-        if (is_fenced != shards_[0]->is_withdrawn()) co_await set_withdrawn(is_fenced);
+        if (is_fenced != frontend_.is_withdrawn()) co_await set_withdrawn(is_fenced);
     }
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a node notices that it hears the metadata quorum no more.
 #include "base/interval.h"
-#include "features/followers/replicas.h"
 #include "node/node.h"
+#include "replication/isolation.h"
 
 namespace ottla::node {
 namespace {
@@ -19,7 +19,7 @@ Duration base_silence(const Settings& settings) {
 }
 
 Task<Status> set_quorum_heard(broker::Shard& shard, bool is_heard, Duration limit) {
-    shard.replicas().isolation().set_quorum_heard(is_heard, limit);
+    shard.partitions().replica_events().set_quorum_heard(is_heard, limit);
     co_return Status();
 }
 

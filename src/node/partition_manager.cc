@@ -8,7 +8,6 @@
 
 #include "base/uuid.h"
 #include "config/topic_config.h"
-#include "features/followers/replicas.h"
 #include "metadata/directory_ids.h"
 #include "node/tiered_topics.h"
 #include "replication/partition_metadata.h"
@@ -442,7 +441,7 @@ Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
     std::vector<Task<Status>> calls;
     for (auto& [owner, roles] : plan.roles) {
         auto on_owner = [held = std::move(roles), image](broker::Shard& there) mutable {
-            there.replicas().prepare_roles(*image);
+            there.partitions().replica_events().prepare_roles(*image);
             return change_roles(there, std::move(held));
         };
         calls.push_back(shards_[0]->on(owner, std::move(on_owner)));
@@ -524,7 +523,7 @@ Task<> PartitionManager::publish(metadata::ImagePtr image) {
 
 Task<> PartitionManager::forget_topics(std::set<std::string> names) {
     for (uint32_t index = 0; index < shards_.size() && !names.empty(); ++index) {
-        auto work = [names](broker::Shard& there) { return there.forget_topics(names); };
+        auto work = [names](broker::Shard& there) { return there.topics_deleted(names); };
         auto telling = shards_[0]->on(ShardIndex{index}, std::move(work));
         (void)co_await std::move(telling);
     }

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "features/followers/replicas.h"
 #include "node/tiered_topics.h"
 #include "ottla/fan_out.h"
 
@@ -18,27 +17,28 @@ void say(broker::Shard& shard,
          const TopicPartition& name,
          std::string_view what,
          const Error& why) {
-    shard.log().write(LogLevel::error, fmt::format("{}-{} {}: {}", name.topic,
-                                                   name.partition.value(), what, why.detail));
+    shard.services().log.write(
+        LogLevel::error,
+        fmt::format("{}-{} {}: {}", name.topic, name.partition.value(), what, why.detail));
 }
 
 Result<storage::Log*> create(broker::Shard& shard,
                              const broker::PartitionKey& key,
                              const TopicPartition& name,
                              const std::string& log_dir) {
-    const storage::LogConfig* const config = shard.hosted().config_of_opening(key);
+    const storage::LogConfig* const config = shard.partitions().config_of_opening(key);
     CHECK(config != nullptr, "a log is made for a partition");
     return shard.store().create_log(
         {.name = name, .topic_id = key.topic_id, .log_dir = log_dir, .config = *config});
 }
 
 void change_role(broker::Shard& shard, RoleChange& change) {
-    broker::HostedPartitions& hosted = shard.hosted();
+    broker::PartitionTable& hosted = shard.partitions();
     if (!change.leadership) return hosted.remove(change.key, change.gone);
     hosted.set_role(change.key, *change.leadership, std::move(change.config));
     if (change.is_tiered) {
         hosted.cannot_open(change.key);
-        shard.replicas().repairs().found_unusable(change.name);
+        shard.partitions().replica_events().log_unusable(change.name);
         return say(shard, change.name, "is not replicated to this broker", tiered_replica_error());
     }
     if (change.new_log_in.empty()) return;
@@ -59,7 +59,7 @@ Task<Status> discard(broker::Shard& shard, storage::FoundLog found) {
 Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
     if (work.replaces) CO_TRY_STATUS(co_await discard(shard, *work.replaces));
     work.replaces.reset();
-    const storage::LogConfig* const config = shard.hosted().config_of_opening(work.key);
+    const storage::LogConfig* const config = shard.partitions().config_of_opening(work.key);
     if (work.found) {
         // Also without a partition: its removal or the node's stop comes next, and wants a log.
         const storage::LogConfig untouched{.deletes = false};
@@ -72,7 +72,7 @@ Task<Result<storage::Log*>> open_log(broker::Shard& shard, FileWork& work) {
 
 Task<> open(broker::Shard& shard, FileWork& work) {
     const bool is_retry = std::exchange(work.lacks_space, false);
-    if (is_retry && !shard.hosted().open_again(work.key)) {
+    if (is_retry && !shard.partitions().open_again(work.key)) {
         // The partition has gone meanwhile; its removal found no log to delete.
         if (!work.found) co_return;
         const Status gone = co_await discard(shard, *work.found);
@@ -82,20 +82,20 @@ Task<> open(broker::Shard& shard, FileWork& work) {
     const Result<storage::Log*> log = co_await open_log(shard, work);
     if (!log) {
         work.lacks_space = log.error().code == ErrorCode::no_space;
-        shard.hosted().cannot_open(work.key);
+        shard.partitions().cannot_open(work.key);
         if (!work.lacks_space) say(shard, work.name, "cannot be opened", log.error());
         if (work.lacks_space && !is_retry) {
             say(shard, work.name, "cannot be opened until there is space", log.error());
         }
-        if (work.found) shard.replicas().repairs().found_unusable(work.name);
+        if (work.found) shard.partitions().replica_events().log_unusable(work.name);
         co_return;
     }
     if (*log == nullptr || !shard.log_opened(work.key, **log)) co_return;
-    co_await shard.moves().resume(**log, std::move(work.copies));
+    co_await shard.services().log_moves.resume(**log, std::move(work.copies));
 }
 
 Task<> remove(broker::Shard& shard, FileWork& work) {
-    co_await shard.hosted().let_go(work.key);
+    co_await shard.partitions().let_go(work.key);
     storage::Log* const log = shard.store().find(work.name);
     // It may never have been there: the partition left before the name was free.
     if (log == nullptr || log->topic_id() != work.key.topic_id) co_return;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/format.h>
 
-#include "features/administration/failover.h"
-#include "features/administration/handlers.h"
 #include "metadata/features.h"
-#include "server/api_table.h"
+#include "server/api_row.h"
 #include "server/common.h"
+#include "server/connection_apis.h"
 
 namespace ottla::server {
 
@@ -21,6 +20,11 @@ bool is_valid_software_name(std::string_view name) {
     if (name.empty() || !alphanumeric(name.front()) || !alphanumeric(name.back())) return false;
     return std::ranges::all_of(name,
                                [&](char c) { return alphanumeric(c) || c == '-' || c == '.'; });
+}
+
+/// By client_software_name of ApiVersions: the library itself, or one of its bindings.
+bool is_librdkafka(std::string_view software) {
+    return software.contains("rdkafka") || software.starts_with("confluent-kafka");
 }
 
 /// KIP-1242: a client that says whom it expects must be right about cluster and node.
@@ -70,7 +74,7 @@ Task<protocol::ApiVersionsResponse> handle_api_versions(Context context,
         co_return response;
     }
     context.session.is_librdkafka = is_librdkafka(request.client_software_name);
-    for (const ApiHandler& api : handlers_behind(context.office)) {
+    for (const ApiHandler& api : context.frontend().apis(context.office != nullptr).rows()) {
         response.api_keys.push_back(
             {static_cast<int16_t>(api.key), api.advertised_min, api.max_version});
     }
@@ -81,8 +85,7 @@ Task<protocol::ApiVersionsResponse> handle_api_versions(Context context,
 Task<Answer> serve_api_versions(Context context, Buffer body) {
     const int16_t version = context.version();
     if (version >= 0 && version <= kNewestVersion) {
-        auto normal =
-            handle<protocol::ApiVersionsRequest, handle_api_versions>(context, std::move(body));
+        auto normal = handle<handle_api_versions>(context, std::move(body));
         co_return co_await std::move(normal);
     }
     protocol::ApiVersionsResponse response;

@@ -7,10 +7,13 @@
 
 #include "base/printable.h"
 #include "base/uuid.h"
+#include "config/node_facts.h"
 #include "controller/delegation_tokens.h"
+#include "ottla/log.h"
 #include "protocol/api_table.h"
 #include "protocol/metadata_records.h"
 #include "shard/limit_log.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::server {
 
@@ -40,7 +43,7 @@ security::ScramCredential credential_of(const protocol::UserScramCredentialRecor
 std::optional<security::ScramCredential> Authentication::Users::find(
     security::ScramMechanism mechanism, std::string_view user) const {
     const metadata::ScramUser key{std::string(user), static_cast<int8_t>(mechanism)};
-    const auto* const found = shard_.image().scram_credentials.find(key);
+    const auto* const found = services_.metadata.image().scram_credentials.find(key);
     if (found == nullptr) return std::nullopt;
     return credential_of(**found);
 }
@@ -50,7 +53,7 @@ std::optional<security::ScramCredential> Authentication::Users::sample(
     constexpr size_t kMostLookedAt = 64;
     std::vector<const protocol::UserScramCredentialRecord*> records;
     size_t looked_at = 0;
-    for (const auto& [key, record] : shard_.image().scram_credentials) {
+    for (const auto& [key, record] : services_.metadata.image().scram_credentials) {
         if (record->mechanism == static_cast<int8_t>(mechanism)) records.push_back(&*record);
         if (++looked_at == kMostLookedAt) break;
     }
@@ -60,12 +63,12 @@ std::optional<security::ScramCredential> Authentication::Users::sample(
 
 std::optional<security::TokenHolder> Authentication::Users::find_token(
     security::ScramMechanism mechanism, std::string_view id) const {
-    const auto* const found = shard_.image().delegation_tokens.find(std::string(id));
-    const std::string master = controller::token_master(shard_.facts().settings);
+    const auto* const found = services_.metadata.image().delegation_tokens.find(std::string(id));
+    const std::string master = controller::token_master(services_.node.settings);
     if (found == nullptr || master.empty()) return std::nullopt;
     const protocol::DelegationTokenRecord& token = **found;
     const WallTime until{token.expiration_timestamp};
-    if (until <= shard_.runtime().wall_time()) return std::nullopt;
+    if (until <= services_.ports.runtime.wall_time()) return std::nullopt;
     const auto owner = security::split_principal(token.owner);
     if (!owner) return std::nullopt;
     const std::string password = security::to_base64(controller::token_hmac(master, id));
@@ -78,17 +81,20 @@ std::optional<security::TokenHolder> Authentication::Users::find_token(
 
 /// A cluster's id is often copied from an example. Directory ids are random, and no client of a broker is told them.
 std::string Authentication::Users::secret() const {
-    const auto& brokers = shard_.image().brokers;
+    const auto& brokers = services_.metadata.image().brokers;
     if (brokers.empty() || brokers.begin()->second->log_dirs.empty())
-        return shard_.facts().cluster_id;
-    return shard_.facts().cluster_id +
+        return services_.node.cluster_id;
+    return services_.node.cluster_id +
            to_string(std::ranges::min(brokers.begin()->second->log_dirs));
 }
 
-Authentication::Authentication(broker::Shard& shard,
+Authentication::Authentication(const broker::Services& services,
                                broker::ListenerProtectionPtr protection,
                                TokenKeys* token_keys)
-    : shard_(shard), protection_(std::move(protection)), users_(shard), token_keys_(token_keys) {}
+    : services_(services),
+      protection_(std::move(protection)),
+      users_(services),
+      token_keys_(token_keys) {}
 
 Status Authentication::admit(ApiKey key) const {
     if (has_failed_)
@@ -101,14 +107,14 @@ Status Authentication::admit(ApiKey key) const {
         return fail(ErrorCode::illegal_sasl_state,
                     fmt::format("{} before authentication; does the client use SASL?", name));
     }
-    if (!expires_ || shard_.runtime().now() < *expires_) return {};
+    if (!expires_ || services_.ports.runtime.now() < *expires_) return {};
     return fail(ErrorCode::illegal_sasl_state,
                 fmt::format("{} after the session of {} has expired", name, user_));
 }
 
 std::string Authentication::fresh_nonce() const {
-    const uint64_t first = shard_.runtime().random();
-    const uint64_t second = shard_.runtime().random();
+    const uint64_t first = services_.ports.runtime.random();
+    const uint64_t second = services_.ports.runtime.random();
     return fmt::format("{:016x}{:016x}", first, second);
 }
 
@@ -119,7 +125,7 @@ std::unique_ptr<security::SaslServer> Authentication::begin(const std::string& m
     if (mechanism == security::kBearer) {
         return std::make_unique<security::BearerServer>(
             token_keys_ != nullptr ? token_keys_->current() : nullptr, rules().bearer->tokens,
-            shard_.runtime().wall_time());
+            services_.ports.runtime.wall_time());
     }
     return std::make_unique<security::PlainServer>(rules().plain_users);
 }
@@ -138,8 +144,8 @@ Status Authentication::choose(const std::string& mechanism, bool raw) {
                                 mechanism_, mechanism));
     }
     if (mechanism == security::kGssapi) {
-        gssapi_ =
-            shard_.facts().external_auth->accept(shard_.runtime().shard(), rules().gssapi->login);
+        gssapi_ = services_.node.external_auth->accept(services_.ports.runtime.shard(),
+                                                       rules().gssapi->login);
     } else {
         exchange_ = begin(mechanism);
     }
@@ -155,7 +161,7 @@ Duration Authentication::session_of(std::optional<WallTime> valid_until) const {
     const Duration limit = most == rules().sessions.end() ? Duration() : most->second;
     if (!valid_until) return std::max(limit, Duration());
     const std::chrono::milliseconds span(valid_until->value() -
-                                         shard_.runtime().wall_time().value());
+                                         services_.ports.runtime.wall_time().value());
     const Duration left = std::clamp(span, 1ms, kLongestSession);
     return limit > Duration() ? std::min(limit, left) : left;
 }
@@ -163,18 +169,19 @@ Duration Authentication::session_of(std::optional<WallTime> valid_until) const {
 /// The reason for a rejection is for the log only.
 std::unexpected<Error> Authentication::conceal(const Error& why) const {
     if (why.detail.ends_with("logins are waiting already")) {
-        shard_.limits().reached(broker::Limit::external_logins);
+        services_.limits.reached(broker::Limit::external_logins);
     }
     constexpr size_t kMostOfReason = 500;
     if (why.code != ErrorCode::sasl_authentication_failed) return std::unexpected(why);
-    shard_.log().write(LogLevel::warning, fmt::format("a {} login is rejected: {}", chosen_,
-                                                      quoted(why.detail, kMostOfReason)));
+    services_.log.write(LogLevel::warning, fmt::format("a {} login is rejected: {}", chosen_,
+                                                       quoted(why.detail, kMostOfReason)));
     return security::wrong_credentials(chosen_);
 }
 
 Task<Result<Authentication::Step>> Authentication::ask_kerberos(std::string_view token) {
     if (token.size() > kMostKerberosBytes) co_return security::wrong_credentials(chosen_);
-    auto stepping = gssapi_->step(std::string(token), shard_.runtime().now() + kExternalTimeout);
+    auto stepping =
+        gssapi_->step(std::string(token), services_.ports.runtime.now() + kExternalTimeout);
     Result<GssapiStep> step = co_await std::move(stepping);
     if (!step) co_return conceal(step.error());
     if (!step->is_done) co_return Step{.token = std::move(step->token)};
@@ -186,9 +193,9 @@ Task<Result<Authentication::Step>> Authentication::ask_kerberos(std::string_view
 
 Task<Result<Authentication::Step>> Authentication::ask_directory(security::PlainCredentials given) {
     claimed_user_ = given.user;
-    auto checking = shard_.facts().external_auth->check_password(
-        shard_.runtime().shard(), {rules().saslauthd_socket, given.user, given.password},
-        shard_.runtime().now() + kExternalTimeout);
+    auto checking = services_.node.external_auth->check_password(
+        services_.ports.runtime.shard(), {rules().saslauthd_socket, given.user, given.password},
+        services_.ports.runtime.now() + kExternalTimeout);
     const Status checked = co_await std::move(checking);
     if (!checked) co_return conceal(checked.error());
     co_return Step{.is_done = true, .user = given.user, .session = session_of({})};
@@ -235,7 +242,7 @@ Task<Result<Authentication::Step>> Authentication::step(std::string_view token, 
     mechanism_ = chosen_;
     expires_.reset();
     // Whoever cannot renew it has to connect again.
-    if (step->session > Duration()) expires_ = shard_.runtime().now() + step->session;
+    if (step->session > Duration()) expires_ = services_.ports.runtime.now() + step->session;
     if (!renews) step->session = {};
     co_return step;
 }

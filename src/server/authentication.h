@@ -16,14 +16,14 @@
 #include "security/sasl.h"
 #include "security/scram.h"
 #include "server/token_keys.h"
-#include "shard/shard.h"
+#include "shard/services.h"
 
 namespace ottla::server {
 
 class Authentication {
 public:
     /// `token_keys`: where OAUTHBEARER is offered; they outlive the object.
-    Authentication(broker::Shard& shard,
+    Authentication(const broker::Services& services,
                    broker::ListenerProtectionPtr protection,
                    TokenKeys* token_keys = nullptr);
 
@@ -58,7 +58,7 @@ private:
     /// The credentials of the metadata image.
     class Users final : public security::ScramUsers {
     public:
-        explicit Users(broker::Shard& shard) : shard_(shard) {}
+        explicit Users(const broker::Services& services) : services_(services) {}
         [[nodiscard]] std::optional<security::ScramCredential> find(
             security::ScramMechanism mechanism, std::string_view user) const override;
         [[nodiscard]] std::optional<security::TokenHolder> find_token(
@@ -68,7 +68,7 @@ private:
         [[nodiscard]] std::string secret() const override;
 
     private:
-        broker::Shard& shard_;
+        const broker::Services& services_;
     };
 
     [[nodiscard]] std::string fresh_nonce() const;
@@ -80,7 +80,7 @@ private:
     Task<Result<Step>> ask_directory(security::PlainCredentials given);
     [[nodiscard]] std::unexpected<Error> conceal(const Error& why) const;
 
-    broker::Shard& shard_;
+    const broker::Services& services_;
     const broker::ListenerProtectionPtr protection_;
     const Users users_;
     TokenKeys* const token_keys_;

@@ -3,7 +3,7 @@
 // time, and every answer finds its place in the response again.
 //
 //   ByOwner<Item> asked;                          while the request is walked: asked.add(...)
-//   ask(context, std::move(asked), call)          call(Shard&, vector<Item>) gives a Task of as many answers, in order
+//   ask(context, std::move(asked), call)          call(Feature&, vector<Item>) gives a Task of as many answers, in order
 #pragma once
 
 #include <map>
@@ -41,11 +41,13 @@ private:
 };
 
 /// Answers in no particular order, each with its place.
-template <class Answer, class Item, class Call>
-Task<std::vector<std::pair<Place, Answer>>> ask(Context context, ByOwner<Item> asked, Call call) {
+template <class Answer, class Feature, class Item, class Work>
+Task<std::vector<std::pair<Place, Answer>>> ask(FeatureContext<Feature> context,
+                                                ByOwner<Item> asked,
+                                                Work call) {
     std::vector<Task<std::vector<Answer>>> calls;
     for (auto& [owner, group] : asked.groups()) {
-        auto work = [call, items = std::move(group.items)](broker::Shard& there) mutable {
+        auto work = [call, items = std::move(group.items)](Feature& there) mutable {
             return call(there, std::move(items));
         };
         calls.push_back(context.on(owner, std::move(work)));

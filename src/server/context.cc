@@ -2,15 +2,8 @@
 #include "server/context.h"
 
 #include "audit/queue.h"
-#include "features/fetch/shard_watches.h"
-#include "features/groups/group_coordinators.h"
-#include "features/transactions/transaction_calls.h"
-#include "features/transactions/transaction_coordinators.h"
-#include "features/transactions/transaction_markers.h"
 
 namespace ottla::server {
-
-ShardWatches Context::shard_watches() const { return ShardWatches(*shard_); }
 
 bool Context::may(security::Operation operation,
                   security::ResourceType type,
@@ -29,34 +22,6 @@ bool Context::may(security::Operation operation,
         audit()->record(decision, access().authorizer(), runtime().wall_time());
     }
     return allowed;
-}
-
-const coordinator::GroupSettings& Context::group_settings() const {
-    return shard_->groups().settings();
-}
-
-const broker::TransactionLimits& Context::transaction_limits() const {
-    return shard_->transactions().limits();
-}
-
-Task<coordinator::TransactionAnswer> Context::ask_transaction(coordinator::InitAsk ask) const {
-    return broker::ask_transaction(*shard_, std::move(ask));
-}
-
-Task<coordinator::TransactionAnswer> Context::ask_transaction(coordinator::AddAsk ask) const {
-    return broker::ask_transaction(*shard_, std::move(ask));
-}
-
-Task<coordinator::TransactionAnswer> Context::ask_transaction(coordinator::EndAsk ask) const {
-    return broker::ask_transaction(*shard_, std::move(ask));
-}
-
-Result<broker::PartitionKey> Context::transaction_place(std::string_view id) const {
-    return broker::transaction_place(*shard_, id);
-}
-
-Task<std::vector<ErrorCode>> Context::write_markers(std::vector<broker::MarkerItem> items) const {
-    return broker::write_markers(*shard_, std::move(items));
 }
 
 }  // namespace ottla::server

@@ -6,46 +6,32 @@
 #include <string>
 #include <utility>
 
+#include "config/node_facts.h"
+#include "ottla/log.h"
 #include "server/controller_office.h"
+#include "server/frontend.h"
 #include "server/request.h"
 #include "server/request_timer.h"
-#include "shard/shard.h"
-
-namespace ottla::broker {
-struct MarkerItem;
-struct TransactionLimits;
-}  // namespace ottla::broker
-namespace ottla::coordinator {
-struct AddAsk;
-struct EndAsk;
-struct GroupSettings;
-struct InitAsk;
-struct TransactionAnswer;
-}  // namespace ottla::coordinator
+#include "shard/controller_client.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::server {
 
 using controller::Audited;
-class ShardWatches;
 
 class Context {
 public:
-    /// `needed`: for the request as a whole, by its row of server/api_table.cc.
-    Context(broker::Shard& serving,
+    Context(Frontend& serving,
             Session& asking,
             const protocol::RequestHeader& head,
-            security::Permission needed = security::kNoPermission,
+            const ApiHandler& row,
             ControllerOffice* behind_listener = nullptr)
-        : session(asking),
-          header(head),
-          needs(needed),
-          office(behind_listener),
-          shard_(&serving) {}
+        : session(asking), header(head), api(row), office(behind_listener), frontend_(&serving) {}
 
     // Who asks.
     Session& session;
     const protocol::RequestHeader& header;
-    const security::Permission needs;
+    const ApiHandler& api;
     [[nodiscard]] int16_t version() const { return header.request_api_version; }
     [[nodiscard]] std::string_view client_id() const {
         return header.client_id ? std::string_view(*header.client_id) : std::string_view();
@@ -72,40 +58,28 @@ public:
         return may(operation, security::ResourceType::cluster, security::kCluster, audited);
     }
     /// Null without an audit log.
-    [[nodiscard]] audit::Queue* audit() const { return shard_->audit(); }
+    [[nodiscard]] audit::Queue* audit() const { return frontend_->audit(); }
     /// A bit for each operation, as `authorized_operations` of responses has them.
     [[nodiscard]] int32_t operations(security::ResourceType type, std::string_view name) const {
-        const security::Authorizer* const authorizer = shard_->access().authorizer();
+        const security::Authorizer* const authorizer = access().authorizer();
         return authorizer == nullptr ? security::operations_on(type)
                                      : authorizer->operations(session.actor(), type, name);
     }
-    [[nodiscard]] const controller::AccessRules& access() const { return shard_->access(); }
-
-    // What this node knows.
-    [[nodiscard]] const broker::NodeFacts& node() const { return shard_->facts(); }
-    [[nodiscard]] const metadata::MetadataImage& image() const { return shard_->image(); }
-    /// The settings that act, and the layers that they come from.
-    [[nodiscard]] const Settings& settings() const { return shard_->settings(); }
-    [[nodiscard]] const metadata::EffectiveSettings& effective() const {
-        return shard_->effective();
-    }
-    [[nodiscard]] const coordinator::GroupSettings& group_settings() const;
-    [[nodiscard]] const broker::TransactionLimits& transaction_limits() const;
-    [[nodiscard]] bool serves(const std::string& log_dir) const {
-        return shard_->store().serves(log_dir);
+    [[nodiscard]] const controller::AccessRules& access() const {
+        return services().metadata.access();
     }
 
-    // What it works with.
-    [[nodiscard]] Runtime& runtime() const { return shard_->runtime(); }
-    [[nodiscard]] broker::ConnectionMemory& memory() const { return shard_->connection_memory(); }
-    [[nodiscard]] broker::LimitLog& limits() const { return shard_->limits(); }
-    [[nodiscard]] broker::FetchSessions& fetch_sessions() const { return shard_->fetch_sessions(); }
-    [[nodiscard]] const broker::ClientQuotas& client_quotas() const {
-        return shard_->client_quotas();
+    // The shard of the connection.
+    [[nodiscard]] Frontend& frontend() const { return *frontend_; }
+    [[nodiscard]] const broker::Services& services() const { return frontend_->services(); }
+    [[nodiscard]] Runtime& runtime() const { return services().ports.runtime; }
+    [[nodiscard]] const broker::NodeFacts& node() const { return services().node; }
+    [[nodiscard]] const metadata::MetadataImage& image() const {
+        return services().metadata.image();
     }
-    [[nodiscard]] FileSystem& files() const { return shard_->files(); }
-    void log(LogLevel level, const std::string& line) const { shard_->log().write(level, line); }
-    [[nodiscard]] Logger& logger() const { return shard_->log(); }
+    [[nodiscard]] const Settings& settings() const { return services().metadata.settings(); }
+    [[nodiscard]] broker::ShardRouter& router() const { return services().router; }
+    void log(LogLevel level, const std::string& line) const { services().log.write(level, line); }
 
     // The request quota.
     void count_time_in(RequestTimer& timer) { timer_ = &timer; }
@@ -114,39 +88,39 @@ public:
         if (timer_ != nullptr) timer_->exempt();
     }
 
-    // Whom it asks.
-    /// The active controller, on behalf of whoever asks; the answer comes when this node shows what it says.
+    /// Sends a request to the active controller on behalf of the caller.
     template <protocol::RequestMessage M>
     Task<Result<typename M::Response>> ask_controller(M request) const {
-        return shard_->ask_controller(std::move(request), asker(), version());
+        return services().controller.send(std::move(request), asker(), version());
     }
-    [[nodiscard]] uint32_t shard_count() const { return shard_->count(); }
-    [[nodiscard]] ShardIndex owner_of(const broker::PartitionKey& key) const {
-        return shard_->owner_of(key);
+    /// `local.on(target, work)` (shard/shard_router.h), counted against the request quota.
+    template <class Service, class Work>
+    auto on(ShardIndex target, Service& local, Work work) const {
+        if (timer_ != nullptr) return timer_->on(local, target, std::move(work));
+        return local.on(target, std::move(work));
     }
-    /// Runs `work(Shard& there) -> Task<T>`, a plain callable, on shard `target`.
-    template <class Work>
-    auto on(ShardIndex target, Work work) const {
-        if (timer_ != nullptr) return timer_->on(*shard_, target, std::move(work));
-        return shard_->on(target, std::move(work));
-    }
-    /// For partitions of any shard; they may outlive the request.
-    [[nodiscard]] ShardWatches shard_watches() const;
-    /// Names a question to other shards; unique in the process.
-    [[nodiscard]] uint64_t next_ticket() const { return shard_->next_ticket(); }
-    Task<Result<int64_t>> next_producer_id() const { return shard_->next_producer_id(); }
-    /// The coordinator of a transactional id (features/transactions/transaction_calls.h).
-    Task<coordinator::TransactionAnswer> ask_transaction(coordinator::InitAsk ask) const;
-    Task<coordinator::TransactionAnswer> ask_transaction(coordinator::AddAsk ask) const;
-    Task<coordinator::TransactionAnswer> ask_transaction(coordinator::EndAsk ask) const;
-    [[nodiscard]] Result<broker::PartitionKey> transaction_place(std::string_view id) const;
-    Task<std::vector<ErrorCode>> write_markers(std::vector<broker::MarkerItem> items) const;
-    /// Asks for a topic with the broker's defaults and does not wait (trap 18).
-    void auto_create(const std::string& topic) const { shard_->auto_create(topic); }
 
 private:
-    broker::Shard* shard_;
+    Frontend* frontend_;
     RequestTimer* timer_ = nullptr;
+};
+
+/// The context of a request that the feature `F` serves.
+template <class F>
+class FeatureContext : public Context {
+public:
+    using Feature = F;
+    explicit FeatureContext(const Context& context) : Context(context) {
+        DCHECK(dynamic_cast<F*>(api.feature) != nullptr, "the row belongs to this feature");
+    }
+
+    /// The feature's instance on the shard of the connection.
+    [[nodiscard]] F& feature() const { return static_cast<F&>(*api.feature); }
+    /// Runs `work(F& there) -> Task<T>`, a plain callable, on shard `target`.
+    template <class Work>
+    auto on(ShardIndex target, Work work) const {
+        return Context::on(target, feature(), std::move(work));
+    }
 };
 
 }  // namespace ottla::server

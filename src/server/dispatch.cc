@@ -3,9 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "features/fetch/standing_poll.h"
-#include "server/api_table.h"
 #include "server/classify.h"
+#include "server/connection_apis.h"
 #include "server/request_quota.h"
 
 namespace ottla::server {
@@ -20,7 +19,7 @@ Result<Request> Dispatch::admit(const Session& session, Buffer frame) {
     }
     protocol::Reader reader(frame);
     TRY(request.header, protocol::decode_request_header(reader));
-    request.api = find_handler(request.header.request_api_key, handlers_behind(office_));
+    request.api = apis_.find(request.header.request_api_key);
     const int16_t version = request.header.request_api_version;
     if (request.api == nullptr) {
         return fail(ErrorCode::unsupported_version,
@@ -50,7 +49,8 @@ broker::RequestClass Dispatch::class_of(const Session& session,
                                         std::span<const std::byte> body) const {
     const broker::RequestClass claimed =
         office_ != nullptr ? claimed_controller_class(key) : claimed_class(key, version, body);
-    const bool is_pretender = is_between_nodes(claimed) && !may_be_node(session, shard_.access());
+    const bool is_pretender =
+        is_between_nodes(claimed) && !may_be_node(session, frontend_.services().metadata.access());
     return is_pretender ? client_class(key) : claimed;
 }
 
@@ -62,15 +62,15 @@ broker::RequestClass Dispatch::classify(const Session& session, std::span<const 
 }
 
 Task<Answer> Dispatch::serve(Session& session, Request request) {
-    const Context context(shard_, session, request.header, request.api->needs, office_);
-    const Instant began = shard_.runtime().now();
+    const Context context(frontend_, session, request.header, *request.api, office_);
+    const Instant began = frontend_.runtime().now();
     const size_t asked = request.body.size();
     auto quota = is_between_nodes(request.request_class) ? std::nullopt : request_quota_of(context);
     auto answering = quota ? serve_within_quota(context, *request.api, std::move(request.body),
                                                 *std::move(quota))
                            : request.api->serve(context, std::move(request.body));
     Answer answer = co_await std::move(answering);
-    traffic_.answered(*request.api, shard_.runtime().now() - began, asked, answer.frame.size());
+    traffic_.answered(*request.api, frontend_.runtime().now() - began, asked, answer.frame.size());
     co_return answer;
 }
 
@@ -80,7 +80,7 @@ void Dispatch::left(const Session& session) {
 }
 
 Task<> Dispatch::forget(Session& session) {
-    if (session.poll) co_await session.poll->end();
+    if (session.idle_fetch) co_await session.idle_fetch->end();
 }
 
 }  // namespace ottla::server

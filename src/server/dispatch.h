@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Dispatch: from a frame to the row of server/api_table.cc that answers it. Walk A, step 3.
+// Dispatch: from a frame to the row of the API table that serves it.
 // A request that this broker does not understand closes the connection without an answer, as Kafka
 // does; only ApiVersions in an unknown version is answered, in version 0, so that the client can
 // ask again (traps 1, 2). The body is decoded by the row, records stay slices of the frame. The listener of
@@ -14,8 +14,11 @@ namespace ottla::server {
 class Dispatch final : public Dispatcher {
 public:
     /// With an office it serves a controller listener.
-    explicit Dispatch(broker::Shard& shard, ControllerOffice* office = nullptr)
-        : shard_(shard), office_(office), traffic_(shard.metrics(), office) {}
+    explicit Dispatch(Frontend& frontend, ControllerOffice* office = nullptr)
+        : frontend_(frontend),
+          office_(office),
+          apis_(frontend.apis(office != nullptr)),
+          traffic_(frontend.services().metrics, apis_, office != nullptr) {}
 
     Result<Request> admit(const Session& session, Buffer frame) override;
     broker::RequestClass classify(const Session& session, std::span<const std::byte> head) override;
@@ -30,8 +33,9 @@ private:
                                                 int16_t version,
                                                 std::span<const std::byte> body) const;
 
-    broker::Shard& shard_;
+    Frontend& frontend_;
     ControllerOffice* const office_;
+    const ApiTable& apis_;
     Traffic traffic_;
 };
 

@@ -21,16 +21,17 @@ constexpr Duration kPollInterval = 20ms;
 }  // namespace
 
 bool ShardServer::expects_brokers(std::string_view listener) const {
-    return !is_for_controllers_ && shard_.image().brokers.size() > 1 && is_node_listener(listener);
+    return !is_for_controllers_ && metadata_.image().brokers.size() > 1 &&
+           is_node_listener(listener);
 }
 
 /// A broker that is registered under a name may have any address.
 bool ShardServer::may_be_broker_address(const std::string& address) const {
-    const std::string listener = broker::peer_listeners(shard_.facts().settings).broker;
+    const std::string listener = broker::peer_listeners(node_.settings).broker;
     const std::optional<IpAddress> from = parse_ip_address(address);
-    for (const auto& [id, broker] : shard_.image().brokers) {
+    for (const auto& [id, broker] : metadata_.image().brokers) {
         const metadata::ListenerEndpoint* const endpoint = broker->endpoint(listener);
-        if (id == shard_.facts().id || endpoint == nullptr) continue;
+        if (id == node_.id || endpoint == nullptr) continue;
         const std::optional<IpAddress> literal = parse_ip_address(endpoint->host);
         if (!literal || literal == from) return true;
     }
@@ -39,17 +40,18 @@ bool ShardServer::may_be_broker_address(const std::string& address) const {
 
 Task<> ShardServer::make_provisional_room() {
     while (provisional_.size() >= descriptors_.provisional && !stopping_) {
-        const Instant now = shard_.runtime().now();
+        const Instant now = runtime_.now();
         const auto replaced = std::ranges::find_if(provisional_, [this, now](const auto& entry) {
             const Connection& connection = *connections_.at(entry.first).connection;
             const Duration silence = entry.second.is_client ? kClientSilence : kHandshakeSilence;
             return !connection.is_node() && now - connection.heard_at() >= silence;
         });
         if (replaced == provisional_.end()) {
-            (void)co_await shard_.runtime().sleep_for(kPollInterval);
+            (void)co_await runtime_.sleep_for(kPollInterval);
             continue;
         }
-        shard_.limits().reached(broker::Limit::provisional_connections, descriptors_.provisional);
+        frontend_.services().limits.reached(broker::Limit::provisional_connections,
+                                            descriptors_.provisional);
         connections_.at(replaced->first).connection->close();
         provisional_.erase(replaced);
     }
@@ -72,7 +74,7 @@ Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
         if (admitted.error().code != ErrorCode::would_block) {
             refusal = admitted.error();
         } else if (!session.is_gone) {
-            auto later = shard_.runtime().sleep_for(kPollInterval);
+            auto later = runtime_.sleep_for(kPollInterval);
             auto gone = session.gone.wait();
             (void)co_await when_any(later, gone);
         }

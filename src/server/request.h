@@ -3,7 +3,7 @@
 // (Answer), and how a request relates to its neighbours on the connection (Flow).
 //
 // Kafka serves one request of a connection at a time. We run several at once where nobody can tell,
-// so the order is a property of the API (server/api_table.cc):
+// so the order is a property of the API (api_table.h):
 //   pipelined      its ordering stage is what it does before its first suspension: requests are
 //                  started in order and messages to a shard arrive in order, so appends take their
 //                  place
@@ -26,7 +26,13 @@ namespace ottla::server {
 
 enum class Flow : uint8_t { pipelined, one_at_a_time, alone };
 
-class StandingPoll;
+/// What a feature keeps for a connection between its requests.
+class SessionState {
+public:
+    virtual ~SessionState() = default;
+    /// Called before it is destroyed, when the connection has no request left.
+    virtual Task<> end() = 0;
+};
 
 /// One connection as handlers see it; outlives every request of it.
 struct Session {
@@ -73,8 +79,8 @@ struct Session {
     Event gone;  ///< the client left or is being shown the door: a long poll ends
     /// Its last fetch had to wait for records: the next one is likely to.
     bool reads_at_end = false;
-    /// The last fetch, if it found nothing (features/fetch/standing_poll.h).
-    std::shared_ptr<StandingPoll> poll;
+    /// Belongs to the fetch feature: the last fetch, if it found nothing.
+    std::unique_ptr<SessionState> idle_fetch;
     /// On a controller listener: the broker whose heartbeats come on this connection.
     BrokerId broker = kNoBroker;
     BrokerEpoch broker_epoch{-1};

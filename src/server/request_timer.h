@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "ottla/precise_clock.h"
-#include "shard/shard.h"
+#include "shard/shard_router.h"
 
 namespace ottla::server {
 
@@ -28,14 +28,12 @@ public:
         co_return *std::move(result);
     }
 
-    /// Shard::on, counted.
-    template <class Work>
-    std::invoke_result_t<Work&, broker::Shard&> on(broker::Shard& here,
-                                                   ShardIndex target,
-                                                   Work work) {
+    /// Sharded::on, counted.
+    template <class Service, class Work>
+    std::invoke_result_t<Work&, Service&> on(Service& here, ShardIndex target, Work work) {
         RequestTimer remote;  // Another thread must not touch this timer.
         RequestTimer& timer = target == here.runtime().shard() ? *this : remote;
-        auto timed = [&timer, held = std::move(work)](broker::Shard& there) mutable {
+        auto timed = [&timer, held = std::move(work)](Service& there) mutable {
             return timer.run(there.runtime(), held(there));
         };
         auto calling = here.on(target, std::move(timed));

@@ -5,9 +5,10 @@
 
 #include "audit/queue.h"
 #include "base/printable.h"
-#include "features/administration/handlers.h"
-#include "server/api_table.h"
+#include "protocol/sasl_authenticate.h"
+#include "server/api_row.h"
 #include "server/common.h"
+#include "server/connection_apis.h"
 
 namespace ottla::server {
 

@@ -33,13 +33,13 @@ constexpr broker::ConnectionMemory::Sizes kControllerMemory{.produce_requests = 
                                                             .stall_timeout = 10s};
 
 /// On the shard that counts connections.
-Task<Result<Duration>> place_for(broker::Shard& first,
+Task<Result<Duration>> place_for(const broker::MetadataView& view,
                                  ConnectionQuota& quota,
                                  std::string address,
                                  ConnectionQuota::Guests guests,
                                  bool waits,
                                  bool is_retry) {
-    const auto rate = is_retry ? std::nullopt : metadata::connection_rate(first.image(), address);
+    const auto rate = is_retry ? std::nullopt : metadata::connection_rate(view.image(), address);
     const Duration excess = rate ? quota.excess(address, *rate) : Duration();
     if (excess > Duration()) co_return excess;
     if (waits) {
@@ -64,31 +64,39 @@ ConnectionLimits limits_of(const broker::NodeFacts& facts) {
 
 }  // namespace
 
-ShardServer::ShardServer(broker::Shard& shard, ConnectionQuota& quota)
-    : ShardServer(shard, quota, shard.connection_memory(), nullptr) {}
+ShardServer::ShardServer(Frontend& frontend, ConnectionQuota& quota)
+    : ShardServer(frontend, quota, frontend.memory(), nullptr) {}
 
-ShardServer::ShardServer(broker::Shard& shard,
+ShardServer::ShardServer(Frontend& frontend,
                          ConnectionQuota& quota,
                          broker::ConnectionMemory& memory,
                          ControllerOffice* office)
-    : shard_(shard),
-      dispatch_(shard, office),
-      services_{shard.runtime(),          dispatch_,    memory, shard.limits(), shard.log(),
-                limits_of(shard.facts()), shard.audit()},
+    : frontend_(frontend),
+      runtime_(frontend.runtime()),
+      node_(frontend.services().node),
+      metadata_(frontend.services().metadata),
+      dispatch_(frontend, office),
+      services_{runtime_,
+                dispatch_,
+                memory,
+                frontend_.services().limits,
+                frontend_.services().log,
+                limits_of(node_),
+                frontend_.audit()},
       quota_(quota),
       is_for_controllers_(office != nullptr),
-      descriptors_(broker::share_descriptors(shard.facts().settings, shard.facts().shard_count)),
-      stops_(shard.runtime()),
-      inside_(shard.runtime()) {}
+      descriptors_(broker::share_descriptors(node_.settings, node_.shard_count)),
+      stops_(runtime_),
+      inside_(runtime_) {}
 
 Task<Result<std::vector<BoundListener>>> ShardServer::listen(
     std::vector<broker::ListenerConfig> wanted) {
-    const auto backlog =
-        static_cast<int>(shard_.facts().settings.number("socket.listen.backlog.size"));
+    const auto backlog = static_cast<int>(node_.settings.number("socket.listen.backlog.size"));
     std::vector<BoundListener> bound;
     for (const broker::ListenerConfig& one : wanted) {
         const Endpoint endpoint{one.host, one.port};
-        auto listener = shard_.transport().listen(endpoint, backlog, tls_of(one.name));
+        auto listener =
+            frontend_.services().ports.transport.listen(endpoint, backlog, tls_of(one.name));
         if (!listener) {
             co_return fail(listener.error().code,
                            fmt::format("cannot listen on {}: {}", to_string(endpoint),
@@ -97,8 +105,9 @@ Task<Result<std::vector<BoundListener>>> ShardServer::listen(
         const broker::ListenerProtectionPtr protection = protection_of(one.name);
         if (protection && protection->sasl.bearer &&
             !protection->sasl.bearer->tokens.is_unsecured) {
-            token_keys_.emplace(
-                one.name, std::make_unique<TokenKeys>(shard_, one.name, *protection->sasl.bearer));
+            token_keys_.emplace(one.name,
+                                std::make_unique<TokenKeys>(frontend_.services(), one.name,
+                                                            *protection->sasl.bearer));
         }
         bound.push_back({one.name, (*listener)->local()});
         listeners_.push_back({one.name, *std::move(listener)});
@@ -107,7 +116,7 @@ Task<Result<std::vector<BoundListener>>> ShardServer::listen(
 }
 
 broker::ListenerProtectionPtr ShardServer::protection_of(std::string_view listener) const {
-    const auto& known = shard_.facts().protections;
+    const auto& known = node_.protections;
     const auto found = known.find(listener);
     return found == known.end() ? nullptr : found->second;
 }
@@ -120,9 +129,9 @@ TlsProfilePtr ShardServer::tls_of(std::string_view listener) const {
 Task<Status> ShardServer::serve() {
     for (auto& [listener, keys] : token_keys_) keys->start();
     for (Bound& bound : listeners_) {
-        shard_.runtime().spawn(accept_loop(*bound.listener, bound.name));
+        runtime_.spawn(accept_loop(*bound.listener, bound.name));
     }
-    if (!is_for_controllers_) shard_.runtime().spawn(close_all_when_withdrawn());
+    if (!is_for_controllers_) runtime_.spawn(close_all_when_withdrawn());
     co_return Status();
 }
 
@@ -130,7 +139,7 @@ Task<Status> ShardServer::serve() {
 Task<> ShardServer::close_all_when_withdrawn() {
     const Gate::Pass pass = inside_.enter();
     while (pass && !stopping_) {
-        auto withdraws = shard_.withdraws().wait();
+        auto withdraws = frontend_.withdraws().wait();
         auto stops = stops_.wait();
         (void)co_await when_any(withdraws, stops);
         for (auto& [id, accepted] : connections_) accepted.connection->close();
@@ -170,9 +179,10 @@ Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
         } else if (stream.error().code == ErrorCode::cancelled) {
             co_return;
         } else {
-            shard_.log().write(LogLevel::warning, fmt::format("cannot accept a connection: {}",
-                                                              stream.error().detail));
-            (void)co_await shard_.runtime().sleep_for(kAcceptPause);
+            frontend_.services().log.write(
+                LogLevel::warning,
+                fmt::format("cannot accept a connection: {}", stream.error().detail));
+            (void)co_await runtime_.sleep_for(kAcceptPause);
         }
     }
 }
@@ -188,7 +198,7 @@ Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> strea
     if (delay && *delay == Duration()) {
         const uint64_t id = welcome(std::move(stream), listener);
         connections_.at(id).slot = guests;
-        shard_.runtime().spawn(run_connection(id));
+        runtime_.spawn(run_connection(id));
         co_return id;
     }
     const Error why =
@@ -196,7 +206,7 @@ Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> strea
               : delay.error();
     const bool is_refused = why.code != ErrorCode::would_block;
     if (is_refused && !(is_shared && may_be_broker_address(address))) {
-        if (delay) shard_.runtime().spawn(turn_away(std::move(stream), *delay));
+        if (delay) runtime_.spawn(turn_away(std::move(stream), *delay));
         if (!delay) log_refusal(address, why);
         co_return std::nullopt;
     }
@@ -205,19 +215,19 @@ Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> strea
     const uint64_t id = welcome(std::move(stream), listener);
     provisional_[id] = {.refusal = is_refused ? std::optional(why) : std::nullopt, .guests = guests};
     connections_.at(id).connection->set_entry_gate(*this, id);
-    shard_.runtime().spawn(run_connection(id));
+    runtime_.spawn(run_connection(id));
     co_return id;
 }
 
 void ShardServer::log_refusal(const std::string& address, const Error& why) {
     if (stopping_) return;
-    shard_.log().write(LogLevel::warning,
-                       fmt::format("connection of {} refused: {}", address, why.detail));
+    frontend_.services().log.write(
+        LogLevel::warning, fmt::format("connection of {} refused: {}", address, why.detail));
 }
 
 /// Brokers have a listener of their own only if clients have another one.
 ConnectionQuota::Guests ShardServer::guests_of(std::string_view listener) const {
-    const broker::NodeFacts& facts = shard_.facts();
+    const broker::NodeFacts& facts = node_;
     const bool is_of_brokers =
         facts.listeners.size() > 1 && listener == broker::peer_listeners(facts.settings).broker;
     return is_for_controllers_ || is_of_brokers ? ConnectionQuota::Guests::peers
@@ -225,8 +235,7 @@ ConnectionQuota::Guests ShardServer::guests_of(std::string_view listener) const 
 }
 
 bool ShardServer::is_node_listener(std::string_view listener) const {
-    return shard_.facts().listeners.size() <= 1 ||
-           guests_of(listener) == ConnectionQuota::Guests::peers;
+    return node_.listeners.size() <= 1 || guests_of(listener) == ConnectionQuota::Guests::peers;
 }
 
 /// Whoever came first of those that nobody knows yet has had the most time to say who it is. Without any,
@@ -244,9 +253,9 @@ void ShardServer::make_room() {
 
 /// Together they take at most half of the node's connections.
 size_t ShardServer::most_unauthenticated(std::string_view listener) const {
-    const broker::NodeFacts& facts = shard_.facts();
+    const broker::NodeFacts& facts = node_;
     const int64_t places =
-        std::min(shard_.settings().number("max.connections"), descriptors_.connections);
+        std::min(metadata_.settings().number("max.connections"), descriptors_.connections);
     const int64_t share = places / 2 / facts.shard_count / std::ssize(listeners_);
     // With very few, silent connections would keep a broker in the backlog for minutes.
     const size_t least = expects_brokers(listener) ? descriptors_.provisional : 1;
@@ -263,14 +272,14 @@ Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids, size_t most
         });
         if (ids.size() < most) co_return;
         if (!std::exchange(is_reported, true)) {
-            shard_.limits().reached(broker::Limit::unauthenticated_connections, most);
+            frontend_.services().limits.reached(broker::Limit::unauthenticated_connections, most);
         }
         Connection& oldest = *connections_.at(ids.front()).connection;
-        if (shard_.runtime().now() < oldest.session().since + kLoginGrace) {
-            (void)co_await shard_.runtime().sleep_for(kLoginPoll);
+        if (runtime_.now() < oldest.session().since + kLoginGrace) {
+            (void)co_await runtime_.sleep_for(kLoginPoll);
             continue;
         }
-        shard_.log().write(
+        frontend_.services().log.write(
             LogLevel::warning,
             fmt::format("too many connections have not authenticated: closing the oldest, of {}",
                         to_string(oldest.session().peer)));
@@ -285,11 +294,11 @@ Task<Result<Duration>> ShardServer::ask_for_place(std::string address,
     if (stopping_) co_return fail(ErrorCode::cancelled, "the server is stopping");
     // Controllers are served on the shard of the quota.
     if (is_for_controllers_ && quota_.is_full(guests)) make_room();
-    auto work = [this, address, guests, attempt](broker::Shard& first) {
-        return place_for(first, quota_, address, guests, attempt == Attempt::wait,
-                         attempt == Attempt::retry);
+    auto work = [this, address, guests, attempt](Frontend& first) {
+        return place_for(first.services().metadata, quota_, address, guests,
+                         attempt == Attempt::wait, attempt == Attempt::retry);
     };
-    auto asking = shard_.on(ShardIndex{0}, std::move(work));
+    auto asking = frontend_.on(ShardIndex{0}, std::move(work));
     const Result<Duration> answer = co_await std::move(asking);
     if (!stopping_) co_return answer;
     if (answer && *answer == Duration()) {
@@ -306,7 +315,7 @@ Task<> ShardServer::turn_away(std::unique_ptr<Stream> stream, Duration patience)
         co_return;  // Closed at once: it holds a descriptor.
     }
     ++turned_away_;
-    auto over = shard_.runtime().sleep_for(patience);
+    auto over = runtime_.sleep_for(patience);
     auto stops = stops_.wait();
     (void)co_await when_any(over, stops);
     --turned_away_;
@@ -314,8 +323,8 @@ Task<> ShardServer::turn_away(std::unique_ptr<Stream> stream, Duration patience)
 }
 
 Task<> ShardServer::leaves(std::string address, Guests guests) {
-    auto work = [this, address, guests](broker::Shard&) { return quota_.release(address, guests); };
-    auto leaving = shard_.on(ShardIndex{0}, std::move(work));
+    auto work = [this, address, guests](Frontend&) { return quota_.release(address, guests); };
+    auto leaving = frontend_.on(ShardIndex{0}, std::move(work));
     (void)co_await std::move(leaving);
 }
 
@@ -326,12 +335,13 @@ uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string&
     if (protection && protection->has_sasl()) {
         const auto keys = token_keys_.find(name);
         authentication = std::make_unique<Authentication>(
-            shard_, protection, keys == token_keys_.end() ? nullptr : keys->second.get());
+            frontend_.services(), protection,
+            keys == token_keys_.end() ? nullptr : keys->second.get());
     }
     auto connection = std::make_unique<Connection>(
         services_, std::move(stream), name, std::move(protection), std::move(authentication));
     if (!is_node_listener(name)) connection->mark_client_listener();
-    if (shard_.is_withdrawn() && !is_for_controllers_) connection->close();
+    if (frontend_.is_withdrawn() && !is_for_controllers_) connection->close();
     connections_[id].connection = std::move(connection);
     dispatch_.traffic().connected();
     return id;
@@ -351,24 +361,27 @@ Task<> ShardServer::run_connection(uint64_t id) {
     co_await std::move(leaving);
 }
 
-Server::Server(std::span<broker::Shard* const> shards)
-    : first_(*shards.front()),
+Server::Server(Frontend& first)
+    : first_(first),
       quota_(first_.runtime(),
-             first_.facts().settings,
-             first_.limits(),
-             broker::share_descriptors(first_.facts().settings, first_.facts().shard_count)
+             first_.services().node.settings,
+             first_.services().limits,
+             broker::share_descriptors(first_.services().node.settings,
+                                       first_.services().node.shard_count)
                  .connections),
       controller_quota_(first_.runtime(),
-                        first_.facts().settings,
-                        first_.limits(),
-                        broker::share_descriptors(first_.facts().settings, first_.facts().shard_count)
+                        first_.services().node.settings,
+                        first_.services().limits,
+                        broker::share_descriptors(first_.services().node.settings,
+                                                  first_.services().node.shard_count)
                             .controller_connections,
                         broker::Limit::controller_connections),
-      controller_memory_(first_.runtime(), kControllerMemory, first_.limits()) {
-    for (broker::Shard* shard : shards) {
-        shards_.push_back(std::make_unique<ShardServer>(*shard, quota_));
+      controller_memory_(first_.runtime(), kControllerMemory, first_.services().limits) {
+    for (uint32_t index = 0; index < first.router().count(); ++index) {
+        shards_.push_back(
+            std::make_unique<ShardServer>(first.instance_on(ShardIndex{index}), quota_));
     }
-    first_.watch_settings(*this);
+    first_.services().metadata.watch_settings(*this);
 }
 
 Task<Result<std::vector<BoundListener>>> Server::listen(
@@ -377,7 +390,7 @@ Task<Result<std::vector<BoundListener>>> Server::listen(
     CO_TRY(const std::vector<BoundListener> bound, co_await std::move(first));
     for (size_t i = 0; i < wanted.size(); ++i) wanted[i].port = bound[i].endpoint.port;
     for (uint32_t index = 1; index < shards_.size(); ++index) {
-        auto work = [server = shards_[index].get(), wanted](broker::Shard&) {
+        auto work = [server = shards_[index].get(), wanted](Frontend&) {
             return server->listen(wanted);
         };
         auto listening = first_.on(ShardIndex{index}, std::move(work));
@@ -398,7 +411,7 @@ Task<Result<std::vector<BoundListener>>> Server::serve_controllers(
 
 Task<> Server::serve() {
     for (uint32_t index = 0; index < shards_.size(); ++index) {
-        auto work = [server = shards_[index].get()](broker::Shard&) { return server->serve(); };
+        auto work = [server = shards_[index].get()](Frontend&) { return server->serve(); };
         auto serving = first_.on(ShardIndex{index}, std::move(work));
         (void)co_await std::move(serving);
     }
@@ -410,7 +423,7 @@ Task<> Server::stop() {
     std::vector<Task<Status>> stops;
     if (controllers_) stops.push_back(controllers_->stop());
     for (uint32_t index = 0; index < shards_.size(); ++index) {
-        auto work = [server = shards_[index].get()](broker::Shard&) { return server->stop(); };
+        auto work = [server = shards_[index].get()](Frontend&) { return server->stop(); };
         stops.push_back(first_.on(ShardIndex{index}, std::move(work)));
     }
     auto all = when_all(first_.runtime(), std::move(stops));

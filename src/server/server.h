@@ -25,7 +25,6 @@
 #include "server/connection.h"
 #include "server/connection_quota.h"
 #include "server/dispatch.h"
-#include "shard/shard.h"
 
 namespace ottla::server {
 
@@ -38,9 +37,9 @@ struct BoundListener {
 /// One shard's listeners and connections.
 class ShardServer final : private EntryGate {
 public:
-    ShardServer(broker::Shard& shard, ConnectionQuota& quota);
+    ShardServer(Frontend& frontend, ConnectionQuota& quota);
     /// With an office: of controllers. What clients wait for may need them, so they share no budget with clients.
-    ShardServer(broker::Shard& shard,
+    ShardServer(Frontend& frontend,
                 ConnectionQuota& quota,
                 broker::ConnectionMemory& memory,
                 ControllerOffice* office);
@@ -96,7 +95,10 @@ private:
     [[nodiscard]] broker::ListenerProtectionPtr protection_of(std::string_view listener) const;
     [[nodiscard]] TlsProfilePtr tls_of(std::string_view listener) const;
 
-    broker::Shard& shard_;
+    Frontend& frontend_;
+    Runtime& runtime_;
+    const broker::NodeFacts& node_;
+    const broker::MetadataView& metadata_;
     Dispatch dispatch_;
     ConnectionServices services_;
     ConnectionQuota& quota_;  // of shard 0, for all
@@ -119,7 +121,8 @@ private:
 
 class Server final : public broker::SettingsWatcher {
 public:
-    explicit Server(std::span<broker::Shard* const> shards);
+    /// `first`: the front end of shard 0, after the shards were joined.
+    explicit Server(Frontend& first);
     void settings_changed(const Settings& settings) override {
         quota_.configure(settings);
         controller_quota_.configure(settings);
@@ -133,7 +136,7 @@ public:
     [[nodiscard]] const ConnectionQuota& quota() const { return quota_; }
 
 private:
-    broker::Shard& first_;
+    Frontend& first_;
     ConnectionQuota quota_;
     ConnectionQuota controller_quota_;
     broker::ConnectionMemory controller_memory_;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "client/web_page.h"
+#include "ottla/log.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::server {
@@ -20,13 +21,18 @@ constexpr std::string_view kFile = "file://";
 
 }  // namespace
 
-TokenKeys::TokenKeys(broker::Shard& shard, std::string listener, const broker::BearerRules& rules)
-    : shard_(shard),
+TokenKeys::TokenKeys(const broker::Services& services,
+                     std::string listener,
+                     const broker::BearerRules& rules)
+    : runtime_(services.ports.runtime),
+      files_(services.ports.files),
+      transport_(services.ports.transport),
+      log_(services.log),
       listener_(std::move(listener)),
       rules_(rules),
       tls_(std::make_shared<const TlsProfile>()),
-      changed_(shard.runtime()),
-      inside_(shard.runtime()) {}
+      changed_(services.ports.runtime),
+      inside_(services.ports.runtime) {}
 
 Task<> TokenKeys::stop() {
     stopping_ = true;
@@ -49,7 +55,7 @@ Task<> TokenKeys::watch() {
         if (keys) {
             keys_ = std::make_shared<const security::WebKeys>(*std::move(keys));
         } else if (!stopping_) {
-            shard_.log().write(
+            log_.write(
                 LogLevel::warning,
                 fmt::format(
                     "listener {}: no keys for tokens from sasl.oauthbearer.jwks.endpoint.url: {}",
@@ -65,9 +71,9 @@ Task<> TokenKeys::watch() {
 
 /// `wakes`: a doubt ends it.
 Task<> TokenKeys::rest(Duration span, bool wakes) {
-    const Instant end = shard_.runtime().now() + span;
-    while (!stopping_ && shard_.runtime().now() < end && !(wakes && in_doubt_)) {
-        auto over = shard_.runtime().sleep_until(end);
+    const Instant end = runtime_.now() + span;
+    while (!stopping_ && runtime_.now() < end && !(wakes && in_doubt_)) {
+        auto over = runtime_.sleep_until(end);
         auto changed = changed_.wait();
         (void)co_await when_any(over, changed);
     }
@@ -76,12 +82,11 @@ Task<> TokenKeys::rest(Duration span, bool wakes) {
 Task<Result<std::string>> TokenKeys::fetch() {
     const std::string& url = rules_.keys_url;
     if (!url.starts_with(kFile)) {
-        const Instant deadline = shard_.runtime().now() + kPatience;
-        auto fetching = client::fetch_page({shard_.runtime(), shard_.files(), shard_.transport()},
-                                           url, tls_, deadline);
+        const Instant deadline = runtime_.now() + kPatience;
+        auto fetching = client::fetch_page({runtime_, files_, transport_}, url, tls_, deadline);
         co_return co_await std::move(fetching);
     }
-    auto reading = storage::read_file(shard_.files(), url.substr(kFile.size()), kMostBytes);
+    auto reading = storage::read_file(files_, url.substr(kFile.size()), kMostBytes);
     CO_TRY(const Buffer content, co_await std::move(reading));
     co_return std::string(as_text(content.span()));
 }

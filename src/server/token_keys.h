@@ -8,14 +8,16 @@
 #include <string>
 
 #include "config/listener_protection.h"
-#include "shard/shard.h"
+#include "shard/services.h"
 
 namespace ottla::server {
 
 class TokenKeys {
 public:
-    TokenKeys(broker::Shard& shard, std::string listener, const broker::BearerRules& rules);
-    void start() { shard_.runtime().spawn(watch()); }
+    TokenKeys(const broker::Services& services,
+              std::string listener,
+              const broker::BearerRules& rules);
+    void start() { runtime_.spawn(watch()); }
     Task<> stop();
 
     /// Null: none yet.
@@ -28,7 +30,10 @@ private:
     Task<Result<std::string>> fetch();
     Task<> rest(Duration span, bool wakes);
 
-    broker::Shard& shard_;
+    Runtime& runtime_;
+    FileSystem& files_;
+    Transport& transport_;
+    Logger& log_;
     const std::string listener_;
     const broker::BearerRules& rules_;
     const TlsProfilePtr tls_;

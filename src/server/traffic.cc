@@ -5,12 +5,14 @@
 
 #include <algorithm>
 
+#include "protocol/api_table.h"
+
 namespace ottla::server {
 
-Traffic::Traffic(Metrics& metrics, const ControllerOffice* office) {
-    const std::string side = office == nullptr ? "side=\"clients\"" : "side=\"controllers\"";
+Traffic::Traffic(Metrics& metrics, const ApiTable& apis, bool is_controller_listener) {
+    const std::string side = is_controller_listener ? "side=\"controllers\"" : "side=\"clients\"";
     connections_ = &metrics.gauge("ottla_connections", "Open connections.", side);
-    for (const ApiHandler& api : handlers_behind(office)) {
+    for (const ApiHandler& api : apis.rows()) {
         const auto key = static_cast<size_t>(api.key);
         const std::string labels = fmt::format(
             "api=\"{}\",{}", protocol::find_api(static_cast<int16_t>(api.key))->name, side);

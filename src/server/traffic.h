@@ -14,7 +14,7 @@ namespace ottla::server {
 class Traffic {
 public:
     /// Once for a shard and each of the two tables: clients' and controllers' connections are told apart.
-    Traffic(Metrics& metrics, const ControllerOffice* office);
+    Traffic(Metrics& metrics, const ApiTable& apis, bool is_controller_listener);
     Traffic(const Traffic&) = delete;
     Traffic& operator=(const Traffic&) = delete;
 

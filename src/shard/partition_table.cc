@@ -5,9 +5,9 @@
 
 namespace ottla::broker {
 
-void HostedPartitions::set_role(const PartitionKey& key,
-                                const replication::Leadership& leadership,
-                                replication::PartitionConfig config) {
+void PartitionTable::set_role(const PartitionKey& key,
+                              const replication::Leadership& leadership,
+                              replication::PartitionConfig config) {
     const auto open = open_.find(key);
     if (open == open_.end()) {
         Role& role = waiting_[key];
@@ -18,14 +18,14 @@ void HostedPartitions::set_role(const PartitionKey& key,
     open->second->apply(leadership, std::move(config));
 }
 
-void HostedPartitions::remove(const PartitionKey& key, const Error& why) {
+void PartitionTable::remove(const PartitionKey& key, const Error& why) {
     if (waiting_.erase(key) != 0) changed_.notify_all();
     auto node = open_.extract(key);
     if (!node.empty()) node.mapped()->leave(why);
     leaving_.emplace(key, node.empty() ? nullptr : std::move(node.mapped()));
 }
 
-replication::Partition* HostedPartitions::opened(const PartitionKey& key, storage::Log& log) {
+replication::Partition* PartitionTable::opened(const PartitionKey& key, storage::Log& log) {
     if (leaving_.contains(key)) return nullptr;
     auto node = waiting_.extract(key);
     if (node.empty()) return nullptr;
@@ -40,21 +40,21 @@ replication::Partition* HostedPartitions::opened(const PartitionKey& key, storag
     return at->second.get();
 }
 
-void HostedPartitions::cannot_open(const PartitionKey& key) {
+void PartitionTable::cannot_open(const PartitionKey& key) {
     const auto at = waiting_.find(key);
     if (at == waiting_.end() || leaving_.contains(key)) return;
     at->second.failed = true;
     changed_.notify_all();
 }
 
-bool HostedPartitions::open_again(const PartitionKey& key) {
+bool PartitionTable::open_again(const PartitionKey& key) {
     const auto at = waiting_.find(key);
     if (at == waiting_.end() || leaving_.contains(key)) return false;
     at->second.failed = false;
     return true;
 }
 
-Task<> HostedPartitions::let_go(PartitionKey key) {
+Task<> PartitionTable::let_go(PartitionKey key) {
     // In the order of their removals; only the first of them can have had a log.
     const auto first = leaving_.lower_bound(key);
     if (first == leaving_.end() || first->first != key) co_return;
@@ -65,7 +65,7 @@ Task<> HostedPartitions::let_go(PartitionKey key) {
     leaving_.erase(first);
 }
 
-Task<> HostedPartitions::close(Error why) {
+Task<> PartitionTable::close(Error why) {
     waiting_.clear();
     changed_.notify_all();
     while (!open_.empty()) {
@@ -75,17 +75,17 @@ Task<> HostedPartitions::close(Error why) {
     }
 }
 
-replication::Partition* HostedPartitions::find(const PartitionKey& key) const {
+replication::Partition* PartitionTable::find(const PartitionKey& key) const {
     const auto at = open_.find(key);
     return at == open_.end() ? nullptr : at->second.get();
 }
 
-const storage::LogConfig* HostedPartitions::config_of_opening(const PartitionKey& key) const {
+const storage::LogConfig* PartitionTable::config_of_opening(const PartitionKey& key) const {
     const auto at = waiting_.find(key);
     return at == waiting_.end() || at->second.failed ? nullptr : &at->second.config.log;
 }
 
-Error HostedPartitions::why_missing(const PartitionKey& key) const {
+Error PartitionTable::why_missing(const PartitionKey& key) const {
     if (!waiting_.contains(key)) {
         return {ErrorCode::not_leader_or_follower, "this broker does not serve the partition"};
     }
@@ -95,13 +95,18 @@ Error HostedPartitions::why_missing(const PartitionKey& key) const {
     return {ErrorCode::kafka_storage_error, "the partition's log cannot be opened"};
 }
 
-Task<> HostedPartitions::wait_while_opening(PartitionKey key, Instant deadline) {
+Task<> PartitionTable::wait_while_opening(PartitionKey key, Instant deadline) {
     while (is_opening(key)) {
         auto wait = changed_.wait();
         auto timed = with_deadline(runtime_, wait, deadline);
         const Status woken = co_await timed;
         if (!woken) co_return;
     }
+}
+
+Task<replication::Partition*> PartitionTable::find_when_open(PartitionKey key, Instant deadline) {
+    co_await wait_while_opening(key, deadline);
+    co_return find(key);
 }
 
 }  // namespace ottla::broker

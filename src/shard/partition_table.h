@@ -20,12 +20,13 @@
 #include "ottla/sync.h"
 #include "replication/partition.h"
 #include "shard/placement.h"
+#include "shard/replica_events.h"
 
 namespace ottla::broker {
 
-class HostedPartitions {
+class PartitionTable {
 public:
-    HostedPartitions(Runtime& runtime, BrokerId self)
+    PartitionTable(Runtime& runtime, BrokerId self)
         : self_(self), changed_(runtime), runtime_(runtime) {}
 
     /// Leader or follower, with these settings, from now on; whether its log is open or not.
@@ -63,6 +64,16 @@ public:
     [[nodiscard]] replication::ReplicaSurroundings& surroundings() { return surroundings_; }
     /// Returns when it is not opening any more, or at the deadline.
     Task<> wait_while_opening(PartitionKey key, Instant deadline);
+    /// `find` after `wait_while_opening`.
+    Task<replication::Partition*> find_when_open(PartitionKey key, Instant deadline);
+    /// How long a request waits for a log that is being opened, or whose name another log still has. That takes
+    /// some milliseconds, and a client that was sent away would be back later: it asks for metadata first, and
+    /// waits retry.backoff.ms (100 by default). A longer wait would hold up the rest of its request.
+    static constexpr Duration kOpenTimeout = std::chrono::milliseconds(100);
+
+    /// Set once, by the feature that replicates these partitions.
+    void set_replica_events(ReplicaEvents& events) { replica_events_ = &events; }
+    [[nodiscard]] ReplicaEvents& replica_events() const { return *replica_events_; }
 
 private:
     /// Without a log.
@@ -74,6 +85,7 @@ private:
 
     const BrokerId self_;
     replication::ReplicaSurroundings surroundings_;
+    ReplicaEvents* replica_events_ = nullptr;
     std::map<PartitionKey, std::unique_ptr<replication::Partition>> open_;
     std::map<PartitionKey, Role> waiting_;
     /// Removed, and not let go of; null where the log was not open.

@@ -13,15 +13,21 @@
 #include "ottla/result.h"
 #include "ottla/task.h"
 #include "shard/placement.h"
+#include "shard/services.h"
 #include "storage/log/log_store.h"
 
 namespace ottla::broker {
 
-class Shard;
-
 class RequestedMoves final : public storage::MoveObserver {
 public:
-    explicit RequestedMoves(Shard& shard) : shard_(shard) {}
+    /// `background`: closed when the shard stops.
+    RequestedMoves(const Services& services, Gate& background)
+        : runtime_(services.ports.runtime),
+          log_(services.log),
+          partitions_(services.partitions),
+          store_(services.store),
+          controller_(services.controller),
+          background_(background) {}
 
     /// Kafka's answer to an AlterReplicaLogDirs for a partition of this shard: a move to another
     /// directory ends first, one to where the log is means that it stays.
@@ -36,7 +42,12 @@ private:
     Task<> assign_and_permit(TopicPartition name, PartitionKey key, std::string log_dir);
     Task<> assign(PartitionKey key, std::string log_dir);
 
-    Shard& shard_;
+    Runtime& runtime_;
+    Logger& log_;
+    PartitionTable& partitions_;
+    storage::LogStore& store_;
+    ControllerClient& controller_;
+    Gate& background_;
 };
 
 }  // namespace ottla::broker

@@ -23,9 +23,9 @@
 #include "protocol/offset_for_leader_epoch.h"
 #include "protocol/unregister_broker.h"
 #include "protocol/update_features.h"
-#include "server/api_table.h"
 #include "tests/broker/admin_apis.h"
 #include "tests/broker/broker_world.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla {
 namespace {
@@ -360,7 +360,7 @@ TEST_F(AdminRequestsTest, AreAnsweredInEveryVersionWithWhatItHas) {
         if (std::ranges::find(order, key) == order.end()) order.push_back(key);
     }
     for (const ApiKey key : order) {
-        const server::ApiHandler& row = *server::find_handler(static_cast<int16_t>(key));
+        const server::ApiHandler row = test::broker_api(key);
         for (int16_t version = row.min_version; version <= row.max_version; ++version) {
             SCOPED_TRACE(fmt::format("api {} version {}", static_cast<int>(key), version));
             (this->*checks.at(key))(version);

@@ -7,9 +7,9 @@
 #include "protocol/list_groups.h"
 #include "protocol/offset_commit.h"
 #include "protocol/offset_fetch.h"
-#include "server/api_table.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/group_apis.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla {
 namespace {
@@ -55,7 +55,7 @@ protected:
 
 TEST_F(ConsumerGroupRequestsTest, AMemberLivesInEveryVersion) {
     for (const protocol::ApiKey key : test::kConsumerGroupApis) {
-        EXPECT_EQ(server::find_handler(static_cast<int16_t>(key))->max_version, 1);
+        EXPECT_EQ(test::broker_api(key).max_version, 1);
     }
     for (int16_t version = 0; version <= 1; ++version) {
         SCOPED_TRACE(version);

@@ -7,8 +7,8 @@
 #include "protocol/describe_quorum.h"
 #include "protocol/envelope.h"
 #include "protocol/metadata.h"
-#include "server/api_table.h"
 #include "tests/broker/broker_world.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla {
 namespace {
@@ -56,7 +56,7 @@ TEST_F(ControllerListenerTest, SaysWhatItServesItself) {
     request.client_software_name = "test";
     request.client_software_version = "1";
     const auto answer = ask(*raw, 3, request);
-    EXPECT_EQ(answer.api_keys.size(), server::controller_api_handlers().size());
+    EXPECT_EQ(answer.api_keys.size(), test::controller_apis().size());
     for (const auto& api : answer.api_keys) {
         EXPECT_TRUE(protocol::find_api(api.api_key)->on_controller) << api.api_key;
     }

@@ -16,11 +16,11 @@
 #include "protocol/init_producer_id.h"
 #include "protocol/list_offsets.h"
 #include "protocol/metadata.h"
-#include "server/api_table.h"
 #include "tests/broker/admin_apis.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/group_apis.h"
 #include "tests/broker/transaction_apis.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla {
 namespace {
@@ -239,7 +239,7 @@ void EveryVersionTest::api_versions(int16_t version) {
     const auto response = ask(*raw_, version, request);
     EXPECT_EQ(response.error_code, 0);
     EXPECT_EQ(response.throttle_time_ms, 0);
-    EXPECT_EQ(response.api_keys.size(), server::api_handlers().size());
+    EXPECT_EQ(response.api_keys.size(), test::broker_apis().size());
     EXPECT_EQ(response.finalized_features.empty(), version < 3);
     EXPECT_EQ(response.finalized_features_epoch >= 0, version >= 3);
 }
@@ -430,8 +430,8 @@ TEST_F(EveryVersionTest, IsAnsweredWithWhatThatVersionHas) {
     elsewhere.insert(test::kAdminApis.begin(), test::kAdminApis.end());
     elsewhere.insert(test::kGuardedApis.begin(), test::kGuardedApis.end());
     elsewhere.insert(test::kTransactionApis.begin(), test::kTransactionApis.end());
-    EXPECT_EQ(checks.size() + elsewhere.size(), server::api_handlers().size());
-    for (const server::ApiHandler& row : server::api_handlers()) {
+    EXPECT_EQ(checks.size() + elsewhere.size(), test::broker_apis().size());
+    for (const server::ApiHandler& row : test::broker_apis()) {
         if (elsewhere.contains(row.key)) continue;
         ASSERT_TRUE(checks.contains(row.key)) << static_cast<int>(row.key) << " has no check here";
         stop();
@@ -446,7 +446,7 @@ TEST_F(EveryVersionTest, IsAnsweredWithWhatThatVersionHas) {
 }
 
 TEST_F(EveryVersionTest, BesidesThoseServedClosesTheConnectionWithOneLineAndNoAnswer) {
-    for (const server::ApiHandler& row : server::api_handlers()) {
+    for (const server::ApiHandler& row : test::broker_apis()) {
         if (row.key == ApiKey::api_versions) continue;
         for (const int version : {row.min_version - 1, row.max_version + 1, -1, 32767}) {
             if (version < -1) continue;

@@ -17,10 +17,10 @@
 #include "protocol/offset_delete.h"
 #include "protocol/offset_fetch.h"
 #include "protocol/sync_group.h"
-#include "server/api_table.h"
 #include "server/repeats.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/group_apis.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla {
 namespace {
@@ -42,8 +42,7 @@ protected:
     /// `version`, or the nearest that the API has.
     template <class Request>
     typename Request::Response put(int version, Request request) {
-        const server::ApiHandler& row =
-            *server::find_handler(static_cast<int16_t>(Request::kApiKey));
+        const server::ApiHandler row = test::broker_api(Request::kApiKey);
         version_ = std::clamp(static_cast<int16_t>(version), row.min_version, row.max_version);
         return ask(*raw_, version_, std::move(request));
     }
@@ -204,7 +203,7 @@ void GroupRequestsTest::end(int version) {
 TEST_F(GroupRequestsTest, AGroupLivesInEveryVersionOfItsApis) {
     int16_t last = 0;
     for (const ApiKey key : test::kGroupApis) {
-        last = std::max(last, server::find_handler(static_cast<int16_t>(key))->max_version);
+        last = std::max(last, test::broker_api(key).max_version);
     }
     for (int version = 0; version <= last; ++version) {
         SCOPED_TRACE(version);

@@ -13,9 +13,9 @@
 #include "protocol/renew_delegation_token.h"
 #include "protocol/sasl_authenticate.h"
 #include "protocol/sasl_handshake.h"
-#include "server/api_table.h"
 #include "tests/broker/admin_apis.h"
 #include "tests/broker/broker_world.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla {
 namespace {
@@ -90,7 +90,7 @@ TEST_F(GuardedRequestsTest, AreAnsweredInEveryVersion) {
     };
     ASSERT_EQ(checks.size(), test::kGuardedApis.size());
     for (const ApiKey key : test::kGuardedApis) {
-        const server::ApiHandler& row = *server::find_handler(static_cast<int16_t>(key));
+        const server::ApiHandler row = test::broker_api(key);
         for (int16_t version = row.min_version; version <= row.max_version; ++version) {
             SCOPED_TRACE(fmt::format("api {} version {}", static_cast<int>(key), version));
             raw_ = client();  // Some of them end the connection.

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "config/storage_settings.h"
-#include "features/followers/replicas.h"
 #include "metadata/delta.h"
+#include "node/features.h"
 #include "node/partition_manager.h"
 #include "protocol/alter_partition.h"
 #include "protocol/delete_records.h"
@@ -55,13 +55,15 @@ public:
         facts_.listeners = {{"PLAINTEXT", "", 9092}};
         facts_.shard_count = shard_count_;
         const auto storage = broker::storage_settings(facts_.settings, facts_);
+        std::vector<server::Frontend*> frontends;
         for (const Ports& ports : process.all_ports()) {
             shards_.push_back(std::make_unique<broker::Shard>(ports, facts_, log, storage));
             all_.push_back(shards_.back().get());
+            frontends.push_back(&node::add_features(*all_.back()).frontend);
         }
         for (broker::Shard* const shard : all_) shard->join(all_, *this, *this);
         partitions_ = std::make_unique<node::PartitionManager>(facts_, all_, log);
-        server_ = std::make_unique<server::Server>(all_);
+        server_ = std::make_unique<server::Server>(*frontends.front());
     }
     ~BareBroker() override { metadata_.leave(*this); }
 
@@ -98,8 +100,8 @@ public:
         changed_.notify_all();
     }
     /// Of the first partition.
-    [[nodiscard]] ShardIndex owner() const { return all_[0]->owner_of(kFirst); }
-    replication::Partition* partition() { return all_[owner().value()]->find(kFirst); }
+    [[nodiscard]] ShardIndex owner() const { return all_[0]->router().owner_of(kFirst); }
+    replication::Partition* partition() { return all_[owner().value()]->partitions().find(kFirst); }
 
     Task<Result<Buffer>> ask(controller::ControllerAsk ask) override {
         if (ask.key != protocol::ApiKey::alter_partition) {
@@ -124,7 +126,7 @@ public:
 private:
     static Task<Status> begin_writing(broker::Shard& there) {
         CO_TRY_STATUS(co_await there.store().begin_writing("/data"));
-        there.replicas().begin_following("/data");
+        there.partitions().replica_events().begin_following("/data");
         co_return Status();
     }
     static constexpr broker::PartitionKey kFirst{kReplicatedTopic, PartitionIndex{0}};

@@ -15,9 +15,9 @@
 #include "protocol/offset_fetch.h"
 #include "protocol/txn_offset_commit.h"
 #include "protocol/write_txn_markers.h"
-#include "server/api_table.h"
 #include "tests/broker/broker_world.h"
 #include "tests/broker/transaction_apis.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla {
 namespace {
@@ -50,8 +50,7 @@ protected:
     /// `version`, or the nearest that the API has.
     template <class Request>
     typename Request::Response put(int version, Request request) {
-        const server::ApiHandler& row =
-            *server::find_handler(static_cast<int16_t>(Request::kApiKey));
+        const server::ApiHandler row = test::broker_api(Request::kApiKey);
         const auto nearest =
             std::clamp(static_cast<int16_t>(version), row.min_version, row.max_version);
         return ask(*raw_, nearest, std::move(request));
@@ -295,7 +294,7 @@ TEST_F(TransactionRequestsTest, ASessionThatReadsCommittedRecordsHearsOfTheHighW
 TEST_F(TransactionRequestsTest, ATransactionLivesInEveryVersionOfItsApis) {
     int16_t last = 0;
     for (const ApiKey key : test::kTransactionApis) {
-        last = std::max(last, server::find_handler(static_cast<int16_t>(key))->max_version);
+        last = std::max(last, test::broker_api(key).max_version);
     }
     for (int version = 0; version <= last; ++version) {
         SCOPED_TRACE(version);

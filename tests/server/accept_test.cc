@@ -81,9 +81,10 @@ protected:
 TEST_F(AcceptTest, NobodyIsServedWhoseAddressIsUnknown) {
     OneClient network(runtime_);
     broker::Shard shard(Ports{runtime_, files_, network}, facts_, log_, storage::StorageSettings{});
+    Frontend& frontend = node::add_features(shard).frontend;
     broker::Shard* const all[] = {&shard};
     shard.join(all, controller_, controller_);
-    Server server(all);
+    Server server(frontend);
     runtime_.spawn(open(server));
     runtime_.run();
     EXPECT_EQ(network.accepts, 2);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // CreateTopics, DeleteTopics, InitProducerId and DescribeConfigs, as a client sees them.
 #include "base/resource_settings.h"
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
+#include "protocol/init_producer_id.h"
 #include "tests/server/handler_fixture.h"
 
 namespace ottla::server {
@@ -188,7 +189,7 @@ TEST_F(DescribeConfigsTest, OnlyTheKeysThatWereAskedFor) {
 
 TEST_F(DescribeConfigsTest, AGroupHasWhatItWasGivenAndElseWhatTheBrokerSays) {
     configure("group.consumer.heartbeat.interval.ms", "6000");
-    metadata::MetadataImage image = shard_->image();
+    metadata::MetadataImage image = shard_->services().metadata.image();
     image.configs = image.configs.with(
         metadata::ConfigResource{metadata::ResourceType::group, "readers"},
         std::make_shared<const metadata::ConfigValues>(

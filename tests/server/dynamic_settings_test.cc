@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "config/storage_settings.h"
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
 #include "features/groups/group_coordinators.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "tests/server/served_shard.h"
@@ -43,16 +43,17 @@ protected:
         DescribeConfigsRequest request;
         request.resources.push_back({type, std::move(resource), {{std::string(name)}}});
         request.include_synonyms = true;
-        const auto response = bench_.run(handle_describe_configs(context_of(), request));
+        const auto response = bench_.run(
+            handle_describe_configs(context_of(protocol::ApiKey::describe_configs), request));
         const auto& configs = response.results.at(0).configs;
         EXPECT_EQ(configs.size(), 1U) << name;
         return configs.empty() ? ConfigAnswer{} : configs[0];
     }
     const replication::PartitionConfig& partition() {
-        return shard_->find({Uuid{{1}}, PartitionIndex{0}})->config();
+        return shard_->partitions().find({Uuid{{1}}, PartitionIndex{0}})->config();
     }
     const storage::LogConfig& log() {
-        return shard_->find({Uuid{{1}}, PartitionIndex{0}})->log().config();
+        return shard_->partitions().find({Uuid{{1}}, PartitionIndex{0}})->log().config();
     }
     const storage::StorageSettings& store() { return shard_->store().settings(); }
 
@@ -132,10 +133,12 @@ std::string DynamicSettingsTest::obeyed(std::string_view name) {
                              : rules.compression->codec == Codec::snappy ? "snappy"
                                                                          : "zstd"},
         {"group.consumer.assignment.interval.ms",
-         fmt::to_string(shard_->groups().settings().consumer.assignment_interval.ms)},
+         fmt::to_string(feature_of<broker::GroupCoordinators>(protocol::ApiKey::join_group)
+                            .settings()
+                            .consumer.assignment_interval.ms)},
         {"log.cleaner.backoff.ms", fmt::to_string(store().cleaner_backoff / 1ms)},
         {"transaction.partition.verification.enable",
-         shard_->transactions().limits().verifies_all ? "true" : "false"},
+         shard_->services().metadata.verifies_transactions() ? "true" : "false"},
         {"log.cleaner.dedupe.buffer.size", fmt::to_string(store().cleaner_map_bytes)},
         {"log.cleaner.io.buffer.size", fmt::to_string(store().cleaner_io_bytes)},
         {"log.cleaner.io.max.bytes.per.second",

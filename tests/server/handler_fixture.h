@@ -6,13 +6,13 @@
 #include <gtest/gtest.h>
 
 #include "metadata/delta.h"
+#include "node/features.h"
 #include "protocol/allocate_producer_ids.h"
 #include "protocol/create_topics.h"
 #include "protocol/delete_topics.h"
 #include "protocol/message.h"
 #include "server/api_table.h"
 #include "server/dispatch.h"
-#include "shard/shard.h"
 #include "tests/base/manual_runtime.h"
 
 namespace ottla::test {
@@ -118,9 +118,10 @@ protected:
         facts_.auto_advertise = false;
         shard_ = std::make_unique<broker::Shard>(Ports{runtime_, files_, network_}, facts_, log_,
                                                  storage::StorageSettings{});
+        frontend_ = &node::add_features(*shard_).frontend;
         broker::Shard* const all[] = {shard_.get()};
         shard_->join(all, controller_, controller_);
-        dispatch_ = std::make_unique<server::Dispatch>(*shard_);
+        dispatch_ = std::make_unique<server::Dispatch>(*frontend_);
         publish_metadata();
     }
 
@@ -162,7 +163,7 @@ protected:
     }
     void configure(const std::string& name, const std::string& value) {
         ASSERT_TRUE(facts_.settings.set(name, value, Settings::Source::file));
-        publish(shard_->image());
+        publish(shard_->services().metadata.image());
     }
 
     /// The frame of a request, without its length.
@@ -214,6 +215,7 @@ protected:
     ScriptedController controller_;
     broker::NodeFacts facts_;
     std::unique_ptr<broker::Shard> shard_;
+    server::Frontend* frontend_ = nullptr;
     std::unique_ptr<server::Dispatch> dispatch_;
     server::Session session_{runtime_, "PLAINTEXT", {"dialled.test", 9092}, {"client.test", 4711}};
 };

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // ApiVersions, Metadata, DescribeCluster and what dispatch refuses, as a client sees them.
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
 #include "protocol/describe_cluster.h"
+#include "protocol/fetch.h"
+#include "protocol/produce.h"
+#include "server/connection_apis.h"
 #include "tests/server/handler_fixture.h"
+#include "tests/server/served_apis.h"
 
 namespace ottla::server {
 namespace {
@@ -28,7 +32,7 @@ TEST_F(ApiVersionsTest, AdvertisesExactlyTheTableAndProduceFromZero) {
     for (int16_t version = 0; version <= 5; ++version) {
         const auto response = ask_versions(version);
         ASSERT_EQ(response.error_code, 0) << version;
-        ASSERT_EQ(response.api_keys.size(), api_handlers().size());
+        ASSERT_EQ(response.api_keys.size(), test::broker_apis().size());
         EXPECT_EQ(response.api_keys[0].api_key, 0);
         EXPECT_EQ(response.api_keys[0].min_version, 0);
         EXPECT_EQ(response.api_keys[0].max_version, 13);
@@ -37,7 +41,7 @@ TEST_F(ApiVersionsTest, AdvertisesExactlyTheTableAndProduceFromZero) {
 
 TEST_F(ApiVersionsTest, AdvertisedRangesLieWithinTheSchemas) {
     int16_t last = -1;
-    for (const ApiHandler& row : api_handlers()) {
+    for (const ApiHandler& row : test::broker_apis()) {
         const protocol::ApiRow* api = protocol::find_api(static_cast<int16_t>(row.key));
         ASSERT_NE(api, nullptr);
         EXPECT_GE(row.min_version, api->min_version);
@@ -50,7 +54,7 @@ TEST_F(ApiVersionsTest, AdvertisedRangesLieWithinTheSchemas) {
 
 /// Who may do that is asked of resources of that type.
 TEST_F(ApiVersionsTest, WhatARowNeedsCanBeGranted) {
-    for (const ApiHandler& row : api_handlers()) {
+    for (const ApiHandler& row : test::broker_apis()) {
         const auto& [operation, resource] = row.needs;
         if (resource == security::ResourceType::any) continue;
         EXPECT_NE(security::operations_on(resource) & security::bits_of({operation}), 0)
@@ -190,7 +194,7 @@ TEST_F(MetadataTest, WithoutAdvertisedListenersTheDialledAddressIsTold) {
 /// librdkafka drops a connection, with what is under way on it, whenever a broker's address changes.
 TEST_F(MetadataTest, AmongSeveralBrokersEachHasOneAddressWhoeverIsAsked) {
     facts_.auto_advertise = true;
-    metadata::MetadataImage image = shard_->image();
+    metadata::MetadataImage image = shard_->services().metadata.image();
     metadata::Broker second = *image.brokers.begin()->second;
     second.id = BrokerId{2};
     image.brokers = image.brokers.with(second.id, std::make_shared<const metadata::Broker>(second));

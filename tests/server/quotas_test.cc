@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Quotas as a client meets them: what it is told, what it gets, and what it pays for. A pause that was told is also
 // the answer's, and connection_test shows that the connection keeps to it. covers server/handlers/charge
-#include "features/administration/handlers.h"
+#include "features/fetch/apis.h"
+#include "features/produce/apis.h"
+#include "protocol/fetch.h"
 #include "records/records.h"
 #include "tests/server/served_shard.h"
 
@@ -35,7 +37,8 @@ protected:
         request.topic_data.push_back(
             {.topic_id = Uuid{{1}}, .partition_data = {{0, *builder.finish()}}});
         const Buffer body = protocol::encode(13, request).flatten();
-        const Answer answer = bench_.run(serve_produce(context_of(), body));
+        const Answer answer =
+            bench_.run(serve_produce(context_of(protocol::ApiKey::produce), body));
         Buffer frame = answer.frame.flatten();
         protocol::Reader in(frame.slice(4, frame.size() - 4));
         EXPECT_TRUE(protocol::decode_response_header(in, protocol::ApiKey::produce, 13));
@@ -55,7 +58,8 @@ protected:
         partition.partition_max_bytes = 1 << 20;
         request.topics.push_back({.topic_id = Uuid{{1}}, .partitions = {partition}});
         const Buffer body = protocol::encode(13, request).flatten();
-        const Buffer frame = bench_.run(serve_fetch(context_of(), body)).frame.flatten();
+        const Buffer frame =
+            bench_.run(serve_fetch(context_of(protocol::ApiKey::fetch), body)).frame.flatten();
         protocol::Reader in(frame.slice(4, frame.size() - 4));
         EXPECT_TRUE(protocol::decode_response_header(in, protocol::ApiKey::fetch, 13));
         protocol::FetchResponse response;

@@ -18,9 +18,10 @@ protected:
         facts_.id = BrokerId{1};
         shard_ = std::make_unique<broker::Shard>(ports(), facts_, log_,
                                                  broker::storage_settings(facts_.settings, facts_));
+        frontend_ = &node::add_features(*shard_).frontend;
         all_[0] = shard_.get();
         shard_->join(all_, controller_, controller_);
-        server_ = std::make_unique<Server>(all_);
+        server_ = std::make_unique<Server>(*frontend_);
         partitions_ = std::make_unique<node::PartitionManager>(facts_, all_, log_);
         const Status opened = bench_.run(open_store());
         ASSERT_TRUE(opened) << opened.error().detail;
@@ -62,7 +63,15 @@ protected:
         image_.topics = image_.topics.with(topic.name, shared);
         image_.topics_by_id = image_.topics_by_id.with(topic.id, shared);
     }
-    Context context_of() { return {*shard_, session_, header_}; }
+    [[nodiscard]] const ApiHandler& api(protocol::ApiKey key) const {
+        return *frontend_->apis(/*is_controller_listener=*/false).find(static_cast<int16_t>(key));
+    }
+    /// The feature that serves an API.
+    template <class F>
+    F& feature_of(protocol::ApiKey key) const {
+        return dynamic_cast<F&>(*api(key).feature);
+    }
+    Context context_of(protocol::ApiKey key) { return {*frontend_, session_, header_, api(key)}; }
     /// The image as it is now, on every shard.
     void publish(metadata::MetadataChanges changes = {}) {
         const Status applied = bench_.run(partitions_->apply(
@@ -75,6 +84,7 @@ protected:
     test::QuietLogger log_;
     test::ScriptedController controller_;
     std::unique_ptr<broker::Shard> shard_;
+    Frontend* frontend_ = nullptr;
     broker::Shard* all_[1] = {};
     std::unique_ptr<Server> server_;
     std::unique_ptr<node::PartitionManager> partitions_;

@@ -19,16 +19,16 @@ replication::Leadership led_by(BrokerId leader, int32_t epoch) {
     return {leader, LeaderEpoch{epoch}, epoch, {kSelf, kOther}, {kSelf, kOther}};
 }
 
-class HostedPartitionsTest : public testing::Test {
+class PartitionTableTest : public testing::Test {
 protected:
-    HostedPartitionsTest() {
+    PartitionTableTest() {
         bench.start();
         log = &bench.create("t");
-        hosted = std::make_unique<HostedPartitions>(bench.ports().runtime, kSelf);
+        hosted = std::make_unique<PartitionTable>(bench.ports().runtime, kSelf);
     }
-    ~HostedPartitionsTest() override { log->observe(nullptr); }
+    ~PartitionTableTest() override { log->observe(nullptr); }
 
-    static Task<> wait_until_open(HostedPartitions& on, Instant deadline, bool& ended) {
+    static Task<> wait_until_open(PartitionTable& on, Instant deadline, bool& ended) {
         co_await on.wait_while_opening(kKey, deadline);
         ended = true;
     }
@@ -43,10 +43,10 @@ protected:
 
     storage::test::StoreBench bench;
     storage::Log* log = nullptr;
-    std::unique_ptr<HostedPartitions> hosted;
+    std::unique_ptr<PartitionTable> hosted;
 };
 
-TEST_F(HostedPartitionsTest, ALogOpensIntoTheRoleThatTheMetadataGaveLast) {
+TEST_F(PartitionTableTest, ALogOpensIntoTheRoleThatTheMetadataGaveLast) {
     hosted->set_role(kKey, led_by(kSelf, 1), {});
     replication::PartitionConfig config;
     config.log.segment_bytes = 12345;
@@ -62,7 +62,7 @@ TEST_F(HostedPartitionsTest, ALogOpensIntoTheRoleThatTheMetadataGaveLast) {
     EXPECT_FALSE(hosted->is_opening(kKey));
 }
 
-TEST_F(HostedPartitionsTest, AnOpenPartitionChangesItsRoleAtOnce) {
+TEST_F(PartitionTableTest, AnOpenPartitionChangesItsRoleAtOnce) {
     hosted->set_role(kKey, led_by(kSelf, 1), {});
     replication::Partition& partition = *hosted->opened(kKey, *log);
     Error told;
@@ -77,7 +77,7 @@ TEST_F(HostedPartitionsTest, AnOpenPartitionChangesItsRoleAtOnce) {
               (storage::EpochEnd{LeaderEpoch{3}, Offset{0}}));
 }
 
-TEST_F(HostedPartitionsTest, WhoWaitsForALogGoesOnWhenItOpensOrCannotOrIsTooLate) {
+TEST_F(PartitionTableTest, WhoWaitsForALogGoesOnWhenItOpensOrCannotOrIsTooLate) {
     hosted->set_role(kKey, led_by(kSelf, 1), {});
     bool late = false;
     bool waited = false;
@@ -92,8 +92,7 @@ TEST_F(HostedPartitionsTest, WhoWaitsForALogGoesOnWhenItOpensOrCannotOrIsTooLate
     EXPECT_EQ(hosted->why_missing(kKey).code, ErrorCode::kafka_storage_error);
 }
 
-TEST_F(HostedPartitionsTest,
-       APartitionThatIsGoneIsOutOfSightAtOnceAndItsLogStaysUntilEverybodyLeft) {
+TEST_F(PartitionTableTest, APartitionThatIsGoneIsOutOfSightAtOnceAndItsLogStaysUntilEverybodyLeft) {
     hosted->set_role(kKey, led_by(kSelf, 1), {});
     replication::Partition& partition = *hosted->opened(kKey, *log);
     Error told;
@@ -105,7 +104,7 @@ TEST_F(HostedPartitionsTest,
     bench.bench.run(hosted->let_go(kKey));  // Nothing to let go of.
 }
 
-TEST_F(HostedPartitionsTest, APartitionThatComesBackWaitsUntilItsOldLogIsGone) {
+TEST_F(PartitionTableTest, APartitionThatComesBackWaitsUntilItsOldLogIsGone) {
     hosted->set_role(kKey, led_by(kSelf, 1), {});
     hosted->remove(kKey, kDeleted);
     hosted->set_role(kKey, led_by(kSelf, 3), {});
@@ -117,7 +116,7 @@ TEST_F(HostedPartitionsTest, APartitionThatComesBackWaitsUntilItsOldLogIsGone) {
     EXPECT_EQ(hosted->find(kKey)->leadership(), led_by(kSelf, 3));
 }
 
-TEST_F(HostedPartitionsTest, ALogThatOpensTooLateIsNobodys) {
+TEST_F(PartitionTableTest, ALogThatOpensTooLateIsNobodys) {
     hosted->set_role(kKey, led_by(kSelf, 1), {});
     hosted->remove(kKey, kDeleted);
     EXPECT_EQ(hosted->opened(kKey, *log), nullptr);

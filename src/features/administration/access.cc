@@ -5,7 +5,7 @@
 
 #include "controller/acls.h"
 #include "controller/refusal.h"
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
 #include "protocol/metadata_records.h"
 #include "server/common.h"
 

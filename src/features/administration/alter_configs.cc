@@ -8,7 +8,9 @@
 
 #include "base/listener_settings.h"
 #include "base/printable.h"
-#include "features/administration/handlers.h"
+#include "controller/refusal.h"
+#include "features/administration/administration.h"
+#include "features/administration/apis.h"
 #include "features/administration/loggers.h"
 #include "server/common.h"
 
@@ -23,7 +25,7 @@ using protocol::ListConfigResourcesRequest;
 using protocol::ListConfigResourcesResponse;
 
 /// Brokers are changed through themselves, as Kafka's clients do it.
-Status check_broker(const Context& context, const std::string& name) {
+Status check_broker(const AdminContext& context, const std::string& name) {
     int32_t id = -1;
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
     if (error != std::errc() || end != name.data() + name.size()) {
@@ -38,7 +40,7 @@ Status check_broker(const Context& context, const std::string& name) {
 
 /// What this broker answers itself; nothing: the controller decides.
 std::optional<Status> answer_here(
-    const Context& context,
+    const AdminContext& context,
     const IncrementalAlterConfigsRequest& request,
     const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
     if (resource.resource_type != kBrokerLogger) return std::nullopt;
@@ -48,7 +50,7 @@ std::optional<Status> answer_here(
         return std::unexpected(controller::not_authorized(security::ResourceType::cluster));
     }
     if (Status own = check_broker(context, resource.resource_name); !own) return own;
-    return alter_loggers(context.logger(), resource, request.validate_only);
+    return alter_loggers(context.services().log, resource, request.validate_only);
 }
 std::optional<Status> answer_here(const Context&,
                                   const AlterConfigsRequest&,
@@ -60,10 +62,12 @@ std::optional<Status> answer_here(const Context&,
 
 /// This broker's dynamic values as the request would leave them.
 metadata::ConfigValues values_after(
-    const Context& context, const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
+    const AdminContext& context,
+    const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
     constexpr int8_t kSet = 0;
     constexpr int8_t kDelete = 1;
-    metadata::ConfigValues values = context.effective().dynamic(metadata::Scope::this_broker);
+    metadata::ConfigValues values =
+        context.services().metadata.effective().dynamic(metadata::Scope::this_broker);
     for (const auto& config : resource.configs) {
         if (config.config_operation == kDelete) values.erase(config.name);
         if (config.config_operation == kSet && config.value) values[config.name] = *config.value;
@@ -81,7 +85,7 @@ metadata::ConfigValues values_after(const Context&,
 
 /// Only this node can tell whether the key stores that it is given are usable.
 template <class Resource>
-Task<Status> check_own_change(Context context, Resource resource) {
+Task<Status> check_own_change(AdminContext context, Resource resource) {
     CO_TRY_STATUS(check_broker(context, resource.resource_name));
     // First, because the check reads files that the caller names.
     if (!context.may_cluster(security::Operation::alter_configs, Audited::if_denied)) {
@@ -92,9 +96,11 @@ Task<Status> check_own_change(Context context, Resource resource) {
         return is_listener_store_setting(config.name);
     });
     if (!replaces_all && !names_store) co_return Status();
-    const Settings proposed =
-        metadata::with_dynamic(context.effective().configured(), values_after(context, resource));
-    auto work = [proposed](broker::Shard& first) { return first.check_settings(proposed); };
+    const Settings proposed = metadata::with_dynamic(
+        context.services().metadata.effective().configured(), values_after(context, resource));
+    auto work = [proposed](broker::Administration& first) {
+        return first.metadata().check_settings(proposed);
+    };
     auto checking = context.on(ShardIndex{0}, std::move(work));
     Status checked = co_await std::move(checking);
     if (!checked) checked.error().code = ErrorCode::invalid_request;  // As Kafka: KAFKA-13609.
@@ -120,7 +126,7 @@ std::string_view kind_of(int8_t resource_type) {
 
 /// Names only: values may be secrets.
 template <class Resource>
-void log_change(const Context& context, const Resource& resource, int16_t code) {
+void log_change(const AdminContext& context, const Resource& resource, int16_t code) {
     constexpr size_t kMostNamed = 10;
     std::vector<std::string_view> names;
     for (const auto& config : resource.configs) {
@@ -136,7 +142,7 @@ void log_change(const Context& context, const Resource& resource, int16_t code) 
 }
 
 template <class Request>
-Task<typename Request::Response> alter(Context context, Request request) {
+Task<typename Request::Response> alter(AdminContext context, Request request) {
     typename Request::Response response;
     Request rest;
     rest.validate_only = request.validate_only;
@@ -207,11 +213,11 @@ void list_resources(const Context& context, int8_t type, ListConfigResourcesResp
 }  // namespace
 
 Task<protocol::IncrementalAlterConfigsResponse> handle_incremental_alter_configs(
-    Context context, IncrementalAlterConfigsRequest request) {
+    AdminContext context, IncrementalAlterConfigsRequest request) {
     return alter(context, std::move(request));
 }
 
-Task<protocol::AlterConfigsResponse> handle_alter_configs(Context context,
+Task<protocol::AlterConfigsResponse> handle_alter_configs(AdminContext context,
                                                           AlterConfigsRequest request) {
     return alter(context, std::move(request));
 }

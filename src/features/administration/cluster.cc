@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/printable.h"
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
 #include "server/common.h"
 
 namespace ottla::server {

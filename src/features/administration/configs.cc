@@ -8,7 +8,8 @@
 
 #include "base/listener_settings.h"
 #include "base/resource_settings.h"
-#include "features/administration/handlers.h"
+#include "controller/refusal.h"
+#include "features/administration/apis.h"
 #include "features/administration/loggers.h"
 #include "server/common.h"
 #include "server/repeats.h"
@@ -75,7 +76,7 @@ std::optional<std::string> shown_value(const Settings& configured, std::string_v
 /// before the first mention of `name` itself is left out, so a setting that is nowhere set and has
 /// no default has no synonym, even while a weaker one is in force.
 std::vector<Synonym> broker_setting_synonyms(const Context& context, std::string_view name) {
-    const metadata::EffectiveSettings& effective = context.effective();
+    const metadata::EffectiveSettings& effective = context.services().metadata.effective();
     const Settings& settings = effective.configured();
     const auto names = fallbacks(name);
     std::vector<Synonym> synonyms;
@@ -169,7 +170,8 @@ void describe_all_brokers(const Context& context,
                           const DescribeConfigsRequest& request,
                           const Resource& resource,
                           ResourceAnswer& answer) {
-    const auto& values = context.effective().dynamic(metadata::Scope::all_brokers);
+    const auto& values =
+        context.services().metadata.effective().dynamic(metadata::Scope::all_brokers);
     for (const auto& [name, value] : values) {
         const Setting* setting = find_broker_setting(name);
         if (!is_wanted(resource, name)) continue;
@@ -205,7 +207,8 @@ void describe_broker(const Context& context,
         }
         finish(config, setting, request, std::move(synonyms));
     }
-    for (const auto& [name, value] : context.effective().dynamic(metadata::Scope::this_broker)) {
+    for (const auto& [name, value] :
+         context.services().metadata.effective().dynamic(metadata::Scope::this_broker)) {
         const Setting* const setting = find_listener_setting(name);
         if (setting == nullptr || !is_wanted(resource, name)) continue;
         auto synonyms = broker_setting_synonyms(context, name);
@@ -281,7 +284,7 @@ void describe_loggers(const Context& context, const Resource& resource, Resource
     if (!is_wanted(resource, kRootLogger)) return;
     ConfigAnswer& config = answer.configs.emplace_back();
     config.name = kRootLogger;
-    config.value = level_name(context.logger().threshold());
+    config.value = level_name(context.services().log.threshold());
     config.config_source = kFromLogger;
 }
 

@@ -6,6 +6,7 @@
 #include "base/ip_address.h"
 #include "protocol/envelope.h"
 #include "protocol/principal.h"
+#include "server/api_row.h"
 
 namespace ottla::server {
 
@@ -36,12 +37,13 @@ Result<controller::Asker> read_asker(const EnvelopeRequest& envelope,
 }
 
 /// The request inside, ready for the controller. invalid_request for one that brokers do not pass on.
-Result<controller::ControllerAsk> open_envelope(const EnvelopeRequest& envelope,
+Result<controller::ControllerAsk> open_envelope(const ApiTable& apis,
+                                                const EnvelopeRequest& envelope,
                                                 protocol::RequestHeader& header) {
     protocol::Reader in(envelope.request_data);
     TRY(header, protocol::decode_request_header(in));
     const auto key = static_cast<protocol::ApiKey>(header.request_api_key);
-    const ApiHandler* const api = find_handler(header.request_api_key);
+    const ApiHandler* const api = apis.find(header.request_api_key);
     if (api == nullptr || !peers::is_forwarded(key)) {
         return fail(ErrorCode::invalid_request, "this request is not passed on by brokers");
     }
@@ -65,7 +67,8 @@ Buffer with_header(const protocol::RequestHeader& header, const Buffer& body) {
 Task<protocol::EnvelopeResponse> answer_envelope(Context context, EnvelopeRequest envelope) {
     protocol::EnvelopeResponse response;
     protocol::RequestHeader header;
-    Result<controller::ControllerAsk> ask = open_envelope(envelope, header);
+    Result<controller::ControllerAsk> ask =
+        open_envelope(context.frontend().apis(/*is_controller_listener=*/false), envelope, header);
     if (!ask) {
         response.error_code = to_wire(ask.error().code);
         co_return response;
@@ -103,7 +106,7 @@ Task<Answer> serve_broker_heartbeat(Context context, Buffer body) {
 }
 
 Task<Answer> serve_envelope(Context context, Buffer body) {
-    auto answering = handle<EnvelopeRequest, answer_envelope>(context, std::move(body));
+    auto answering = handle<answer_envelope>(context, std::move(body));
     co_return co_await std::move(answering);
 }
 

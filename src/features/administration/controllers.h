@@ -35,7 +35,7 @@ Task<Answer> pass_on(Context context, Buffer body) {
 /// these: access rules count once this node has read them, super users from the start.
 template <class Request>
 Task<Answer> pass_to_quorum(Context context, Buffer body) {
-    if (!context.may_cluster(context.needs.operation)) {
+    if (!context.may_cluster(context.api.needs.operation)) {
         typename Request::Response refusal;
         refusal.error_code = to_wire(ErrorCode::cluster_authorization_failed);
         co_return Answer{.frame = protocol::response_frame(context.header.correlation_id,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/topic_config.h"
-#include "features/administration/handlers.h"
-#include "features/produce/appends.h"
+#include "features/administration/administration.h"
+#include "features/administration/apis.h"
 #include "server/by_owner.h"
 #include "server/common.h"
+#include "shard/partition_table.h"
 
 namespace ottla::server {
 
@@ -12,7 +13,35 @@ namespace {
 using protocol::DeleteRecordsRequest;
 using protocol::DeleteRecordsResponse;
 using PartitionAnswer = DeleteRecordsResponse::DeleteRecordsPartitionResult;
-using Asked = ByOwner<broker::DeleteRecordsItem>;
+struct DeleteRecordsItem {
+    broker::PartitionKey key;
+    Offset before;
+};
+
+/// Low watermarks; what is deleted stays deleted over a power cut, and is deleted on every live or electable replica.
+Task<std::vector<Result<Offset>>> delete_on_owner(broker::Administration& owner,
+                                                  std::vector<DeleteRecordsItem> items,
+                                                  Duration timeout) {
+    broker::PartitionTable& partitions = owner.partitions();
+    const Instant deadline = owner.runtime().now() + timeout;
+    std::vector<Result<Offset>> results;
+    results.reserve(items.size());
+    const Instant open_by = owner.runtime().now() + broker::PartitionTable::kOpenTimeout;
+    for (const DeleteRecordsItem& item : items) {
+        replication::Partition* partition = partitions.find(item.key);
+        if (partition == nullptr) partition = co_await partitions.find_when_open(item.key, open_by);
+        if (partition == nullptr) {
+            results.push_back(std::unexpected(partitions.why_missing(item.key)));
+            continue;
+        }
+        auto deleting = partition->delete_records(item.before, deadline);
+        Result<Offset> result = co_await std::move(deleting);
+        results.push_back(std::move(result));
+    }
+    co_return results;
+}
+
+using Asked = ByOwner<DeleteRecordsItem>;
 
 void fill(PartitionAnswer& answer, const Result<Offset>& low_watermark) {
     if (low_watermark) {
@@ -23,7 +52,7 @@ void fill(PartitionAnswer& answer, const Result<Offset>& low_watermark) {
 }
 
 /// Every partition has its place in the answer; given back are those that somebody has to be asked about.
-Asked place_answers(const Context& context,
+Asked place_answers(const AdminContext& context,
                     const DeleteRecordsRequest& request,
                     DeleteRecordsResponse& response) {
     Asked asked;
@@ -47,7 +76,7 @@ Asked place_answers(const Context& context,
                 answer.error_code = to_wire(ErrorCode::invalid_topic_exception);
             } else {
                 const broker::PartitionKey key{topic->id, index};
-                asked.add(context.owner_of(key), {key, Offset{partition.offset}},
+                asked.add(context.router().owner_of(key), {key, Offset{partition.offset}},
                           {t, answers.partitions.size() - 1});
             }
         }
@@ -57,13 +86,14 @@ Asked place_answers(const Context& context,
 
 }  // namespace
 
-Task<DeleteRecordsResponse> handle_delete_records(Context context, DeleteRecordsRequest request) {
+Task<DeleteRecordsResponse> handle_delete_records(AdminContext context,
+                                                  DeleteRecordsRequest request) {
     DeleteRecordsResponse response;
     const Duration timeout = std::chrono::milliseconds(std::max(request.timeout_ms, 0));
     auto asking = ask<Result<Offset>>(
         context, place_answers(context, request, response),
-        [timeout](broker::Shard& there, std::vector<broker::DeleteRecordsItem> items) {
-            return broker::delete_records_group(there, std::move(items), timeout);
+        [timeout](broker::Administration& there, std::vector<DeleteRecordsItem> items) {
+            return delete_on_owner(there, std::move(items), timeout);
         });
     const auto answers = co_await std::move(asking);
     for (const auto& [place, low_watermark] : answers) {

@@ -6,7 +6,7 @@
 
 #include "config/topic_config.h"
 #include "controller/placement.h"
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
 #include "server/common.h"
 
 namespace ottla::server {

@@ -4,11 +4,12 @@
 // Its presence in ApiVersions also tells librdkafka that lz4 is supported (docs/adr/0031).
 #include <fmt/format.h>
 
+#include "config/internal_topic_names.h"
+#include "controller/refusal.h"
 #include "coordinator/java_string.h"
-#include "features/administration/handlers.h"
-#include "features/groups/handlers/coordinator_call.h"
-#include "features/transactions/transaction_coordinators.h"
+#include "features/administration/apis.h"
 #include "server/common.h"
+#include "shard/topic_creator.h"
 
 namespace ottla::server {
 
@@ -36,7 +37,7 @@ Coordinator find_leader(const Context& context, std::string_view topic, const st
     const std::string name(topic);
     const metadata::TopicPtr found = context.image().topic(name);
     if (!found) {
-        context.auto_create(name);
+        context.services().topic_creator.create(name);
         return refuse(key, ErrorCode::coordinator_not_available,
                       fmt::format("{} is being created", name));
     }

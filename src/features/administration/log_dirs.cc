@@ -6,10 +6,12 @@
 #include <set>
 #include <tuple>
 
-#include "features/administration/handlers.h"
-#include "features/produce/appends.h"
+#include "features/administration/administration.h"
+#include "features/administration/apis.h"
 #include "server/by_owner.h"
 #include "server/common.h"
+#include "shard/requested_moves.h"
+#include "storage/log/log_store.h"
 
 namespace ottla::server {
 
@@ -20,16 +22,37 @@ using protocol::AlterReplicaLogDirsResponse;
 using protocol::DescribeLogDirsRequest;
 using protocol::DescribeLogDirsResponse;
 
-using Moves = ByOwner<broker::AlterItem>;
+struct AlterItem {
+    broker::PartitionKey key;
+    std::string log_dir;
+};
+
+/// Begins to move logs to other directories; a code each.
+Task<std::vector<ErrorCode>> move_on_owner(broker::Administration& owner,
+                                           std::vector<AlterItem> items) {
+    std::vector<ErrorCode> codes;
+    codes.reserve(items.size());
+    for (const AlterItem& item : items) {
+        const ErrorCode code = co_await owner.log_moves().alter(item.key, item.log_dir);
+        codes.push_back(code);
+    }
+    co_return codes;
+}
+
+Task<std::vector<storage::DirectoryUse>> uses_of(broker::Administration& owner) {
+    co_return owner.store().uses();
+}
+
+using Moves = ByOwner<AlterItem>;
 
 /// Answers what needs no shard; the rest is sorted by owner.
-Moves plan_moves(const Context& context,
+Moves plan_moves(const AdminContext& context,
                  const AlterReplicaLogDirsRequest& request,
                  AlterReplicaLogDirsResponse& response) {
     Moves moves;
     std::map<std::string, size_t> answers;
     for (const auto& dir : request.dirs) {
-        const bool served = context.serves(dir.path);
+        const bool served = context.services().store.serves(dir.path);
         for (const auto& topic : dir.topics) {
             const auto [at, fresh] = answers.emplace(topic.name, response.results.size());
             if (fresh) response.results.emplace_back().topic_name = topic.name;
@@ -48,7 +71,7 @@ Moves plan_moves(const Context& context,
                     own.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
                 if (!served || !there) continue;
                 const broker::PartitionKey key{known->id, PartitionIndex{index}};
-                moves.add(context.owner_of(key), {key, dir.path},
+                moves.add(context.router().owner_of(key), {key, dir.path},
                           {place, answer.partitions.size() - 1});
             }
         }
@@ -63,10 +86,10 @@ struct DirectoryPicture {
     std::vector<storage::LogUse> logs;
 };
 
-Task<std::map<std::string, DirectoryPicture>> picture_of_all(Context context) {
+Task<std::map<std::string, DirectoryPicture>> picture_of_all(AdminContext context) {
     std::map<std::string, DirectoryPicture> all;
-    for (uint32_t index = 0; index < context.shard_count(); ++index) {
-        auto work = [](broker::Shard& there) { return broker::uses_of(there); };
+    for (uint32_t index = 0; index < context.router().count(); ++index) {
+        auto work = [](broker::Administration& there) { return uses_of(there); };
         auto asking = context.on(ShardIndex{index}, std::move(work));
         const auto uses = co_await std::move(asking);
         for (const storage::DirectoryUse& use : uses) {
@@ -111,10 +134,9 @@ void describe_logs(DirectoryPicture& picture,
 }  // namespace
 
 Task<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(
-    Context context, AlterReplicaLogDirsRequest request) {
+    AdminContext context, AlterReplicaLogDirsRequest request) {
     AlterReplicaLogDirsResponse response;
-    auto asking =
-        ask<ErrorCode>(context, plan_moves(context, request, response), &broker::alter_group);
+    auto asking = ask<ErrorCode>(context, plan_moves(context, request, response), &move_on_owner);
     const auto answers = co_await std::move(asking);
     for (const auto& [place, code] : answers) {
         response.results[place.topic].partitions[place.partition].error_code = to_wire(code);
@@ -122,7 +144,7 @@ Task<AlterReplicaLogDirsResponse> handle_alter_replica_log_dirs(
     co_return response;
 }
 
-Task<DescribeLogDirsResponse> handle_describe_log_dirs(Context context,
+Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
                                                        DescribeLogDirsRequest request) {
     constexpr int16_t kWithSpace = 4;
     DescribeLogDirsResponse response;
@@ -140,7 +162,7 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(Context context,
         }
         describe_logs(picture, wanted, result);
         if (context.version() >= kWithSpace) {
-            const auto space = co_await context.files().space(path);
+            const auto space = co_await context.services().ports.files.space(path);
             if (space) result.total_bytes = static_cast<int64_t>(space->size);
             if (space) result.usable_bytes = static_cast<int64_t>(space->free);
         }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/topic_config.h"
 #include "controller/placement.h"
+#include "features/administration/administration.h"
+#include "features/administration/apis.h"
 #include "features/administration/failover.h"
-#include "features/administration/handlers.h"
 #include "server/common.h"
+#include "shard/topic_creator.h"
 
 namespace ottla::server {
 
@@ -25,7 +27,7 @@ bool wants_all_topics(int16_t version, const MetadataRequest& request) {
     return version == 0 ? !request.topics || request.topics->empty() : !request.topics;
 }
 
-PartitionAnswer describe(const Context& context,
+PartitionAnswer describe(const AdminContext& context,
                          PartitionIndex index,
                          const metadata::Partition& partition) {
     PartitionAnswer answer;
@@ -49,7 +51,9 @@ PartitionAnswer describe(const Context& context,
     return answer;
 }
 
-bool may_see(const Context& context, std::string_view topic, Audited audited = Audited::always) {
+bool may_see(const AdminContext& context,
+             std::string_view topic,
+             Audited audited = Audited::always) {
     return context.may(security::Operation::describe, security::ResourceType::topic, topic,
                        audited);
 }
@@ -63,12 +67,14 @@ TopicAnswer hidden(std::optional<std::string> name, const Uuid& id) {
     return answer;
 }
 
-bool may_create(const Context& context, std::string_view topic) {
+bool may_create(const AdminContext& context, std::string_view topic) {
     return context.may_cluster(security::Operation::create, Audited::if_allowed) ||
            context.may(security::Operation::create, security::ResourceType::topic, topic);
 }
 
-TopicAnswer describe(const Context& context, const metadata::Topic& topic, bool with_operations) {
+TopicAnswer describe(const AdminContext& context,
+                     const metadata::Topic& topic,
+                     bool with_operations) {
     TopicAnswer answer;
     answer.name = topic.name;
     answer.topic_id = topic.id;
@@ -84,7 +90,7 @@ TopicAnswer describe(const Context& context, const metadata::Topic& topic, bool 
 }
 
 /// Creation goes its way; this answer says that the topic is not there yet (trap 18).
-TopicAnswer missing_by_name(const Context& context,
+TopicAnswer missing_by_name(const AdminContext& context,
                             const MetadataRequest& request,
                             const std::string& name) {
     const bool allowed = (context.version() < 4 || request.allow_auto_topic_creation) &&
@@ -99,11 +105,11 @@ TopicAnswer missing_by_name(const Context& context,
     answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
     answer.is_internal = broker::is_internal_topic(name);
     // Internal topics are made by their coordinators, with their own settings.
-    if (allowed && !answer.is_internal) context.auto_create(name);
+    if (allowed && !answer.is_internal) context.services().topic_creator.create(name);
     return answer;
 }
 
-TopicAnswer find_topic(const Context& context,
+TopicAnswer find_topic(const AdminContext& context,
                        const MetadataRequest& request,
                        const MetadataRequest::MetadataRequestTopic& wanted) {
     const bool with_operations = request.include_topic_authorized_operations;
@@ -145,7 +151,7 @@ MetadataResponse refuse_all(const MetadataRequest& request) {
 
 }  // namespace
 
-Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request) {
+Task<MetadataResponse> handle_metadata(AdminContext context, MetadataRequest request) {
     const int16_t version = context.version();
     if (asks_too_much(version, request)) co_return refuse_all(request);
     const std::vector<BrokerId> just_lost = co_await wait_for_election(context);

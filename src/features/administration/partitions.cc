@@ -5,7 +5,7 @@
 
 #include "base/printable.h"
 #include "controller/refusal.h"
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
 #include "server/common.h"
 
 namespace ottla::server {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "controller/refusal.h"
-#include "features/administration/handlers.h"
+#include "features/administration/apis.h"
 #include "server/common.h"
 
 namespace ottla::server {

@@ -9,17 +9,18 @@
 // A client that has read all it was told about is parked at once, and answered at the deadline without a look
 // at any log; when it asks the same again and again, less still happens (standing_poll.h). Most fetches of
 // followers go another way (replica_fetch.h).
-#include "features/administration/handlers.h"
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 #include "features/fetch/fetch_answer.h"
 #include "features/fetch/fetch_sessions.h"
 #include "features/fetch/replica_fetch.h"
 #include "features/fetch/standing_poll.h"
-#include "features/produce/appends.h"
-#include "server/api_table.h"
+#include "server/api_row.h"
 #include "server/by_owner.h"
 #include "server/charge.h"
 #include "server/classify.h"
 #include "server/client_quotas.h"
+#include "server/common.h"
 #include "server/connection_memory.h"
 #include "server/leader_hints.h"
 
@@ -78,18 +79,18 @@ struct Plan {
 
 size_t not_negative(int32_t value) { return static_cast<size_t>(std::max(value, 0)); }
 
-BrokerId replica_of(const Context& context, const FetchRequest& request) {
+BrokerId replica_of(const FetchContext& context, const FetchRequest& request) {
     const bool has_state = context.version() >= kFirstWithReplicaState;
     return BrokerId{has_state ? request.replica_state.replica_id : request.replica_id};
 }
 
-RequestClass class_of(const Context& context, const FetchRequest& request) {
+RequestClass class_of(const FetchContext& context, const FetchRequest& request) {
     const bool is_follower =
         replica_of(context, request) > kNoBroker && may_be_node(context.session, context.access());
     return is_follower ? RequestClass::replication : RequestClass::fetch;
 }
 
-FetchSessions::Request session_request(const Context& context, const FetchRequest& request) {
+FetchSessions::Request session_request(const FetchContext& context, const FetchRequest& request) {
     FetchSessions::Request asked{.session_id = request.session_id,
                                  .epoch = request.session_epoch,
                                  .names_ids = context.version() >= kFirstWithIds};
@@ -117,7 +118,7 @@ FetchSessions::Request session_request(const Context& context, const FetchReques
 }
 
 /// Of the topic, which may be known by its id only; followers act for the cluster.
-bool may_read(const Context& context,
+bool may_read(const FetchContext& context,
               const FetchRequest& request,
               const FetchTopic& asked,
               const metadata::Topic* topic) {
@@ -129,7 +130,7 @@ bool may_read(const Context& context,
            context.may(security::Operation::read, security::ResourceType::topic, name);
 }
 
-Item make_item(const Context& context,
+Item make_item(const FetchContext& context,
                const metadata::Topic* topic,
                bool may_read,
                const replication::FetchAsk& ask,
@@ -146,7 +147,7 @@ Item make_item(const Context& context,
     } else {
         item.readable = true;
         item.key = {topic->id, item.wish.index};
-        item.owner = context.owner_of(item.key);
+        item.owner = context.router().owner_of(item.key);
         item.ask.from = item.wish.from;
         item.ask.max_bytes = not_negative(item.wish.max_bytes);
         item.ask.current_leader_epoch = item.wish.current_leader_epoch;
@@ -164,7 +165,8 @@ bool is_read(const FetchSession::Partition& partition, bool is_follower) {
 }
 
 /// The rack of a consumer that wants to read from a near replica, where the cluster wants that as well.
-std::shared_ptr<const std::string> rack_of(const Context& context, const FetchRequest& request) {
+std::shared_ptr<const std::string> rack_of(const FetchContext& context,
+                                           const FetchRequest& request) {
     constexpr std::string_view kSelector = "RackAwareReplicaSelector";
     if (context.version() < kFirstFromAny || request.rack_id.empty()) return nullptr;
     const auto selector = context.node().settings.find("replica.selector.class");
@@ -173,7 +175,7 @@ std::shared_ptr<const std::string> rack_of(const Context& context, const FetchRe
 }
 
 /// Who asks, the same for all partitions.
-replication::FetchAsk make_ask(const Context& context, const FetchRequest& request) {
+replication::FetchAsk make_ask(const FetchContext& context, const FetchRequest& request) {
     replication::FetchAsk ask;
     ask.committed = request.isolation_level == kReadCommitted;
     ask.replica = replica_of(context, request);
@@ -186,7 +188,7 @@ replication::FetchAsk make_ask(const Context& context, const FetchRequest& reque
     return ask;
 }
 
-Plan make_plan(const Context& context,
+Plan make_plan(const FetchContext& context,
                const FetchRequest& request,
                const FetchSessions::Turn& turn,
                Instant arrived) {
@@ -199,7 +201,7 @@ Plan make_plan(const Context& context,
     plan.request_class = class_of(context, request);
     if (!plan.is_follower) plan.quota = quota_of(context, QuotaType::consumed_bytes);
     if (plan.quota) {
-        const double burst = context.client_quotas().burst(*plan.quota);
+        const double burst = context.frontend().client_quotas().burst(*plan.quota);
         if (burst < static_cast<double>(plan.max_bytes))
             plan.max_bytes = static_cast<size_t>(burst);
     }
@@ -245,10 +247,10 @@ ByOwner<broker::ReadItem> to_read(const Plan& plan, bool may_exceed = true) {
 /// Reads everything that may have changed. Each shard keeps to the limit by itself; what they found together is held
 /// against it in their order afterwards: the first batch always goes, later partitions wait their
 /// turn.
-Task<> read_round(Context context, Plan& plan, size_t max_bytes, bool may_exceed = true) {
+Task<> read_round(FetchContext context, Plan& plan, size_t max_bytes, bool may_exceed = true) {
     auto reading = ask<replication::FetchAnswer>(
         context, to_read(plan, may_exceed),
-        [max_bytes](broker::Shard& there, std::vector<broker::ReadItem> items) {
+        [max_bytes](broker::Fetch& there, std::vector<broker::ReadItem> items) {
             return broker::read_group(there, std::move(items), max_bytes);
         });
     auto answers = co_await std::move(reading);
@@ -291,10 +293,10 @@ size_t bytes_available(const Plan& plan) {
 }
 
 /// A read that needs no room in the response memory. False: it is of no use, and the fetch has to wait.
-Task<bool> read_small(Context context, Plan& plan, broker::ResponseMemory& memory) {
+Task<bool> read_small(FetchContext context, Plan& plan, broker::ResponseMemory& memory) {
     const auto reservation = memory.try_reserve_small();
     if (!reservation) co_return false;
-    context.limits().reached(broker::Limit::response_memory, memory.limit());
+    context.services().limits.reached(broker::Limit::response_memory, memory.limit());
     plan.enough_bytes = std::min(plan.min_bytes, reservation->bytes());
     auto reading = read_round(context, plan, reservation->bytes(), /*may_exceed=*/false);
     co_await std::move(reading);
@@ -302,8 +304,8 @@ Task<bool> read_small(Context context, Plan& plan, broker::ResponseMemory& memor
 }
 
 /// A round within what the shard can hold for slow clients: under pressure it finds less.
-Task<> read_within_memory(Context context, Plan& plan) {
-    broker::ResponseMemory& memory = context.memory().responses(plan.request_class);
+Task<> read_within_memory(FetchContext context, Plan& plan) {
+    broker::ResponseMemory& memory = context.frontend().memory().responses(plan.request_class);
     if (!plan.is_follower && !memory.can_reserve(plan.wanted_bytes)) {
         const bool is_done = co_await read_small(context, plan, memory);
         if (is_done) co_return;
@@ -318,7 +320,7 @@ Task<> read_within_memory(Context context, Plan& plan) {
     co_await std::move(reading);
 }
 
-bool must_answer_now(const Context& context, const Plan& plan) {
+bool must_answer_now(const FetchContext& context, const Plan& plan) {
     if (context.session.is_gone || plan.items.empty()) return true;
     if (context.runtime().now() >= plan.deadline) return true;
     if (bytes_available(plan) >= plan.enough_bytes) return true;
@@ -333,7 +335,7 @@ broker::WatchItem watch_of(const Item& item) {
 }
 
 /// Until there is news, the deadline, or the client is gone. Then no shard watches any more.
-Task<> wait_for_news(Context context, ShardWatches& watches) {
+Task<> wait_for_news(FetchContext context, ShardWatches& watches) {
     while (watches.is_armed() && !watches.has_news() && !context.session.is_gone) {
         auto report = watches.wait();
         auto gone = context.session.gone.wait();
@@ -343,7 +345,7 @@ Task<> wait_for_news(Context context, ShardWatches& watches) {
 }
 
 /// False: the plan's answers still hold.
-Task<bool> park(Context context, Plan& plan) {
+Task<bool> park(FetchContext context, Plan& plan) {
     const size_t found = bytes_available(plan);
     Watched watched;
     for (Item& item : plan.items) {
@@ -351,7 +353,7 @@ Task<bool> park(Context context, Plan& plan) {
         watched.add(item.owner, watch_of(item), {});
     }
     context.session.reads_at_end = found == 0;
-    ShardWatches watches = context.shard_watches();
+    ShardWatches watches(context.feature());
     watches.arm(std::move(watched), plan.enough_bytes - found, plan.deadline);
     co_await wait_for_news(context, watches);
     // A follower's read is also its report.
@@ -360,15 +362,15 @@ Task<bool> park(Context context, Plan& plan) {
     co_return watches.has_news() || found != 0;
 }
 
-bool may_wait(const Context& context, const Plan& plan) {
+bool may_wait(const FetchContext& context, const Plan& plan) {
     return !plan.is_follower && !plan.items.empty() && plan.min_bytes > 0 &&
            context.runtime().now() < plan.deadline &&
            std::ranges::all_of(plan.items, &Item::readable);
 }
 
 /// `park` before anything was read.
-Task<bool> park_unread(Context context, Plan& plan) {
-    ShardWatches watches = context.shard_watches();
+Task<bool> park_unread(FetchContext context, Plan& plan) {
+    ShardWatches watches(context.feature());
     watches.arm(to_read(plan), plan.enough_bytes, plan.deadline);
     co_await wait_for_news(context, watches);
     auto looks = watches.take_looks();
@@ -379,7 +381,7 @@ Task<bool> park_unread(Context context, Plan& plan) {
 }
 
 /// Until the plan has the answers. False: they are those with which it began to wait.
-Task<bool> read_or_wait(Context context, Plan& plan) {
+Task<bool> read_or_wait(FetchContext context, Plan& plan) {
     const bool was_at_end = std::exchange(context.session.reads_at_end, false);
     bool reads = true;
     if (plan.is_idle) {
@@ -396,7 +398,7 @@ Task<bool> read_or_wait(Context context, Plan& plan) {
     co_return reads;
 }
 
-void fill(const Context& context, PartitionAnswer& answer, Item& item) {
+void fill(const FetchContext& context, PartitionAnswer& answer, Item& item) {
     answer.partition_index = item.wish.index.value();
     put_answer(answer, item.answer, context.version());
     if (!item.readable) answer.aborted_transactions.emplace();  // As Kafka does.
@@ -408,7 +410,7 @@ void fill(const Context& context, PartitionAnswer& answer, Item& item) {
 }
 
 /// KIP-951: who leads instead.
-void add_hint(const Context& context,
+void add_hint(const FetchContext& context,
               const Item& item,
               PartitionAnswer& answer,
               FetchResponse& response) {
@@ -438,10 +440,10 @@ struct Charged {
 /// Records beyond the quota are taken back and come later (trap 56). A batch that is too much by itself would never
 /// come, as in Kafka it does not: it goes when nothing else is owed, and is paid for afterwards. What goes
 /// around records is not counted.
-Task<Charged> charge_bytes(Context context, const Plan& plan) {
+Task<Charged> charge_bytes(FetchContext context, const Plan& plan) {
     const auto bytes = static_cast<double>(bytes_found(plan));
     if (!plan.quota || bytes == 0) co_return Charged();
-    const bool is_oversized = bytes > context.client_quotas().burst(*plan.quota);
+    const bool is_oversized = bytes > context.frontend().client_quotas().burst(*plan.quota);
     auto charging =
         charge(context, QuotaType::consumed_bytes, *plan.quota, is_oversized ? 0 : bytes);
     const Duration owed = co_await std::move(charging);
@@ -463,7 +465,9 @@ FetchResponse throttled(const FetchSessions::Turn& turn, Duration pause) {
     return response;
 }
 
-FetchResponse make_response(const Context& context, const FetchSessions::Turn& turn, Plan& plan) {
+FetchResponse make_response(const FetchContext& context,
+                            const FetchSessions::Turn& turn,
+                            Plan& plan) {
     std::vector<FetchNews> news;
     news.reserve(plan.items.size());
     for (const Item& item : plan.items) {
@@ -474,7 +478,7 @@ FetchResponse make_response(const Context& context, const FetchSessions::Turn& t
     }
     Runtime& runtime = context.runtime();
     const uint64_t random = turn.opens ? runtime.random() : 0;
-    const auto outcome = context.fetch_sessions().end(turn, news, runtime.now(), random);
+    const auto outcome = context.feature().sessions().end(turn, news, runtime.now(), random);
     FetchResponse response;
     response.error_code = to_wire(outcome.error);
     response.session_id = outcome.session_id;
@@ -520,15 +524,15 @@ struct Fetched {
 };
 
 /// A follower fetch session reserves memory on the shard that owns it; unread responses count here.
-Task<> wait_for_unread_responses(Context context, RequestClass request_class) {
-    broker::ResponseMemory& memory = context.memory().responses(request_class);
+Task<> wait_for_unread_responses(FetchContext context, RequestClass request_class) {
+    broker::ResponseMemory& memory = context.frontend().memory().responses(request_class);
     if (!memory.is_full()) co_return;
     auto reserving = memory.reserve(1, kNever, &context.session.is_gone, &context.session.gone);
     (void)co_await std::move(reserving);
 }
 
 /// `arrived`: its wait counts from then.
-Task<Fetched> fetch(Context context, FetchRequest request, Instant arrived) {
+Task<Fetched> fetch(FetchContext context, FetchRequest request, Instant arrived) {
     Fetched fetched;
     // Others than brokers are refused below, partition by partition.
     if (replica_of(context, request) > kNoBroker &&
@@ -541,7 +545,7 @@ Task<Fetched> fetch(Context context, FetchRequest request, Instant arrived) {
         }
     }
     const Instant now = context.runtime().now();
-    const auto turn = context.fetch_sessions().begin(session_request(context, request), now);
+    const auto turn = context.feature().sessions().begin(session_request(context, request), now);
     if (!turn) {
         fetched.response.error_code = to_wire(turn.error());
         co_return fetched;
@@ -554,20 +558,21 @@ Task<Fetched> fetch(Context context, FetchRequest request, Instant arrived) {
     fetched.response = make_response(context, *turn, plan);
     fetched.response.throttle_time_ms = to_milliseconds(charged.pause);
     if (turn->opens && fetched.response.session_id == 0 && !plan.items.empty()) {
-        context.limits().reached(broker::Limit::fetch_sessions, context.fetch_sessions().size());
+        context.services().limits.reached(broker::Limit::fetch_sessions,
+                                          context.feature().sessions().size());
     }
     if (!reads) fetched.empty = as_empty_poll(request, *turn, plan, fetched.response);
     co_return fetched;
 }
 
 /// `repeats`: the fetch before it was the same, and found nothing.
-Task<Answer> serve_anew(Context context, Buffer body, Instant arrived, bool repeats) {
-    std::shared_ptr<StandingPoll>& poll = context.session.poll;
+Task<Answer> serve_anew(FetchContext context, Buffer body, Instant arrived, bool repeats) {
+    std::unique_ptr<SessionState>& poll = context.session.idle_fetch;
     if (poll) co_await poll->end();
     poll.reset();
     auto request = decode_body<FetchRequest>(body, context.version());
     if (!request) co_return Answer::closing(request.error().detail);
-    if (context.memory().requests(class_of(context, *request)).is_crowded()) {
+    if (context.frontend().memory().requests(class_of(context, *request)).is_crowded()) {
         request->max_wait_ms = std::min(request->max_wait_ms, kCrowdedMaxWaitMs);
     }
     const bool suits = StandingPoll::suits(body, std::chrono::milliseconds(request->max_wait_ms));
@@ -580,17 +585,19 @@ Task<Answer> serve_anew(Context context, Buffer body, Instant arrived, bool repe
                                                     context.version(), fetched.response),
                   .pause = std::chrono::milliseconds(fetched.response.throttle_time_ms)};
     if (suits && fetched.empty) {
-        poll = std::make_shared<StandingPoll>(context, kept, *fetched.empty);
-        if (repeats) poll->stand(context, *std::move(fetched.empty), answer.frame);
+        auto made = std::make_unique<StandingPoll>(context, kept, *fetched.empty);
+        if (repeats) made->stand(context, *std::move(fetched.empty), answer.frame);
+        poll = std::move(made);
     }
     co_return answer;
 }
 
 }  // namespace
 
-Task<Answer> serve_fetch(Context context, Buffer body) {
+Task<Answer> serve_fetch(Context untyped, Buffer body) {
+    const FetchContext context(untyped);
     const Instant arrived = context.runtime().now();
-    StandingPoll* const poll = context.session.poll.get();
+    auto* const poll = static_cast<StandingPoll*>(context.session.idle_fetch.get());
     const bool repeats = poll != nullptr && poll->is_repeated_by(context, body);
     if (repeats) {
         body = Buffer();

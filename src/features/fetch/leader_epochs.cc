@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // OffsetForLeaderEpoch (KIP-101, KIP-320): where a leader epoch ended, so that a reader of another leader's records
 // finds what both have (trap 55).
-#include "features/administration/handlers.h"
-#include "features/produce/appends.h"
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 #include "server/by_owner.h"
 #include "server/common.h"
+#include "shard/partition_table.h"
 
 namespace ottla::server {
 
@@ -12,10 +13,35 @@ namespace {
 
 using protocol::OffsetForLeaderEpochRequest;
 using protocol::OffsetForLeaderEpochResponse;
-using Asked = ByOwner<broker::EpochEndItem>;
+struct EpochEndItem {
+    broker::PartitionKey key;
+    LeaderEpoch epoch;
+    /// Of the partition, as the caller knows it.
+    LeaderEpoch current;
+};
+
+Task<std::vector<Result<storage::EpochEnd>>> epoch_end_on_owner(broker::Fetch& owner,
+                                                                std::vector<EpochEndItem> items) {
+    std::vector<Result<storage::EpochEnd>> results;
+    results.reserve(items.size());
+    const Instant open_by = owner.runtime().now() + broker::PartitionTable::kOpenTimeout;
+    for (const EpochEndItem& item : items) {
+        replication::Partition* partition = owner.partitions().find(item.key);
+        if (partition == nullptr)
+            partition = co_await owner.partitions().find_when_open(item.key, open_by);
+        if (partition == nullptr) {
+            results.push_back(std::unexpected(owner.partitions().why_missing(item.key)));
+            continue;
+        }
+        results.push_back(partition->end_of_epoch(item.epoch, item.current));
+    }
+    co_return results;
+}
+
+using Asked = ByOwner<EpochEndItem>;
 
 /// Every partition has its place in the answer; given back are those that somebody has to be asked about.
-Asked place_answers(const Context& context,
+Asked place_answers(const FetchContext& context,
                     const OffsetForLeaderEpochRequest& request,
                     OffsetForLeaderEpochResponse& response) {
     Asked asked;
@@ -39,7 +65,7 @@ Asked place_answers(const Context& context,
                 continue;
             }
             const broker::PartitionKey key{topic->id, index};
-            asked.add(context.owner_of(key),
+            asked.add(context.router().owner_of(key),
                       {key, LeaderEpoch{partition.leader_epoch},
                        LeaderEpoch{partition.current_leader_epoch}},
                       {response.topics.size() - 1, answers.partitions.size() - 1});
@@ -51,10 +77,10 @@ Asked place_answers(const Context& context,
 }  // namespace
 
 Task<OffsetForLeaderEpochResponse> handle_offset_for_leader_epoch(
-    Context context, OffsetForLeaderEpochRequest request) {
+    FetchContext context, OffsetForLeaderEpochRequest request) {
     OffsetForLeaderEpochResponse response;
     auto asking = ask<Result<storage::EpochEnd>>(context, place_answers(context, request, response),
-                                                 &broker::epoch_end_group);
+                                                 &epoch_end_on_owner);
     const auto answers = co_await std::move(asking);
     for (const auto& [place, found] : answers) {
         auto& answer = response.topics[place.topic].partitions[place.partition];

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <map>
 
-#include "features/administration/handlers.h"
-#include "features/produce/appends.h"
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 #include "server/by_owner.h"
 #include "server/common.h"
+#include "shard/partition_table.h"
 
 namespace ottla::server {
 
@@ -13,7 +14,32 @@ namespace {
 using protocol::ListOffsetsRequest;
 using protocol::ListOffsetsResponse;
 using PartitionAnswer = ListOffsetsResponse::ListOffsetsPartitionResponse;
-using Asked = ByOwner<broker::ListOffsetsItem>;
+struct ListOffsetsItem {
+    broker::PartitionKey key;
+    replication::ListOffsetsAsk ask;
+};
+
+Task<std::vector<Result<storage::TimestampedOffset>>> list_offsets_on_owner(
+    broker::Fetch& owner, std::vector<ListOffsetsItem> items) {
+    std::vector<Result<storage::TimestampedOffset>> results;
+    results.reserve(items.size());
+    const Instant open_by = owner.runtime().now() + broker::PartitionTable::kOpenTimeout;
+    for (const ListOffsetsItem& item : items) {
+        replication::Partition* partition = owner.partitions().find(item.key);
+        if (partition == nullptr)
+            partition = co_await owner.partitions().find_when_open(item.key, open_by);
+        if (partition == nullptr) {
+            results.push_back(std::unexpected(owner.partitions().why_missing(item.key)));
+            continue;
+        }
+        auto reading = partition->list_offsets(item.ask);
+        Result<storage::TimestampedOffset> result = co_await std::move(reading);
+        results.push_back(std::move(result));
+    }
+    co_return results;
+}
+
+using Asked = ByOwner<ListOffsetsItem>;
 
 /// The first version that knows a negative timestamp: latest, earliest, max timestamp (KIP-734),
 /// earliest local (KIP-405), latest tiered (KIP-1005), earliest pending upload (KIP-1023).
@@ -46,7 +72,7 @@ void fill(PartitionAnswer& answer,
 }
 
 /// Every partition has its place in the answer; given back are those that somebody has to be asked about.
-Asked place_answers(const Context& context,
+Asked place_answers(const FetchContext& context,
                     const ListOffsetsRequest& request,
                     ListOffsetsResponse& response) {
     Asked asked;
@@ -81,7 +107,7 @@ Asked place_answers(const Context& context,
                     .current_leader_epoch = LeaderEpoch{partition.current_leader_epoch},
                     .replica = BrokerId{request.replica_id},
                     .committed = request.isolation_level == 1};
-                asked.add(context.owner_of(key), {key, question},
+                asked.add(context.router().owner_of(key), {key, question},
                           {t, answers.partitions.size() - 1});
             }
         }
@@ -91,10 +117,10 @@ Asked place_answers(const Context& context,
 
 }  // namespace
 
-Task<ListOffsetsResponse> handle_list_offsets(Context context, ListOffsetsRequest request) {
+Task<ListOffsetsResponse> handle_list_offsets(FetchContext context, ListOffsetsRequest request) {
     ListOffsetsResponse response;
     auto asking = ask<Result<storage::TimestampedOffset>>(
-        context, place_answers(context, request, response), &broker::list_offsets_group);
+        context, place_answers(context, request, response), &list_offsets_on_owner);
     const auto answers = co_await std::move(asking);
     for (const auto& [place, found] : answers) {
         fill(response.topics[place.topic].partitions[place.partition], found, context.version());

@@ -5,9 +5,12 @@
 #include <limits>
 #include <set>
 
-#include "features/followers/replicas.h"
+#include "config/node_facts.h"
+#include "features/followers/replica_status.h"
 #include "server/connection_memory.h"
-#include "shard/shard.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
+#include "shard/shard_router.h"
 
 namespace ottla::broker {
 
@@ -26,10 +29,14 @@ constexpr Duration kHeld = 100ms;
 
 }  // namespace
 
-ReplicaFeed::ReplicaFeed(Shard& shard)
-    : shard_(shard),
-      is_read_there_(shard.facts().settings.is_set("replica.selector.class")),
-      changed_(shard.runtime()) {}
+ReplicaFeed::ReplicaFeed(const Services& services,
+                         ConnectionMemory& memory,
+                         ReplicaStatus& replicas)
+    : services_(services),
+      memory_(memory),
+      replicas_(replicas),
+      is_read_there_(services.node.settings.is_set("replica.selector.class")),
+      changed_(services.ports.runtime) {}
 ReplicaFeed::~ReplicaFeed() = default;
 
 void ReplicaFeed::put(Entry& entry, LinkList<Place>& where) {
@@ -77,11 +84,11 @@ void ReplicaFeed::change(FeedAsk& ask) {
 Task<std::vector<FeedAnswer>> ReplicaFeed::fetch(FeedAsk ask) {
     is_busy_ = true;
     change(ask);
-    const Instant deadline = shard_.runtime().now() + std::min(ask.patience, kLongestWait);
+    const Instant deadline = services_.ports.runtime.now() + std::min(ask.patience, kLongestWait);
     ask.max_bytes = std::max<size_t>(ask.max_bytes, 1);
     const size_t enough = std::clamp<size_t>(ask.min_bytes, 1, ask.max_bytes);
     Found found;
-    ResponseMemory& memory = shard_.connection_memory().responses(RequestClass::replication);
+    ResponseMemory& memory = memory_.responses(RequestClass::replication);
     while (true) {
         if (!due_.empty()) {
             auto reserving =
@@ -92,7 +99,7 @@ Task<std::vector<FeedAnswer>> ReplicaFeed::fetch(FeedAsk ask) {
         }
         const bool is_done =
             found.is_urgent || found.bytes >= enough || (is_read_there_ && !noted_.empty());
-        if (is_done || is_woken_ || shard_.runtime().now() >= deadline) break;
+        if (is_done || is_woken_ || services_.ports.runtime.now() >= deadline) break;
         if (!due_.empty()) continue;
         const ResponseMemory::Reservation kept(memory, found.bytes);
         co_await wait(deadline);
@@ -105,24 +112,24 @@ Task<std::vector<FeedAnswer>> ReplicaFeed::fetch(FeedAsk ask) {
 }
 
 Task<> ReplicaFeed::wait(Instant deadline) {
-    if (!held_.empty()) deadline = std::min(deadline, shard_.runtime().now() + kHeld);
+    if (!held_.empty()) deadline = std::min(deadline, services_.ports.runtime.now() + kHeld);
     auto news = changed_.wait();
-    auto late = shard_.runtime().sleep_until(deadline);
+    auto late = services_.ports.runtime.sleep_until(deadline);
     (void)co_await when_any(news, late);
     due_.splice(held_);
 }
 
 Task<FetchAnswer> ReplicaFeed::read(const Entry& entry, size_t max_bytes, bool at_least_one) {
-    replication::Partition* const partition = shard_.find(entry.key);
+    replication::Partition* const partition = services_.partitions.find(entry.key);
     if (partition == nullptr) {
-        const bool is_known = shard_.image().topic(entry.key.topic_id) != nullptr;
+        const bool is_known = services_.metadata.image().topic(entry.key.topic_id) != nullptr;
         co_return FetchAnswer{.error = is_known ? ErrorCode::not_leader_or_follower
                                                 : ErrorCode::unknown_topic_id};
     }
     replication::FetchAsk ask = entry.ask;
     ask.max_bytes = std::min(ask.max_bytes, max_bytes);
     ask.at_least_one = at_least_one;
-    auto reading = shard_.replicas().read(*partition, std::move(ask));
+    auto reading = replicas_.read(*partition, std::move(ask));
     co_return co_await std::move(reading);
 }
 
@@ -150,7 +157,7 @@ Task<> ReplicaFeed::read_due(size_t max_bytes, Found& found) {
             continue;
         }
         const auto seen = replication::FetchView::after(entry.ask, answer);
-        replication::Partition* const still = shard_.find(entry.key);
+        replication::Partition* const still = services_.partitions.find(entry.key);
         if (still == nullptr || !still->watch(entry, seen)) {
             put(entry, due_);
             continue;
@@ -166,7 +173,7 @@ Task<> ReplicaFeed::read_due(size_t max_bytes, Found& found) {
 void ReplicaFeed::tell_noted(Found& found) {
     while (!noted_.empty()) {
         Entry& entry = *noted_.pop_front().entry;
-        replication::Partition* const partition = shard_.find(entry.key);
+        replication::Partition* const partition = services_.partitions.find(entry.key);
         if (partition == nullptr) continue;
         FetchAnswer answer;
         answer.high_watermark = entry.told_high_watermark = partition->high_watermark();
@@ -190,14 +197,14 @@ Task<> ReplicaFeed::tell_others(Found& found) {
 }
 
 void ReplicaFeeds::make_room() {
-    const Instant now = shard_.runtime().now();
+    const Instant now = services_.ports.runtime.now();
     std::erase_if(feeds_, [now](const auto& one) {
         return !one.second.feed->is_busy() && now - one.second.used > kUnused;
     });
     while (feeds_.size() >= kMostFeeds) {
         const auto oldest =
             std::ranges::min_element(feeds_, {}, [](const auto& one) { return one.second.used; });
-        shard_.limits().reached(Limit::follower_fetch_sessions, kMostFeeds);
+        services_.limits.reached(Limit::follower_fetch_sessions, kMostFeeds);
         oldest->second.feed->wake();
         feeds_.erase(oldest);
     }
@@ -205,18 +212,22 @@ void ReplicaFeeds::make_room() {
 
 std::map<int32_t, ReplicaFeeds::Known>::iterator ReplicaFeeds::open() {
     make_room();
-    const auto shards = static_cast<int32_t>(shard_.count());
+    const auto shards = static_cast<int32_t>(services_.router.count());
     const int32_t places = (std::numeric_limits<int32_t>::max() - kFirstId) / shards;
-    auto place = static_cast<int32_t>(shard_.runtime().random() % static_cast<uint64_t>(places));
+    auto place =
+        static_cast<int32_t>(services_.ports.runtime.random() % static_cast<uint64_t>(places));
     const auto id = [&] {
-        return kFirstId + place * shards + static_cast<int32_t>(shard_.runtime().shard().value());
+        return kFirstId + place * shards +
+               static_cast<int32_t>(services_.ports.runtime.shard().value());
     };
     while (feeds_.contains(id())) place = (place + 1) % places;
-    return feeds_.emplace(id(), Known{.feed = std::make_shared<ReplicaFeed>(shard_)}).first;
+    return feeds_
+        .emplace(id(), Known{.feed = std::make_shared<ReplicaFeed>(services_, memory_, replicas_)})
+        .first;
 }
 
 Task<FeedAnswers> ReplicaFeeds::fetch(FeedAsk ask) {
-    shard_.replicas().isolation().follower_heard(shard_.runtime().now());
+    replicas_.isolation().follower_heard(services_.ports.runtime.now());
     auto known = feeds_.find(ask.session_id);
     if (ask.epoch == 0) {
         if (known != feeds_.end()) {
@@ -232,7 +243,7 @@ Task<FeedAnswers> ReplicaFeeds::fetch(FeedAsk ask) {
         int32_t& next = known->second.next_epoch;
         next = next == std::numeric_limits<int32_t>::max() ? 1 : next + 1;
     }
-    known->second.used = shard_.runtime().now();
+    known->second.used = services_.ports.runtime.now();
     known->second.ticket = ask.ticket;
     const int32_t id = known->first;
     const std::shared_ptr<ReplicaFeed> feed = known->second.feed;  // It may be let go of meanwhile.

@@ -22,10 +22,12 @@
 #include "ottla/sync.h"
 #include "replication/partition.h"
 #include "shard/placement.h"
+#include "shard/services.h"
 
 namespace ottla::broker {
 
-class Shard;
+class ConnectionMemory;
+class ReplicaStatus;
 
 /// One fetch of a follower, as far as it concerns one shard.
 struct FeedAsk {
@@ -59,7 +61,9 @@ struct FeedAnswers {
 
 class ReplicaFeed final : public replication::EndListener {
 public:
-    explicit ReplicaFeed(Shard& shard);
+    explicit ReplicaFeed(const Services& services,
+                         ConnectionMemory& memory,
+                         ReplicaStatus& replicas);
     ~ReplicaFeed();
     ReplicaFeed(const ReplicaFeed&) = delete;
     ReplicaFeed& operator=(const ReplicaFeed&) = delete;
@@ -104,7 +108,9 @@ private:
     /// come are told without records, and stay due.
     Task<> tell_others(Found& found);
 
-    Shard& shard_;
+    const Services& services_;
+    ConnectionMemory& memory_;
+    ReplicaStatus& replicas_;
     /// Consumers read from followers (KIP-392): they hear of a new high watermark at once.
     const bool is_read_there_;
     std::map<PartitionKey, std::unique_ptr<Entry>> entries_;
@@ -119,7 +125,10 @@ private:
 
 class ReplicaFeeds {
 public:
-    explicit ReplicaFeeds(Shard& shard) : shard_(shard) {}
+    explicit ReplicaFeeds(const Services& services,
+                          ConnectionMemory& memory,
+                          ReplicaStatus& replicas)
+        : services_(services), memory_(memory), replicas_(replicas) {}
 
     /// Does a feed have this id, and on which shard?
     [[nodiscard]] static bool is_feed(int32_t session_id) { return session_id >= kFirstId; }
@@ -144,7 +153,9 @@ private:
     std::map<int32_t, Known>::iterator open();
     void make_room();
 
-    Shard& shard_;
+    const Services& services_;
+    ConnectionMemory& memory_;
+    ReplicaStatus& replicas_;
     std::map<int32_t, Known> feeds_;
 };
 

@@ -3,8 +3,9 @@
 
 #include <algorithm>
 
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 #include "features/fetch/fetch_answer.h"
-#include "features/followers/replicas.h"
 
 namespace ottla::server {
 
@@ -21,19 +22,20 @@ using protocol::FetchResponse;
 constexpr int16_t kFirstWithIds = 13;
 constexpr int16_t kFirstWithReplicaState = 15;
 
-bool all_on(const Context& context, const FetchRequest& request, ShardIndex owner) {
+bool all_on(const FetchContext& context, const FetchRequest& request, ShardIndex owner) {
     return std::ranges::all_of(request.topics, [&](const auto& topic) {
         return std::ranges::all_of(topic.partitions, [&](const auto& one) {
-            return context.owner_of({topic.topic_id, PartitionIndex{one.partition}}) == owner;
+            return context.router().owner_of({topic.topic_id, PartitionIndex{one.partition}}) ==
+                   owner;
         });
     });
 }
 
 size_t not_negative(int32_t value) { return static_cast<size_t>(std::max(value, 0)); }
 
-FeedAsk make_ask(const Context& context, const FetchRequest& request) {
+FeedAsk make_ask(const FetchContext& context, const FetchRequest& request) {
     FeedAsk ask;
-    ask.ticket = context.next_ticket();
+    ask.ticket = context.router().next_ticket();
     ask.session_id = request.session_id;
     ask.epoch = request.session_epoch;
     ask.min_bytes = not_negative(request.min_bytes);
@@ -68,12 +70,12 @@ struct Waiting {
     Event done;
 };
 
-Task<FeedAnswers> fetch_there(broker::Shard& there, FeedAsk ask) {
-    return there.replicas().feeds().fetch(std::move(ask));
+Task<FeedAnswers> fetch_there(broker::Fetch& there, FeedAsk ask) {
+    return there.feeds().fetch(std::move(ask));
 }
 
-Task<> fetch_into(Context context, ShardIndex owner, FeedAsk ask, Waiting& waiting) {
-    auto work = [held = std::move(ask)](broker::Shard& there) mutable {
+Task<> fetch_into(FetchContext context, ShardIndex owner, FeedAsk ask, Waiting& waiting) {
+    auto work = [held = std::move(ask)](broker::Fetch& there) mutable {
         return fetch_there(there, std::move(held));
     };
     auto fetching = context.on(owner, std::move(work));
@@ -81,30 +83,30 @@ Task<> fetch_into(Context context, ShardIndex owner, FeedAsk ask, Waiting& waiti
     waiting.done.notify_all();
 }
 
-Task<Status> wake_there(broker::Shard& there, uint64_t ticket) {
-    there.replicas().feeds().wake(ticket);
+Task<Status> wake_there(broker::Fetch& there, uint64_t ticket) {
+    there.feeds().wake(ticket);
     co_return Status();
 }
 
 }  // namespace
 
-std::optional<ShardIndex> feed_owner(const Context& context, const FetchRequest& request) {
+std::optional<ShardIndex> feed_owner(const FetchContext& context, const FetchRequest& request) {
     const bool is_follower = context.version() >= kFirstWithReplicaState &&
                              request.replica_state.replica_id > kNoBroker.value();
     if (!is_follower || request.session_epoch < 0) return std::nullopt;
     static_assert(kFirstWithReplicaState >= kFirstWithIds);
     if (request.session_epoch > 0) {
         if (!ReplicaFeeds::is_feed(request.session_id)) return std::nullopt;
-        return ReplicaFeeds::owner_of(request.session_id, context.shard_count());
+        return ReplicaFeeds::owner_of(request.session_id, context.router().count());
     }
     if (request.topics.empty() || request.topics.front().partitions.empty()) return std::nullopt;
     const auto& first = request.topics.front();
-    const ShardIndex owner =
-        context.owner_of({first.topic_id, PartitionIndex{first.partitions.front().partition}});
+    const ShardIndex owner = context.router().owner_of(
+        {first.topic_id, PartitionIndex{first.partitions.front().partition}});
     return all_on(context, request, owner) ? std::optional(owner) : std::nullopt;
 }
 
-Task<FetchResponse> fetch_from_feed(Context context, FetchRequest request, ShardIndex owner) {
+Task<FetchResponse> fetch_from_feed(FetchContext context, FetchRequest request, ShardIndex owner) {
     FetchResponse response;
     if (!all_on(context, request, owner)) {
         // It has to begin anew, without a feed.
@@ -121,7 +123,7 @@ Task<FetchResponse> fetch_from_feed(Context context, FetchRequest request, Shard
         (void)co_await when_any(done, gone);
     }
     if (!waiting.answers) {
-        auto work = [ticket](broker::Shard& there) { return wake_there(there, ticket); };
+        auto work = [ticket](broker::Fetch& there) { return wake_there(there, ticket); };
         auto waking = context.on(owner, std::move(work));
         (void)co_await std::move(waking);
     }

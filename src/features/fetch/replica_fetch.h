@@ -6,14 +6,16 @@
 
 #include <optional>
 
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 #include "protocol/fetch.h"
-#include "server/context.h"
 
 namespace ottla::server {
 
 /// The shard that has the session, or is to open it; nothing: it is a fetch like others.
-std::optional<ShardIndex> feed_owner(const Context& context, const protocol::FetchRequest& request);
-Task<protocol::FetchResponse> fetch_from_feed(Context context,
+std::optional<ShardIndex> feed_owner(const FetchContext& context,
+                                     const protocol::FetchRequest& request);
+Task<protocol::FetchResponse> fetch_from_feed(FetchContext context,
                                               protocol::FetchRequest request,
                                               ShardIndex owner);
 

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/fetch/shard_watches.h"
 
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
+
 namespace ottla::server {
 
 /// Once all shards have gained what is missing together, one of them has gained what this returns.
 template <class Item>
 size_t ShardWatches::begin(ByOwner<Item>& items, size_t missing) {
     CHECK(!is_armed() && !has_news() && !items.groups().empty(), "something is watched, once");
-    ticket_ = home_.next_ticket();
+    ticket_ = home_.router().next_ticket();
     for (const auto& [owner, group] : items.groups()) armed_.insert(owner);
     return (missing + armed_.size() - 1) / armed_.size();
 }
@@ -31,7 +34,7 @@ Task<> ShardWatches::look_on(ShardIndex owner,
                              size_t missing,
                              Instant deadline) {
     auto work = [held = std::move(group.items), missing, deadline,
-                 ticket = ticket_](broker::Shard& there) mutable {
+                 ticket = ticket_](broker::Fetch& there) mutable {
         const Duration patience = deadline - there.runtime().now();
         return broker::look_and_watch_group(there, std::move(held), missing, patience, ticket);
     };
@@ -48,7 +51,7 @@ Task<> ShardWatches::watch_on(ShardIndex owner,
                               size_t missing,
                               Instant deadline) {
     auto work = [held = std::move(items), missing, deadline,
-                 ticket = ticket_](broker::Shard& there) mutable {
+                 ticket = ticket_](broker::Fetch& there) mutable {
         const Duration patience = deadline - there.runtime().now();
         return broker::watch_group(there, std::move(held), missing, patience, ticket);
     };
@@ -66,7 +69,7 @@ void ShardWatches::report(ShardIndex owner, bool has_news) {
 Task<> ShardWatches::disarm() {
     std::vector<Task<Status>> calls;
     for (const ShardIndex owner : armed_) {
-        auto work = [ticket = ticket_](broker::Shard& there) {
+        auto work = [ticket = ticket_](broker::Fetch& there) {
             return broker::disarm_group(there, ticket);
         };
         calls.push_back(home_.on(owner, std::move(work)));

@@ -8,7 +8,8 @@
 #include <set>
 #include <vector>
 
-#include "features/produce/appends.h"
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 #include "server/by_owner.h"
 
 namespace ottla::server {
@@ -17,7 +18,7 @@ using Watched = ByOwner<broker::WatchItem>;
 
 class ShardWatches {
 public:
-    explicit ShardWatches(broker::Shard& home) : home_(home), changed_(home.runtime()) {}
+    explicit ShardWatches(broker::Fetch& home) : home_(home), changed_(home.runtime()) {}
     ShardWatches(const ShardWatches&) = delete;
     ShardWatches& operator=(const ShardWatches&) = delete;
 
@@ -51,7 +52,7 @@ private:
                     size_t missing,
                     Instant deadline);
 
-    broker::Shard& home_;
+    broker::Fetch& home_;
     Event changed_;
     uint64_t ticket_ = 0;
     std::set<ShardIndex> armed_;

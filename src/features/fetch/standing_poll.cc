@@ -4,6 +4,8 @@
 #include <limits>
 
 #include "base/endian.h"
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 
 namespace ottla::server {
 
@@ -37,15 +39,15 @@ bool StandingPoll::suits(const Buffer& body, Duration wait) {
     return body.size() <= kLongestBody && wait >= kShortestWait && 2 * wait <= kStanding;
 }
 
-StandingPoll::StandingPoll(const Context& context, std::string body, const EmptyPoll& poll)
-    : watches_(context.shard_watches()),
+StandingPoll::StandingPoll(const FetchContext& context, std::string body, const EmptyPoll& poll)
+    : watches_(context.feature()),
       version_(context.version()),
       next_body_(std::move(body)),
       session_(poll.session) {
     expect_next_epoch();
 }
 
-void StandingPoll::stand(const Context& context, EmptyPoll poll, const Chain& answer) {
+void StandingPoll::stand(const FetchContext& context, EmptyPoll poll, const Chain& answer) {
     answer_ = answer.flatten().text();
     wait_ = poll.wait;
     image_end_ = poll.image_end;
@@ -60,7 +62,7 @@ void StandingPoll::expect_next_epoch() {
     put_int32(next_body_, session_epoch_at(version_), epoch);
 }
 
-Task<std::optional<Chain>> StandingPoll::wait_and_repeat(const Context& context) {
+Task<std::optional<Chain>> StandingPoll::wait_and_repeat(const FetchContext& context) {
     Runtime& runtime = context.runtime();
     const Instant deadline = runtime.now() + wait_;
     const auto holds = [&] {
@@ -75,7 +77,7 @@ Task<std::optional<Chain>> StandingPoll::wait_and_repeat(const Context& context)
     }
     if (!holds()) co_return std::nullopt;
     // Nothing is told, so the session only has to count this fetch.
-    if (session_ && !context.fetch_sessions().begin(*session_, runtime.now()))
+    if (session_ && !context.feature().sessions().begin(*session_, runtime.now()))
         co_return std::nullopt;
     expect_next_epoch();
     put_int32(answer_, kCorrelationIdAt, context.header.correlation_id);

@@ -14,6 +14,8 @@
 #include <optional>
 #include <string>
 
+#include "features/fetch/apis.h"
+#include "features/fetch/fetch.h"
 #include "features/fetch/fetch_sessions.h"
 #include "features/fetch/shard_watches.h"
 
@@ -29,23 +31,23 @@ struct EmptyPoll {
     std::optional<broker::FetchSessions::Request> session;
 };
 
-class StandingPoll {
+class StandingPoll final : public SessionState {
 public:
     /// Is a fetch with such a body and wait worth remembering?
     [[nodiscard]] static bool suits(const Buffer& body, Duration wait);
 
-    StandingPoll(const Context& context, std::string body, const EmptyPoll& poll);
+    StandingPoll(const FetchContext& context, std::string body, const EmptyPoll& poll);
     /// `answer`: the frame that the fetch was answered with.
-    void stand(const Context& context, EmptyPoll poll, const Chain& answer);
+    void stand(const FetchContext& context, EmptyPoll poll, const Chain& answer);
 
-    [[nodiscard]] bool is_repeated_by(const Context& context, const Buffer& body) const {
+    [[nodiscard]] bool is_repeated_by(const FetchContext& context, const Buffer& body) const {
         return context.version() == version_ && body.text() == next_body_;
     }
     [[nodiscard]] Buffer next_body() const { return Buffer::copy_of(next_body_); }
     /// Of a request that repeats it: the frame of its answer, once it has waited. Nothing, as soon as that is known,
     /// if it has to be served like any other.
-    Task<std::optional<Chain>> wait_and_repeat(const Context& context);
-    Task<> end() { return watches_.disarm(); }
+    Task<std::optional<Chain>> wait_and_repeat(const FetchContext& context);
+    Task<> end() override { return watches_.disarm(); }
 
 private:
     void expect_next_epoch();

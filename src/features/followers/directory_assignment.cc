@@ -2,12 +2,14 @@
 #include "features/followers/directory_assignment.h"
 
 #include "protocol/assign_replicas_to_dirs.h"
-#include "shard/shard.h"
+#include "shard/controller_client.h"
 
 namespace ottla::broker {
 
-Task<bool> assign_reserved_directory(Shard& shard, Uuid directory, std::vector<PartitionKey> keys) {
-    const metadata::Broker* const self = shard.image().broker(shard.facts().id);
+Task<bool> assign_reserved_directory(ControllerClient& controller,
+                                     const metadata::Broker* self,
+                                     Uuid directory,
+                                     std::vector<PartitionKey> keys) {
     if (self == nullptr) co_return false;
     protocol::AssignReplicasToDirsRequest request;
     request.broker_id = self->id.value();
@@ -20,9 +22,7 @@ Task<bool> assign_reserved_directory(Shard& shard, Uuid directory, std::vector<P
         }
         assigned.topics.back().partitions.push_back({key.index.value()});
     }
-    controller::Asker caller;
-    caller.is_this_process = true;
-    const auto response = co_await shard.ask_controller(std::move(request), std::move(caller));
+    const auto response = co_await controller.send(std::move(request));
     co_return response && response->error_code == 0;
 }
 

@@ -4,10 +4,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "config/node_facts.h"
 #include "features/followers/directory_assignment.h"
 #include "metadata/directory_ids.h"
+#include "ottla/log.h"
 #include "protocol/alter_partition.h"
-#include "shard/shard.h"
+#include "shard/controller_client.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
 
 namespace ottla::broker {
 namespace {
@@ -34,17 +38,24 @@ AlterPartitionRequest::PartitionData entry_of(PartitionIndex index, const IsrPro
 
 }  // namespace
 
-IsrProposer::IsrProposer(Shard& shard) : shard_(shard), inside_(shard.runtime()) {}
+IsrProposer::IsrProposer(const Services& services)
+    : runtime_(services.ports.runtime),
+      node_(services.node),
+      log_(services.log),
+      metadata_(services.metadata),
+      partitions_(services.partitions),
+      controller_(services.controller),
+      inside_(services.ports.runtime) {}
 
 void IsrProposer::enqueue(const PartitionKey& key) {
     if (inside_.is_closed()) return;
     queued_.insert(key);
-    if (!std::exchange(is_running_, true)) shard_.runtime().spawn(run());
+    if (!std::exchange(is_running_, true)) runtime_.spawn(run());
 }
 
 Task<> IsrProposer::run() {
     const Gate::Pass inside = inside_.enter();
-    co_await shard_.runtime().yield();  // Many partitions change at once, and share a request.
+    co_await runtime_.yield();  // Many partitions change at once, and share a request.
     while (!inside_.is_closed() && !queued_.empty()) {
         const Proposals proposals = take_queued();
         if (proposals.empty()) continue;
@@ -53,7 +64,7 @@ Task<> IsrProposer::run() {
         std::vector<PartitionKey> unchanged;
         bool retries = false;
         for (const auto& [key, proposal] : proposals) {
-            Partition* const partition = shard_.find(key);
+            Partition* const partition = partitions_.find(key);
             if (partition == nullptr) continue;
             const auto found = responses.find(key);
             const IsrResponse response = found == responses.end()
@@ -64,7 +75,7 @@ Task<> IsrProposer::run() {
         }
         if (!unchanged.empty()) co_await bump_partition_epochs(std::move(unchanged));
         if (!retries || inside_.is_closed()) continue;
-        (void)co_await shard_.runtime().sleep_for(kRetryBackoff);
+        (void)co_await runtime_.sleep_for(kRetryBackoff);
     }
     is_running_ = false;
 }
@@ -73,7 +84,7 @@ IsrProposer::Proposals IsrProposer::take_queued() {
     Proposals proposals;
     while (!queued_.empty() && proposals.size() < kMaxPartitionsPerRequest) {
         const PartitionKey key = queued_.extract(queued_.begin()).value();
-        const Partition* const partition = shard_.find(key);
+        const Partition* const partition = partitions_.find(key);
         if (partition == nullptr || !partition->isr_proposal()) continue;
         proposals.emplace(key, *partition->isr_proposal());
     }
@@ -84,7 +95,7 @@ void IsrProposer::log_request(const Proposals& proposals) {
     const auto& [key, first] = *proposals.begin();
     if (logged_.first == key && logged_.second == first) return;
     logged_ = {key, first};
-    const Partition& partition = *shard_.find(key);
+    const Partition& partition = *partitions_.find(key);
     std::vector<int32_t> current;
     for (const BrokerId id : partition.leadership().in_sync_replicas) current.push_back(id.value());
     std::vector<int32_t> proposed;
@@ -94,7 +105,7 @@ void IsrProposer::log_request(const Proposals& proposals) {
                                     ? "shrinks the ISR"
                                     : "cancels an earlier request with an unknown outcome: ISR";
     const TopicPartition& name = partition.log_name();
-    shard_.log().write(
+    log_.write(
         LogLevel::info,
         fmt::format(
             "sending AlterPartition for {} partition(s); the first, {}-{}, {} from [{}] to [{}]",
@@ -104,8 +115,8 @@ void IsrProposer::log_request(const Proposals& proposals) {
 
 Task<IsrProposer::Responses> IsrProposer::send(Proposals proposals) {
     AlterPartitionRequest request;
-    request.broker_id = shard_.facts().id.value();
-    const metadata::Broker* const self = shard_.image().broker(shard_.facts().id);
+    request.broker_id = node_.id.value();
+    const metadata::Broker* const self = metadata_.image().broker(node_.id);
     if (self != nullptr) request.broker_epoch = self->epoch.value();
     for (const auto& [key, proposal] : proposals) {
         const bool same = !request.topics.empty() && request.topics.back().topic_id == key.topic_id;
@@ -115,7 +126,7 @@ Task<IsrProposer::Responses> IsrProposer::send(Proposals proposals) {
     }
     controller::ControllerAsk encoded = controller::make_ask(request, {.is_this_process = true});
     encoded.is_single_attempt = true;
-    Result<Buffer> body = co_await shard_.ask_encoded(std::move(encoded));
+    Result<Buffer> body = co_await controller_.send_encoded(std::move(encoded));
     const auto response = controller::read_answer<AlterPartitionRequest>(std::move(body));
     Responses responses;
     if (!response || response->error_code != 0) co_return responses;
@@ -132,20 +143,19 @@ Task<IsrProposer::Responses> IsrProposer::send(Proposals proposals) {
 /// for online. The partition manager assigns the real one again as soon as the metadata shows this change.
 Task<> IsrProposer::bump_partition_epochs(std::vector<PartitionKey> keys) {
     std::erase_if(keys, [this](const PartitionKey& key) {
-        const metadata::TopicPtr topic = shard_.image().topic(key.topic_id);
+        const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);
         const metadata::Partition* const state = topic ? topic->partition(key.index) : nullptr;
         // The assignment of the real directory is under way, and raises the epoch.
-        return state == nullptr ||
-               state->directory_of(shard_.facts().id) == metadata::kUnassignedDirectory;
+        return state == nullptr || state->directory_of(node_.id) == metadata::kUnassignedDirectory;
     });
     if (keys.empty()) co_return;
-    shard_.log().write(LogLevel::info,
-                       fmt::format("the controller ignored an unchanged ISR: raising the partition "
-                                   "epoch of {} partition(s) with AssignReplicasToDirs",
-                                   keys.size()));
+    log_.write(LogLevel::info,
+               fmt::format("the controller ignored an unchanged ISR: raising the partition "
+                           "epoch of {} partition(s) with AssignReplicasToDirs",
+                           keys.size()));
     // After a failure the proposal is sent again, and leads back here.
-    (void)co_await assign_reserved_directory(shard_, metadata::kUnassignedDirectory,
-                                             std::move(keys));
+    (void)co_await assign_reserved_directory(controller_, metadata_.image().broker(node_.id),
+                                             metadata::kUnassignedDirectory, std::move(keys));
 }
 
 }  // namespace ottla::broker

@@ -15,14 +15,13 @@
 #include "ottla/sync.h"
 #include "replication/replica_set.h"
 #include "shard/placement.h"
+#include "shard/services.h"
 
 namespace ottla::broker {
 
-class Shard;
-
 class IsrProposer {
 public:
-    explicit IsrProposer(Shard& shard);
+    explicit IsrProposer(const Services& services);
 
     /// The partition's proposal has to be sent. Called in the middle of other work: it is sent later.
     void enqueue(const PartitionKey& key);
@@ -39,7 +38,12 @@ private:
     Task<Responses> send(Proposals proposals);
     Task<> bump_partition_epochs(std::vector<PartitionKey> keys);
 
-    Shard& shard_;
+    Runtime& runtime_;
+    const NodeFacts& node_;
+    Logger& log_;
+    const MetadataView& metadata_;
+    PartitionTable& partitions_;
+    ControllerClient& controller_;
     std::set<PartitionKey> queued_;
     /// The first proposal of the request that was logged last, so that retries are logged once.
     std::pair<PartitionKey, replication::IsrProposal> logged_;

@@ -4,11 +4,15 @@
 
 #include <algorithm>
 
+#include "config/node_facts.h"
 #include "features/followers/replica_fetcher.h"
 #include "features/followers/replicas.h"
 #include "ottla/fan_out.h"
+#include "ottla/log.h"
 #include "protocol/list_offsets.h"
-#include "shard/shard.h"
+#include "shard/controller_client.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
 
 namespace ottla::broker {
 
@@ -35,7 +39,7 @@ bool needs_new_log(replication::Partition& partition, BrokerId self, Offset comm
 }  // namespace
 
 replication::Partition* ReplicaFetcher::find(const PartitionKey& key) const {
-    replication::Partition* const partition = shard_.find(key);
+    replication::Partition* const partition = partitions_.find(key);
     const bool is_ours = partition != nullptr && partition->leadership().leader == leader_;
     return is_ours ? partition : nullptr;
 }
@@ -58,7 +62,7 @@ void ReplicaFetcher::take(FetchResponse response) {
         }
     }
     session_.answered(response);
-    if (!partings.empty()) shard_.runtime().spawn(part(std::move(partings)));
+    if (!partings.empty()) runtime_.spawn(part(std::move(partings)));
 }
 
 void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
@@ -69,7 +73,7 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     if (!is_current) return;  // It was told already, and looks at the partition anew.
     // A repair truncated the log while the request was under way: the answer would leave a gap.
     if (asked->from > partition->log().log_end()) return moved(key);
-    const Settings& settings = shard_.settings();
+    const Settings& settings = metadata_.settings();
     const Duration longest = std::chrono::milliseconds(settings.number("replica.fetch.backoff.ms"));
     switch (static_cast<ErrorCode>(data.error_code)) {
         case ErrorCode::none: break;
@@ -97,7 +101,7 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     }
     partition->learn_ends(epoch, Offset{data.high_watermark}, Offset{data.log_start_offset});
     if (partition->log().log_end() >= Offset{data.high_watermark}) {
-        shard_.replicas().repairs().caught_up(partition->log_name());
+        replicas_.repairs().caught_up(partition->log_name());
     }
 }
 
@@ -105,14 +109,14 @@ void ReplicaFetcher::take_records(const PartitionKey& key,
                                   replication::Partition& partition,
                                   Data& data) {
     const LeaderEpoch epoch = partition.leadership().epoch;
-    shard_.replicas().fetched(partition, data.records->size());
+    replicas_.fetched(partition, data.records->size());
     const Status taken = partition.append_as_follower(epoch, data.records->flatten());
     data.records.reset();
     session_.rests(key);
     if (!taken && taken.error().code != ErrorCode::would_block) {
         complain(key, fmt::format("what broker {} sent for {} cannot be kept: {}", leader_.value(),
                                   partition.log().path(), taken.error().detail));
-        const int64_t longest = shard_.settings().number("replica.fetch.backoff.ms");
+        const int64_t longest = metadata_.settings().number("replica.fetch.backoff.ms");
         return rest(key, std::chrono::milliseconds(longest));
     }
     followed_[key].rest = {};
@@ -121,13 +125,13 @@ void ReplicaFetcher::take_records(const PartitionKey& key,
 }
 
 void ReplicaFetcher::complain(const PartitionKey& key, std::string_view what) {
-    if (followed_[key].rest == Duration{}) shard_.log().write(LogLevel::warning, what);
+    if (followed_[key].rest == Duration{}) log_.write(LogLevel::warning, what);
 }
 
 void ReplicaFetcher::rest(const PartitionKey& key, Duration longest) {
     Followed& followed = followed_[key];
     followed.rest = std::min(std::max(followed.rest * 2, kFirstRest), longest);
-    rest_until(key, shard_.runtime().now() + followed.rest);
+    rest_until(key, runtime_.now() + followed.rest);
 }
 
 void ReplicaFetcher::rest_until(const PartitionKey& key, Instant end) {
@@ -148,20 +152,20 @@ Task<> ReplicaFetcher::part(std::vector<Parting> partings) {
     const Gate::Pass inside = inside_.enter();
     for (const Parting& one : partings) set_reshaping(one.key, one.epoch, true);
     auto each = [this, &partings](size_t i) { return part_one(partings[i]); };
-    auto all = fan_out(shard_.runtime(), partings.size(), kLogsAtOnce, each);
+    auto all = fan_out(runtime_, partings.size(), kLogsAtOnce, each);
     (void)co_await std::move(all);
 }
 
 Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
     replication::Partition* const partition = find(parting.key);
     if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
-        needs_new_log(*partition, shard_.facts().id, parting.leaders.end)) {
-        shard_.log().write(LogLevel::warning,
-                           fmt::format("{} is deleted and copied again: it differs from its leader "
-                                       "from offset {} on, before its own start",
-                                       partition->log().path(), parting.leaders.end.value()));
+        needs_new_log(*partition, node_.id, parting.leaders.end)) {
+        log_.write(LogLevel::warning,
+                   fmt::format("{} is deleted and copied again: it differs from its leader "
+                               "from offset {} on, before its own start",
+                               partition->log().path(), parting.leaders.end.value()));
         leave(parting.key);
-        co_return co_await shard_.recreate_log(parting.key, parting.epoch);
+        co_return co_await controller_.recreate_log(parting.key, parting.epoch);
     }
     if (partition != nullptr) {
         const Offset before = partition->log().log_end();
@@ -169,7 +173,7 @@ Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
         const Status done = co_await std::move(parts);
         replication::Partition* const after = find(parting.key);
         if (done && after != nullptr && after->log().log_end() < before) {
-            shard_.log().write(
+            log_.write(
                 LogLevel::info,
                 fmt::format("{} gave up {} record(s) from {} on, which its leader does not have",
                             after->log().path(), before - after->log().log_end(),
@@ -185,7 +189,7 @@ Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
 Task<Result<std::map<PartitionKey, Offset>>> ReplicaFetcher::list_offsets(
     std::vector<PartitionKey> keys, int64_t timestamp) {
     ListOffsetsRequest request;
-    request.replica_id = shard_.facts().id.value();
+    request.replica_id = node_.id.value();
     std::map<std::string, Uuid> ids;
     for (const PartitionKey& key : keys) {
         replication::Partition* const partition = find(key);
@@ -199,10 +203,10 @@ Task<Result<std::map<PartitionKey, Offset>>> ReplicaFetcher::list_offsets(
             {key.index.value(), partition->leadership().epoch.value(), timestamp});
     }
     const Duration patience =
-        std::chrono::milliseconds(shard_.settings().number("replica.socket.timeout.ms"));
+        std::chrono::milliseconds(metadata_.settings().number("replica.socket.timeout.ms"));
     client::Connection* const connection = connections_.active();
     if (connection == nullptr) co_return fail(ErrorCode::cancelled, "the connection has ended");
-    auto asking = connection->call(std::move(request), shard_.runtime().now() + patience);
+    auto asking = connection->call(std::move(request), runtime_.now() + patience);
     CO_TRY(const auto response, co_await std::move(asking));
     std::map<PartitionKey, Offset> found;
     for (const auto& topic : response.topics) {
@@ -243,7 +247,7 @@ Task<Status> ReplicaFetcher::find_places(std::vector<PartitionKey> strays) {
             partings.push_back({key, own.current_epoch, {own.last_epoch, end->second}});
         }
     }
-    if (!partings.empty()) shard_.runtime().spawn(part(std::move(partings)));
+    if (!partings.empty()) runtime_.spawn(part(std::move(partings)));
     if (anew.empty()) co_return Status();
     co_return co_await fetch_from_start(std::move(anew));
 }
@@ -263,7 +267,7 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
         entry.current_leader_epoch = one.epoch.value();
         entry.fetch_offset = one.start.value();
         entry.partition_max_bytes =
-            static_cast<int32_t>(shard_.settings().number("replica.fetch.max.bytes"));
+            static_cast<int32_t>(metadata_.settings().number("replica.fetch.max.bytes"));
         topic.partitions.push_back(entry);
     }
     auto asking = ask(std::move(request));
@@ -280,7 +284,7 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
             by_key.erase(one);
         }
     }
-    if (!found.empty()) shard_.runtime().spawn(begin_anew(std::move(found)));
+    if (!found.empty()) runtime_.spawn(begin_anew(std::move(found)));
     co_return Status();
 }
 
@@ -288,17 +292,16 @@ Task<> ReplicaFetcher::begin_anew(std::vector<Anew> ones) {
     const Gate::Pass inside = inside_.enter();
     for (const Anew& one : ones) set_reshaping(one.key, one.epoch, true);
     auto each = [this, &ones](size_t i) { return begin_one(ones[i]); };
-    auto all = fan_out(shard_.runtime(), ones.size(), kLogsAtOnce, each);
+    auto all = fan_out(runtime_, ones.size(), kLogsAtOnce, each);
     (void)co_await std::move(all);
 }
 
 Task<Status> ReplicaFetcher::begin_one(Anew& one) {
     replication::Partition* const partition = find(one.key);
     if (partition != nullptr) {
-        shard_.log().write(
-            LogLevel::info,
-            fmt::format("{} starts over at offset {}: its leader has deleted what is before",
-                        partition->log().path(), one.start.value()));
+        log_.write(LogLevel::info,
+                   fmt::format("{} starts over at offset {}: its leader has deleted what is before",
+                               partition->log().path(), one.start.value()));
         auto beginning = partition->begin_anew(one.epoch, one.start, std::move(one.records));
         const Status begun = co_await std::move(beginning);
         if (!begun && followed_.contains(one.key)) rest(one.key, 1s);

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 
+#include "config/node_facts.h"
 #include "config/peer_options.h"
 #include "features/followers/replicas.h"
-#include "shard/shard.h"
+#include "ottla/log.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::broker {
 
@@ -34,32 +36,36 @@ Duration milliseconds(const Settings& settings, std::string_view name) {
     return std::chrono::milliseconds(std::max<int64_t>(settings.number(name), 0));
 }
 
-client::ConnectionOptions connection_options(const Shard& shard) {
-    auto options = peer_options(shard.facts().to_brokers, shard.facts().settings);
-    options.client_id = fmt::format("broker-{}-fetcher", shard.facts().id.value());
+client::ConnectionOptions connection_options(const Services& services) {
+    auto options = peer_options(services.node.to_brokers, services.node.settings);
+    options.client_id = fmt::format("broker-{}-fetcher", services.node.id.value());
     return options;
 }
 
 }  // namespace
 
-ReplicaFetcher::ReplicaFetcher(Shard& shard, BrokerId leader)
-    : shard_(shard),
+ReplicaFetcher::ReplicaFetcher(const Services& services, Replicas& replicas, BrokerId leader)
+    : runtime_(services.ports.runtime),
+      node_(services.node),
+      log_(services.log),
+      metadata_(services.metadata),
+      partitions_(services.partitions),
+      controller_(services.controller),
+      replicas_(replicas),
       leader_(leader),
-      changed_(shard.runtime()),
-      connections_({shard.runtime(), shard.files(), shard.transport()},
-                   connection_options(shard),
-                   changed_),
-      inside_(shard.runtime()) {}
+      changed_(services.ports.runtime),
+      connections_(services.ports, connection_options(services), changed_),
+      inside_(services.ports.runtime) {}
 
 void ReplicaFetcher::follow(const PartitionKey& key) {
     followed_[key] = {};
-    repeat_at_ = std::min(repeat_at_, shard_.runtime().now() + kRepeatInterval);
+    repeat_at_ = std::min(repeat_at_, runtime_.now() + kRepeatInterval);
     pending_.erase(key);
     news_.insert(key);
     changed_.notify_all();
     if (is_running_ || is_closing_) return;
     is_running_ = true;
-    shard_.runtime().spawn(run());
+    runtime_.spawn(run());
 }
 
 void ReplicaFetcher::leave(const PartitionKey& key) {
@@ -87,10 +93,10 @@ void ReplicaFetcher::look_again() {
 /// After a network cut TCP may wait as long again before it retransmits, and a machine that lost power closed nothing.
 /// A new connection has neither problem.
 bool ReplicaFetcher::has_lost_contact() {
-    const metadata::MetadataImage& image = shard_.image();
+    const metadata::MetadataImage& image = metadata_.image();
     const metadata::Broker* const leader = image.broker(leader_);
     const BrokerEpoch epoch = leader == nullptr ? BrokerEpoch{-1} : leader->epoch;
-    const bool is_live = image.is_alive(shard_.facts().id);
+    const bool is_live = image.is_alive(node_.id);
     const bool is_leader_live = image.is_alive(leader_);
     const bool has_restarted = std::exchange(leader_epoch_, epoch) != epoch;
     const bool was_fenced = std::exchange(was_live_, is_live) && !is_live;
@@ -100,7 +106,7 @@ bool ReplicaFetcher::has_lost_contact() {
 }
 
 void ReplicaFetcher::metadata_changed() {
-    repeat_at_ = std::min(repeat_at_, shard_.runtime().now() + kRepeatInterval);
+    repeat_at_ = std::min(repeat_at_, runtime_.now() + kRepeatInterval);
     if (has_lost_contact()) {
         connections_.disconnect();
         was_connected_ = false;
@@ -123,7 +129,7 @@ Task<> ReplicaFetcher::close() {
 
 Task<> ReplicaFetcher::wait_for_news(Instant until) {
     auto news = changed_.wait();
-    auto late = shard_.runtime().sleep_until(until);
+    auto late = runtime_.sleep_until(until);
     (void)co_await when_any(news, late);
 }
 
@@ -132,7 +138,7 @@ Instant ReplicaFetcher::next_end_of_rest() const {
 }
 
 void ReplicaFetcher::take_news() {
-    const Instant now = shard_.runtime().now();
+    const Instant now = runtime_.now();
     while (!resting_.empty() && resting_.begin()->first <= now) {
         news_.insert(resting_.begin()->second);
         resting_.erase(resting_.begin());
@@ -144,15 +150,14 @@ void ReplicaFetcher::take_news() {
 void ReplicaFetcher::look_at(const PartitionKey& key) {
     const auto followed = followed_.find(key);
     const bool rests = followed == followed_.end() || followed->second.is_reshaping ||
-                       followed->second.rests_until > shard_.runtime().now();
+                       followed->second.rests_until > runtime_.now();
     replication::Partition* partition = rests ? nullptr : find(key);
-    const bool is_early =
-        partition != nullptr && !shard_.replicas().may_follow(partition->log().log_dir());
+    const bool is_early = partition != nullptr && !replicas_.may_follow(partition->log().log_dir());
     if (is_early) partition = nullptr;
     if (partition != nullptr && partition->may_fetch()) {
-        const Duration pause = std::min<Duration>(shard_.replicas().pause_of(*partition), 1s);
+        const Duration pause = std::min<Duration>(replicas_.pause_of(*partition), 1s);
         if (pause == Duration{}) return session_.wants(key, partition->position());
-        return rest_until(key, shard_.runtime().now() + pause);
+        return rest_until(key, runtime_.now() + pause);
     }
     session_.rests(key);
     if (partition != nullptr && !partition->log().is_offline()) pending_.insert(key);
@@ -161,17 +166,17 @@ void ReplicaFetcher::look_at(const PartitionKey& key) {
 Task<> ReplicaFetcher::run() {
     const Gate::Pass inside = inside_.enter();
     // Whoever called is in the middle of changing roles.
-    co_await shard_.runtime().yield();
+    co_await runtime_.yield();
     while (!is_closing_) {
         take_news();
-        const Instant now = shard_.runtime().now();
+        const Instant now = runtime_.now();
         const bool waits_for_sync = !pending_.empty() && now < patience_;
         if (!session_.wants_any() || waits_for_sync) {
             const Instant latest = waits_for_sync ? patience_ : kNever;
             co_await wait_for_news(std::min(next_end_of_rest(), latest));
             continue;
         }
-        if (shard_.image().broker(leader_) == nullptr) {
+        if (metadata_.image().broker(leader_) == nullptr) {
             // Roles are known before the image is that names their brokers.
             co_await wait_for_news(now + kImageTimeout);
             continue;
@@ -191,28 +196,27 @@ Task<> ReplicaFetcher::run() {
 }
 
 void ReplicaFetcher::note_loss() {
-    if (std::exchange(was_connected_, false) && !has_failed_) lost_at_ = shard_.runtime().now();
+    if (std::exchange(was_connected_, false) && !has_failed_) lost_at_ = runtime_.now();
 }
 
 Task<> ReplicaFetcher::fail_for_now(Error why) {
     note_loss();
     if (!std::exchange(has_failed_, true) && !is_closing_) {
-        shard_.log().write(
-            LogLevel::warning,
-            fmt::format("shard {} cannot replicate from broker {} and tries again: {}",
-                        shard_.runtime().shard().value(), leader_.value(), why.detail));
+        log_.write(LogLevel::warning,
+                   fmt::format("shard {} cannot replicate from broker {} and tries again: {}",
+                               runtime_.shard().value(), leader_.value(), why.detail));
     }
     connections_.disconnect();
-    const Instant until = shard_.runtime().now() + kFirstPause * 5;
-    while (!is_closing_ && !has_partitions_to_add() && shard_.runtime().now() < until) {
+    const Instant until = runtime_.now() + kFirstPause * 5;
+    while (!is_closing_ && !has_partitions_to_add() && runtime_.now() < until) {
         co_await wait_for_news(until);
     }
 }
 
 Task<Status> ReplicaFetcher::connect() {
     note_loss();
-    const std::string listener = peer_listeners(shard_.facts().settings).broker;
-    const metadata::Broker* const broker = shard_.image().broker(leader_);
+    const std::string listener = peer_listeners(node_.settings).broker;
+    const metadata::Broker* const broker = metadata_.image().broker(leader_);
     const metadata::ListenerEndpoint* const at =
         broker == nullptr ? nullptr : broker->endpoint(listener);
     if (at == nullptr) {
@@ -233,10 +237,10 @@ bool ReplicaFetcher::has_partitions_to_add() const {
 }
 
 FetchRequest ReplicaFetcher::make_request(Duration wait) const {
-    const Settings& settings = shard_.settings();
-    const metadata::Broker* const self = shard_.image().broker(shard_.facts().id);
+    const Settings& settings = metadata_.settings();
+    const metadata::Broker* const self = metadata_.image().broker(node_.id);
     FetchRequest request;
-    request.replica_id = shard_.facts().id.value();
+    request.replica_id = node_.id.value();
     request.replica_state.replica_id = request.replica_id;
     request.replica_state.replica_epoch = self == nullptr ? -1 : self->epoch.value();
     request.max_wait_ms = static_cast<int32_t>(wait / 1ms);
@@ -247,10 +251,10 @@ FetchRequest ReplicaFetcher::make_request(Duration wait) const {
 
 Task<std::optional<ReplicaFetcher::Answer>> ReplicaFetcher::ask(FetchRequest request) {
     if (connections_.active() == nullptr) co_return std::nullopt;
-    Runtime& runtime = shard_.runtime();
+    Runtime& runtime = runtime_;
     const Duration wait = std::chrono::milliseconds(request.max_wait_ms);
     const Instant poll_end = runtime.now() + wait;
-    const Duration timeout = milliseconds(shard_.settings(), "replica.socket.timeout.ms");
+    const Duration timeout = milliseconds(metadata_.settings(), "replica.socket.timeout.ms");
     const auto call = connections_.fetch(std::move(request), poll_end + timeout);
     Instant abandon_at = kNever;
     while (!call->response) {
@@ -276,11 +280,11 @@ void ReplicaFetcher::repeat_out_of_sync() {
     for (const auto& [key, followed] : followed_) {
         const replication::Partition* const partition = find(key);
         if (partition == nullptr) continue;
-        if (std::ranges::count(partition->leadership().in_sync_replicas, shard_.facts().id) > 0) {
+        if (std::ranges::count(partition->leadership().in_sync_replicas, node_.id) > 0) {
             continue;
         }
         session_.repeat(key);
-        repeat_at_ = shard_.runtime().now() + kRepeatInterval;
+        repeat_at_ = runtime_.now() + kRepeatInterval;
     }
 }
 
@@ -291,8 +295,8 @@ Task<Status> ReplicaFetcher::fetch_once() {
     if (version < kFirstWithIds) {
         co_return fail(ErrorCode::unsupported_version, "it is older than Kafka 3.1");
     }
-    const Settings& settings = shard_.settings();
-    const Instant now = shard_.runtime().now();
+    const Settings& settings = metadata_.settings();
+    const Instant now = runtime_.now();
     Duration wait{};
     if (pending_.empty() && !session_.is_repeating()) {
         wait = milliseconds(settings, "replica.fetch.wait.max.ms");
@@ -307,9 +311,8 @@ Task<Status> ReplicaFetcher::fetch_once() {
     if (!answer) co_return Status();
     CO_TRY(FetchResponse response, *std::move(answer));
     if (std::exchange(has_failed_, false)) {
-        shard_.log().write(LogLevel::info,
-                           fmt::format("shard {} replicates from broker {} again",
-                                       shard_.runtime().shard().value(), leader_.value()));
+        log_.write(LogLevel::info, fmt::format("shard {} replicates from broker {} again",
+                                               runtime_.shard().value(), leader_.value()));
     }
     const auto code = static_cast<ErrorCode>(response.error_code);
     const bool is_about_session = code == ErrorCode::fetch_session_id_not_found ||
@@ -324,10 +327,10 @@ Task<Status> ReplicaFetcher::fetch_once() {
     }
     // A full answer left something behind: the others go on while this is synced.
     const bool is_full = bytes >= static_cast<size_t>(std::max(most, 0)) / 2;
-    patience_ = shard_.runtime().now() + (is_full ? Duration{} : kSyncPatience);
+    patience_ = runtime_.now() + (is_full ? Duration{} : kSyncPatience);
     take(std::move(response));
     // After a full response, partitions are waiting for their turn and would lose it.
-    if (!is_full && shard_.runtime().now() >= repeat_at_) repeat_out_of_sync();
+    if (!is_full && runtime_.now() >= repeat_at_) repeat_out_of_sync();
     if (strays_.empty()) co_return Status();
     auto finding = find_places(std::exchange(strays_, {}));
     co_return co_await std::move(finding);

@@ -25,6 +25,7 @@
 #include "features/followers/fetch_connections.h"
 #include "features/followers/replica_session.h"
 #include "ottla/sync.h"
+#include "shard/services.h"
 #include "storage/segment/leader_epochs.h"
 
 namespace ottla::replication {
@@ -33,11 +34,11 @@ class Partition;
 
 namespace ottla::broker {
 
-class Shard;
+class Replicas;
 
 class ReplicaFetcher {
 public:
-    ReplicaFetcher(Shard& shard, BrokerId leader);
+    ReplicaFetcher(const Services& services, Replicas& replicas, BrokerId leader);
     ReplicaFetcher(const ReplicaFetcher&) = delete;
     ReplicaFetcher& operator=(const ReplicaFetcher&) = delete;
 
@@ -117,7 +118,13 @@ private:
                                                               int64_t timestamp);
     Task<Status> fetch_from_start(std::vector<Anew> ones);
 
-    Shard& shard_;
+    Runtime& runtime_;
+    const NodeFacts& node_;
+    Logger& log_;
+    const MetadataView& metadata_;
+    PartitionTable& partitions_;
+    ControllerClient& controller_;
+    Replicas& replicas_;
     const BrokerId leader_;
     std::map<PartitionKey, Followed> followed_;
     /// To be looked at before the next request.

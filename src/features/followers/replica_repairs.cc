@@ -3,9 +3,13 @@
 
 #include <fmt/format.h>
 
+#include "config/node_facts.h"
 #include "features/followers/directory_assignment.h"
 #include "metadata/directory_ids.h"
-#include "shard/shard.h"
+#include "ottla/log.h"
+#include "shard/controller_client.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -42,13 +46,21 @@ Task<Result<Offset>> truncation_point(Partition& partition, Offset damage) {
 
 }  // namespace
 
-ReplicaRepairs::ReplicaRepairs(Shard& shard) : shard_(shard), inside_(shard.runtime()) {}
+ReplicaRepairs::ReplicaRepairs(const Services& services)
+    : runtime_(services.ports.runtime),
+      files_(services.ports.files),
+      node_(services.node),
+      log_(services.log),
+      metadata_(services.metadata),
+      partitions_(services.partitions),
+      controller_(services.controller),
+      inside_(services.ports.runtime) {}
 
 Task<> ReplicaRepairs::close() { return inside_.close(); }
 
 ReplicaRepairs::Entry& ReplicaRepairs::entry_of(const TopicPartition& name) {
     Entry& entry = entries_[name];
-    if (!inside_.is_closed() && !std::exchange(is_running_, true)) shard_.runtime().spawn(run());
+    if (!inside_.is_closed() && !std::exchange(is_running_, true)) runtime_.spawn(run());
     return entry;
 }
 
@@ -66,7 +78,7 @@ void ReplicaRepairs::segment_damaged(const std::string& path, bool unreadable) {
 void ReplicaRepairs::set_full(const std::string& log_dir, bool is_full) {
     if (!is_full) return static_cast<void>(full_directories_.erase(log_dir));
     full_directories_.insert(log_dir);
-    for (const auto& [key, partition] : shard_.hosted().all()) look_at(*partition);
+    for (const auto& [key, partition] : partitions_.all()) look_at(*partition);
 }
 
 void ReplicaRepairs::look_at(Partition& partition) {
@@ -77,14 +89,14 @@ void ReplicaRepairs::look_at(Partition& partition) {
 bool ReplicaRepairs::is_giving_way(Partition& partition) const {
     const auto entry = entries_.find(partition.log_name());
     if (entry == entries_.end() || !entry->second.repair.damage()) return false;
-    const metadata::TopicPtr topic = shard_.image().topic(partition.topic_id());
+    const metadata::TopicPtr topic = metadata_.image().topic(partition.topic_id());
     if (topic == nullptr) return false;
     const metadata::Partition* const state = topic->partition(partition.log_name().partition);
     if (state == nullptr) return false;
     // Roles change before the image does.
     if (state->partition_epoch != partition.leadership().partition_epoch) return true;
-    return entry->second.repair.next(*state, shard_.facts().id, partition.config().min_in_sync,
-                                     shard_.runtime().now()) == Step::go_offline;
+    return entry->second.repair.next(*state, node_.id, partition.config().min_in_sync,
+                                     runtime_.now()) == Step::go_offline;
 }
 
 void ReplicaRepairs::caught_up(const TopicPartition& name) {
@@ -95,7 +107,7 @@ void ReplicaRepairs::caught_up(const TopicPartition& name) {
 Task<> ReplicaRepairs::run() {
     const Gate::Pass inside = inside_.enter();
     while (!inside_.is_closed() && !entries_.empty()) {
-        (void)co_await shard_.runtime().sleep_for(kTurn);
+        (void)co_await runtime_.sleep_for(kTurn);
         for (auto at = entries_.begin(); at != entries_.end() && !inside_.is_closed();) {
             const bool goes_on = co_await advance(at->first, at->second);
             at = goes_on ? std::next(at) : entries_.erase(at);
@@ -106,13 +118,13 @@ Task<> ReplicaRepairs::run() {
 }
 
 Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
-    const BrokerId self = shard_.facts().id;
-    const metadata::TopicPtr topic = shard_.image().topic(name.topic);
-    if (topic == nullptr) co_return shard_.image().broker(self) == nullptr;  // Still starting.
+    const BrokerId self = node_.id;
+    const metadata::TopicPtr topic = metadata_.image().topic(name.topic);
+    if (topic == nullptr) co_return metadata_.image().broker(self) == nullptr;  // Still starting.
     const PartitionKey key{topic->id, name.partition};
-    Partition* const partition = shard_.find(key);
+    Partition* const partition = partitions_.find(key);
     if (partition == nullptr && entry.is_unusable) co_return co_await give_way(key, name.topic);
-    if (partition == nullptr) co_return shard_.hosted().is_opening(key);
+    if (partition == nullptr) co_return partitions_.is_opening(key);
     if (partition->log().is_offline()) co_return false;
     // Roles change before the image does.
     const metadata::Partition* const state = topic->partition(name.partition);
@@ -121,8 +133,8 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
     }
     const int32_t min_in_sync = partition->config().min_in_sync;
     entry.repair.set_lacks_space(full_directories_.contains(partition->log().log_dir()),
-                                 shard_.runtime().now());
-    switch (entry.repair.next(*state, self, min_in_sync, shard_.runtime().now())) {
+                                 runtime_.now());
+    switch (entry.repair.next(*state, self, min_in_sync, runtime_.now())) {
         case Step::wait: break;
         case Step::go_offline: co_await go_offline(*partition, entry); break;
         case Step::truncate: co_await truncate(key, entry); break;
@@ -137,35 +149,37 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
 
 /// False: nothing is left to do.
 Task<bool> ReplicaRepairs::give_way(PartitionKey key, std::string topic) {
-    const metadata::Partition* const state = shard_.image().topic(topic)->partition(key.index);
-    const bool has_failed = shard_.hosted().why_missing(key).code == ErrorCode::kafka_storage_error;
+    const metadata::Partition* const state = metadata_.image().topic(topic)->partition(key.index);
+    const bool has_failed = partitions_.why_missing(key).code == ErrorCode::kafka_storage_error;
     if (!has_failed || state == nullptr || state->replicas.size() == 1 ||
-        state->directory_of(shard_.facts().id) == metadata::kLostDirectory)
+        state->directory_of(node_.id) == metadata::kLostDirectory)
         co_return false;
     const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return true;
-    shard_.log().write(LogLevel::warning,
-                       fmt::format("the replica of {}-{} is offline: unless it only lacks space, "
-                                   "mend or delete its folder, and start this node again",
-                                   topic, key.index.value()));
+    log_.write(LogLevel::warning,
+               fmt::format("the replica of {}-{} is offline: unless it only lacks space, "
+                           "mend or delete its folder, and start this node again",
+                           topic, key.index.value()));
     co_return true;  // Its log may have opened meanwhile.
 }
 
 Task<bool> ReplicaRepairs::report_lost(std::vector<PartitionKey> keys) {
-    return assign_reserved_directory(shard_, metadata::kLostDirectory, std::move(keys));
+    return assign_reserved_directory(controller_, metadata_.image().broker(node_.id),
+                                     metadata::kLostDirectory, std::move(keys));
 }
 
 Task<> ReplicaRepairs::report_gathered() {
     const auto say = [this](size_t count, std::string_view what) {
-        shard_.log().write(LogLevel::warning, fmt::format("{} replica(s) of shard {} are {}", count,
-                                                          shard_.runtime().shard().value(), what));
+        log_.write(LogLevel::warning, fmt::format("{} replica(s) of shard {} are {}", count,
+                                                  runtime_.shard().value(), what));
     };
     if (const size_t count = leaving_.size(); count > 0) {
         const bool is_reported = co_await report_lost(std::exchange(leaving_, {}));
         if (is_reported) say(count, "offline until there is space");
     }
     if (const size_t count = returning_.size(); count > 0) {
-        const Status assigned = co_await shard_.assign_directories(std::exchange(returning_, {}));
+        const Status assigned =
+            co_await controller_.assign_directories(std::exchange(returning_, {}));
         if (assigned) say(count, "online again");
     }
 }
@@ -179,44 +193,43 @@ Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
     }
     const std::string path = partition.log().path();
     if (*entry.repair.damage() + 1 < partition.log().log_start()) {
-        const auto segment = co_await shard_.files().status(entry.path);
+        const auto segment = co_await files_.status(entry.path);
         if (!segment) co_return entry.repair.damage_deleted();
     }
     entry.repair.going_offline();
     const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return;
-    shard_.log().write(LogLevel::warning,
-                       fmt::format("repair: {} is damaged and has left the ISR", path));
+    log_.write(LogLevel::warning, fmt::format("repair: {} is damaged and has left the ISR", path));
 }
 
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
     const Offset damage = *entry.repair.damage();
-    const Result<Offset> end = co_await truncation_point(*shard_.find(key), damage);
-    Partition* partition = shard_.find(key);
+    const Result<Offset> end = co_await truncation_point(*partitions_.find(key), damage);
+    Partition* partition = partitions_.find(key);
     if (partition == nullptr || !partition->is_following()) co_return;
     const Offset end_before = partition->log().log_end();
     Status cut = end ? Status() : std::unexpected(end.error());
     const storage::EpochEnd place{kNoLeaderEpoch, end.value_or(kNoOffset)};
     if (cut) cut = co_await partition->part_at(partition->leadership().epoch, place);
-    partition = shard_.find(key);
+    partition = partitions_.find(key);
     if (partition == nullptr || (!cut && cut.error().code == ErrorCode::would_block)) co_return;
     const storage::Log& log = partition->log();
     if (!cut && log.log_end() == end_before) {
         entry.repair.going_online(next_attempt());
-        shard_.log().write(LogLevel::error, fmt::format("repair: {} cannot be truncated: {}",
-                                                        log.path(), cut.error().detail));
+        log_.write(LogLevel::error, fmt::format("repair: {} cannot be truncated: {}", log.path(),
+                                                cut.error().detail));
         co_return;
     }
     entry.repair.truncated(damage);
-    shard_.log().write(LogLevel::info, fmt::format("repair: {} is copied again from offset {} on",
-                                                   log.path(), log.log_end().value()));
+    log_.write(LogLevel::info, fmt::format("repair: {} is copied again from offset {} on",
+                                           log.path(), log.log_end().value()));
 }
 
 Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
     // A full replica that was needed holds up writers until it goes again: only long enough not to go with others.
-    const Duration spread = std::chrono::milliseconds(1000 + shard_.runtime().random() % 2000);
+    const Duration spread = std::chrono::milliseconds(1000 + runtime_.random() % 2000);
     const bool is_damaged = entry.repair.damage().has_value();
-    entry.repair.going_online(is_damaged ? next_attempt() : shard_.runtime().now() + spread);
+    entry.repair.going_online(is_damaged ? next_attempt() : runtime_.now() + spread);
     const storage::Log& log = partition.log();
     AssignedLog home{{log.topic_id(), log.name().partition}, log.log_dir()};
     if (entry.path.empty()) {
@@ -225,21 +238,21 @@ Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
     }
     const std::string path = log.path();
     std::vector<AssignedLog> logs{std::move(home)};
-    const Status assigned = co_await shard_.assign_directories(std::move(logs));
+    const Status assigned = co_await controller_.assign_directories(std::move(logs));
     if (!assigned) co_return;
     if (entry.repair.damage()) {
-        shard_.log().write(LogLevel::warning,
-                           fmt::format("repair: {} stays damaged for now; it is copied again when "
-                                       "two other replicas, and min.insync.replicas, are in sync",
-                                       path));
+        log_.write(LogLevel::warning,
+                   fmt::format("repair: {} stays damaged for now; it is copied again when "
+                               "two other replicas, and min.insync.replicas, are in sync",
+                               path));
     } else {
-        shard_.log().write(LogLevel::info, fmt::format("repair: {} is online again", path));
+        log_.write(LogLevel::info, fmt::format("repair: {} is online again", path));
     }
 }
 
 Instant ReplicaRepairs::next_attempt() const {
-    const uint64_t seconds = kBackoffSeconds + shard_.runtime().random() % kBackoffSeconds;
-    return shard_.runtime().now() + std::chrono::seconds(seconds);
+    const uint64_t seconds = kBackoffSeconds + runtime_.random() % kBackoffSeconds;
+    return runtime_.now() + std::chrono::seconds(seconds);
 }
 
 }  // namespace ottla::broker

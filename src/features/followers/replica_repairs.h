@@ -14,14 +14,13 @@
 #include "replication/repair.h"
 #include "shard/controller_link.h"
 #include "shard/placement.h"
+#include "shard/services.h"
 
 namespace ottla::broker {
 
-class Shard;
-
 class ReplicaRepairs {
 public:
-    explicit ReplicaRepairs(Shard& shard);
+    explicit ReplicaRepairs(const Services& services);
 
     /// The segment file at `path` has a damaged batch, or cannot be read at all.
     void segment_damaged(const std::string& path, bool unreadable);
@@ -59,7 +58,13 @@ private:
     Task<> go_online(replication::Partition& partition, Entry& entry);
     [[nodiscard]] Instant next_attempt() const;
 
-    Shard& shard_;
+    Runtime& runtime_;
+    FileSystem& files_;
+    const NodeFacts& node_;
+    Logger& log_;
+    const MetadataView& metadata_;
+    PartitionTable& partitions_;
+    ControllerClient& controller_;
     std::map<TopicPartition, Entry> entries_;
     std::set<std::string> full_directories_;
     std::vector<PartitionKey> leaving_;

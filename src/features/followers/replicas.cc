@@ -4,10 +4,13 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "config/node_facts.h"
 #include "features/followers/replica_fetcher.h"
 #include "metadata/directory_ids.h"
 #include "replication/partition_metadata.h"
-#include "shard/shard.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
+#include "shard/shard_router.h"
 
 namespace ottla::broker {
 
@@ -33,17 +36,21 @@ bool is_in_sync(const Partition& partition, BrokerId replica) {
 
 }  // namespace
 
-Replicas::Replicas(Shard& shard)
-    : shard_(shard),
-      feeds_(shard),
-      repairs_(shard),
-      proposer_(shard),
-      changed_(shard.runtime()),
-      inside_(shard.runtime()) {
-    replication::ReplicaSurroundings& surroundings = shard_.hosted().surroundings();
+Replicas::Replicas(const Services& services)
+    : Feature(services),
+      node_(services.node),
+      metadata_(services.metadata),
+      partitions_(services.partitions),
+      services_(services),
+      repairs_(services),
+      proposer_(services),
+      changed_(runtime()),
+      inside_(runtime()) {
+    replication::ReplicaSurroundings& surroundings = partitions_.surroundings();
+    partitions_.set_replica_events(*this);
     surroundings.link = this;
-    surroundings.witness = shard_.facts().witness;
-    surroundings.terms.faults = shard_.facts().faults;
+    surroundings.witness = node_.witness;
+    surroundings.terms.faults = node_.faults;
 }
 
 Replicas::~Replicas() = default;
@@ -51,8 +58,8 @@ Replicas::~Replicas() = default;
 bool Replicas::expects_election() const {
     for (const auto& [leader, fetcher] : fetchers_) {
         const std::optional<Instant>& lost = fetcher->lost_at();
-        if (!lost || shard_.runtime().now() - *lost >= kLongestElection) continue;
-        const metadata::MetadataImage& image = shard_.image();
+        if (!lost || runtime().now() - *lost >= kLongestElection) continue;
+        const metadata::MetadataImage& image = metadata_.image();
         if (image.is_alive(leader) && !image.broker(leader)->in_controlled_shutdown) return true;
     }
     return false;
@@ -67,9 +74,9 @@ void Replicas::take_brokers(const metadata::MetadataImage& image) {
     brokers_ = image.brokers;
     for (const auto& [id, broker] : image.brokers) {
         if (broker->fenced) {
-            departures_.left(id, shard_.runtime().now());
+            departures_.left(id, runtime().now());
         } else {
-            departures_.is_there(id, shard_.runtime().now());
+            departures_.is_there(id, runtime().now());
         }
     }
     active_ = replication::active_brokers(image);
@@ -77,10 +84,11 @@ void Replicas::take_brokers(const metadata::MetadataImage& image) {
     changed_.notify_all();
 }
 
-void Replicas::follow(const metadata::MetadataImage& image, const Settings& settings) {
-    replication::ReplicaTerms& terms = shard_.hosted().surroundings().terms;
+void Replicas::on_metadata(const metadata::MetadataImage& image) {
+    const Settings& settings = metadata_.settings();
+    replication::ReplicaTerms& terms = partitions_.surroundings().terms;
     terms.max_lag = interval_of(settings.number("replica.lag.time.max.ms"));
-    rates_.follow(settings, shard_.count());
+    rates_.follow(settings, router().count());
     const bool others = !brokers_.is_same(image.brokers);
     if (others || !topics_.is_same(image.topics)) {
         for (auto& [leader, fetcher] : fetchers_) fetcher->metadata_changed();
@@ -90,7 +98,7 @@ void Replicas::follow(const metadata::MetadataImage& image, const Settings& sett
     if (others) take_brokers(image);
 }
 
-Task<> Replicas::close() {
+Task<> Replicas::resign() {
     is_closing_ = true;
     changed_.notify_all();
     for (auto& [leader, fetcher] : fetchers_) co_await fetcher->close();
@@ -101,7 +109,7 @@ Task<> Replicas::close() {
 
 ReplicaFetcher& Replicas::fetcher_for(BrokerId leader) {
     auto& fetcher = fetchers_[leader];
-    if (!fetcher) fetcher = std::make_unique<ReplicaFetcher>(shard_, leader);
+    if (!fetcher) fetcher = std::make_unique<ReplicaFetcher>(services_, *this, leader);
     return *fetcher;
 }
 
@@ -124,13 +132,12 @@ void Replicas::role_changed(Partition& partition) {
     follow_leader(key, {partition.is_following() ? now.leader : kNoBroker, now.epoch});
     if (const metadata::TopicPtr* const topic = newest_topics_.find(partition.log_name().topic)) {
         const metadata::Partition* const state = (*topic)->partition(key.index);
-        if (state != nullptr &&
-            state->directory_of(shard_.facts().id) == metadata::kLostDirectory) {
+        if (state != nullptr && state->directory_of(node_.id) == metadata::kLostDirectory) {
             repairs_.found_offline(partition.log_name());
         }
     }
     repairs_.look_at(partition);
-    const bool leads = now.leader == shard_.facts().id && now.replicas.size() > 1;
+    const bool leads = now.leader == node_.id && now.replicas.size() > 1;
     under_replicated_.erase(key);
     if (!leads) {
         led_.erase(key);
@@ -144,7 +151,7 @@ void Replicas::role_changed(Partition& partition) {
         changed_.notify_all();
     }
     if (std::exchange(is_reviewing_, true)) return;
-    shard_.runtime().spawn(review_loop());
+    runtime().spawn(review_loop());
 }
 
 void Replicas::follower_moved(Partition& partition) {
@@ -160,7 +167,7 @@ void Replicas::isr_proposed(Partition& partition) {
 }
 
 Task<replication::FetchAnswer> Replicas::read(Partition& partition, replication::FetchAsk ask) {
-    const Runtime& runtime = shard_.runtime();
+    const Runtime& runtime = router().runtime();
     // A parked fetch is read again when records come: only one that has caught up proves that its follower is there.
     if (ask.from == partition.log().log_end()) isolation_.follower_heard(runtime.now());
     const bool is_throttled = partition.config().is_throttled_leader;
@@ -177,19 +184,19 @@ Task<replication::FetchAnswer> Replicas::read(Partition& partition, replication:
 
 Duration Replicas::pause_of(const Partition& partition) {
     const bool may_wait =
-        partition.config().is_throttled_follower && !is_in_sync(partition, shard_.facts().id);
-    return may_wait ? rates_.pause(ReplicationSide::follower, shard_.runtime().now()) : Duration{};
+        partition.config().is_throttled_follower && !is_in_sync(partition, node_.id);
+    return may_wait ? rates_.pause(ReplicationSide::follower, runtime().now()) : Duration{};
 }
 
 void Replicas::fetched(const Partition& partition, size_t bytes) {
     if (!partition.config().is_throttled_follower) return;
-    rates_.record(ReplicationSide::follower, bytes, shard_.runtime().now());
+    rates_.record(ReplicationSide::follower, bytes, runtime().now());
 }
 
 Task<> Replicas::review_loop() {
     const Gate::Pass inside = inside_.enter();
-    Runtime& runtime = shard_.runtime();
-    const auto half_lag = [this] { return shard_.hosted().surroundings().terms.max_lag / 2; };
+    Runtime& runtime = router().runtime();
+    const auto half_lag = [this] { return partitions_.surroundings().terms.max_lag / 2; };
     Instant all_at = runtime.now() + half_lag();
     co_await runtime.yield();  // Whoever called is in the middle of changing roles.
     while (!is_closing_ && !led_.empty()) {
@@ -213,7 +220,7 @@ Task<> Replicas::review(bool all) {
     size_t done = 0;
     for (auto at = keys.begin(); at != keys.end();) {
         const PartitionKey key = *at;
-        if (Partition* const partition = shard_.find(key)) {
+        if (Partition* const partition = partitions_.find(key)) {
             if (active_) partition->apply_brokers(active_);
             partition->review_replicas();
             if (partition->replicas().has_full_isr()) {
@@ -222,7 +229,7 @@ Task<> Replicas::review(bool all) {
                 under_replicated_.insert(key);
             }
         }
-        if (++done % kReviewsInTurn == 0) co_await shard_.runtime().yield();
+        if (++done % kReviewsInTurn == 0) co_await runtime().yield();
         at = keys.upper_bound(key);  // They come and go meanwhile.
     }
 }

@@ -2,8 +2,8 @@
 // Replicas: what a shard does for its partitions because other brokers have replicas of them.
 //
 //   partitions that follow   a ReplicaFetcher for each leader
-//   partitions that lead     what followers fetch (replica_feed.h). ISR changes go to the controller
-//                            (isr_proposer.h); who lags or may join is found out as time and metadata go on
+//   partitions that lead     ISR changes go to the controller (isr_proposer.h);
+//                            who lags or may join is found out as time and metadata go on
 //   damaged partitions       are copied again from their leaders (replica_repairs.h)
 //
 // Partitions tell it in the middle of their own work (replication::ReplicaLink), so it takes note and acts in
@@ -14,62 +14,77 @@
 #include <memory>
 #include <set>
 
-#include "features/fetch/replica_feed.h"
 #include "features/followers/departures.h"
 #include "features/followers/isr_proposer.h"
 #include "features/followers/replica_repairs.h"
+#include "features/followers/replica_status.h"
 #include "features/followers/replication_rates.h"
 #include "metadata/image.h"
 #include "ottla/settings.h"
 #include "ottla/sync.h"
 #include "replication/isolation.h"
 #include "replication/partition.h"
+#include "shard/feature.h"
 #include "shard/placement.h"
+#include "shard/replica_events.h"
 
 namespace ottla::broker {
 
 class ReplicaFetcher;
-class Shard;
 
-class Replicas final : public replication::ReplicaLink {
+class Replicas final : public Feature,
+                       public ReplicaStatus,
+                       public ReplicaEvents,
+                       public replication::ReplicaLink {
 public:
-    explicit Replicas(Shard& shard);
-    ~Replicas();
-    Replicas(const Replicas&) = delete;
-    Replicas& operator=(const Replicas&) = delete;
+    explicit Replicas(const Services& services);
+    ~Replicas() override;
 
-    /// Called before roles change to those of this image.
-    void prepare_roles(const metadata::MetadataImage& image) { newest_topics_ = image.topics; }
-    /// The shard shows this image now.
-    void follow(const metadata::MetadataImage& image, const Settings& settings);
-    /// This directory's journal has begun: what is fetched can become durable. Before that nobody follows there,
-    /// or it would join the ISR and hold up producers until a long recovery is over.
-    void begin_following(const std::string& log_dir);
+    // For the fetchers.
     [[nodiscard]] bool may_follow(const std::string& log_dir) const {
         return open_directories_.contains(log_dir);
     }
-    /// What followers fetch here.
-    [[nodiscard]] ReplicaFeeds& feeds() { return feeds_; }
     [[nodiscard]] ReplicaRepairs& repairs() { return repairs_; }
-    [[nodiscard]] replication::Isolation& isolation() { return isolation_; }
-    /// What a follower reads here. It gets nothing for now of a throttled partition that is over its rate.
-    Task<replication::FetchAnswer> read(replication::Partition& partition,
-                                        replication::FetchAsk ask);
     /// How long this replica of a throttled partition may not ask its leader for more; zero: it may.
     [[nodiscard]] Duration pause_of(const replication::Partition& partition);
     /// So much came from its leader.
     void fetched(const replication::Partition& partition, size_t bytes);
-    /// A leader's connection has just failed and the image still shows that broker: an election is likely to follow
-    /// in a moment. True for well under a second.
-    [[nodiscard]] bool expects_election() const;
-    [[nodiscard]] bool follows_any() const { return !followed_.empty(); }
-    [[nodiscard]] const Departures& departures() const { return departures_; }
-    /// This shard's copy of ControllerLink::metadata_valid_until.
-    [[nodiscard]] bool has_current_metadata(Instant now) const { return now < valid_until_; }
-    void extend_metadata_validity(Instant until) { valid_until_ = std::max(valid_until_, until); }
-    /// Nothing is fetched or proposed any more, and nothing of it runs when it returns.
-    Task<> close();
 
+    // Feature
+    void on_metadata(const metadata::MetadataImage& image) override;
+    /// Nothing is fetched or proposed any more, and nothing of it runs when it returns.
+    Task<> resign() override;
+
+    // ReplicaStatus
+    replication::Isolation& isolation() override { return isolation_; }
+    bool is_going_offline(replication::Partition& partition) const override {
+        return repairs_.is_giving_way(partition);
+    }
+    Task<replication::FetchAnswer> read(replication::Partition& partition,
+                                        replication::FetchAsk ask) override;
+    [[nodiscard]] bool expects_election() const override;
+    [[nodiscard]] bool follows_any() const override { return !followed_.empty(); }
+    [[nodiscard]] std::vector<BrokerId> recently_fenced() const override {
+        return departures_.still_listed(runtime().now());
+    }
+
+    // ReplicaEvents
+    void prepare_roles(const metadata::MetadataImage& image) override {
+        newest_topics_ = image.topics;
+    }
+    void begin_following(const std::string& log_dir) override;
+    void set_directory_full(const std::string& log_dir, bool is_full) override {
+        repairs_.set_full(log_dir, is_full);
+    }
+    void log_unusable(const TopicPartition& name) override { repairs_.found_unusable(name); }
+    void segment_damaged(const std::string& path, bool is_unreadable) override {
+        repairs_.segment_damaged(path, is_unreadable);
+    }
+    void set_quorum_heard(bool is_heard, Duration limit) override {
+        isolation_.set_quorum_heard(is_heard, limit);
+    }
+
+    // replication::ReplicaLink
     void role_changed(replication::Partition& partition) override;
     void isr_proposed(replication::Partition& partition) override;
     void follower_moved(replication::Partition& partition) override;
@@ -90,8 +105,11 @@ private:
     Task<> review(bool all);
     void take_brokers(const metadata::MetadataImage& image);
 
-    Shard& shard_;
-    ReplicaFeeds feeds_;
+    const NodeFacts& node_;
+    const MetadataView& metadata_;
+    PartitionTable& partitions_;
+    /// For the fetchers, which are made later.
+    const Services& services_;
     ReplicaRepairs repairs_;
     IsrProposer proposer_;
     ReplicationRates rates_;
@@ -106,7 +124,6 @@ private:
     Departures departures_;
     Brokers brokers_;
     replication::ActiveBrokersPtr active_;
-    Instant valid_until_;
     Topics topics_;
     /// Of the image whose roles are being set.
     Topics newest_topics_;

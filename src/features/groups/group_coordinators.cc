@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/groups/group_coordinators.h"
 
+#include "config/internal_topic_names.h"
+#include "features/groups/handlers/apis.h"
 #include "ottla/check.h"
-#include "shard/shard.h"
 
 namespace ottla::broker {
 
@@ -51,42 +52,52 @@ coordinator::GroupSettings group_settings(const Settings& settings) {
             .consumer = consumer_settings(settings)};
 }
 
-GroupCoordinators::GroupCoordinators(Shard& shard)
-    : Coordinators(shard, kGroupTopic), access_(shard.access()) {
-    configure(shard.facts().settings);
-    if (access_.authorizer() != nullptr) cluster_.authorize_by(*this);
+GroupCoordinators::GroupCoordinators(const Services& services,
+                                     server::Frontend& frontend,
+                                     TransactionAdmission& transactions)
+    : Coordinators(services, kGroupTopic),
+      node_(services.node),
+      metadata_(services.metadata),
+      partitions_(services.partitions),
+      transactions_(transactions) {
+    on_settings(node_.settings);
+    if (metadata_.access().authorizer() != nullptr) cluster_.authorize_by(*this);
+    transactions.route_markers(kGroupTopic, *this);
+    frontend.add_apis(*this, server::group_apis());
 }
 
 bool GroupCoordinators::may_describe(const coordinator::Asker& who, std::string_view topic) const {
     const std::string_view host = std::string_view(who.host).substr(1);  // Behind its slash.
-    return access_.allow({who.principal, host}, security::Operation::describe,
-                         security::ResourceType::topic, topic);
+    return metadata_.access().allow({who.principal, host}, security::Operation::describe,
+                                    security::ResourceType::topic, topic);
 }
 
-void GroupCoordinators::configure(const Settings& settings) {
+void GroupCoordinators::on_settings(const Settings& settings) {
     settings_ = group_settings(settings);
-    settings_.faults = shard().facts().faults;
+    settings_.faults = node_.faults;
     for (const auto& [key, one] : all()) {
         static_cast<coordinator::Groups&>(*one->machine).configure(settings_);
     }
 }
 
-void GroupCoordinators::follow(const metadata::MetadataImage& image) {
+void GroupCoordinators::on_metadata(const metadata::MetadataImage& image) {
     cluster_.see(image);
-    Coordinators::follow(image);
+    Coordinators::on_metadata(image);
 }
 
 std::unique_ptr<coordinator::Machine> GroupCoordinators::make_machine() {
     return std::make_unique<coordinator::Groups>(settings_, cluster_);
 }
 
-Task<Status> forget_request(Shard& shard, PartitionKey key, coordinator::Ticket ticket) {
-    shard.groups().forget(key, ticket);
+Task<Status> forget_request(GroupCoordinators& groups,
+                            PartitionKey key,
+                            coordinator::Ticket ticket) {
+    groups.forget(key, ticket);
     co_return Status();
 }
 
-void GroupCoordinators::topics_deleted(const std::set<std::string>& names) {
-    for (const auto& [key, one] : all()) shard().runtime().spawn(drop_topics(*one, names));
+void GroupCoordinators::on_topics_deleted(const std::set<std::string>& names) {
+    for (const auto& [key, one] : all()) runtime().spawn(drop_topics(*one, names));
 }
 
 Task<> GroupCoordinators::drop_topics(One& one, std::set<std::string> names) {
@@ -97,7 +108,7 @@ Task<> GroupCoordinators::drop_topics(One& one, std::set<std::string> names) {
 }
 
 Task<Status> GroupCoordinators::end_transaction(PartitionKey key, TransactionMarker marker) {
-    const coordinator::Ticket ticket{shard().next_ticket()};
+    const coordinator::Ticket ticket{router().next_ticket()};
     auto write = [marker](coordinator::Groups&, coordinator::Ticket asked, coordinator::Turn turn) {
         coordinator::Write end{.marker = marker};
         end.replies.push_back({asked, coordinator::Answer::of(ErrorCode::none), {}});
@@ -107,6 +118,27 @@ Task<Status> GroupCoordinators::end_transaction(PartitionKey key, TransactionMar
     const Result<ErrorCode> written = co_await std::move(writing);
     if (!written) co_return std::unexpected(written.error());
     co_return Status();
+}
+
+void GroupCoordinators::report(std::vector<GroupPosition>& positions,
+                               std::vector<GroupRebalances>& rebalances) const {
+    for (const auto& [key, one] : all()) {
+        if (!one->state.is_serving()) continue;
+        const auto& groups = static_cast<const coordinator::Groups&>(*one->machine);
+        groups.for_each_causes([&](const std::string& group, const auto& causes) {
+            for (const auto& [kind, count] : causes.counts()) {
+                rebalances.push_back({group, name_of(kind), count});
+            }
+        });
+        groups.offsets().for_each_group([&](const std::string& group, const auto& topics) {
+            for (const auto& [topic, partitions] : topics) {
+                for (const auto& [index, committed] : partitions) {
+                    positions.push_back(
+                        {group, topic, PartitionIndex{index}, Offset{committed.offset}});
+                }
+            }
+        });
+    }
 }
 
 }  // namespace ottla::broker

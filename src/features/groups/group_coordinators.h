@@ -6,57 +6,71 @@
 #include <set>
 #include <string>
 
-#include "controller/access_rules.h"
 #include "coordinator/coordinators.h"
+#include "features/groups/group_report.h"
 #include "features/groups/groups.h"
+#include "features/transactions/transaction_entry.h"
 #include "ottla/settings.h"
+
+namespace ottla::server {
+class Frontend;
+}  // namespace ottla::server
 
 namespace ottla::broker {
 
-inline constexpr std::string_view kGroupTopic = "__consumer_offsets";
-
 coordinator::GroupSettings group_settings(const Settings& settings);
 
-class GroupCoordinators final : public Coordinators, private coordinator::TopicAccess {
+class GroupCoordinators final : public Coordinators,
+                                public GroupReporter,
+                                private MarkerWriter,
+                                private coordinator::TopicAccess {
 public:
-    explicit GroupCoordinators(Shard& shard);
+    GroupCoordinators(const Services& services,
+                      server::Frontend& frontend,
+                      TransactionAdmission& transactions);
 
-    void follow(const metadata::MetadataImage& image) override;
-    /// Some settings of groups may change while the broker runs.
-    void configure(const Settings& settings);
+    // Feature
+    void on_settings(const Settings& settings) override;
+    void on_metadata(const metadata::MetadataImage& image) override;
     /// Their offsets go, also where a coordinator is still loading.
-    void topics_deleted(const std::set<std::string>& names);
-    [[nodiscard]] const coordinator::GroupSettings& settings() const { return settings_; }
+    void on_topics_deleted(const std::set<std::string>& names) override;
 
-    /// f(const coordinator::Groups&) for each partition that is loaded; for metrics, not for clients.
-    template <class F>
-    void for_each_loaded(F f) const {
-        for (const auto& [key, one] : all()) {
-            if (!one->state.is_serving()) continue;
-            f(static_cast<const coordinator::Groups&>(*one->machine));
-        }
-    }
+    void report(std::vector<GroupPosition>& positions,
+                std::vector<GroupRebalances>& rebalances) const override;
+    [[nodiscard]] const coordinator::GroupSettings& settings() const { return settings_; }
 
     /// `decide(Groups&, Ticket, Turn)` on the groups of a partition; see ReplicatedMachine::ask.
     template <class Response, class Decide>
     Task<Result<Response>> ask(PartitionKey key, coordinator::Ticket ticket, Decide decide) {
         return ask_machine<coordinator::Groups, Response>(key, ticket, std::move(decide));
     }
-    /// A transaction whose offsets are in this partition ends: returns once the marker is committed.
-    Task<Status> end_transaction(PartitionKey key, TransactionMarker marker);
+    /// On the shard that leads `key`, the group's partition of `__consumer_offsets`. Like any other partition it
+    /// becomes part of the transaction before anything is written there. Errors are the group coordinator's, and
+    /// those of transaction_entry.h.
+    Task<Result<protocol::TxnOffsetCommitResponse>> commit_in_transaction(
+        PartitionKey key,
+        TransactionTermsPtr terms,
+        int16_t version,
+        protocol::TxnOffsetCommitRequest request);
 
 private:
+    Task<Status> end_transaction(PartitionKey key, TransactionMarker marker) override;
     std::unique_ptr<coordinator::Machine> make_machine() override;
     static Task<> drop_topics(One& one, std::set<std::string> names);
     [[nodiscard]] bool may_describe(const coordinator::Asker& who,
                                     std::string_view topic) const override;
 
-    const controller::AccessRules& access_;
+    const NodeFacts& node_;
+    const MetadataView& metadata_;
+    const PartitionTable& partitions_;
+    TransactionAdmission& transactions_;
     coordinator::GroupSettings settings_;
     coordinator::ClusterFacts cluster_;
 };
 
 /// The client that asked is gone.
-Task<Status> forget_request(Shard& shard, PartitionKey key, coordinator::Ticket ticket);
+Task<Status> forget_request(GroupCoordinators& groups,
+                            PartitionKey key,
+                            coordinator::Ticket ticket);
 
 }  // namespace ottla::broker

@@ -7,24 +7,6 @@
 
 namespace ottla::coordinator {
 
-ErrorCode coordinator_error(ErrorCode why) {
-    switch (why) {
-        case ErrorCode::unknown_topic_or_partition:
-        case ErrorCode::not_enough_replicas:
-        case ErrorCode::not_enough_replicas_after_append:
-        case ErrorCode::request_timed_out: return ErrorCode::coordinator_not_available;
-        case ErrorCode::not_leader_or_follower:
-        case ErrorCode::fenced_leader_epoch:
-        case ErrorCode::io_error:
-        case ErrorCode::no_space:
-        case ErrorCode::kafka_storage_error: return ErrorCode::not_coordinator;
-        case ErrorCode::message_too_large:
-        case ErrorCode::record_list_too_large:
-        case ErrorCode::invalid_fetch_size: return ErrorCode::unknown_server_error;
-        default: return why;
-    }
-}
-
 void normalize(int16_t version, protocol::JoinGroupRequest& request) {
     // Version 0 knew one timeout for both.
     if (version == 0) request.rebalance_timeout_ms = request.session_timeout_ms;

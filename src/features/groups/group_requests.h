@@ -7,12 +7,10 @@
 
 #include <optional>
 
+#include "coordinator/errors.h"
 #include "features/groups/groups.h"
 
 namespace ottla::coordinator {
-
-/// What a client is told when a record could not be written or committed.
-ErrorCode coordinator_error(ErrorCode why);
 
 /// `normalize` turns old versions into what groups.h expects.
 void normalize(int16_t version, protocol::JoinGroupRequest& request);

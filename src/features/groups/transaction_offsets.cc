@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "features/groups/transaction_offsets.h"
-
+// Offsets of a group as a part of a transaction: they count when it is committed (TxnOffsetCommit).
 #include "features/groups/group_coordinators.h"
-#include "features/transactions/transaction_coordinators.h"
-#include "shard/shard.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
 #include "storage/segment/producer_state.h"
 
 namespace ottla::broker {
@@ -18,7 +17,7 @@ Error not_here() {
 }
 
 /// Has the coordinator of the transaction to be asked first?
-Result<bool> begins_here(Shard& shard,
+Result<bool> begins_here(const MetadataView& metadata,
                          replication::Partition& partition,
                          const TransactionTerms& terms,
                          coordinator::ProducerIdentity producer) {
@@ -28,29 +27,26 @@ Result<bool> begins_here(Shard& shard,
     }
     const bool is_open = known && known->transaction_start && known->epoch == producer.epoch;
     const bool is_verified =
-        terms.entry == TransactionEntry::add || shard.transactions().limits().verifies_all;
+        terms.entry == TransactionEntry::add || metadata.verifies_transactions();
     return !is_open && is_verified;
 }
 
 }  // namespace
 
-Task<Result<TxnOffsetCommitResponse>> commit_in_transaction(Shard& shard,
-                                                            PartitionKey key,
-                                                            TransactionTermsPtr terms,
-                                                            int16_t version,
-                                                            TxnOffsetCommitRequest request) {
-    replication::Partition* partition = shard.find(key);
+Task<Result<TxnOffsetCommitResponse>> GroupCoordinators::commit_in_transaction(
+    PartitionKey key, TransactionTermsPtr terms, int16_t version, TxnOffsetCommitRequest request) {
+    replication::Partition* partition = partitions_.find(key);
     if (partition == nullptr) co_return std::unexpected(not_here());
     const coordinator::ProducerIdentity producer{ProducerId{request.producer_id},
                                                  ProducerEpoch{request.producer_epoch}};
-    CO_TRY(const bool begins, begins_here(shard, *partition, *terms, producer));
+    CO_TRY(const bool begins, begins_here(metadata_, *partition, *terms, producer));
     std::vector<Admission> admissions;
     if (begins) {
-        auto admitting = admit(shard, terms, producer, {key});
+        auto admitting = transactions_.admit(terms, producer, {key});
         admissions = co_await std::move(admitting);
         const ErrorCode code = admissions.front().code;
         if (code != ErrorCode::none) {
-            end_admissions(shard, producer.id, admissions);
+            end_admissions(partitions_, producer.id, admissions);
             co_return fail(code, "the coordinator of the transaction did not let the group in");
         }
     }
@@ -58,10 +54,10 @@ Task<Result<TxnOffsetCommitResponse>> commit_in_transaction(Shard& shard,
                                       coordinator::Turn turn) {
         groups.commit_in_transaction(ticket, version, request, turn);
     };
-    auto committing = shard.groups().ask<TxnOffsetCommitResponse>(
-        key, coordinator::Ticket{shard.next_ticket()}, decide);
+    auto committing =
+        ask<TxnOffsetCommitResponse>(key, coordinator::Ticket{router().next_ticket()}, decide);
     auto response = co_await std::move(committing);
-    end_admissions(shard, producer.id, admissions);
+    end_admissions(partitions_, producer.id, admissions);
     co_return response;
 }
 

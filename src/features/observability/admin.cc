@@ -7,6 +7,10 @@
 #include <set>
 
 #include "config/node_facts.h"
+#include "ottla/log.h"
+#include "shard/metadata_view.h"
+#include "shard/shard_router.h"
+#include "storage/log/log_store.h"
 
 namespace ottla::admin {
 
@@ -16,7 +20,7 @@ constexpr std::string_view kSetting = "admin.listener";
 /// Some hundred microseconds.
 constexpr int64_t kPartitionsInTurn = 4096;
 
-Task<Status> answer_at_all(broker::Shard& there) {
+Task<Status> answer_at_all(ShardMonitor& there) {
     (void)there;
     co_return Status();
 }
@@ -57,7 +61,7 @@ void add_replica_lag(const std::vector<ShardView>& views, Exposition& out) {
 }
 
 void add_rebalances(const ShardView& shard, Exposition& out) {
-    for (const GroupRebalances& one : shard.rebalances) {
+    for (const broker::GroupRebalances& one : shard.rebalances) {
         out.counter("ottla_group_rebalances_total", "Rebalances of a group, by cause.",
                     static_cast<double>(one.count),
                     label("group", one.group) + "," + label("cause", one.cause));
@@ -77,15 +81,21 @@ void add_group_lag(const Lags& lags, Exposition& out) {
 
 }  // namespace
 
-Admin::Admin(std::span<broker::Shard* const> shards, const NodeView& node)
-    : shards_(shards.begin(), shards.end()),
-      first_(*shards.front()),
-      node_(node),
-      server_({first_.runtime(), first_.files(), first_.transport()}, *this),
-      group_lag_(first_) {}
+Admin::Admin(const broker::Services& services, ShardMonitor& monitor, const NodeView& node)
+    : runtime_(services.ports.runtime),
+      files_(services.ports.files),
+      node_(services.node),
+      log_(services.log),
+      router_(services.router),
+      metadata_(services.metadata),
+      store_(services.store),
+      monitor_(monitor),
+      node_view_(node),
+      server_(services.ports, *this),
+      group_lag_(services, monitor) {}
 
 Status Admin::listen() {
-    const Settings& settings = first_.facts().settings;
+    const Settings& settings = node_.settings;
     const std::string text = settings.text(kSetting);
     if (text.empty()) return {};
     const auto parsed = broker::parse_listeners("ADMIN://" + text);
@@ -101,7 +111,7 @@ Status Admin::listen() {
     const std::string why = fmt::format("{}={}: {}", kSetting, text, bound.error().detail);
     if (settings.is_set(kSetting)) return fail(bound.error().code, why);
     // Several nodes on one machine: the first has it.
-    first_.log().write(LogLevel::info, why + "; no metrics and no health checks of this node");
+    log_.write(LogLevel::info, why + "; no metrics and no health checks of this node");
     return {};
 }
 
@@ -123,8 +133,8 @@ Task<HttpResponse> Admin::page(HttpRequest request) {
 
 /// A shard that is stuck never answers, and so does this page: the probe gives up.
 Task<HttpResponse> Admin::live() {
-    for (uint32_t index = 0; index < shards_.size(); ++index) {
-        auto asking = first_.on(ShardIndex{index}, answer_at_all);
+    for (uint32_t index = 0; index < router_.count(); ++index) {
+        auto asking = monitor_.on(ShardIndex{index}, answer_at_all);
         (void)co_await std::move(asking);
     }
     co_return HttpResponse{.body = "live\n"};
@@ -139,26 +149,26 @@ Task<HttpResponse> Admin::ready() {
 }
 
 Task<Health> Admin::view_health() {
-    Health health{.phase = node_.phase(),
-                  .active_controller = node_.active_controller(),
-                  .is_broker = first_.facts().is_broker};
-    const metadata::Broker* const self = first_.image().broker(first_.facts().id);
-    health.is_fenced = self == nullptr || self->fenced || first_.is_withdrawn();
+    Health health{.phase = node_view_.phase(),
+                  .active_controller = node_view_.active_controller(),
+                  .is_broker = node_.is_broker};
+    const metadata::Broker* const self = metadata_.image().broker(node_.id);
+    health.is_fenced = self == nullptr || self->fenced || monitor_.is_withdrawn();
     auto counting = view_cluster();
     health.cluster = co_await std::move(counting);
     co_return health;
 }
 
 Task<ClusterView> Admin::view_cluster() {
-    const auto topics = first_.image().topics;
+    const auto topics = metadata_.image().topics;
     if (topics.is_same(counted_)) co_return cluster_;
     ClusterView view;
     int64_t pause_at = kPartitionsInTurn;
     for (const auto& [name, topic] : topics) {
-        view.count(*topic, first_.facts().id);
+        view.count(*topic, node_.id);
         if (view.partitions < pause_at) continue;
         pause_at = view.partitions + kPartitionsInTurn;
-        co_await first_.runtime().yield();
+        co_await runtime_.yield();
     }
     counted_ = topics;
     cluster_ = view;
@@ -167,21 +177,22 @@ Task<ClusterView> Admin::view_cluster() {
 
 Task<std::vector<ShardView>> Admin::view_shards() {
     std::vector<Task<ShardView>> asking;
-    for (uint32_t index = 0; index < shards_.size(); ++index) {
-        asking.push_back(first_.on(ShardIndex{index}, look_at));
+    for (uint32_t index = 0; index < router_.count(); ++index) {
+        asking.push_back(
+            monitor_.on(ShardIndex{index}, [](ShardMonitor& there) { return there.view(); }));
     }
-    auto all = when_all(first_.runtime(), std::move(asking));
+    auto all = when_all(runtime_, std::move(asking));
     co_return co_await std::move(all);
 }
 
 Task<std::vector<Admin::Disk>> Admin::view_disks() {
     std::vector<Disk> disks;
-    for (const storage::DirectoryUse& use : first_.store().uses()) {
+    for (const storage::DirectoryUse& use : store_.uses()) {
         disks.push_back({.log_dir = use.log_dir, .is_offline = use.is_offline, .space = {}});
     }
     for (Disk& disk : disks) {
         if (disk.is_offline) continue;
-        auto asking = first_.files().space(disk.log_dir);
+        auto asking = files_.space(disk.log_dir);
         const Result<DiskSpace> space = co_await std::move(asking);
         if (space) disk.space = *space;
     }
@@ -192,7 +203,7 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
     const auto gauge = [&out](std::string_view name, std::string_view help, int64_t value) {
         out.gauge(name, help, static_cast<double>(value));
     };
-    const metadata::MetadataImage& image = first_.image();
+    const metadata::MetadataImage& image = metadata_.image();
     gauge("ottla_cluster_brokers", "Registered brokers.",
           static_cast<int64_t>(image.brokers.size()));
     gauge("ottla_cluster_live_brokers", "Brokers that are not fenced.",
@@ -208,9 +219,9 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
           cluster.reassigning);
     gauge("ottla_replicas_not_in_sync", "Replicas of this node that are not in sync.",
           cluster.behind);
-    const BrokerId active = node_.active_controller();
+    const BrokerId active = node_view_.active_controller();
     gauge("ottla_active_controller", "1 on the node that leads the metadata quorum.",
-          active == first_.facts().id ? 1 : 0);
+          active == node_.id ? 1 : 0);
     gauge("ottla_controller_known", "1 while this node knows an active controller.",
           active == kNoBroker ? 0 : 1);
     gauge("ottla_metadata_end_offset", "How far this node has applied the metadata log.",
@@ -221,7 +232,9 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
 
 Task<HttpResponse> Admin::metrics() {
     Exposition out;
-    for (const broker::Shard* shard : shards_) out.add(shard->metrics());
+    for (uint32_t index = 0; index < router_.count(); ++index) {
+        out.add(monitor_.instance_on(ShardIndex{index}).metrics());
+    }
     auto asking = view_health();
     const Health health = co_await std::move(asking);
     out.gauge("ottla_ready", "1 while /health/ready says so.",
@@ -243,7 +256,7 @@ Task<HttpResponse> Admin::metrics() {
         out.gauge("ottla_log_directory_size_bytes", "Size of the disk of a log directory.",
                   static_cast<double>(disk.space->size), labels);
     }
-    std::vector<GroupPosition> positions;
+    std::vector<broker::GroupPosition> positions;
     for (ShardView& shard : shards) {
         add_rebalances(shard, out);
         positions.insert(positions.end(), std::make_move_iterator(shard.positions.begin()),

@@ -20,7 +20,7 @@
 #include "features/observability/group_lag.h"
 #include "features/observability/health.h"
 #include "http/http_server.h"
-#include "shard/shard.h"
+#include "shard/services.h"
 
 namespace ottla::admin {
 
@@ -36,8 +36,8 @@ protected:
 
 class Admin final : public HttpPages {
 public:
-    /// Before the shards run; all of them outlive it.
-    Admin(std::span<broker::Shard* const> shards, const NodeView& node);
+    /// Before the shards run. `services` and `monitor` are those of shard 0.
+    Admin(const broker::Services& services, ShardMonitor& monitor, const NodeView& node);
 
     /// Where admin.listener says. An address that is taken is an error only if somebody has asked for it.
     Status listen();
@@ -62,9 +62,15 @@ private:
     Task<std::vector<Disk>> view_disks();
     void add_cluster(const ClusterView& cluster, Exposition& out) const;
 
-    std::vector<broker::Shard*> shards_;
-    broker::Shard& first_;
-    const NodeView& node_;
+    Runtime& runtime_;
+    FileSystem& files_;
+    const broker::NodeFacts& node_;
+    Logger& log_;
+    broker::ShardRouter& router_;
+    const broker::MetadataView& metadata_;
+    storage::LogStore& store_;
+    ShardMonitor& monitor_;
+    const NodeView& node_view_;
     HttpServer server_;
     GroupLag group_lag_;
     std::optional<Endpoint> endpoint_;

@@ -3,7 +3,10 @@
 
 #include <algorithm>
 
+#include "config/node_facts.h"
 #include "protocol/list_offsets.h"
+#include "shard/metadata_view.h"
+#include "shard/shard_router.h"
 
 namespace ottla::admin {
 
@@ -20,16 +23,19 @@ client::ConnectionOptions options_for(const broker::PeerIdentity& identity) {
 
 }  // namespace
 
-GroupLag::GroupLag(broker::Shard& first)
-    : first_(first),
-      connections_({first.runtime(), first.files(), first.transport()},
-                   options_for(first.facts().to_brokers)) {}
+GroupLag::GroupLag(const broker::Services& services, ShardMonitor& monitor)
+    : runtime_(services.ports.runtime),
+      node_(services.node),
+      router_(services.router),
+      metadata_(services.metadata),
+      monitor_(monitor),
+      connections_(services.ports, options_for(services.node.to_brokers)) {}
 
-Task<Lags> GroupLag::measure(std::vector<GroupPosition> positions) {
+Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions) {
     std::map<broker::PartitionKey, Offset> smallest;
     std::vector<broker::PartitionKey> keys;
-    for (const GroupPosition& one : positions) {
-        const metadata::TopicPtr topic = first_.image().topic(one.topic);
+    for (const broker::GroupPosition& one : positions) {
+        const metadata::TopicPtr topic = metadata_.image().topic(one.topic);
         const broker::PartitionKey key{topic ? topic->id : Uuid(), one.partition};
         keys.push_back(key);
         if (topic == nullptr) continue;
@@ -40,7 +46,7 @@ Task<Lags> GroupLag::measure(std::vector<GroupPosition> positions) {
     for (const auto& [key, least] : smallest) wanted.insert(key);
     auto asking = ends_of(std::move(wanted));
     const Ends ends = co_await std::move(asking);
-    const Instant now = first_.runtime().now();
+    const Instant now = runtime_.now();
     std::erase_if(histories_,
                   [&smallest](const auto& one) { return !smallest.contains(one.first); });
     for (const auto& [key, end] : ends) histories_[key].see(now, end, smallest.at(key));
@@ -58,24 +64,24 @@ Task<Lags> GroupLag::measure(std::vector<GroupPosition> positions) {
 
 Task<Ends> GroupLag::ends_of(std::set<broker::PartitionKey> wanted) {
     std::map<ShardIndex, Keys> by_owner;
-    for (const broker::PartitionKey& key : wanted) by_owner[first_.owner_of(key)].push_back(key);
+    for (const broker::PartitionKey& key : wanted) by_owner[router_.owner_of(key)].push_back(key);
     Ends ends;
     for (const auto& [shard, keys] : by_owner) {
-        auto work = [some = keys](broker::Shard& there) { return ends_here(there, some); };
-        auto asking = first_.on(shard, std::move(work));
+        auto work = [some = keys](ShardMonitor& there) { return there.ends_of(some); };
+        auto asking = monitor_.on(shard, std::move(work));
         Ends some = co_await std::move(asking);
         ends.merge(some);
     }
     std::map<BrokerId, Keys> by_leader;
     for (const broker::PartitionKey& key : wanted) {
-        const metadata::TopicPtr topic = first_.image().topic(key.topic_id);
+        const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);
         const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
         const bool has_leader = partition != nullptr && partition->leader != kNoBroker;
         if (has_leader && !ends.contains(key)) by_leader[partition->leader].push_back(key);
     }
     std::vector<Task<Ends>> asking;
     for (auto& [leader, keys] : by_leader) asking.push_back(ask_leader(leader, std::move(keys)));
-    auto all = when_all(first_.runtime(), std::move(asking));
+    auto all = when_all(runtime_, std::move(asking));
     std::vector<Ends> answers = co_await std::move(all);
     for (Ends& some : answers) ends.merge(some);
     co_return ends;
@@ -83,20 +89,20 @@ Task<Ends> GroupLag::ends_of(std::set<broker::PartitionKey> wanted) {
 
 Task<Ends> GroupLag::ask_leader(BrokerId leader, Keys keys) {
     Ends ends;
-    const metadata::Broker* const known = first_.image().broker(leader);
-    const std::string listener = broker::peer_listeners(first_.facts().settings).broker;
+    const metadata::Broker* const known = metadata_.image().broker(leader);
+    const std::string listener = broker::peer_listeners(node_.settings).broker;
     const auto* const at = known == nullptr ? nullptr : known->endpoint(listener);
     if (at == nullptr) co_return ends;
     ListOffsetsRequest request;
     request.replica_id = -1;
     std::map<std::string, Uuid> ids;
     for (const broker::PartitionKey& key : keys) {
-        const metadata::TopicPtr topic = first_.image().topic(key.topic_id);
+        const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);
         if (topic == nullptr) continue;
         if (ids.emplace(topic->name, topic->id).second) request.topics.push_back({topic->name, {}});
         request.topics.back().partitions.push_back({key.index.value(), -1, kLatest});
     }
-    const Instant deadline = first_.runtime().now() + kPatience;
+    const Instant deadline = runtime_.now() + kPatience;
     auto reaching = connections_.to({at->host, at->port}, deadline);
     const Result<client::Connection*> connection = co_await std::move(reaching);
     if (!connection) co_return ends;

@@ -12,6 +12,7 @@
 #include "client/connections.h"
 #include "features/observability/end_history.h"
 #include "features/observability/shard_view.h"
+#include "shard/services.h"
 
 namespace ottla::admin {
 
@@ -25,9 +26,9 @@ using Lags = std::map<std::pair<std::string, std::string>, Lag>;
 
 class GroupLag {
 public:
-    explicit GroupLag(broker::Shard& first);
+    GroupLag(const broker::Services& services, ShardMonitor& monitor);
 
-    Task<Lags> measure(std::vector<GroupPosition> positions);
+    Task<Lags> measure(std::vector<broker::GroupPosition> positions);
     Task<> close() { return connections_.close(); }
 
 private:
@@ -35,7 +36,11 @@ private:
     Task<Ends> ends_of(std::set<broker::PartitionKey> wanted);
     Task<Ends> ask_leader(BrokerId leader, Keys keys);
 
-    broker::Shard& first_;
+    Runtime& runtime_;
+    const broker::NodeFacts& node_;
+    broker::ShardRouter& router_;
+    const broker::MetadataView& metadata_;
+    ShardMonitor& monitor_;
     client::Connections connections_;
     std::map<broker::PartitionKey, EndHistory> histories_;
 };

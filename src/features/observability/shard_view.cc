@@ -3,14 +3,14 @@
 
 #include <algorithm>
 
-#include "features/groups/group_coordinators.h"
+#include "shard/partition_table.h"
 
 namespace ottla::admin {
 
 namespace {
 
 /// Some tens of microseconds.
-constexpr size_t kPartitionsInTurn = 256;
+constexpr size_t kPartitionsPerYield = 256;
 
 void count(const replication::Partition& partition, const storage::Log& log, ShardView& view) {
     view.bytes[log.log_dir()] += log.size_bytes();
@@ -31,42 +31,26 @@ void count(const replication::Partition& partition, const storage::Log& log, Sha
     }
 }
 
-void note_groups(const coordinator::Groups& groups, ShardView& view) {
-    groups.for_each_causes([&view](const std::string& group, const auto& causes) {
-        for (const auto& [kind, count] : causes.counts()) {
-            view.rebalances.push_back({group, name_of(kind), count});
-        }
-    });
-    groups.offsets().for_each_group([&view](const std::string& group, const auto& topics) {
-        for (const auto& [topic, partitions] : topics) {
-            for (const auto& [index, committed] : partitions) {
-                view.positions.push_back(
-                    {group, topic, PartitionIndex{index}, Offset{committed.offset}});
-            }
-        }
-    });
-}
-
 }  // namespace
 
-Task<ShardView> look_at(broker::Shard& shard) {
+Task<ShardView> ShardMonitor::view() {
     ShardView view;
-    const auto& all = shard.hosted().all();
+    const auto& all = partitions_.all();
     size_t looked_at = 0;
     for (auto at = all.begin(); at != all.end();) {
         const broker::PartitionKey key = at->first;
         count(*at->second, at->second->log(), view);
-        if (++looked_at % kPartitionsInTurn == 0) co_await shard.runtime().yield();
+        if (++looked_at % kPartitionsPerYield == 0) co_await runtime().yield();
         at = all.upper_bound(key);  // They come and go meanwhile.
     }
-    shard.groups().for_each_loaded([&view](const auto& groups) { note_groups(groups, view); });
+    groups_.report(view.positions, view.rebalances);
     co_return view;
 }
 
-Task<Ends> ends_here(broker::Shard& shard, std::vector<broker::PartitionKey> wanted) {
+Task<Ends> ShardMonitor::ends_of(std::vector<broker::PartitionKey> wanted) {
     Ends ends;
     for (const broker::PartitionKey& key : wanted) {
-        const replication::Partition* const partition = shard.find(key);
+        const replication::Partition* const partition = partitions_.find(key);
         if (partition != nullptr) ends[key] = partition->high_watermark();
     }
     co_return ends;

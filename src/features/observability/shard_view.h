@@ -8,23 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "shard/shard.h"
+#include "features/groups/group_report.h"
+#include "server/frontend.h"
+#include "shard/feature.h"
 
 namespace ottla::admin {
-
-/// One partition that a group has read.
-struct GroupPosition {
-    std::string group;
-    std::string topic;
-    PartitionIndex partition;
-    Offset committed;
-};
-
-struct GroupRebalances {
-    std::string group;
-    std::string_view cause;
-    int64_t count = 0;
-};
 
 struct ShardView {
     int64_t leaders = 0;
@@ -36,13 +24,35 @@ struct ShardView {
     std::map<BrokerId, int64_t> lag;
     /// By log directory.
     std::map<std::string, uint64_t> bytes;
-    std::vector<GroupPosition> positions;
-    std::vector<GroupRebalances> rebalances;
+    std::vector<broker::GroupPosition> positions;
+    std::vector<broker::GroupRebalances> rebalances;
 };
-Task<ShardView> look_at(broker::Shard& shard);
-
-/// Ends of these partitions as clients may read them; those that are not open here are left out.
 using Ends = std::map<broker::PartitionKey, Offset>;
-Task<Ends> ends_here(broker::Shard& shard, std::vector<broker::PartitionKey> wanted);
+
+/// The part of observability that exists on every shard.
+class ShardMonitor final : public broker::Feature {
+public:
+    ShardMonitor(const broker::Services& services,
+                 const server::Frontend& frontend,
+                 const broker::GroupReporter& groups)
+        : Feature(services),
+          partitions_(services.partitions),
+          metrics_(services.metrics),
+          frontend_(frontend),
+          groups_(groups) {}
+
+    Task<ShardView> view();
+    /// Ends of these partitions as clients may read them; those that are not open here are left out.
+    Task<Ends> ends_of(std::vector<broker::PartitionKey> wanted);
+    /// Any thread may read them.
+    [[nodiscard]] const Metrics& metrics() const { return metrics_; }
+    [[nodiscard]] bool is_withdrawn() const { return frontend_.is_withdrawn(); }
+
+private:
+    const broker::PartitionTable& partitions_;
+    const Metrics& metrics_;
+    const server::Frontend& frontend_;
+    const broker::GroupReporter& groups_;
+};
 
 }  // namespace ottla::admin

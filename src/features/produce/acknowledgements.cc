@@ -1,40 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/produce/acknowledgements.h"
 
-#include "features/followers/replicas.h"
-#include "shard/shard.h"
+#include "shard/controller_client.h"
+#include "shard/partition_table.h"
 
 namespace ottla::broker {
 
 using replication::Partition;
 
-Status check_not_isolated(Shard& shard, const Partition& partition) {
+Status Acknowledgements::check_not_isolated(const Partition& partition) const {
     const bool needs_followers = partition.leadership().in_sync_replicas.size() > 1;
-    if (!needs_followers || !shard.replicas().isolation().is_isolated()) return {};
+    if (!needs_followers || !isolation_.is_isolated()) return {};
     return fail(ErrorCode::not_leader_or_follower,
                 "this broker hears neither the controllers nor its followers");
 }
 
 // The partition may be removed during any wait, so it is looked up again after each.
-Task<Status> wait_for_acks(
-    Shard& shard, PartitionKey key, replication::Appended records, int16_t acks, Instant deadline) {
-    Replicas& replicas = shard.replicas();
-    const Runtime& runtime = shard.runtime();
+Task<Status> Acknowledgements::wait(PartitionKey key,
+                                    replication::Appended records,
+                                    int16_t acks,
+                                    Instant deadline) {
     while (true) {
-        Partition* partition = shard.find(key);
-        if (partition == nullptr) co_return std::unexpected(shard.hosted().why_missing(key));
+        Partition* partition = partitions_.find(key);
+        if (partition == nullptr) co_return std::unexpected(partitions_.why_missing(key));
         const bool is_replicated = partition->leadership().replicas.size() > 1;
         if (acks == 1) {
             CO_TRY_STATUS(co_await partition->wait_durable(records.end, records.epoch));
-            if (!is_replicated || replicas.has_current_metadata(runtime.now())) co_return Status();
-            const Instant valid_until = co_await shard.metadata_valid_until();
-            replicas.extend_metadata_validity(valid_until);
+            if (!is_replicated || controller_.has_current_metadata()) co_return Status();
+            co_await controller_.refresh_metadata_validity();
             // The metadata that is current now may have another leader.
-            partition = shard.find(key);
-            if (partition == nullptr || replicas.has_current_metadata(runtime.now())) continue;
+            partition = partitions_.find(key);
+            if (partition == nullptr || controller_.has_current_metadata()) continue;
         }
-        CO_TRY_STATUS(check_not_isolated(shard, *partition));
-        const Instant stalled = runtime.now() + replication::Isolation::kStall;
+        CO_TRY_STATUS(check_not_isolated(*partition));
+        const Instant stalled = runtime_.now() + replication::Isolation::kStall;
         const Instant until = is_replicated ? std::min(deadline, stalled) : deadline;
         const Status done = co_await partition->wait_committed(records.end, records.epoch, until);
         if (done) co_return done;
@@ -47,7 +46,7 @@ Task<Status> wait_for_acks(
                            "whole ISR, and a follower has not copied the records");
         }
         if (until == deadline) co_return done;
-        replicas.isolation().produce_stalled(runtime.now());
+        isolation_.produce_stalled(runtime_.now());
     }
 }
 

@@ -10,18 +10,34 @@
 #pragma once
 
 #include "ottla/task.h"
+#include "replication/isolation.h"
 #include "replication/partition.h"
 #include "shard/placement.h"
+#include "shard/services.h"
 
 namespace ottla::broker {
 
-class Shard;
+class Acknowledgements {
+public:
+    Acknowledgements(const Services& services, replication::Isolation& isolation)
+        : runtime_(services.ports.runtime),
+          partitions_(services.partitions),
+          controller_(services.controller),
+          isolation_(isolation) {}
 
-/// not_leader_or_follower if this broker is isolated and the partition needs its followers.
-[[nodiscard]] Status check_not_isolated(Shard& shard, const replication::Partition& partition);
+    /// not_leader_or_follower if this broker is isolated and the partition needs its followers.
+    [[nodiscard]] Status check_not_isolated(const replication::Partition& partition) const;
+    /// On the shard that owns `key`; `acks` is 1 or -1.
+    Task<Status> wait(PartitionKey key,
+                      replication::Appended records,
+                      int16_t acks,
+                      Instant deadline);
 
-/// On the shard that owns `key`; `acks` is 1 or -1.
-Task<Status> wait_for_acks(
-    Shard& shard, PartitionKey key, replication::Appended records, int16_t acks, Instant deadline);
+private:
+    Runtime& runtime_;
+    const PartitionTable& partitions_;
+    ControllerClient& controller_;
+    replication::Isolation& isolation_;
+};
 
 }  // namespace ottla::broker

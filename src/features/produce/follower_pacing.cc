@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "config/node_facts.h"
 #include "server/connection_memory.h"
-#include "shard/shard.h"
+#include "shard/limit_log.h"
+#include "shard/partition_table.h"
 
 namespace ottla::broker {
 
@@ -23,27 +25,29 @@ Duration max_delay_of(const Settings& settings) {
 
 }  // namespace
 
-FollowerPacing::FollowerPacing(Shard& shard)
-    : shard_(shard),
-      max_delay_(max_delay_of(shard.facts().settings)),
-      max_bytes_(shard.facts().memory.direct_flush ? max_unreplicated_bytes(shard.facts().memory)
+FollowerPacing::FollowerPacing(const Services& services)
+    : runtime_(services.ports.runtime),
+      limits_(services.limits),
+      partitions_(services.partitions),
+      max_delay_(max_delay_of(services.node.settings)),
+      max_bytes_(services.node.memory.direct_flush ? max_unreplicated_bytes(services.node.memory)
                                                    : UINT64_MAX) {}
 
 void FollowerPacing::forget_closed_partitions() {
-    std::erase_if(partitions_,
-                  [this](const auto& one) { return shard_.find(one.first) == nullptr; });
-    prune_at_ = std::max(partitions_.size() * 2, kMinPruneAt);
+    std::erase_if(progress_,
+                  [this](const auto& one) { return partitions_.find(one.first) == nullptr; });
+    prune_at_ = std::max(progress_.size() * 2, kMinPruneAt);
 }
 
 bool FollowerPacing::is_behind(const PartitionKey& key) {
-    replication::Partition* const partition = shard_.find(key);
+    replication::Partition* const partition = partitions_.find(key);
     if (partition == nullptr || partition->leadership().in_sync_replicas.size() < 2) return false;
-    if (partitions_.size() >= prune_at_) forget_closed_partitions();
-    const Instant now = shard_.runtime().now();
+    if (progress_.size() >= prune_at_) forget_closed_partitions();
+    const Instant now = runtime_.now();
     const Offset committed = partition->high_watermark();
     const LeaderEpoch epoch = partition->leadership().epoch;
     const uint64_t bytes = partition->log().size_bytes();
-    Progress& progress = partitions_[key];
+    Progress& progress = progress_[key];
     if (progress.epoch != epoch || committed >= progress.sampled_end) {
         progress = {epoch, partition->log().log_end(), now, committed, now, bytes};
         return false;
@@ -55,13 +59,13 @@ bool FollowerPacing::is_behind(const PartitionKey& key) {
 }
 
 Task<> FollowerPacing::wait(PartitionKey key, Offset end, LeaderEpoch epoch, Instant deadline) {
-    shard_.limits().reached(Limit::follower_lag);
-    while (replication::Partition* const partition = shard_.find(key)) {
+    limits_.reached(Limit::follower_lag);
+    while (replication::Partition* const partition = partitions_.find(key)) {
         const Offset before = partition->high_watermark();
-        const Instant until = std::min(deadline, shard_.runtime().now() + kStallTimeout);
+        const Instant until = std::min(deadline, runtime_.now() + kStallTimeout);
         const Status committed = co_await partition->wait_committed(end, epoch, until);
         if (committed || committed.error().code != ErrorCode::request_timed_out) co_return;
-        const replication::Partition* const still = shard_.find(key);
+        const replication::Partition* const still = partitions_.find(key);
         if (until == deadline || still == nullptr || still->high_watermark() == before) co_return;
     }
 }

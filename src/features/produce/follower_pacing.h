@@ -14,16 +14,15 @@
 #include "ottla/task.h"
 #include "ottla/types.h"
 #include "shard/placement.h"
+#include "shard/services.h"
 
 namespace ottla::broker {
-
-class Shard;
 
 class FollowerPacing {
 public:
     static constexpr Duration kStallTimeout = std::chrono::seconds(1);
 
-    explicit FollowerPacing(Shard& shard);
+    explicit FollowerPacing(const Services& services);
 
     /// Called after each append. True if its producer should `wait`.
     bool is_behind(const PartitionKey& key);
@@ -44,10 +43,12 @@ private:
 
     void forget_closed_partitions();
 
-    Shard& shard_;
+    Runtime& runtime_;
+    LimitLog& limits_;
+    PartitionTable& partitions_;
     const Duration max_delay_;
     const uint64_t max_bytes_;
-    std::map<PartitionKey, Progress> partitions_;
+    std::map<PartitionKey, Progress> progress_;
     size_t prune_at_ = 0;
 };
 

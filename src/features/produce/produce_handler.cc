@@ -5,12 +5,13 @@
 #include <fmt/format.h>
 
 #include "config/topic_config.h"
-#include "features/administration/handlers.h"
-#include "features/produce/appends.h"
-#include "features/produce/follower_pacing.h"
-#include "server/api_table.h"
+#include "controller/refusal.h"
+#include "features/produce/apis.h"
+#include "features/produce/produce.h"
+#include "server/api_row.h"
 #include "server/by_owner.h"
 #include "server/charge.h"
+#include "server/common.h"
 #include "server/leader_hints.h"
 
 namespace ottla::server {
@@ -166,7 +167,7 @@ Appends place_answers(const Context& context, ProduceRequest& request, ProduceRe
                 set_error(answer, ErrorCode::unknown_topic_or_partition, {});
             } else {
                 const broker::PartitionKey key{topic->id, index};
-                appends.add(context.owner_of(key), {key, std::move(partition.records)},
+                appends.add(context.router().owner_of(key), {key, std::move(partition.records)},
                             {t, answers.partition_responses.size() - 1});
             }
             partition.records.reset();
@@ -175,39 +176,20 @@ Appends place_answers(const Context& context, ProduceRequest& request, ProduceRe
     return appends;
 }
 
-/// For producers that do not wait for replication themselves (features/produce/follower_pacing.h).
-Task<std::vector<broker::AppendOutcome>> append_paced(broker::Shard& there,
-                                                      std::vector<broker::AppendItem> items,
-                                                      broker::AppendTerms terms) {
-    // Half of the request's time: the response has to arrive before the client gives up.
-    const Instant deadline = there.runtime().now() + terms.timeout / 2;
-    std::vector<broker::PartitionKey> keys;
-    keys.reserve(items.size());
-    for (const broker::AppendItem& item : items) keys.push_back(item.key);
-    auto appending = broker::append_group(there, std::move(items), std::move(terms));
-    std::vector<broker::AppendOutcome> outcomes = co_await std::move(appending);
-    broker::FollowerPacing& pacing = there.follower_pacing();
-    for (size_t i = 0; i < keys.size(); ++i) {
-        if (!outcomes[i] || !pacing.is_behind(keys[i])) continue;
-        co_await pacing.wait(keys[i], outcomes[i]->end, outcomes[i]->epoch, deadline);
-    }
-    co_return outcomes;
-}
-
 }  // namespace
 
-Task<ProduceResponse> handle_produce(Context context, ProduceRequest request) {
+Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest request) {
     ProduceResponse response;
     // Its records say in which transaction it is: before they are taken out of it.
-    const broker::AppendTerms terms{request.acks, context.version() >= kFirstWithZstd,
-                                    std::chrono::milliseconds(std::max(request.timeout_ms, 0)),
-                                    transaction_of(context, request)};
+    const broker::AppendOptions terms{request.acks, context.version() >= kFirstWithZstd,
+                                      std::chrono::milliseconds(std::max(request.timeout_ms, 0)),
+                                      transaction_of(context, request)};
     Appends appends = place_answers(context, request, response);
     auto appending = ask<broker::AppendOutcome>(
         context, std::move(appends),
-        [terms](broker::Shard& there, std::vector<broker::AppendItem> items) {
-            if (terms.acks != -1) return append_paced(there, std::move(items), terms);
-            return broker::append_group(there, std::move(items), terms);
+        [terms](broker::Produce& there, std::vector<broker::AppendItem> items) {
+            if (terms.acks != -1) return there.append_paced(std::move(items), terms);
+            return there.append(std::move(items), terms);
         });
     const auto outcomes = co_await std::move(appending);
     for (const auto& [place, outcome] : outcomes) {
@@ -223,7 +205,7 @@ Task<Answer> serve_produce(Context context, Buffer body) {
     auto request = decode_body<ProduceRequest>(std::move(body), context.version());
     if (!request) co_return Answer::closing(request.error().detail);
     const bool answered = request->acks != 0;
-    auto producing = handle_produce(context, *std::move(request));
+    auto producing = handle_produce(ProduceContext(context), *std::move(request));
     ProduceResponse response = co_await std::move(producing);
     Answer answer;
     if (auto share = quota_of(context, metadata::QuotaType::produced_bytes)) {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/transactions/transaction_calls.h"
 
+#include "config/internal_topic_names.h"
+#include "config/node_facts.h"
+#include "coordinator/errors.h"
 #include "coordinator/java_string.h"
 #include "coordinator/leadership_check.h"
-#include "features/groups/group_requests.h"
 #include "features/transactions/transaction_coordinators.h"
-#include "shard/shard.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::broker {
 
@@ -17,16 +19,18 @@ using coordinator::Turn;
 namespace {
 
 template <class Ask>
-Task<Result<TransactionAnswer>> ask_once(Shard& shard, Ask ask, Duration patience) {
-    CO_TRY(const PartitionKey key, transaction_place(shard, ask.id));
-    const Ticket ticket{shard.next_ticket()};
-    auto work = [key, ticket, patience, held = std::move(ask)](Shard& there) {
+Task<Result<TransactionAnswer>> ask_once(TransactionCoordinators& local,
+                                         Ask ask,
+                                         Duration patience) {
+    CO_TRY(const PartitionKey key, transaction_place(local, ask.id));
+    const Ticket ticket{local.router().next_ticket()};
+    auto work = [key, ticket, patience, held = std::move(ask)](TransactionCoordinators& there) {
         auto decide = [held, patience](Transactions& transactions, Ticket asked, Turn turn) {
             transactions.answer(asked, held, patience, turn);
         };
-        return there.transactions().template ask<TransactionAnswer>(key, ticket, decide);
+        return there.template ask<TransactionAnswer>(key, ticket, decide);
     };
-    auto asking = shard.on(shard.owner_of(key), std::move(work));
+    auto asking = local.on(local.router().owner_of(key), std::move(work));
     co_return co_await std::move(asking);
 }
 
@@ -42,36 +46,36 @@ bool is_fatal(const TransactionAnswer& result) {
 }
 
 /// Succeeds only on the current coordinator of `id` (docs/adr/0092).
-Task<Status> confirm_coordinator(Shard& shard, std::string id) {
-    CO_TRY(const PartitionKey key, transaction_place(shard, id));
+Task<Status> confirm_coordinator(TransactionCoordinators& local, std::string id) {
+    CO_TRY(const PartitionKey key, transaction_place(local, id));
     const metadata::Partition* const state =
-        shard.image().topic(key.topic_id)->partition(key.index);
+        local.metadata().image().topic(key.topic_id)->partition(key.index);
     if (state == nullptr || state->replicas.size() == 1) co_return Status();
-    const Ticket ticket{shard.next_ticket()};
-    auto work = [key, ticket](Shard& there) {
+    const Ticket ticket{local.router().next_ticket()};
+    auto work = [key, ticket](TransactionCoordinators& there) {
         auto check = [](Transactions&, Ticket checked, Turn step) {
             coordinator::check_leadership(checked, coordinator::transaction_tombstone(""),
                                           step.effects);
         };
-        return there.transactions().ask<coordinator::StillLeading>(key, ticket, check);
+        return there.ask<coordinator::StillLeading>(key, ticket, check);
     };
-    auto checking = shard.on(shard.owner_of(key), std::move(work));
+    auto checking = local.on(local.router().owner_of(key), std::move(work));
     CO_TRY_STATUS(co_await std::move(checking));
     co_return Status();
 }
 
 template <class Ask>
-Task<TransactionAnswer> ask_until_free(Shard& shard, Ask ask) {
-    const Instant deadline = shard.runtime().now() + shard.transactions().limits().patience;
+Task<TransactionAnswer> ask_until_free(TransactionCoordinators& local, Ask ask) {
+    const Instant deadline = local.runtime().now() + local.limits().patience;
     bool is_confirmed = false;
     while (true) {
-        const Duration patience = std::max(deadline - shard.runtime().now(), Duration::zero());
-        auto asking = ask_once(shard, ask, patience);
+        const Duration patience = std::max(deadline - local.runtime().now(), Duration::zero());
+        auto asking = ask_once(local, ask, patience);
         Result<TransactionAnswer> answer = co_await std::move(asking);
         if (!answer) co_return refusal(answer.error().code);
         if constexpr (requires { ask.fresh; }) {
             if (answer->wants_id) {
-                auto allocating = shard.next_producer_id();
+                auto allocating = local.producer_ids().next();
                 const Result<int64_t> id = co_await std::move(allocating);
                 if (!id) co_return refusal(id.error().code);
                 ask.fresh = ProducerId{*id};
@@ -79,13 +83,13 @@ Task<TransactionAnswer> ask_until_free(Shard& shard, Ask ask) {
             }
         }
         if (is_fatal(*answer) && !std::exchange(is_confirmed, true)) {
-            const Status confirmed = co_await confirm_coordinator(shard, ask.id);
+            const Status confirmed = co_await confirm_coordinator(local, ask.id);
             if (!confirmed) co_return refusal(confirmed.error().code);
             continue;
         }
         const bool is_busy = answer->again || answer->error == ErrorCode::concurrent_transactions;
         if (!is_busy) co_return *std::move(answer);
-        if (shard.runtime().now() >= deadline) {
+        if (local.runtime().now() >= deadline) {
             co_return TransactionAnswer{.error = ErrorCode::concurrent_transactions};
         }
     }
@@ -93,37 +97,36 @@ Task<TransactionAnswer> ask_until_free(Shard& shard, Ask ask) {
 
 }  // namespace
 
-Result<PartitionKey> transaction_place(const Shard& shard, std::string_view id) {
-    const metadata::TopicPtr topic = shard.image().topic(kTransactionTopic);
+Result<PartitionKey> transaction_place(const TransactionCoordinators& local, std::string_view id) {
+    const metadata::TopicPtr topic = local.metadata().image().topic(kTransactionTopic);
     if (!topic) return fail(ErrorCode::not_coordinator, "there is no __transaction_state yet");
     const auto partitions = static_cast<int32_t>(topic->partitions.size());
     return PartitionKey{topic->id, coordinator::partition_of(id, partitions)};
 }
 
-Task<TransactionAnswer> ask_transaction(Shard& shard, coordinator::InitAsk ask) {
-    return ask_until_free(shard, std::move(ask));
+Task<TransactionAnswer> ask_transaction(TransactionCoordinators& local, coordinator::InitAsk ask) {
+    return ask_until_free(local, std::move(ask));
 }
 
-Task<TransactionAnswer> ask_transaction(Shard& shard, coordinator::AddAsk ask) {
-    return ask_until_free(shard, std::move(ask));
+Task<TransactionAnswer> ask_transaction(TransactionCoordinators& local, coordinator::AddAsk ask) {
+    return ask_until_free(local, std::move(ask));
 }
 
-Task<TransactionAnswer> ask_transaction(Shard& shard, coordinator::EndAsk ask) {
-    return ask_until_free(shard, std::move(ask));
+Task<TransactionAnswer> ask_transaction(TransactionCoordinators& local, coordinator::EndAsk ask) {
+    return ask_until_free(local, std::move(ask));
 }
 
-Task<TransactionAnswer> ask_anywhere(Shard& shard, coordinator::AddAsk ask) {
-    const Result<PartitionKey> key = transaction_place(shard, ask.id);
+Task<TransactionAnswer> ask_anywhere(TransactionCoordinators& local, coordinator::AddAsk ask) {
+    const Result<PartitionKey> key = transaction_place(local, ask.id);
     if (!key) co_return refusal(key.error().code);
     const metadata::Partition* const partition =
-        shard.image().topic(key->topic_id)->partition(key->index);
+        local.metadata().image().topic(key->topic_id)->partition(key->index);
     if (partition == nullptr || partition->leader == kNoBroker) {
         co_return refusal(ErrorCode::not_coordinator);
     }
     const BrokerId leader = partition->leader;
-    auto asking = leader == shard.facts().id
-                      ? ask_transaction(shard, std::move(ask))
-                      : shard.transactions().peers().ask(leader, std::move(ask));
+    auto asking = leader == local.node().id ? ask_transaction(local, std::move(ask))
+                                            : local.peers().ask(leader, std::move(ask));
     co_return co_await std::move(asking);
 }
 

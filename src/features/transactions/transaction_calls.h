@@ -13,16 +13,20 @@
 
 namespace ottla::broker {
 
-class Shard;
+class TransactionCoordinators;
 
 /// The partition of `__transaction_state` that an id falls into; not_coordinator while there is no such topic.
-Result<PartitionKey> transaction_place(const Shard& shard, std::string_view id);
+Result<PartitionKey> transaction_place(const TransactionCoordinators& local, std::string_view id);
 
-Task<coordinator::TransactionAnswer> ask_transaction(Shard& shard, coordinator::InitAsk ask);
-Task<coordinator::TransactionAnswer> ask_transaction(Shard& shard, coordinator::AddAsk ask);
-Task<coordinator::TransactionAnswer> ask_transaction(Shard& shard, coordinator::EndAsk ask);
+Task<coordinator::TransactionAnswer> ask_transaction(TransactionCoordinators& local,
+                                                     coordinator::InitAsk ask);
+Task<coordinator::TransactionAnswer> ask_transaction(TransactionCoordinators& local,
+                                                     coordinator::AddAsk ask);
+Task<coordinator::TransactionAnswer> ask_transaction(TransactionCoordinators& local,
+                                                     coordinator::EndAsk ask);
 
 /// Of any broker: for partitions that are led here and transactions that may be coordinated elsewhere.
-Task<coordinator::TransactionAnswer> ask_anywhere(Shard& shard, coordinator::AddAsk ask);
+Task<coordinator::TransactionAnswer> ask_anywhere(TransactionCoordinators& local,
+                                                  coordinator::AddAsk ask);
 
 }  // namespace ottla::broker

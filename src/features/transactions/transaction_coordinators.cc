@@ -3,7 +3,8 @@
 
 #include <algorithm>
 
-#include "shard/shard.h"
+#include "config/internal_topic_names.h"
+#include "features/transactions/handlers/apis.h"
 
 namespace ottla::broker {
 
@@ -35,13 +36,22 @@ struct MarkerPlace {
 
 }  // namespace
 
-TransactionCoordinators::TransactionCoordinators(Shard& shard)
-    : Coordinators(shard, kTransactionTopic), peers_(shard) {}
+TransactionCoordinators::TransactionCoordinators(const Services& services,
+                                                 server::Frontend& frontend)
+    : Coordinators(services, kTransactionTopic),
+      node_(services.node),
+      metadata_(services.metadata),
+      partitions_(services.partitions),
+      producer_ids_(services),
+      markers_(services),
+      peers_(services, markers_) {
+    frontend.add_apis(*this, server::transaction_apis());
+}
 
-Task<> TransactionCoordinators::close() {
+Task<> TransactionCoordinators::stop() {
     // First: the work behind a transaction may wait for another broker.
     co_await peers_.close();
-    co_await Coordinators::close();
+    co_await Coordinators::stop();
 }
 
 std::unique_ptr<coordinator::Machine> TransactionCoordinators::make_machine() {
@@ -49,7 +59,7 @@ std::unique_ptr<coordinator::Machine> TransactionCoordinators::make_machine() {
 }
 
 void TransactionCoordinators::read_settings(const metadata::MetadataImage& image) {
-    const Settings& settings = shard().settings();
+    const Settings& settings = metadata_.settings();
     settings_.version = image.feature("transaction.version");
     settings_.expiration_ms = settings.number("transactional.id.expiration.ms");
     settings_.expiration_interval_ms =
@@ -57,16 +67,14 @@ void TransactionCoordinators::read_settings(const metadata::MetadataImage& image
     limits_.max_timeout_ms = static_cast<int32_t>(settings.number("transaction.max.timeout.ms"));
     limits_.patience =
         std::chrono::milliseconds(settings.number("add.partitions.to.txn.retry.backoff.max.ms"));
-    limits_.verifies_all = settings.flag("transaction.partition.verification.enable") &&
-                           !shard().facts().faults.admit_unasked;
 }
 
-void TransactionCoordinators::follow(const metadata::MetadataImage& image) {
+void TransactionCoordinators::on_metadata(const metadata::MetadataImage& image) {
     read_settings(image);
-    Coordinators::follow(image);
+    Coordinators::on_metadata(image);
 }
 
-void TransactionCoordinators::started(One& one) { shard().runtime().spawn(finish_all(one)); }
+void TransactionCoordinators::started(One& one) { runtime().spawn(finish_all(one)); }
 
 Task<> TransactionCoordinators::finish_all(One& one) {
     const Gate::Pass inside = one.helpers.enter();
@@ -79,10 +87,10 @@ Task<> TransactionCoordinators::finish_all(One& one) {
         auto look = [&transactions, seen](Ticket asked, Turn turn) {
             transactions.next_endings(asked, seen, turn);
         };
-        auto looking = one.state.ask<Endings>(Ticket{shard().next_ticket()}, look);
+        auto looking = one.state.ask<Endings>(Ticket{router().next_ticket()}, look);
         Result<Endings> found = co_await std::move(looking);
         if (!found) {  // Its partition may be about to go.
-            auto sleep = shard().runtime().sleep_for(kFirstPause);
+            auto sleep = runtime().sleep_for(kFirstPause);
             auto resigned = one.resigned.wait();
             (void)co_await when_any(sleep, resigned);
             continue;
@@ -90,7 +98,7 @@ Task<> TransactionCoordinators::finish_all(One& one) {
         // A decision that is not committed yet is asked for again.
         if (found->empty()) continue;
         seen = found->back().order;
-        shard().runtime().spawn(finish(one, *std::move(found)));
+        runtime().spawn(finish(one, *std::move(found)));
     }
 }
 
@@ -110,7 +118,7 @@ Task<> TransactionCoordinators::finish(One& one, Endings endings) {
         if (is_told) done.clear();
         const bool is_done = endings.empty() && done.empty();
         if (is_done || !one.state.is_serving()) co_return;
-        auto sleep = shard().runtime().sleep_for(pause);
+        auto sleep = runtime().sleep_for(pause);
         auto resigned = one.resigned.wait();
         (void)co_await when_any(sleep, resigned);
         pause = std::min(pause * 2, kLongestPause);
@@ -123,7 +131,7 @@ Task<bool> TransactionCoordinators::tell_finished(One& one, std::vector<uint64_t
     auto tell = [&transactions, &orders](Ticket asked, Turn turn) {
         transactions.finished(asked, orders, turn);
     };
-    auto telling = one.state.ask<size_t>(Ticket{shard().next_ticket()}, tell);
+    auto telling = one.state.ask<size_t>(Ticket{router().next_ticket()}, tell);
     const Result<size_t> told = co_await std::move(telling);
     co_return told.has_value();
 }
@@ -131,7 +139,7 @@ Task<bool> TransactionCoordinators::tell_finished(One& one, std::vector<uint64_t
 Task<> TransactionCoordinators::write_markers(One& one, Endings& endings, bool waits_for_topics) {
     std::vector<MarkerItem> items;
     std::vector<MarkerPlace> places;
-    const metadata::ImagePtr image = shard().image_pointer();
+    const metadata::ImagePtr image = metadata_.image_pointer();
     for (size_t i = 0; i < endings.size(); ++i) {
         EndingTransaction& ending = endings[i];
         const TransactionMarker marker{.producer = ending.producer.id,

@@ -7,33 +7,50 @@
 #include <string_view>
 #include <vector>
 
+#include "config/internal_topic_names.h"
 #include "coordinator/coordinators.h"
+#include "features/transactions/producer_id_allocator.h"
 #include "features/transactions/state/transactions.h"
+#include "features/transactions/transaction_entry.h"
 #include "features/transactions/transaction_peers.h"
 
-namespace ottla::broker {
+namespace ottla::server {
+class Frontend;
+}  // namespace ottla::server
 
-inline constexpr std::string_view kTransactionTopic = "__transaction_state";
+namespace ottla::broker {
 
 /// What is held against requests; follows the settings of each image.
 struct TransactionLimits {
     int32_t max_timeout_ms = 0;
     /// How long a request waits for the markers of the transaction before.
     Duration patience{};
-    /// Batches of older clients are verified, too.
-    bool verifies_all = true;
 };
 
-class TransactionCoordinators final : public Coordinators {
+class TransactionCoordinators final : public Coordinators, public TransactionAdmission {
 public:
-    explicit TransactionCoordinators(Shard& shard);
+    TransactionCoordinators(const Services& services, server::Frontend& frontend);
 
-    void follow(const metadata::MetadataImage& image) override;
+    // Feature
+    void on_metadata(const metadata::MetadataImage& image) override;
+    Task<> stop() override;
+
+    // TransactionAdmission
+    Task<std::vector<Admission>> admit(TransactionTermsPtr terms,
+                                       coordinator::ProducerIdentity producer,
+                                       std::vector<PartitionKey> keys) override;
+    void route_markers(std::string_view topic, MarkerWriter& writer) override {
+        markers_.route(topic, writer);
+    }
+
     [[nodiscard]] const TransactionLimits& limits() const { return limits_; }
     /// Other brokers that transactions of this shard have to do with.
     [[nodiscard]] TransactionPeers& peers() { return peers_; }
-    /// After resign, and once the partitions are closed.
-    Task<> close();
+    [[nodiscard]] TransactionMarkers& markers() { return markers_; }
+    [[nodiscard]] ProducerIdAllocator& producer_ids() { return producer_ids_; }
+    [[nodiscard]] const NodeFacts& node() const { return node_; }
+    [[nodiscard]] const MetadataView& metadata() const { return metadata_; }
+    [[nodiscard]] const PartitionTable& partitions() const { return partitions_; }
 
     /// `decide(Transactions&, Ticket, Turn)` on a partition; see ReplicatedMachine::ask.
     template <class Response, class Decide>
@@ -54,8 +71,13 @@ private:
     Task<> write_markers(One& one, Endings& endings, bool waits_for_topics);
     Task<bool> tell_finished(One& one, std::vector<uint64_t> orders);
 
+    const NodeFacts& node_;
+    const MetadataView& metadata_;
+    const PartitionTable& partitions_;
     coordinator::TransactionSettings settings_;
     TransactionLimits limits_;
+    ProducerIdAllocator producer_ids_;
+    TransactionMarkers markers_;
     TransactionPeers peers_;
 };
 

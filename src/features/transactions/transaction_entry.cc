@@ -2,8 +2,9 @@
 #include "features/transactions/transaction_entry.h"
 
 #include "features/transactions/transaction_calls.h"
+#include "features/transactions/transaction_coordinators.h"
 #include "records/batch.h"
-#include "shard/shard.h"
+#include "shard/partition_table.h"
 
 namespace ottla::broker {
 
@@ -33,17 +34,16 @@ bool is_transactional(const std::optional<Buffer>& records) {
     return batch.is_transactional() && batch.has_producer();
 }
 
-Task<std::vector<Admission>> admit(Shard& shard,
-                                   TransactionTermsPtr terms,
-                                   coordinator::ProducerIdentity producer,
-                                   std::vector<PartitionKey> keys) {
+Task<std::vector<Admission>> TransactionCoordinators::admit(TransactionTermsPtr terms,
+                                                            coordinator::ProducerIdentity producer,
+                                                            std::vector<PartitionKey> keys) {
     coordinator::AddAsk ask{.id = terms->id, .producer = producer};
     ask.verifies = terms->entry != TransactionEntry::add;
     ask.version = ask.verifies ? int16_t{0} : coordinator::kFirstRaisingEpochs;
     std::vector<Admission> admissions;
     for (const PartitionKey& key : keys) {
         Admission& admission = admissions.emplace_back(key);
-        replication::Partition* partition = shard.find(key);
+        replication::Partition* partition = partitions_.find(key);
         if (partition == nullptr) {
             admission.code = ErrorCode::not_leader_or_follower;
             continue;
@@ -54,10 +54,10 @@ Task<std::vector<Admission>> admit(Shard& shard,
         ask.partitions[name.topic].insert(name.partition.value());
     }
     if (ask.partitions.empty()) co_return admissions;
-    auto asking = ask_anywhere(shard, std::move(ask));
+    auto asking = ask_anywhere(*this, std::move(ask));
     const TransactionAnswer answer = co_await std::move(asking);
     for (Admission& admission : admissions) {
-        replication::Partition* partition = shard.find(admission.key);
+        replication::Partition* partition = partitions_.find(admission.key);
         if (partition == nullptr) admission.code = ErrorCode::not_leader_or_follower;
         if (admission.code != ErrorCode::none) continue;
         const bool is_known =
@@ -73,9 +73,11 @@ Task<std::vector<Admission>> admit(Shard& shard,
     co_return admissions;
 }
 
-void end_admissions(Shard& shard, ProducerId producer, const std::vector<Admission>& admissions) {
+void end_admissions(const PartitionTable& partitions,
+                    ProducerId producer,
+                    const std::vector<Admission>& admissions) {
     for (const Admission& admission : admissions) {
-        replication::Partition* partition = shard.find(admission.key);
+        replication::Partition* partition = partitions.find(admission.key);
         if (partition != nullptr) partition->admissions().end(producer, admission.question);
     }
 }

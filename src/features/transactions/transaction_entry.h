@@ -5,20 +5,24 @@
 //
 // One question for all partitions of a request on this shard, one producer's questions in order
 // (EnteringAppends).
+//
+// This is the only header of this feature that other features may include.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "features/transactions/state/transaction.h"
+#include "coordinator/producer_identity.h"
 #include "ottla/buffer.h"
+#include "ottla/result.h"
 #include "ottla/task.h"
+#include "records/control.h"
 #include "shard/placement.h"
 
 namespace ottla::broker {
 
-class Shard;
+class PartitionTable;
 
 /// By the version of the request.
 enum class TransactionEntry : uint8_t {
@@ -43,12 +47,32 @@ struct Admission {
     /// none: the producer's records may enter, until end_admissions is called or its transaction ends.
     ErrorCode code = ErrorCode::none;
 };
-/// Of partitions that this shard owns. Codes as clients of that entry know them; those of the coordinator
-/// itself are given as they are.
-Task<std::vector<Admission>> admit(Shard& shard,
-                                   TransactionTermsPtr terms,
-                                   coordinator::ProducerIdentity producer,
-                                   std::vector<PartitionKey> keys);
-void end_admissions(Shard& shard, ProducerId producer, const std::vector<Admission>& admissions);
+/// Writes the markers for an internal topic whose log belongs to a coordinator.
+class MarkerWriter {
+public:
+    /// Returns once the marker is committed in that partition.
+    virtual Task<Status> end_transaction(PartitionKey key, TransactionMarker marker) = 0;
+
+protected:
+    ~MarkerWriter() = default;
+};
+
+class TransactionAdmission {
+public:
+    /// Of partitions that this shard owns. Codes as clients of that entry know them; those of the coordinator
+    /// itself are given as they are.
+    virtual Task<std::vector<Admission>> admit(TransactionTermsPtr terms,
+                                               coordinator::ProducerIdentity producer,
+                                               std::vector<PartitionKey> keys) = 0;
+    /// Before the shards run.
+    virtual void route_markers(std::string_view topic, MarkerWriter& writer) = 0;
+
+protected:
+    ~TransactionAdmission() = default;
+};
+
+void end_admissions(const PartitionTable& partitions,
+                    ProducerId producer,
+                    const std::vector<Admission>& admissions);
 
 }  // namespace ottla::broker

@@ -7,15 +7,16 @@
 #include <map>
 #include <vector>
 
+#include "features/transactions/transaction_entry.h"
 #include "ottla/result.h"
 #include "ottla/sync.h"
 #include "ottla/task.h"
 #include "records/control.h"
 #include "shard/placement.h"
+#include "shard/services.h"
+#include "shard/shard_router.h"
 
 namespace ottla::broker {
-
-class Shard;
 
 struct MarkerItem {
     PartitionKey key;
@@ -48,9 +49,26 @@ Task<std::vector<ErrorCode>> write_by_place(Runtime& runtime,
     co_return codes;
 }
 
-/// Whatever shards own the partitions: returns when each marker is committed or refused, the codes in
-/// the order of the items. not_leader_or_follower for what this node does not lead, or where groups are
-/// still loading; request_timed_out when nobody knows yet.
-Task<std::vector<ErrorCode>> write_markers(Shard& shard, std::vector<MarkerItem> items);
+class TransactionMarkers final : public Sharded {
+public:
+    explicit TransactionMarkers(const Services& services)
+        : Sharded(services.router), partitions_(services.partitions), store_(services.store) {}
+
+    /// Markers for `topic` go to `writer` instead of straight into the log.
+    void route(std::string_view topic, MarkerWriter& writer) { writers_.emplace(topic, &writer); }
+    /// Whatever shards own the partitions: returns when each marker is committed or refused, the codes in
+    /// the order of the items. not_leader_or_follower for what this node does not lead, or where groups are
+    /// still loading; request_timed_out when nobody knows yet.
+    Task<std::vector<ErrorCode>> write(std::vector<MarkerItem> items);
+
+private:
+    /// On the shard that owns them all.
+    Task<std::vector<ErrorCode>> write_here(std::vector<MarkerItem> items);
+    Task<Status> write_one(MarkerItem item);
+
+    PartitionTable& partitions_;
+    storage::LogStore& store_;
+    std::map<std::string, MarkerWriter*, std::less<>> writers_;
+};
 
 }  // namespace ottla::broker

@@ -7,10 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "config/node_facts.h"
 #include "config/peer_options.h"
 #include "protocol/add_partitions_to_txn.h"
 #include "protocol/write_txn_markers.h"
-#include "shard/shard.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::broker {
 
@@ -28,8 +29,8 @@ constexpr Duration kWatchInterval = std::chrono::milliseconds(250);
 using Transaction = AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
 using Marker = WriteTxnMarkersRequest::WritableTxnMarker;
 
-client::ConnectionOptions options_for(const Shard& shard) {
-    return peer_options(shard.facts().to_brokers, shard.facts().settings);
+client::ConnectionOptions options_for(const Services& services) {
+    return peer_options(services.node.to_brokers, services.node.settings);
 }
 
 Transaction to_wire(const AddAsk& ask) {
@@ -93,13 +94,16 @@ struct TransactionPeers::Round {
     std::optional<Result<AddPartitionsToTxnResponse>> answer;
 };
 
-TransactionPeers::TransactionPeers(Shard& shard)
-    : shard_(shard),
-      for_markers_({shard.runtime(), shard.files(), shard.transport()}, options_for(shard)),
-      for_questions_({shard.runtime(), shard.files(), shard.transport()}, options_for(shard)),
-      closing_(shard.runtime()),
-      answered_(shard.runtime()),
-      inside_(shard.runtime()) {}
+TransactionPeers::TransactionPeers(const Services& services, TransactionMarkers& local_markers)
+    : runtime_(services.ports.runtime),
+      node_(services.node),
+      metadata_(services.metadata),
+      local_markers_(local_markers),
+      for_markers_(services.ports, options_for(services)),
+      for_questions_(services.ports, options_for(services)),
+      closing_(services.ports.runtime),
+      answered_(services.ports.runtime),
+      inside_(services.ports.runtime) {}
 
 TransactionPeers::~TransactionPeers() = default;
 
@@ -107,22 +111,22 @@ template <class Request>
 Task<Result<typename Request::Response>> TransactionPeers::call(client::Connections& connections,
                                                                 BrokerId broker,
                                                                 Request request) {
-    const std::string listener = peer_listeners(shard_.facts().settings).broker;
-    const metadata::Broker* const known = shard_.image().broker(broker);
+    const std::string listener = peer_listeners(node_.settings).broker;
+    const metadata::Broker* const known = metadata_.image().broker(broker);
     const metadata::ListenerEndpoint* const at =
         known == nullptr ? nullptr : known->endpoint(listener);
     if (at == nullptr) {
         co_return fail(ErrorCode::broker_not_available,
                        fmt::format("broker {} has no listener {}", broker.value(), listener));
     }
-    const Duration timeout = interval_of(shard_.facts().settings.number("request.timeout.ms"));
+    const Duration timeout = interval_of(node_.settings.number("request.timeout.ms"));
     const std::pair peer(broker, Endpoint{at->host, at->port});
     ++in_flight_[peer];
-    if (!std::exchange(is_watching_, true)) shard_.runtime().spawn(abort_calls_to_fenced_brokers());
+    if (!std::exchange(is_watching_, true)) runtime_.spawn(abort_calls_to_fenced_brokers());
     const Result<client::Connection*> connection = co_await connections.to(peer.second, kNever);
     Result<typename Request::Response> response;
     if (connection) {
-        auto calling = (*connection)->call(std::move(request), shard_.runtime().now() + timeout);
+        auto calling = (*connection)->call(std::move(request), runtime_.now() + timeout);
         response = co_await std::move(calling);
     } else {
         response = std::unexpected(connection.error());
@@ -137,10 +141,9 @@ Task<> TransactionPeers::abort_calls_to_fenced_brokers() {
     const Gate::Pass inside = inside_.enter();
     while (!inside_.is_closed() && !in_flight_.empty()) {
         auto closing = closing_.wait();
-        (void)co_await with_deadline(shard_.runtime(), closing,
-                                     shard_.runtime().now() + kWatchInterval);
+        (void)co_await with_deadline(runtime_, closing, runtime_.now() + kWatchInterval);
         for (const auto& [peer, calls] : in_flight_) {
-            if (shard_.image().is_alive(peer.first)) continue;
+            if (metadata_.image().is_alive(peer.first)) continue;
             for_markers_.abort(peer.second);
             for_questions_.abort(peer.second);
         }
@@ -153,16 +156,16 @@ Task<> TransactionPeers::abort_calls_to_fenced_brokers() {
 Task<std::vector<ErrorCode>> TransactionPeers::write_markers(std::vector<MarkerItem> items) {
     std::vector<BrokerId> leaders;
     for (const MarkerItem& item : items) {
-        const metadata::TopicPtr topic = shard_.image().topic(item.key.topic_id);
+        const metadata::TopicPtr topic = metadata_.image().topic(item.key.topic_id);
         const metadata::Partition* const partition =
             topic == nullptr ? nullptr : topic->partition(item.key.index);
         leaders.push_back(partition == nullptr ? kNoBroker : partition->leader);
     }
     auto write = [this](BrokerId leader, std::vector<MarkerItem> some) {
-        return leader == shard_.facts().id ? broker::write_markers(shard_, std::move(some))
-                                           : order_markers(leader, std::move(some));
+        return leader == node_.id ? local_markers_.write(std::move(some))
+                                  : order_markers(leader, std::move(some));
     };
-    auto writing = write_by_place(shard_.runtime(), std::move(items), std::move(leaders), write);
+    auto writing = write_by_place(runtime_, std::move(items), std::move(leaders), write);
     co_return co_await std::move(writing);
 }
 
@@ -175,7 +178,7 @@ Task<std::vector<ErrorCode>> TransactionPeers::order_markers(BrokerId leader,
     std::map<MarkerPlace, size_t> places;
     for (size_t i = 0; i < items.size(); ++i) {
         const TransactionMarker& marker = items[i].marker;
-        const metadata::TopicPtr topic = shard_.image().topic(items[i].key.topic_id);
+        const metadata::TopicPtr topic = metadata_.image().topic(items[i].key.topic_id);
         if (topic == nullptr) continue;
         if (request.markers.empty() || !is_same(request.markers.back(), marker)) {
             Marker& next = request.markers.emplace_back();
@@ -220,7 +223,7 @@ Task<TransactionAnswer> TransactionPeers::ask(BrokerId coordinator, AddAsk ask) 
     const std::shared_ptr<Round> round = line.gathering;
     const std::string id = ask.id;
     round->asks.emplace(id, std::move(ask));
-    if (!std::exchange(line.is_asking, true)) shard_.runtime().spawn(ask_rounds(coordinator));
+    if (!std::exchange(line.is_asking, true)) runtime_.spawn(ask_rounds(coordinator));
     while (!round->answer) co_await answered_.wait();
     if (!*round->answer) co_return unreachable;
     co_return answer_of(**round->answer, id);

@@ -16,20 +16,19 @@
 #include "features/transactions/state/transaction_rules.h"
 #include "features/transactions/transaction_markers.h"
 #include "ottla/sync.h"
+#include "shard/services.h"
 
 namespace ottla::broker {
 
-class Shard;
-
 class TransactionPeers {
 public:
-    explicit TransactionPeers(Shard& shard);
+    TransactionPeers(const Services& services, TransactionMarkers& local_markers);
     ~TransactionPeers();
     TransactionPeers(const TransactionPeers&) = delete;
     TransactionPeers& operator=(const TransactionPeers&) = delete;
 
     /// Into partitions of any broker, this one too; the codes in the order of the items: those of
-    /// broker::write_markers, and request_timed_out where nobody knows whether it was done.
+    /// TransactionMarkers::write, and request_timed_out where nobody knows whether it was done.
     Task<std::vector<ErrorCode>> write_markers(std::vector<MarkerItem> items);
     /// Codes are those of the coordinator; not_coordinator when it cannot be reached.
     Task<coordinator::TransactionAnswer> ask(BrokerId coordinator, coordinator::AddAsk ask);
@@ -52,7 +51,10 @@ private:
     Task<> ask_rounds(BrokerId coordinator);
     Task<> abort_calls_to_fenced_brokers();
 
-    Shard& shard_;
+    Runtime& runtime_;
+    const NodeFacts& node_;
+    const MetadataView& metadata_;
+    TransactionMarkers& local_markers_;
     client::Connections for_markers_;
     client::Connections for_questions_;
     std::map<BrokerId, Line> lines_;

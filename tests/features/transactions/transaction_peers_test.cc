@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "config/internal_topic_names.h"
 #include "features/transactions/transaction_calls.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "protocol/add_partitions_to_txn.h"
@@ -86,6 +87,9 @@ private:
 
 class TransactionPeersTest : public ServedShardTest {
 protected:
+    broker::TransactionCoordinators& coordinators() {
+        return feature_of<broker::TransactionCoordinators>(protocol::ApiKey::end_txn);
+    }
     void SetUp() override {
         ServedShardTest::SetUp();
         auto broker = std::make_shared<metadata::Broker>();
@@ -130,23 +134,26 @@ protected:
 };
 
 TEST_F(TransactionPeersTest, WhoLeadsAPartitionAsksTheCoordinatorWhereverItIs) {
-    const TransactionAnswer known = bench_.run(broker::ask_anywhere(*shard_, question("a", 0)));
+    const TransactionAnswer known =
+        bench_.run(broker::ask_anywhere(coordinators(), question("a", 0)));
     EXPECT_EQ(known, TransactionAnswer{});
-    const TransactionAnswer stranger = bench_.run(broker::ask_anywhere(*shard_, question("a", 7)));
+    const TransactionAnswer stranger =
+        bench_.run(broker::ask_anywhere(coordinators(), question("a", 7)));
     EXPECT_EQ(stranger.error, ErrorCode::none);
     EXPECT_EQ(stranger.missing, (coordinator::PartitionNames{{"t", {7}}}));
     ASSERT_EQ(other_.questions.size(), 2U);
     EXPECT_TRUE(other_.questions[0].transactions.at(0).verify_only);
 
     other_.hangs_up = true;
-    const TransactionAnswer lost = bench_.run(broker::ask_anywhere(*shard_, question("a", 0)));
+    const TransactionAnswer lost =
+        bench_.run(broker::ask_anywhere(coordinators(), question("a", 0)));
     EXPECT_EQ(lost.error, ErrorCode::not_coordinator);
 }
 
 TEST_F(TransactionPeersTest, QuestionsThatWaitForAnAnswerTravelTogether) {
     std::vector<Task<TransactionAnswer>> asking;
     for (const char* id : {"a", "b", "c", "b", "d"}) {
-        asking.push_back(broker::ask_anywhere(*shard_, question(id, 0)));
+        asking.push_back(broker::ask_anywhere(coordinators(), question(id, 0)));
     }
     const auto answers = bench_.run(when_all(bench_.runtime(), std::move(asking)));
     for (const TransactionAnswer& answer : answers) EXPECT_EQ(answer, TransactionAnswer{});
@@ -158,7 +165,7 @@ TEST_F(TransactionPeersTest, QuestionsThatWaitForAnAnswerTravelTogether) {
 }
 
 TEST_F(TransactionPeersTest, MarkersGoToWhoLeadsAndEachAnswerToItsPlace) {
-    broker::TransactionPeers& peers = shard_->transactions().peers();
+    broker::TransactionPeers& peers = coordinators().peers();
     const auto codes = bench_.run(peers.write_markers(
         {marker("there", 7), marker("t", 0), marker("there", 1), marker("there", 2, 6)}));
     ASSERT_EQ(codes.size(), 4U);

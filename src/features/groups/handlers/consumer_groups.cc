@@ -4,7 +4,8 @@
 // Apache Kafka: clients then choose the classic protocol.
 #include <algorithm>
 
-#include "features/administration/handlers.h"
+#include "controller/refusal.h"
+#include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "server/common.h"
 #include "server/repeats.h"
@@ -21,14 +22,14 @@ namespace {
 
 using DescribedGroup = ConsumerGroupDescribeResponse::DescribedGroup;
 
-bool serves_consumer_protocol(const Context& context) {
+bool serves_consumer_protocol(const GroupContext& context) {
     const auto served = context.settings().list("group.coordinator.rebalance.protocols");
     return context.image().feature("group.version") >= 1 &&
            std::ranges::find(served, "consumer") != served.end();
 }
 
 /// Nobody learns by a subscription which topics there are.
-bool may_subscribe(const Context& context,
+bool may_subscribe(const GroupContext& context,
                    const protocol::ConsumerGroupHeartbeatRequest& request) {
     if (!request.subscribed_topic_names) return true;
     return std::ranges::all_of(*request.subscribed_topic_names, [&](const std::string& topic) {
@@ -36,7 +37,7 @@ bool may_subscribe(const Context& context,
     });
 }
 
-bool may_see_assignments(const Context& context, const DescribedGroup& group) {
+bool may_see_assignments(const GroupContext& context, const DescribedGroup& group) {
     const auto may_see = [&context](const auto& topic) {
         return context.may(security::Operation::describe, security::ResourceType::topic,
                            topic.topic_name, Audited::if_denied);
@@ -47,7 +48,7 @@ bool may_see_assignments(const Context& context, const DescribedGroup& group) {
     });
 }
 
-Task<DescribedGroup> describe_one(Context context, std::string group) {
+Task<DescribedGroup> describe_one(GroupContext context, std::string group) {
     DescribedGroup refused;
     refused.group_id = group;
     const Error hidden = controller::not_authorized(security::ResourceType::group);
@@ -79,7 +80,7 @@ Task<DescribedGroup> describe_one(Context context, std::string group) {
 }  // namespace
 
 Task<ConsumerGroupHeartbeatResponse> handle_consumer_group_heartbeat(
-    Context context, protocol::ConsumerGroupHeartbeatRequest request) {
+    GroupContext context, protocol::ConsumerGroupHeartbeatRequest request) {
     if (!serves_consumer_protocol(context)) {
         co_return ConsumerGroupHeartbeatResponse{.error_code =
                                                      to_wire(ErrorCode::unsupported_version)};
@@ -88,7 +89,8 @@ Task<ConsumerGroupHeartbeatResponse> handle_consumer_group_heartbeat(
         co_return coordinator::error_answer(
             controller::not_authorized(security::ResourceType::topic));
     }
-    const Status valid = coordinator::refusal(context.group_settings(), context.version(), request);
+    const Status valid =
+        coordinator::refusal(context.feature().settings(), context.version(), request);
     if (!valid) co_return coordinator::error_answer(valid.error());
     auto decide = [who = joining_client(context), request](Groups& groups, Ticket ticket,
                                                            Turn turn) {
@@ -101,7 +103,7 @@ Task<ConsumerGroupHeartbeatResponse> handle_consumer_group_heartbeat(
 }
 
 Task<ConsumerGroupDescribeResponse> handle_consumer_group_describe(
-    Context context, protocol::ConsumerGroupDescribeRequest request) {
+    GroupContext context, protocol::ConsumerGroupDescribeRequest request) {
     ConsumerGroupDescribeResponse response;
     if (!serves_consumer_protocol(context)) {
         for (const std::string& group : request.group_ids) {

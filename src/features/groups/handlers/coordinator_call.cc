@@ -2,26 +2,27 @@
 #include "features/groups/handlers/coordinator_call.h"
 
 #include "base/uuid.h"
+#include "config/internal_topic_names.h"
 #include "coordinator/java_string.h"
 
 namespace ottla::server {
 
-Result<CoordinatorPlace> coordinator_of(const Context& context, std::string_view group) {
+Result<CoordinatorPlace> coordinator_of(const GroupContext& context, std::string_view group) {
     const metadata::TopicPtr topic = context.image().topic(broker::kGroupTopic);
     if (!topic) return fail(ErrorCode::not_coordinator, "there is no __consumer_offsets yet");
     const auto partitions = static_cast<int32_t>(topic->partitions.size());
     const broker::PartitionKey key{topic->id, coordinator::partition_of(group, partitions)};
-    return CoordinatorPlace{context.owner_of(key), key};
+    return CoordinatorPlace{context.router().owner_of(key), key};
 }
 
-coordinator::Asker joining_client(const Context& context) {
+coordinator::Asker joining_client(const GroupContext& context) {
     const uint64_t high = context.runtime().random();
     const uint64_t low = context.runtime().random();
     return {std::string(context.client_id()), "/" + context.session.peer.host, context.version(),
             make_uuid(high, low), context.session.identity};
 }
 
-LetGo::LetGo(Context context, CoordinatorPlace place, coordinator::Ticket ticket)
+LetGo::LetGo(GroupContext context, CoordinatorPlace place, coordinator::Ticket ticket)
     : context_(context), place_(place), ticket_(ticket), changed_(context.runtime()) {
     context.runtime().spawn(watch());
 }
@@ -40,7 +41,7 @@ Task<> LetGo::watch() {
 }
 
 Task<> LetGo::forget() {
-    auto work = [key = place_.key, ticket = ticket_](broker::Shard& there) {
+    auto work = [key = place_.key, ticket = ticket_](broker::GroupCoordinators& there) {
         return broker::forget_request(there, key, ticket);
     };
     auto forgetting = context_.on(place_.owner, std::move(work));

@@ -7,7 +7,7 @@
 
 #include "features/groups/group_coordinators.h"
 #include "features/groups/group_requests.h"
-#include "server/context.h"
+#include "features/groups/handlers/apis.h"
 
 namespace ottla::server {
 
@@ -17,15 +17,15 @@ struct CoordinatorPlace {
 };
 
 /// not_coordinator while there is no `__consumer_offsets`: clients ask FindCoordinator, which makes it.
-Result<CoordinatorPlace> coordinator_of(const Context& context, std::string_view group);
+Result<CoordinatorPlace> coordinator_of(const GroupContext& context, std::string_view group);
 /// What a group remembers of this client. Draws a fresh id.
-coordinator::Asker joining_client(const Context& context);
+coordinator::Asker joining_client(const GroupContext& context);
 
 /// Ends a parked request when its client is gone; lives in the frame that waits for the answer. What
 /// watches refers to it and is a root of its own, so it touches nothing here when it is destroyed.
 class LetGo {
 public:
-    LetGo(Context context, CoordinatorPlace place, coordinator::Ticket ticket);
+    LetGo(GroupContext context, CoordinatorPlace place, coordinator::Ticket ticket);
     /// The answer is here; returns when nothing refers to this object any more.
     Task<> answered();
 
@@ -33,7 +33,7 @@ private:
     Task<> watch();
     Task<> forget();
 
-    Context context_;
+    GroupContext context_;
     CoordinatorPlace place_;
     coordinator::Ticket ticket_;
     bool is_answered_ = false;
@@ -43,11 +43,12 @@ private:
 
 /// `decide(Groups&, Ticket, Turn)` at the coordinator of `group`.
 template <class Response, class Decide>
-Task<Result<Response>> ask_group(Context context, std::string group, Decide decide) {
+Task<Result<Response>> ask_group(GroupContext context, std::string group, Decide decide) {
     CO_TRY(const CoordinatorPlace place, coordinator_of(context, group));
-    const coordinator::Ticket ticket{context.next_ticket()};
-    auto work = [key = place.key, ticket, held = std::move(decide)](broker::Shard& there) mutable {
-        return there.groups().template ask<Response>(key, ticket, std::move(held));
+    const coordinator::Ticket ticket{context.router().next_ticket()};
+    auto work = [key = place.key, ticket,
+                 held = std::move(decide)](broker::GroupCoordinators& there) mutable {
+        return there.template ask<Response>(key, ticket, std::move(held));
     };
     auto asking = context.on(place.owner, std::move(work));
     LetGo client(context, place, ticket);

@@ -3,7 +3,7 @@
 // coordinates; clients ask all brokers.
 #include <fmt/format.h>
 
-#include "features/administration/handlers.h"
+#include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "server/common.h"
 #include "server/repeats.h"
@@ -25,14 +25,14 @@ using Described = std::vector<DescribeGroupsResponse::DescribedGroup>;
 using Deleted = std::vector<DeleteGroupsResponse::DeletableGroupResult>;
 
 /// Everything of one shard. A partition that went elsewhere meanwhile is listed there.
-Task<Result<Listed>> list_shard(broker::Shard& shard, ListGroupsRequest request) {
+Task<Result<Listed>> list_shard(broker::GroupCoordinators& local, ListGroupsRequest request) {
     Listed listed;
-    for (const broker::PartitionKey& key : shard.groups().led()) {
+    for (const broker::PartitionKey& key : local.led()) {
         auto decide = [&request](Groups& groups, Ticket ticket, Turn turn) {
             groups.list(ticket, request, turn);
         };
-        const Ticket ticket{shard.next_ticket()};
-        auto asking = shard.groups().ask<Listed>(key, ticket, decide);
+        const Ticket ticket{local.router().next_ticket()};
+        auto asking = local.ask<Listed>(key, ticket, decide);
         Result<Listed> some = co_await std::move(asking);
         if (!some && some.error().code == ErrorCode::not_coordinator) continue;
         if (!some) co_return std::unexpected(std::move(some).error());
@@ -41,11 +41,11 @@ Task<Result<Listed>> list_shard(broker::Shard& shard, ListGroupsRequest request)
     co_return listed;
 }
 
-bool may(const Context& context, security::Operation operation, std::string_view group) {
+bool may(const GroupContext& context, security::Operation operation, std::string_view group) {
     return context.may(operation, security::ResourceType::group, group);
 }
 
-Task<DescribeGroupsResponse::DescribedGroup> describe_one(Context context, std::string group) {
+Task<DescribeGroupsResponse::DescribedGroup> describe_one(GroupContext context, std::string group) {
     DescribeGroupsResponse::DescribedGroup refused;
     refused.group_id = group;
     refused.error_code = to_wire(ErrorCode::group_authorization_failed);
@@ -60,7 +60,8 @@ Task<DescribeGroupsResponse::DescribedGroup> describe_one(Context context, std::
     co_return refused;
 }
 
-Task<DeleteGroupsResponse::DeletableGroupResult> delete_one(Context context, std::string group) {
+Task<DeleteGroupsResponse::DeletableGroupResult> delete_one(GroupContext context,
+                                                            std::string group) {
     if (!may(context, security::Operation::remove, group)) {
         co_return DeleteGroupsResponse::DeletableGroupResult{
             .group_id = group, .error_code = to_wire(ErrorCode::group_authorization_failed)};
@@ -77,10 +78,12 @@ Task<DeleteGroupsResponse::DeletableGroupResult> delete_one(Context context, std
 
 }  // namespace
 
-Task<ListGroupsResponse> handle_list_groups(Context context, ListGroupsRequest request) {
+Task<ListGroupsResponse> handle_list_groups(GroupContext context, ListGroupsRequest request) {
     std::vector<Task<Result<Listed>>> lists;
-    for (uint32_t index = 0; index < context.shard_count(); ++index) {
-        auto work = [request](broker::Shard& there) { return list_shard(there, request); };
+    for (uint32_t index = 0; index < context.router().count(); ++index) {
+        auto work = [request](broker::GroupCoordinators& there) {
+            return list_shard(there, request);
+        };
         lists.push_back(context.on(ShardIndex{index}, std::move(work)));
     }
     auto all = when_all(context.runtime(), std::move(lists));
@@ -104,7 +107,7 @@ Task<ListGroupsResponse> handle_list_groups(Context context, ListGroupsRequest r
     co_return response;
 }
 
-Task<DescribeGroupsResponse> handle_describe_groups(Context context,
+Task<DescribeGroupsResponse> handle_describe_groups(GroupContext context,
                                                     protocol::DescribeGroupsRequest request) {
     Repeats<std::string>().thin_out(request.groups);
     std::vector<Task<DescribeGroupsResponse::DescribedGroup>> asked;
@@ -122,7 +125,7 @@ Task<DescribeGroupsResponse> handle_describe_groups(Context context,
     co_return response;
 }
 
-Task<DeleteGroupsResponse> handle_delete_groups(Context context,
+Task<DeleteGroupsResponse> handle_delete_groups(GroupContext context,
                                                 protocol::DeleteGroupsRequest request) {
     const std::set<std::string> names(request.groups_names.begin(), request.groups_names.end());
     std::vector<Task<DeleteGroupsResponse::DeletableGroupResult>> asked;

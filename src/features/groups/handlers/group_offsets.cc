@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // How far groups have read: OffsetCommit, OffsetFetch, OffsetDelete. Coordinators know topics by name;
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
+#include "config/internal_topic_names.h"
 #include "coordinator/leadership_check.h"
-#include "features/administration/handlers.h"
 #include "features/groups/group_records.h"
+#include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "features/groups/handlers/offset_topics.h"
-#include "features/transactions/transaction_coordinators.h"
 #include "server/common.h"
 #include "server/repeats.h"
 
@@ -33,7 +33,7 @@ constexpr int16_t kFirstWithTopError = 2;
 using FetchedGroup = OffsetFetchResponse::OffsetFetchResponseGroup;
 
 /// Where another broker could have become the group's coordinator unnoticed.
-Task<Status> confirm_coordinator(Context context, std::string group) {
+Task<Status> confirm_coordinator(GroupContext context, std::string group) {
     CO_TRY(const CoordinatorPlace place, coordinator_of(context, group));
     const metadata::TopicPtr offsets = context.image().topic(place.key.topic_id);
     const metadata::Partition* const partition = offsets->partition(place.key.index);
@@ -47,7 +47,7 @@ Task<Status> confirm_coordinator(Context context, std::string group) {
     co_return Status();
 }
 
-Task<FetchedGroup> fetch_group(Context context, OffsetsAsked asked) {
+Task<FetchedGroup> fetch_group(GroupContext context, OffsetsAsked asked) {
     FetchedGroup refused;
     refused.group_id = asked.group;
     refused.error_code = to_wire(ErrorCode::group_authorization_failed);
@@ -74,7 +74,9 @@ Task<FetchedGroup> fetch_group(Context context, OffsetsAsked asked) {
 
 using AskedTopics = std::vector<OffsetFetchRequest::OffsetFetchRequestTopics>;
 
-bool may_see(const Context& context, std::string_view topic, Audited audited = Audited::always) {
+bool may_see(const GroupContext& context,
+             std::string_view topic,
+             Audited audited = Audited::always) {
     return context.may(security::Operation::describe, security::ResourceType::topic, topic,
                        audited);
 }
@@ -85,7 +87,7 @@ struct Refused {
     AskedTopics hidden;   // from this client
 };
 
-Refused take_refused(const Context& context, bool by_id, AskedTopics& topics) {
+Refused take_refused(const GroupContext& context, bool by_id, AskedTopics& topics) {
     Refused refused;
     std::erase_if(topics, [&](auto& asked) {
         const metadata::TopicPtr topic = by_id ? context.image().topic(asked.topic_id) : nullptr;
@@ -116,7 +118,7 @@ void add_refused(const AskedTopics& refused, ErrorCode why, FetchedGroup& answer
 }
 
 /// Ids for an answer that came by name; a topic that is gone has none and is left out.
-void add_ids(const Context& context, FetchedGroup& answer) {
+void add_ids(const GroupContext& context, FetchedGroup& answer) {
     std::erase_if(answer.topics, [&context](auto& fetched) {
         const metadata::TopicPtr topic = context.image().topic(fetched.name);
         if (topic) fetched.topic_id = topic->id;
@@ -164,7 +166,7 @@ OffsetFetchResponse from_groups(int16_t version,
 
 }  // namespace
 
-Task<OffsetCommitResponse> handle_offset_commit(Context context, OffsetCommitRequest request) {
+Task<OffsetCommitResponse> handle_offset_commit(GroupContext context, OffsetCommitRequest request) {
     if (!context.may(security::Operation::read, security::ResourceType::group, request.group_id)) {
         co_return coordinator::error_answer(request, ErrorCode::group_authorization_failed);
     }
@@ -181,7 +183,7 @@ Task<OffsetCommitResponse> handle_offset_commit(Context context, OffsetCommitReq
     co_return response;
 }
 
-Task<OffsetFetchResponse> handle_offset_fetch(Context context, OffsetFetchRequest request) {
+Task<OffsetFetchResponse> handle_offset_fetch(GroupContext context, OffsetFetchRequest request) {
     const int16_t version = context.version();
     if (version < kFirstWithGroups) to_groups(request);
     std::vector<Task<FetchedGroup>> fetches;
@@ -214,7 +216,7 @@ Task<OffsetFetchResponse> handle_offset_fetch(Context context, OffsetFetchReques
     co_return response;
 }
 
-Task<OffsetDeleteResponse> handle_offset_delete(Context context, OffsetDeleteRequest request) {
+Task<OffsetDeleteResponse> handle_offset_delete(GroupContext context, OffsetDeleteRequest request) {
     if (request.group_id.empty()) {
         co_return coordinator::error_answer(request, ErrorCode::invalid_group_id);
     }

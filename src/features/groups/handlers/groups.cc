@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Members of classic groups: join, sync, heartbeat, leave. What is decided where: group_requests.h says
 // what needs no coordinator, groups.h the rest.
-#include "features/administration/handlers.h"
+#include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "server/common.h"
 
@@ -11,10 +11,10 @@ using coordinator::Groups;
 using coordinator::Ticket;
 using coordinator::Turn;
 
-Task<protocol::JoinGroupResponse> handle_join_group(Context context,
+Task<protocol::JoinGroupResponse> handle_join_group(GroupContext context,
                                                     protocol::JoinGroupRequest request) {
     coordinator::normalize(context.version(), request);
-    const ErrorCode code = coordinator::refusal(context.group_settings(), request);
+    const ErrorCode code = coordinator::refusal(context.feature().settings(), request);
     if (code != ErrorCode::none) co_return coordinator::error_answer(request, code);
     auto decide = [who = joining_client(context), request](Groups& groups, Ticket ticket,
                                                            Turn turn) {
@@ -26,7 +26,7 @@ Task<protocol::JoinGroupResponse> handle_join_group(Context context,
     co_return *std::move(response);
 }
 
-Task<protocol::SyncGroupResponse> handle_sync_group(Context context,
+Task<protocol::SyncGroupResponse> handle_sync_group(GroupContext context,
                                                     protocol::SyncGroupRequest request) {
     const ErrorCode code = coordinator::refusal(context.version(), request);
     if (code != ErrorCode::none) co_return coordinator::error_answer(request, code);
@@ -39,7 +39,7 @@ Task<protocol::SyncGroupResponse> handle_sync_group(Context context,
     co_return *std::move(response);
 }
 
-Task<protocol::HeartbeatResponse> handle_heartbeat(Context context,
+Task<protocol::HeartbeatResponse> handle_heartbeat(GroupContext context,
                                                    protocol::HeartbeatRequest request) {
     const ErrorCode code = coordinator::refusal(request);
     if (code != ErrorCode::none) co_return coordinator::error_answer(request, code);
@@ -52,7 +52,7 @@ Task<protocol::HeartbeatResponse> handle_heartbeat(Context context,
     co_return *std::move(response);
 }
 
-Task<protocol::LeaveGroupResponse> handle_leave_group(Context context,
+Task<protocol::LeaveGroupResponse> handle_leave_group(GroupContext context,
                                                       protocol::LeaveGroupRequest request) {
     coordinator::normalize(context.version(), request);
     const ErrorCode code = coordinator::refusal(request);

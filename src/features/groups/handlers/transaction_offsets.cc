@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // TxnOffsetCommit: how far a group has read, as a part of the transaction that has written what came of it.
-#include "features/administration/handlers.h"
+#include "controller/refusal.h"
+#include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "features/groups/handlers/offset_topics.h"
-#include "features/groups/transaction_offsets.h"
 
 namespace ottla::server {
 
@@ -22,7 +22,7 @@ broker::TransactionEntry entry_of(int16_t version) {
                         : broker::TransactionEntry::verify;
 }
 
-Task<Result<TxnOffsetCommitResponse>> commit(Context context, TxnOffsetCommitRequest request) {
+Task<Result<TxnOffsetCommitResponse>> commit(GroupContext context, TxnOffsetCommitRequest request) {
     if (request.group_id.empty()) co_return fail(ErrorCode::invalid_group_id, "no group is named");
     if (request.transactional_id.empty()) {
         co_return fail(ErrorCode::invalid_request, "no transactional id is named");
@@ -31,8 +31,8 @@ Task<Result<TxnOffsetCommitResponse>> commit(Context context, TxnOffsetCommitReq
     auto terms = std::make_shared<const broker::TransactionTerms>(request.transactional_id,
                                                                   entry_of(context.version()));
     const int16_t version = context.version();
-    auto work = [key = place.key, terms, version, request](broker::Shard& there) {
-        return broker::commit_in_transaction(there, key, terms, version, request);
+    auto work = [key = place.key, terms, version, request](broker::GroupCoordinators& there) {
+        return there.commit_in_transaction(key, terms, version, request);
     };
     auto committing = context.on(place.owner, std::move(work));
     co_return co_await std::move(committing);
@@ -40,7 +40,7 @@ Task<Result<TxnOffsetCommitResponse>> commit(Context context, TxnOffsetCommitReq
 
 }  // namespace
 
-Task<TxnOffsetCommitResponse> handle_txn_offset_commit(Context context,
+Task<TxnOffsetCommitResponse> handle_txn_offset_commit(GroupContext context,
                                                        TxnOffsetCommitRequest request) {
     using enum security::ResourceType;
     if (!context.may(security::Operation::write, transactional_id, request.transactional_id)) {

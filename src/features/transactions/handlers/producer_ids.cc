@@ -4,7 +4,8 @@
 #include <fmt/format.h>
 
 #include "base/printable.h"
-#include "features/administration/handlers.h"
+#include "features/transactions/handlers/apis.h"
+#include "features/transactions/transaction_calls.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "server/common.h"
 
@@ -20,7 +21,7 @@ constexpr int16_t kFirstWithProducer = 3;
 constexpr int16_t kFirstWithFenced = 4;
 
 /// Whoever may write to some topic may do so idempotently (KIP-679).
-bool may_write(const Context& context, const InitProducerIdRequest& request) {
+bool may_write(const TransactionContext& context, const InitProducerIdRequest& request) {
     using enum security::ResourceType;
     if (request.transactional_id) {
         return context.may(security::Operation::write, transactional_id, *request.transactional_id);
@@ -32,7 +33,7 @@ bool may_write(const Context& context, const InitProducerIdRequest& request) {
            context.may_cluster(security::Operation::idempotent_write);
 }
 
-ErrorCode refusal(const Context& context, const InitProducerIdRequest& request) {
+ErrorCode refusal(const TransactionContext& context, const InitProducerIdRequest& request) {
     if (!may_write(context, request)) {
         return request.transactional_id ? ErrorCode::transactional_id_authorization_failed
                                         : ErrorCode::cluster_authorization_failed;
@@ -45,18 +46,19 @@ ErrorCode refusal(const Context& context, const InitProducerIdRequest& request) 
     if (!request.transactional_id) return ErrorCode::none;
     if (request.transactional_id->empty()) return ErrorCode::invalid_request;
     const int32_t timeout = request.transaction_timeout_ms;
-    const bool is_timeout = timeout > 0 && timeout <= context.transaction_limits().max_timeout_ms;
+    const bool is_timeout = timeout > 0 && timeout <= context.feature().limits().max_timeout_ms;
     return is_timeout ? ErrorCode::none : ErrorCode::invalid_transaction_timeout;
 }
 
-Task<InitProducerIdResponse> init_transactional(Context context, InitProducerIdRequest request) {
+Task<InitProducerIdResponse> init_transactional(TransactionContext context,
+                                                InitProducerIdRequest request) {
     coordinator::InitAsk ask{.id = *request.transactional_id,
                              .timeout_ms = request.transaction_timeout_ms};
     if (request.producer_id != kNoProducer.value()) {
         ask.expected = ProducerIdentity{ProducerId{request.producer_id},
                                         ProducerEpoch{request.producer_epoch}};
     }
-    auto asking = context.ask_transaction(std::move(ask));
+    auto asking = broker::ask_transaction(context.feature(), std::move(ask));
     const coordinator::TransactionAnswer answer = co_await std::move(asking);
     ErrorCode code = answer.error;
     if (code == ErrorCode::producer_fenced && context.version() < kFirstWithFenced) {
@@ -69,7 +71,7 @@ Task<InitProducerIdResponse> init_transactional(Context context, InitProducerIdR
 
 }  // namespace
 
-Task<InitProducerIdResponse> handle_init_producer_id(Context context,
+Task<InitProducerIdResponse> handle_init_producer_id(TransactionContext context,
                                                      InitProducerIdRequest request) {
     InitProducerIdResponse response;
     response.producer_epoch = kNoProducerEpoch.value();
@@ -87,7 +89,7 @@ Task<InitProducerIdResponse> handle_init_producer_id(Context context,
         auto initializing = init_transactional(context, std::move(request));
         co_return co_await std::move(initializing);
     }
-    const Result<int64_t> id = co_await context.next_producer_id();
+    const Result<int64_t> id = co_await context.feature().producer_ids().next();
     if (!id) {
         response.error_code = to_wire(id.error().code);
         co_return response;

@@ -2,15 +2,17 @@
 // What finds and ends transactions that hang: ListTransactions, DescribeTransactions, DescribeProducers,
 // and WriteTxnMarkers, which is also how coordinators of other brokers have their markers written here.
 #include "controller/refusal.h"
+#include "coordinator/errors.h"
 #include "coordinator/topic_pattern.h"
-#include "features/administration/handlers.h"
-#include "features/groups/group_requests.h"
-#include "features/produce/appends.h"
+#include "features/transactions/handlers/apis.h"
+#include "features/transactions/transaction_calls.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "features/transactions/transaction_markers.h"
 #include "server/by_owner.h"
 #include "server/common.h"
 #include "server/repeats.h"
+#include "shard/partition_table.h"
+#include "storage/segment/producer_state.h"
 
 namespace ottla::server {
 
@@ -32,14 +34,15 @@ using Listed = std::vector<ListTransactionsResponse::TransactionState>;
 using Described = std::vector<DescribeTransactionsResponse::TransactionState>;
 
 /// Everything of one shard. A partition that went elsewhere meanwhile is listed there.
-Task<Result<Listed>> list_shard(broker::Shard& shard, ListTransactionsRequest request) {
+Task<Result<Listed>> list_shard(broker::TransactionCoordinators& local,
+                                ListTransactionsRequest request) {
     Listed listed;
-    for (const broker::PartitionKey& key : shard.transactions().led()) {
+    for (const broker::PartitionKey& key : local.led()) {
         auto decide = [&request](Transactions& transactions, Ticket ticket, Turn turn) {
             transactions.list(ticket, request, turn);
         };
-        const Ticket ticket{shard.next_ticket()};
-        auto asking = shard.transactions().ask<Listed>(key, ticket, decide);
+        const Ticket ticket{local.router().next_ticket()};
+        auto asking = local.ask<Listed>(key, ticket, decide);
         Result<Listed> some = co_await std::move(asking);
         if (!some && some.error().code == ErrorCode::not_coordinator) continue;
         if (!some) co_return std::unexpected(std::move(some).error());
@@ -48,25 +51,46 @@ Task<Result<Listed>> list_shard(broker::Shard& shard, ListTransactionsRequest re
     co_return listed;
 }
 
-Task<Result<Described>> describe_at_coordinator(Context context, std::string id) {
-    CO_TRY(const broker::PartitionKey key, context.transaction_place(id));
-    auto work = [key, id](broker::Shard& there) {
+Task<Result<Described>> describe_at_coordinator(TransactionContext context, std::string id) {
+    CO_TRY(const broker::PartitionKey key, broker::transaction_place(context.feature(), id));
+    auto work = [key, id](broker::TransactionCoordinators& there) {
         auto decide = [id](Transactions& transactions, Ticket ticket, Turn turn) {
             transactions.describe(ticket, {id}, turn);
         };
-        const Ticket ticket{there.next_ticket()};
-        return there.transactions().ask<Described>(key, ticket, decide);
+        const Ticket ticket{there.router().next_ticket()};
+        return there.ask<Described>(key, ticket, decide);
     };
-    auto asking = context.on(context.owner_of(key), std::move(work));
+    auto asking = context.on(context.router().owner_of(key), std::move(work));
     co_return co_await std::move(asking);
 }
 
-bool may_see(const Context& context, std::string_view id, Audited audited = Audited::always) {
+/// The producers that have written there with a producer id; only the leader reports them.
+Task<std::vector<Result<std::vector<storage::ProducerFacts>>>> producers_on_owner(
+    broker::TransactionCoordinators& local, std::vector<broker::PartitionKey> keys) {
+    const broker::PartitionTable& partitions = local.partitions();
+    std::vector<Result<std::vector<storage::ProducerFacts>>> results;
+    for (const broker::PartitionKey& key : keys) {
+        replication::Partition* partition = partitions.find(key);
+        const bool leads =
+            partition != nullptr && partition->leadership().leader == local.node().id;
+        if (leads) {
+            results.emplace_back(partition->log().producers().facts());
+        } else {
+            results.emplace_back(std::unexpected(partitions.why_missing(key)));
+        }
+    }
+    co_return results;
+}
+
+bool may_see(const TransactionContext& context,
+             std::string_view id,
+             Audited audited = Audited::always) {
     return context.may(security::Operation::describe, security::ResourceType::transactional_id, id,
                        audited);
 }
 
-Task<DescribeTransactionsResponse::TransactionState> describe_one(Context context, std::string id) {
+Task<DescribeTransactionsResponse::TransactionState> describe_one(TransactionContext context,
+                                                                  std::string id) {
     DescribeTransactionsResponse::TransactionState refused;
     refused.transactional_id = id;
     refused.error_code = to_wire(ErrorCode::invalid_request);
@@ -88,7 +112,7 @@ Task<DescribeTransactionsResponse::TransactionState> describe_one(Context contex
 
 }  // namespace
 
-Task<ListTransactionsResponse> handle_list_transactions(Context context,
+Task<ListTransactionsResponse> handle_list_transactions(TransactionContext context,
                                                         ListTransactionsRequest request) {
     ListTransactionsResponse response;
     std::optional<coordinator::TopicPattern> wanted;
@@ -101,8 +125,10 @@ Task<ListTransactionsResponse> handle_list_transactions(Context context,
         wanted = *std::move(pattern);
     }
     std::vector<Task<Result<Listed>>> lists;
-    for (uint32_t index = 0; index < context.shard_count(); ++index) {
-        auto work = [request](broker::Shard& there) { return list_shard(there, request); };
+    for (uint32_t index = 0; index < context.router().count(); ++index) {
+        auto work = [request](broker::TransactionCoordinators& there) {
+            return list_shard(there, request);
+        };
         lists.push_back(context.on(ShardIndex{index}, std::move(work)));
     }
     auto all = when_all(context.runtime(), std::move(lists));
@@ -129,7 +155,7 @@ Task<ListTransactionsResponse> handle_list_transactions(Context context,
 }
 
 Task<DescribeTransactionsResponse> handle_describe_transactions(
-    Context context, DescribeTransactionsRequest request) {
+    TransactionContext context, DescribeTransactionsRequest request) {
     Repeats<std::string>().thin_out(request.transactional_ids);
     std::vector<Task<DescribeTransactionsResponse::TransactionState>> asked;
     for (const std::string& id : request.transactional_ids) {
@@ -141,7 +167,7 @@ Task<DescribeTransactionsResponse> handle_describe_transactions(
     co_return response;
 }
 
-Task<DescribeProducersResponse> handle_describe_producers(Context context,
+Task<DescribeProducersResponse> handle_describe_producers(TransactionContext context,
                                                           DescribeProducersRequest request) {
     thin_out_partitions(request.topics);
     DescribeProducersResponse response;
@@ -169,12 +195,12 @@ Task<DescribeProducersResponse> handle_describe_producers(Context context,
                 answer.error_message = "There is no such topic or partition.";
             } else {
                 const broker::PartitionKey key{topic->id, index};
-                asked.add(context.owner_of(key), key, {t, answers.partitions.size() - 1});
+                asked.add(context.router().owner_of(key), key, {t, answers.partitions.size() - 1});
             }
         }
     }
     auto asking = ask<Result<std::vector<storage::ProducerFacts>>>(context, std::move(asked),
-                                                                   &broker::producers_group);
+                                                                   &producers_on_owner);
     const auto answers = co_await std::move(asking);
     for (const auto& [place, producers] : answers) {
         auto& answer = response.topics[place.topic].partitions[place.partition];
@@ -195,7 +221,7 @@ Task<DescribeProducersResponse> handle_describe_producers(Context context,
     co_return response;
 }
 
-Task<WriteTxnMarkersResponse> handle_write_txn_markers(Context context,
+Task<WriteTxnMarkersResponse> handle_write_txn_markers(TransactionContext context,
                                                        WriteTxnMarkersRequest request) {
     const bool allowed =
         context.may_cluster(security::Operation::cluster_action, Audited::if_allowed) ||
@@ -228,7 +254,7 @@ Task<WriteTxnMarkersResponse> handle_write_txn_markers(Context context,
             }
         }
     }
-    auto writing = context.write_markers(std::move(items));
+    auto writing = context.feature().markers().write(std::move(items));
     const std::vector<ErrorCode> codes = co_await std::move(writing);
     size_t next = 0;
     for (auto& marker : response.markers) {

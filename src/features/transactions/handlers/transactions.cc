@@ -2,12 +2,15 @@
 // The life of a transaction as its producer asks for it: AddPartitionsToTxn, AddOffsetsToTxn, EndTxn.
 // InitProducerId, with which it begins, stands in producer_ids.cc. What is decided where:
 // features/transactions/state/transaction_rules.h.
+#include "config/internal_topic_names.h"
 #include "config/topic_config.h"
 #include "coordinator/java_string.h"
-#include "features/administration/handlers.h"
-#include "features/groups/group_coordinators.h"
+#include "features/transactions/handlers/apis.h"
 #include "features/transactions/state/transaction_rules.h"
+#include "features/transactions/transaction_calls.h"
+#include "features/transactions/transaction_coordinators.h"
 #include "server/common.h"
+#include "shard/topic_creator.h"
 
 namespace ottla::server {
 
@@ -32,7 +35,7 @@ constexpr int16_t kFirstRaisingEpochs = 5;
 /// Before it a fenced producer hears the older of two codes (trap 37).
 constexpr int16_t kFirstWithFenced = 2;
 
-int16_t code_for(const Context& context, ErrorCode code) {
+int16_t code_for(const TransactionContext& context, ErrorCode code) {
     const bool is_old = context.version() < kFirstWithFenced;
     return to_wire(is_old && code == ErrorCode::producer_fenced ? ErrorCode::invalid_producer_epoch
                                                                 : code);
@@ -57,13 +60,13 @@ TransactionResult result_of(const Transaction& asked, CodeOf code_of) {
 }
 
 /// Brokers ask for producers that they have asked already.
-bool may_write(const Context& context, const std::string& topic) {
+bool may_write(const TransactionContext& context, const std::string& topic) {
     if (context.version() >= kFirstOfBrokers) return true;
     return !broker::is_internal_topic(topic) &&
            context.may(security::Operation::write, security::ResourceType::topic, topic);
 }
 
-Task<TransactionResult> add_partitions(Context context, Transaction asked) {
+Task<TransactionResult> add_partitions(TransactionContext context, Transaction asked) {
     const auto refusal = [&context](const std::string& topic, int32_t partition) {
         if (!may_write(context, topic)) return ErrorCode::topic_authorization_failed;
         const bool exists = context.image().partition(topic, PartitionIndex{partition}) != nullptr;
@@ -93,7 +96,7 @@ Task<TransactionResult> add_partitions(Context context, Transaction asked) {
     }
     TransactionAnswer answer{.error = ErrorCode::invalid_request};
     if (!ask.id.empty()) {
-        auto adding = context.ask_transaction(std::move(ask));
+        auto adding = broker::ask_transaction(context.feature(), std::move(ask));
         answer = co_await std::move(adding);
     }
     co_return result_of(asked, [&](const std::string& topic, int32_t partition) {
@@ -106,7 +109,7 @@ Task<TransactionResult> add_partitions(Context context, Transaction asked) {
 
 }  // namespace
 
-Task<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(Context context,
+Task<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(TransactionContext context,
                                                               AddPartitionsToTxnRequest request) {
     AddPartitionsToTxnResponse response;
     if (context.version() < kFirstOfBrokers) {
@@ -141,7 +144,7 @@ Task<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(Context context,
     co_return response;
 }
 
-Task<AddOffsetsToTxnResponse> handle_add_offsets_to_txn(Context context,
+Task<AddOffsetsToTxnResponse> handle_add_offsets_to_txn(TransactionContext context,
                                                         AddOffsetsToTxnRequest request) {
     AddOffsetsToTxnResponse response;
     if (!context.may(security::Operation::read, security::ResourceType::group, request.group_id)) {
@@ -152,7 +155,7 @@ Task<AddOffsetsToTxnResponse> handle_add_offsets_to_txn(Context context,
     const metadata::TopicPtr topic = context.image().topic(offsets);
     if (!topic) {
         // The group's coordinator was not looked for yet.
-        context.auto_create(offsets);
+        context.services().topic_creator.create(offsets);
         response.error_code = to_wire(ErrorCode::coordinator_not_available);
         co_return response;
     }
@@ -166,13 +169,13 @@ Task<AddOffsetsToTxnResponse> handle_add_offsets_to_txn(Context context,
                             .producer = producer_of(request.producer_id, request.producer_epoch),
                             .partitions = {{offsets, {partition.value()}}},
                             .connected = context.session.since};
-    auto adding = context.ask_transaction(std::move(ask));
+    auto adding = broker::ask_transaction(context.feature(), std::move(ask));
     const TransactionAnswer answer = co_await std::move(adding);
     response.error_code = code_for(context, answer.error);
     co_return response;
 }
 
-Task<EndTxnResponse> handle_end_txn(Context context, EndTxnRequest request) {
+Task<EndTxnResponse> handle_end_txn(TransactionContext context, EndTxnRequest request) {
     EndTxnResponse response;
     if (request.transactional_id.empty()) {
         response.error_code = to_wire(ErrorCode::invalid_request);
@@ -184,7 +187,7 @@ Task<EndTxnResponse> handle_end_txn(Context context, EndTxnRequest request) {
                             .commits = request.committed,
                             .version = raises ? coordinator::kFirstRaisingEpochs : int16_t{0},
                             .connected = context.session.since};
-    auto ending = context.ask_transaction(std::move(ask));
+    auto ending = broker::ask_transaction(context.feature(), std::move(ask));
     const TransactionAnswer answer = co_await std::move(ending);
     response.error_code = code_for(context, answer.error);
     if (answer.error != ErrorCode::none || !raises) co_return response;

@@ -18,6 +18,7 @@
 #include <string_view>
 
 #include "coordinator/machine.h"
+#include "coordinator/producer_identity.h"
 
 namespace ottla::coordinator {
 
@@ -33,12 +34,6 @@ enum class TransactionState : int8_t {
 /// As DescribeTransactions says it: "PrepareCommit".
 std::string_view name_of(TransactionState state);
 bool is_transaction_state(std::string_view name);
-
-struct ProducerIdentity {
-    ProducerId id = kNoProducer;
-    ProducerEpoch epoch = kNoProducerEpoch;
-    auto operator<=>(const ProducerIdentity&) const = default;
-};
 
 /// Partitions by the name of their topic.
 using PartitionNames = std::map<std::string, std::set<int32_t>, std::less<>>;

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Administration: the feature behind the APIs that describe and change the cluster. Most of its handlers
+// read the metadata or forward to the controller; this is what the others need on another shard.
+#pragma once
+
+#include "features/followers/replica_status.h"
+#include "shard/feature.h"
+
+namespace ottla::server {
+class Frontend;
+}  // namespace ottla::server
+
+namespace ottla::broker {
+
+class Administration final : public Feature {
+public:
+    Administration(const Services& services,
+                   server::Frontend& frontend,
+                   const ReplicaStatus& replicas);
+
+    [[nodiscard]] MetadataView& metadata() const { return metadata_; }
+    [[nodiscard]] PartitionTable& partitions() const { return partitions_; }
+    [[nodiscard]] storage::LogStore& store() const { return store_; }
+    [[nodiscard]] RequestedMoves& log_moves() const { return log_moves_; }
+    [[nodiscard]] const ReplicaStatus& replicas() const { return replicas_; }
+
+private:
+    MetadataView& metadata_;
+    PartitionTable& partitions_;
+    storage::LogStore& store_;
+    RequestedMoves& log_moves_;
+    const ReplicaStatus& replicas_;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// The API of the produce feature.
+#pragma once
+
+#include <span>
+
+#include "protocol/produce.h"
+#include "server/api_table.h"
+#include "server/context.h"
+
+namespace ottla::broker {
+class Produce;
+}  // namespace ottla::broker
+
+namespace ottla::server {
+
+using ProduceContext = FeatureContext<broker::Produce>;
+
+std::span<const ApiHandler> produce_apis();
+
+/// A row of its own: acks=0 is not answered, its error closes the connection.
+Task<Answer> serve_produce(Context context, Buffer body);
+Task<protocol::ProduceResponse> handle_produce(ProduceContext context,
+                                               protocol::ProduceRequest request);
+
+}  // namespace ottla::server

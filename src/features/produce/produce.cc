@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/produce/produce.h"
+
+#include "features/produce/apis.h"
+#include "shard/limit_log.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
+#include "storage/log/log_store.h"
+#include "storage/segment/producer_state.h"
+
+namespace ottla::broker {
+
+namespace {
+
+AppendOutcome append_error(Error why) {
+    return std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
+}
+
+bool is_idempotent(const AppendItem& item) {
+    if (!item.records) return false;
+    const Result<BatchView> batch = parse_batch(item.records->span());
+    return batch && batch->has_producer();
+}
+
+bool has_to_wait(const AppendOutcome& outcome) {
+    return !outcome && outcome.error().error.code == ErrorCode::would_block;
+}
+
+/// Older clients come again after this one and do not look for a coordinator, which is ours to find.
+ErrorCode for_producer(ErrorCode code, TransactionEntry entry) {
+    switch (code) {
+        case ErrorCode::network_exception:
+        case ErrorCode::coordinator_load_in_progress:
+        case ErrorCode::coordinator_not_available:
+        case ErrorCode::not_coordinator: return ErrorCode::not_enough_replicas;
+        case ErrorCode::concurrent_transactions:
+            return entry == TransactionEntry::add ? code : ErrorCode::not_enough_replicas;
+        default: return code;
+    }
+}
+
+/// In transaction version 2 sequences restart with each transaction. A first batch with another sequence has overtaken
+/// one that failed elsewhere, which could never be written behind it.
+Status check_first_sequence(const PartitionTable& partitions,
+                            const AppendItem& item,
+                            TransactionEntry entry) {
+    const BatchView batch(item.records->span());
+    replication::Partition* partition = partitions.find(item.key);
+    if (entry != TransactionEntry::add || batch.base_sequence() <= 0 || partition == nullptr)
+        return {};
+    const auto known = partition->log().producers().find(batch.producer_id());
+    if (known && (known->last_sequence >= 0 || known->transaction_start ||
+                  known->epoch > batch.producer_epoch()))
+        return {};
+    return fail(ErrorCode::out_of_order_sequence_number,
+                "the first batch of a transaction must have sequence 0");
+}
+
+}  // namespace
+
+Produce::Produce(const Services& services,
+                 server::Frontend& frontend,
+                 ReplicaStatus& replicas,
+                 TransactionAdmission& transactions)
+    : Feature(services),
+      metadata_(services.metadata),
+      partitions_(services.partitions),
+      store_(services.store),
+      codecs_(services.codecs),
+      limits_(services.limits),
+      replicas_(replicas),
+      transactions_(transactions),
+      acknowledgements_(services, replicas.isolation()),
+      pacing_(services),
+      late_appends_(runtime()),
+      entering_appends_(runtime()) {
+    frontend.add_apis(*this, server::produce_apis());
+}
+
+AppendOutcome Produce::append_now(const AppendItem& item, const AppendOptions& options) {
+    replication::Partition* partition = partitions_.find(item.key);
+    if (partition == nullptr) {
+        const bool soon = partitions_.is_opening(item.key);
+        return append_error(soon ? Error{ErrorCode::would_block, {}}
+                                 : partitions_.why_missing(item.key));
+    }
+    // Every retry would be stored. Idempotent batches are stored once, and keep their order that way.
+    if (Status reached = acknowledgements_.check_not_isolated(*partition);
+        !reached && options.acks != 0 && !is_idempotent(item)) {
+        return append_error(std::move(reached).error());
+    }
+    if (replicas_.is_going_offline(*partition)) {
+        return append_error({ErrorCode::not_leader_or_follower, "this replica is damaged"});
+    }
+    replication::AppendAsk params{item.records, options.acks, options.zstd_allowed};
+    params.must_be_admitted = metadata_.verifies_transactions();
+    return partition->append_as_leader(params, runtime().wall_time(), codecs_);
+}
+
+Task<Status> Produce::append_late(LateAppends::Place place,
+                                  AppendItem& item,
+                                  AppendOptions options,
+                                  AppendOutcome& outcome) {
+    (void)co_await place.turn().take(1);
+    const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
+    outcome = append_now(item, options);
+    while (has_to_wait(outcome)) {
+        replication::Partition* partition = partitions_.find(item.key);
+        if (partition == nullptr)
+            partition = co_await partitions_.find_when_open(item.key, open_by);
+        if (partition == nullptr) {
+            outcome = append_error(partitions_.why_missing(item.key));
+            break;
+        }
+        const std::string directory = partition->log().log_dir();
+        limits_.reached(Limit::journal);
+        co_await store_.wait_for_room(directory);
+        outcome = append_now(item, options);
+    }
+    item.records.reset();
+    place.turn().give_back(1);
+    co_return Status();
+}
+
+bool Produce::enters_transaction(const AppendItem& item, const AppendOptions& options) const {
+    if (!options.transaction || !is_transactional(item.records)) return false;
+    const bool is_verified =
+        options.transaction->entry == TransactionEntry::add || metadata_.verifies_transactions();
+    const BatchView batch(item.records->span());
+    replication::Partition* partition = partitions_.find(item.key);
+    return is_verified && partition != nullptr &&
+           (entering_appends_.has(batch.producer_id()) ||
+            partition->log().begins_transaction(batch));
+}
+
+void Produce::refuse_entry(const EnteringItem& entering, ErrorCode code) const {
+    replication::Partition* partition = partitions_.find(entering.item.key);
+    if (partition != nullptr) {
+        partition->log().note_refused(BatchView(entering.item.records->span()));
+    }
+    Error why{code, "the coordinator of the transaction did not let the partition in"};
+    entering.outcome = std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
+}
+
+Task<Status> Produce::append_in_order(AppendItem& item,
+                                      AppendOptions options,
+                                      AppendOutcome& outcome) {
+    const bool queues = late_appends_.has(item.key);
+    if (!queues) outcome = append_now(item, options);
+    if (queues || has_to_wait(outcome)) {
+        auto late = append_late(late_appends_.join(item.key), item, options, outcome);
+        (void)co_await std::move(late);
+    }
+    co_return Status();
+}
+
+Task<Status> Produce::append_entering(EnteringAppends::Place place,
+                                      std::vector<EnteringItem> entering,
+                                      AppendOptions options) {
+    (void)co_await place.turn().take(1);
+    const BatchView first(entering.front().item.records->span());
+    const coordinator::ProducerIdentity producer{first.producer_id(), first.producer_epoch()};
+    std::vector<PartitionKey> keys;
+    for (const EnteringItem& one : entering) {
+        replication::Partition* partition = partitions_.find(one.item.key);
+        const BatchView batch(one.item.records->span());
+        if (partition != nullptr && partition->log().begins_transaction(batch)) {
+            keys.push_back(one.item.key);
+        }
+    }
+    auto admitting = transactions_.admit(options.transaction, producer, std::move(keys));
+    const std::vector<Admission> admissions = co_await std::move(admitting);
+    for (const EnteringItem& one : entering) {
+        const auto admission = std::ranges::find(admissions, one.item.key, &Admission::key);
+        ErrorCode code = admission == admissions.end() ? ErrorCode::none : admission->code;
+        const BatchView batch(one.item.records->span());
+        if (batch.producer_id() != producer.id) code = ErrorCode::invalid_producer_id_mapping;
+        if (code != ErrorCode::none) {
+            refuse_entry(one, for_producer(code, options.transaction->entry));
+        } else if (Status in_order =
+                       check_first_sequence(partitions_, one.item, options.transaction->entry);
+                   !in_order) {
+            const Offset log_start = partitions_.find(one.item.key)->log().log_start();
+            one.outcome = std::unexpected(
+                replication::AppendRefusal{std::move(in_order).error(), {}, log_start});
+        } else {
+            auto appending = append_in_order(one.item, options, one.outcome);
+            (void)co_await std::move(appending);
+        }
+        one.item.records.reset();
+    }
+    end_admissions(partitions_, producer.id, admissions);
+    place.turn().give_back(1);
+    co_return Status();
+}
+
+Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
+                                                 AppendOptions options) {
+    const Instant deadline = runtime().now() + options.timeout;
+    std::vector<AppendOutcome> outcomes(items.size());
+    std::vector<Task<Status>> late;
+    std::vector<EnteringItem> entering;
+    for (size_t i = 0; i < items.size(); ++i) {
+        AppendItem& item = items[i];
+        if (enters_transaction(item, options)) {
+            entering.push_back({item, outcomes[i]});
+            continue;
+        }
+        const bool queues = late_appends_.has(item.key);
+        if (!queues) outcomes[i] = append_now(item, options);
+        if (queues || has_to_wait(outcomes[i])) {
+            late.push_back(append_late(late_appends_.join(item.key), item, options, outcomes[i]));
+            continue;
+        }
+        item.records.reset();  // The journal has its copy; the frame may go.
+    }
+    if (!entering.empty()) {
+        const ProducerId producer = BatchView(entering.front().item.records->span()).producer_id();
+        late.push_back(
+            append_entering(entering_appends_.join(producer), std::move(entering), options));
+    }
+    if (!late.empty()) {
+        auto all = when_all(runtime(), std::move(late));
+        (void)co_await std::move(all);
+    }
+    if (options.acks == 0) co_return outcomes;
+    for (size_t i = 0; i < items.size(); ++i) {
+        if (!outcomes[i]) continue;
+        auto waiting = acknowledgements_.wait(items[i].key, *outcomes[i], options.acks, deadline);
+        Status acknowledged = co_await std::move(waiting);
+        if (!acknowledged) {
+            outcomes[i] = std::unexpected(
+                replication::AppendRefusal{std::move(acknowledged.error()), {}, kNoOffset});
+        }
+    }
+    co_return outcomes;
+}
+
+Task<std::vector<AppendOutcome>> Produce::append_paced(std::vector<AppendItem> items,
+                                                       AppendOptions options) {
+    // Half of the request's time: the response has to arrive before the client gives up.
+    const Instant deadline = runtime().now() + options.timeout / 2;
+    std::vector<PartitionKey> keys;
+    keys.reserve(items.size());
+    for (const AppendItem& item : items) keys.push_back(item.key);
+    auto appending = append(std::move(items), std::move(options));
+    std::vector<AppendOutcome> outcomes = co_await std::move(appending);
+    for (size_t i = 0; i < keys.size(); ++i) {
+        if (!outcomes[i] || !pacing_.is_behind(keys[i])) continue;
+        co_await pacing_.wait(keys[i], outcomes[i]->end, outcomes[i]->epoch, deadline);
+    }
+    co_return outcomes;
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+// Produce: the feature that appends producers' batches. The handler runs on the shard of the connection
+// and sends each owning shard its partitions in one call, `append`.
+//
+// Invariant: the appends of one connection to a partition keep their order (late_appends.h).
+#pragma once
+
+#include <expected>
+#include <optional>
+#include <vector>
+
+#include "features/followers/replica_status.h"
+#include "features/produce/acknowledgements.h"
+#include "features/produce/follower_pacing.h"
+#include "features/produce/late_appends.h"
+#include "features/transactions/transaction_entry.h"
+#include "shard/feature.h"
+
+namespace ottla::server {
+class Frontend;
+}  // namespace ottla::server
+
+namespace ottla::broker {
+
+struct AppendItem {
+    PartitionKey key;
+    std::optional<Buffer> records;
+};
+
+struct AppendOptions {
+    int16_t acks = -1;
+    bool zstd_allowed = true;
+    Duration timeout{};
+    TransactionTermsPtr transaction;
+};
+
+using AppendOutcome = std::expected<replication::Appended, replication::AppendRefusal>;
+
+class Produce final : public Feature {
+public:
+    Produce(const Services& services,
+            server::Frontend& frontend,
+            ReplicaStatus& replicas,
+            TransactionAdmission& transactions);
+
+    /// On the shard that owns the items: appends them in order, then waits for what `acks` demands. The
+    /// outcomes are in the order of the items.
+    Task<std::vector<AppendOutcome>> append(std::vector<AppendItem> items, AppendOptions options);
+    /// `append` for producers that do not wait for replication themselves (follower_pacing.h).
+    Task<std::vector<AppendOutcome>> append_paced(std::vector<AppendItem> items,
+                                                  AppendOptions options);
+
+private:
+    /// A batch that is the first of its transaction on a partition, or behind such a one of its producer.
+    struct EnteringItem {
+        AppendItem& item;
+        AppendOutcome& outcome;
+    };
+
+    /// would_block if the log is not open yet or the journal is full; nothing has happened then.
+    AppendOutcome append_now(const AppendItem& item, const AppendOptions& options);
+    /// Waits for the earlier appends to this partition, and then for the log and the journal.
+    Task<Status> append_late(LateAppends::Place place,
+                             AppendItem& item,
+                             AppendOptions options,
+                             AppendOutcome& outcome);
+    /// At once, or behind the late appends of its partition.
+    Task<Status> append_in_order(AppendItem& item, AppendOptions options, AppendOutcome& outcome);
+    [[nodiscard]] bool enters_transaction(const AppendItem& item,
+                                          const AppendOptions& options) const;
+    Task<Status> append_entering(EnteringAppends::Place place,
+                                 std::vector<EnteringItem> entering,
+                                 AppendOptions options);
+    void refuse_entry(const EnteringItem& entering, ErrorCode code) const;
+
+    const MetadataView& metadata_;
+    PartitionTable& partitions_;
+    storage::LogStore& store_;
+    Codecs& codecs_;
+    LimitLog& limits_;
+    ReplicaStatus& replicas_;
+    TransactionAdmission& transactions_;
+    Acknowledgements acknowledgements_;
+    FollowerPacing pacing_;
+    LateAppends late_appends_;
+    EnteringAppends entering_appends_;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/features.h"
+
+#include "features/administration/administration.h"
+#include "features/fetch/fetch.h"
+#include "features/followers/replicas.h"
+#include "features/groups/group_coordinators.h"
+#include "features/observability/shard_view.h"
+#include "features/produce/produce.h"
+#include "features/transactions/transaction_coordinators.h"
+#include "server/frontend.h"
+
+namespace ottla::node {
+
+Features add_features(broker::Shard& shard) {
+    auto& frontend = shard.add<server::Frontend>();
+    auto& replicas = shard.add<broker::Replicas>();
+    auto& transactions = shard.add<broker::TransactionCoordinators>(frontend);
+    auto& groups = shard.add<broker::GroupCoordinators>(frontend, transactions);
+    auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);
+    shard.add<broker::Fetch>(frontend, replicas);
+    shard.add<broker::Administration>(frontend, replicas);
+    auto& monitor = shard.add<admin::ShardMonitor>(frontend, groups);
+    return {frontend, produce, monitor};
+}
+
+}  // namespace ottla::node

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// The features of a broker. `add_features` is the only place that names them all: a new feature is a
+// folder in src/features and one line there.
+#pragma once
+
+#include "shard/shard.h"
+
+namespace ottla::server {
+class Frontend;
+}  // namespace ottla::server
+namespace ottla::broker {
+class Produce;
+}  // namespace ottla::broker
+namespace ottla::admin {
+class ShardMonitor;
+}  // namespace ottla::admin
+
+namespace ottla::node {
+
+/// The features of one shard that the node itself calls. The shard owns them.
+struct Features {
+    server::Frontend& frontend;
+    broker::Produce& produce;
+    admin::ShardMonitor& monitor;
+};
+
+/// Once for each shard, before the shards are joined.
+Features add_features(broker::Shard& shard);
+
+}  // namespace ottla::node

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Makes a row of the API table from a typed handler, `Task<Response> handle(Context, Request)`:
+//
+//   row<handle_list_groups>(0, 5, Flow::pipelined, {Operation::describe, ResourceType::group})
+//
+// A handler may take the FeatureContext of its feature instead. Handlers start in request order, and must
+// have placed what is ordered before their first suspension (request.h). Codes in responses are wire codes;
+// an error that an operator should know about is logged by the handler.
+//
+// One coroutine (`serve_call`) decodes, authorizes, awaits and encodes for every API. A coroutine for
+// each would take most of the time that compiling these tables needs.
+#pragma once
+
+#include <coroutine>
+#include <memory>
+#include <optional>
+
+#include "controller/refusal.h"
+#include "protocol/codec.h"
+#include "protocol/frame.h"
+#include "server/api_table.h"
+#include "server/context.h"
+
+namespace ottla::server {
+
+/// Bytes behind the body are ignored, as Kafka does.
+template <class Request>
+Result<Request> decode_body(Buffer body, int16_t version) {
+    Request request;
+    protocol::Reader reader(std::move(body));
+    TRY_STATUS(protocol::decode(reader, version, request));
+    return request;
+}
+
+/// What the caller lacks for all of the request: a permission on the cluster, or on the one group or transactional
+/// id that it is about. Of requests that name several resources the handler judges each.
+template <class Request>
+std::optional<Error> check_permission(const Context& context, const Request& request) {
+    using enum security::ResourceType;
+    const auto [operation, type] = context.api.needs;
+    constexpr bool has_error =
+        requires(typename Request::Response response) { response.error_code; };
+    constexpr bool of_one_group =
+        has_error && requires { request.group_id; } && !requires { request.groups; };
+    constexpr bool of_one_id = has_error && requires { request.transactional_id.size(); };
+    std::string_view name = security::kCluster;
+    if constexpr (of_one_group) {
+        if (type == group) name = request.group_id;
+    }
+    if constexpr (of_one_id) {
+        if (type == transactional_id) name = request.transactional_id;
+    }
+    const bool is_whole = type == cluster || (of_one_group && type == group) ||
+                          (of_one_id && type == transactional_id);
+    if (!is_whole || context.may(operation, type, name)) return std::nullopt;
+    return controller::not_authorized(type);
+}
+
+/// One request and its handler, without their types.
+class Call {
+public:
+    Call() = default;
+    Call(const Call&) = delete;
+    Call& operator=(const Call&) = delete;
+    virtual ~Call() = default;
+    static void* operator new(size_t bytes) { return allocate_frame(bytes); }
+    static void operator delete(void* call, size_t bytes) noexcept { free_frame(call, bytes); }
+
+    /// Creates the handler's task. A result instead: the request is malformed or not authorized.
+    virtual std::optional<Answer> prepare(const Context& context, Buffer body) = 0;
+    /// Returns the task's coroutine, which resumes `waiter` when it is done.
+    virtual std::coroutine_handle<> start(std::coroutine_handle<> waiter) = 0;
+    virtual Answer finish(const Context& context) = 0;
+};
+
+Task<Answer> serve_call(Context context, Buffer body, std::unique_ptr<Call> call);
+
+template <auto Handler>
+class TypedCall;
+
+template <class HandlerContext,
+          class Request,
+          class Response,
+          Task<Response> (*Handler)(HandlerContext, Request)>
+class TypedCall<Handler> final : public Call {
+public:
+    static constexpr protocol::ApiKey kApiKey = Request::kApiKey;
+
+    std::optional<Answer> prepare(const Context& context, Buffer body) override {
+        Result<Request> request = decode_body<Request>(std::move(body), context.version());
+        if (!request) return Answer::closing(request.error().detail);
+        if (const std::optional<Error> denied = check_permission(context, *request)) {
+            if constexpr (requires { controller::refuse(*request, *denied); }) {
+                return encode(context, controller::refuse(*request, *denied));
+            } else {
+                return encode(context, Response());
+            }
+        }
+        task_.emplace(Handler(HandlerContext(context), *std::move(request)));
+        return std::nullopt;
+    }
+    std::coroutine_handle<> start(std::coroutine_handle<> waiter) override {
+        return task_->await_suspend(waiter);
+    }
+    Answer finish(const Context& context) override {
+        return encode(context, task_->await_resume());
+    }
+
+private:
+    static Answer encode(const Context& context, const Response& response) {
+        Answer result{.frame = protocol::response_frame(context.header.correlation_id,
+                                                        context.version(), response)};
+        if constexpr (requires { response.throttle_time_ms; }) {
+            result.pause = std::chrono::milliseconds(response.throttle_time_ms);
+        }
+        return result;
+    }
+
+    std::optional<Task<Response>> task_;
+};
+
+/// Decodes, calls the handler, encodes.
+template <auto Handler>
+Task<Answer> handle(Context context, Buffer body) {
+    return serve_call(context, std::move(body), std::make_unique<TypedCall<Handler>>());
+}
+
+template <auto Handler>
+constexpr ApiHandler row(int16_t min_version,
+                         int16_t max_version,
+                         Flow flow,
+                         security::Permission needs,
+                         Listeners listeners = Listeners::broker) {
+    return {TypedCall<Handler>::kApiKey,
+            min_version,
+            max_version,
+            min_version,
+            flow,
+            needs,
+            handle<Handler>,
+            listeners};
+}
+
+}  // namespace ottla::server

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/storage_events.h"
+
+#include <fmt/format.h>
+
+#include "ottla/log.h"
+#include "shard/partition_table.h"
+
+namespace ottla::broker {
+
+StorageEvents::StorageEvents(const Services& services, Gate& background)
+    : Sharded(services.router),
+      log_(services.log),
+      partitions_(services.partitions),
+      store_(services.store),
+      background_(background),
+      damaged_batches_(
+          services.metrics.counter("ottla_storage_damaged_batches_total",
+                                   "Damaged places found in segments: records are lost.")),
+      damaged_indexes_(services.metrics.counter("ottla_storage_damaged_indexes_total",
+                                                "Damaged index files found and rebuilt.")),
+      damaged_states_(services.metrics.counter("ottla_storage_damaged_states_total",
+                                               "Damaged snapshots and checkpoints found.")),
+      unreadable_files_(services.metrics.counter("ottla_storage_unreadable_files_total",
+                                                 "Segments that cannot be read at all.")),
+      index_bytes_(services.metrics.gauge("ottla_storage_index_bytes",
+                                          "Memory that the indexes of closed segments take.")),
+      journal_syncs_(
+          services.metrics.histogram("ottla_journal_sync_duration_seconds",
+                                     "How long the write and sync of a journal group took.")),
+      journal_bytes_(
+          services.metrics.counter("ottla_journal_bytes_total", "Bytes written to journals.")) {}
+
+void StorageEvents::directory_failed(const std::string& log_dir, const Error& why) {
+    log_.write(LogLevel::error,
+               fmt::format("log directory {} is offline: {}", log_dir, why.detail));
+    if (spreads_failures_) runtime().spawn(spread_failure(log_dir, why));
+}
+
+void StorageEvents::directory_full(const std::string& log_dir, const Error& why) {
+    partitions_.replica_events().set_directory_full(log_dir, true);
+    log_.write(LogLevel::error, fmt::format("shard {} refuses writes until there is space: {}",
+                                            runtime().shard().value(), why.detail));
+}
+
+void StorageEvents::directory_has_room(const std::string& log_dir) {
+    partitions_.replica_events().set_directory_full(log_dir, false);
+    log_.write(LogLevel::info, fmt::format("shard {} writes to {} again: there is space",
+                                           runtime().shard().value(), log_dir));
+}
+
+void StorageEvents::directory_is_buffered(const std::string& log_dir) {
+    runtime().spawn(report_buffered(log_dir));
+}
+
+Task<> StorageEvents::report_buffered(std::string log_dir) {
+    const Gate::Pass inside = background_.enter();
+    if (!inside) co_return;
+    auto work = [log_dir](StorageEvents& there) { return there.log_buffered(log_dir); };
+    auto calling = on(ShardIndex{0}, std::move(work));
+    (void)co_await std::move(calling);
+}
+
+/// Every shard finds out on its own; one line a directory is enough.
+Task<Status> StorageEvents::log_buffered(std::string log_dir) {
+    if (buffered_directories_.insert(log_dir).second) {
+        log_.write(LogLevel::info,
+                   fmt::format("log directory {} takes no direct writes: segments are flushed "
+                               "through the page cache",
+                               log_dir));
+    }
+    co_return Status();
+}
+
+void StorageEvents::damage_found(const storage::Damage& damage) {
+    switch (damage.kind) {
+        case storage::Damage::Kind::batch: damaged_batches_.add(); break;
+        case storage::Damage::Kind::index: damaged_indexes_.add(); break;
+        case storage::Damage::Kind::state: damaged_states_.add(); break;
+        case storage::Damage::Kind::file: unreadable_files_.add(); break;
+    }
+    const bool lost =
+        damage.kind == storage::Damage::Kind::batch || damage.kind == storage::Damage::Kind::file;
+    log_.write(lost ? LogLevel::error : LogLevel::warning, "damage: " + damage.what);
+    if (!lost) return;
+    partitions_.replica_events().segment_damaged(damage.path,
+                                                 damage.kind == storage::Damage::Kind::file);
+}
+
+void StorageEvents::journal_synced(size_t bytes, Duration took) {
+    journal_syncs_.observe(took);
+    journal_bytes_.add(bytes);
+}
+
+void StorageEvents::retention_took(const std::string& what) {
+    log_.write(LogLevel::info, "retention: " + what);
+}
+
+Task<> StorageEvents::spread_failure(std::string log_dir, Error why) {
+    const Gate::Pass inside = background_.enter();
+    if (!inside) co_return;
+    for (uint32_t index = 0; index < router().count(); ++index) {
+        auto work = [log_dir, why](StorageEvents& there) {
+            return there.take_offline(log_dir, why);
+        };
+        auto calling = on(ShardIndex{index}, std::move(work));
+        (void)co_await std::move(calling);
+    }
+}
+
+Task<Status> StorageEvents::take_offline(std::string log_dir, Error why) {
+    store_.take_offline(log_dir, why);
+    if (runtime().shard() == ShardIndex{0}) watcher_->directory_lost(log_dir, why);
+    co_return Status();
+}
+
+}  // namespace ottla::broker

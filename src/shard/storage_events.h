@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// StorageEvents: turns what one shard's log store reports into log lines and metrics, and passes it on.
+// Damage and full disks go to replication; a failed directory goes to every shard and to the node.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "ottla/metrics.h"
+#include "shard/services.h"
+#include "shard/shard_router.h"
+#include "storage/log/log_store.h"
+
+namespace ottla::broker {
+
+/// Called on shard 0 when a log directory of this node is offline, perhaps more than once.
+class DirectoryWatcher {
+public:
+    virtual void directory_lost(const std::string& log_dir, const Error& why) = 0;
+
+protected:
+    ~DirectoryWatcher() = default;
+};
+
+class StorageEvents final : public Sharded, public storage::StoreObserver {
+public:
+    /// `background`: closed when the shard stops.
+    StorageEvents(const Services& services, Gate& background);
+    /// Before the runtimes run.
+    void connect(DirectoryWatcher& watcher) { watcher_ = &watcher; }
+    /// From now on each shard saves what it can: one that has no space does not stop the others.
+    void stop_spreading_failures() { spreads_failures_ = false; }
+
+    void directory_failed(const std::string& log_dir, const Error& why) override;
+    void directory_full(const std::string& log_dir, const Error& why) override;
+    void directory_has_room(const std::string& log_dir) override;
+    void directory_is_buffered(const std::string& log_dir) override;
+    void damage_found(const storage::Damage& damage) override;
+    void journal_synced(size_t bytes, Duration took) override;
+    void retention_took(const std::string& what) override;
+    void indexes_take(size_t bytes) override { index_bytes_.set(static_cast<int64_t>(bytes)); }
+
+private:
+    Task<> spread_failure(std::string log_dir, Error why);
+    Task<Status> take_offline(std::string log_dir, Error why);
+    Task<> report_buffered(std::string log_dir);
+    Task<Status> log_buffered(std::string log_dir);
+
+    Logger& log_;
+    PartitionTable& partitions_;
+    storage::LogStore& store_;
+    Gate& background_;
+    DirectoryWatcher* watcher_ = nullptr;
+    Counter& damaged_batches_;
+    Counter& damaged_indexes_;
+    Counter& damaged_states_;
+    Counter& unreadable_files_;
+    Gauge& index_bytes_;
+    Histogram& journal_syncs_;
+    Counter& journal_bytes_;
+    /// On shard 0: the directories that were logged as buffered.
+    std::set<std::string> buffered_directories_;
+    bool spreads_failures_ = true;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "shard/topic_creator.h"
+
+#include <fmt/format.h>
+
+#include "base/printable.h"
+#include "config/internal_topics.h"
+#include "config/node_facts.h"
+#include "ottla/log.h"
+#include "shard/controller_client.h"
+#include "shard/metadata_view.h"
+
+namespace ottla::broker {
+
+TopicCreator::TopicCreator(const Services& services, Gate& background)
+    : runtime_(services.ports.runtime),
+      node_(services.node),
+      log_(services.log),
+      metadata_(services.metadata),
+      controller_(services.controller),
+      background_(background) {}
+
+void TopicCreator::create(const std::string& topic) {
+    if (!in_flight_.insert(topic).second) return;
+    runtime_.spawn(run(topic));
+}
+
+Task<> TopicCreator::run(std::string topic) {
+    const Gate::Pass inside = background_.enter();
+    if (!inside) co_return;
+    constexpr std::chrono::milliseconds kPollInterval{50};
+    const Instant deadline = runtime_.now() + kWaitForBrokers;
+    while (runtime_.now() < deadline &&
+           expects_more_brokers(topic, node_.settings, metadata_.image())) {
+        co_await runtime_.sleep_for(kPollInterval);
+        if (is_cancelled_) co_return;
+    }
+    protocol::CreateTopicsRequest request;
+    request.topics.push_back(automatic_topic(topic, node_.settings, metadata_.image()));
+    auto creating = controller_.send(std::move(request));
+    const Result<protocol::CreateTopicsResponse> response = co_await std::move(creating);
+    in_flight_.erase(topic);
+    if (!response) {
+        log_.write(LogLevel::warning, fmt::format("topic \"{}\" was not created automatically: {}",
+                                                  topic, response.error().detail));
+        co_return;
+    }
+    for (const auto& result : response->topics) {
+        const auto code = static_cast<ErrorCode>(result.error_code);
+        if (code == ErrorCode::none || code == ErrorCode::topic_already_exists) continue;
+        log_.write(LogLevel::warning,
+                   fmt::format("topic {} was not created automatically: {} ({})", quoted(topic),
+                               result.error_message.value_or("no reason given"), name_of(code)));
+    }
+}
+
+}  // namespace ottla::broker

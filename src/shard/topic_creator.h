@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// TopicCreator: creates topics that a client named and nobody had created, and the internal topics, with
+// the broker's defaults (config/internal_topics.h). Failures are logged.
+//
+// Invariant: a shard has at most one request for a name in flight.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "ottla/sync.h"
+#include "shard/services.h"
+
+namespace ottla::broker {
+
+class TopicCreator {
+public:
+    /// `background`: closed when the shard stops.
+    TopicCreator(const Services& services, Gate& background);
+
+    /// Does not wait for the topic.
+    void create(const std::string& topic);
+    /// The broker is stopping: creations that wait for more brokers end.
+    void cancel() { is_cancelled_ = true; }
+
+private:
+    Task<> run(std::string topic);
+
+    Runtime& runtime_;
+    const NodeFacts& node_;
+    Logger& log_;
+    const MetadataView& metadata_;
+    ControllerClient& controller_;
+    Gate& background_;
+    std::set<std::string> in_flight_;
+    bool is_cancelled_ = false;
+};
+
+}  // namespace ottla::broker
