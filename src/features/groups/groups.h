@@ -10,39 +10,29 @@
 // group id, a session timeout out of bounds) in group_requests.h, before anybody is asked.
 //
 // Invariants:
-//  - one assignment per member and generation: it is sent only after the group's record with it is
-//    committed, and only while that generation lasts;
-//  - an offset is answered only when it can no longer be lost, and never goes back unless somebody
+//  - an offset is answered only when it can no longer be lost, and never goes back unless a client
 //    committed a smaller one;
-//  - a member is removed for silence only when nobody holds an unanswered request of it, except a
-//    new one that no generation has been told to (kNewMemberTimeout);
-//  - one id, one group: groups of the consumer protocol (KIP-848) are in consumer_groups.h; share and
-//    streams groups are remembered by name and type, and their records and offsets stay as they are.
+//  - one id, one group: the groups of each protocol are a GroupType (group_type.h), listed in `types_`.
 // pure
 #pragma once
 
-#include <map>
+#include <array>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "coordinator/deadlines.h"
 #include "coordinator/machine.h"
-#include "coordinator/periodic_walk.h"
-#include "features/groups/classic/classic_group.h"
+#include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/offsets/group_offsets.h"
+#include "features/groups/unserved_groups.h"
 #include "protocol/delete_groups.h"
 #include "protocol/describe_groups.h"
-#include "protocol/heartbeat.h"
-#include "protocol/join_group.h"
-#include "protocol/leave_group.h"
 #include "protocol/list_groups.h"
 #include "protocol/offset_commit.h"
 #include "protocol/offset_delete.h"
 #include "protocol/offset_fetch.h"
-#include "protocol/sync_group.h"
 #include "protocol/txn_offset_commit.h"
 
 namespace ottla::coordinator {
@@ -63,6 +53,7 @@ public:
     Groups(GroupSettings settings, ClusterFacts& cluster)
         : settings_(std::move(settings)),
           cluster_(cluster),
+          classic_(settings_),
           consumers_(settings_, cluster, *this) {}
     Groups(const Groups&) = delete;
     Groups& operator=(const Groups&) = delete;
@@ -120,123 +111,28 @@ public:
     Status replay(const RecordPlace& place, const StateRecord& record) override;
     void end_transaction(const RecordPlace& marker, bool committed) override;
     void loaded(Turn turn) override;
-    void written(uint64_t id, const Status& outcome, Turn turn) override;
-    [[nodiscard]] Instant next_deadline() const override {
-        return std::min({deadlines_.next(), consumers_.next_deadline(), classic_cleanup_.due(),
-                         consumer_cleanup_.due()});
+    void written(uint64_t id, const Status& outcome, Turn turn) override {
+        classic_.written(id, outcome, turn);
     }
+    [[nodiscard]] Instant next_deadline() const override;
     void expire(Turn turn) override;
 
-    [[nodiscard]] const ClassicGroup* find(const std::string& group) const;
+    [[nodiscard]] const ClassicGroup* find(const std::string& group) const {
+        return classic_.find(group);
+    }
     /// f(const std::string& group, const RebalanceCauses&) for the groups of both protocols.
     template <class F>
     void for_each_causes(F f) const {
-        for (const auto& [id, group] : groups_) f(id, group.causes);
+        for (const auto& [id, group] : classic_.all()) f(id, group.causes);
         for (const auto& [id, group] : consumers_.all()) f(id, group.causes);
     }
     [[nodiscard]] const GroupOffsets& offsets() const { return offsets_; }
     [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const {
         return consumers_.find(group);
     }
-    [[nodiscard]] size_t size() const { return groups_.size() + consumers_.all().size(); }
+    [[nodiscard]] size_t size() const { return classic_.all().size() + consumers_.all().size(); }
 
 private:
-    using State = ClassicGroup::State;
-
-    enum class Due : uint8_t { member, join, sync };
-    struct DueKey {
-        std::string group;
-        Due what = Due::member;
-        std::string member;
-        auto operator<=>(const DueKey&) const = default;
-    };
-    /// A group of a protocol that is not served here yet.
-    struct ForeignGroup {
-        std::string_view type;  // as ListGroups says it
-        std::set<std::string> members;
-    };
-    /// What happens once a group's record is committed.
-    struct AssignmentWrite {
-        std::string group;
-        int32_t generation = 0;
-        ClassicGroup::Assignments assignments;
-    };
-    struct StaticWrite {
-        std::string group;
-        int32_t generation = 0;
-        std::string member;  // its new id
-        int16_t version = 0;
-        ClassicMember before;  // as it was
-        std::optional<std::string> leader_before;
-    };
-
-    // groups_join.cc
-    void join_new(Ticket ticket,
-                  const Asker& who,
-                  const protocol::JoinGroupRequest& request,
-                  ClassicGroup& group,
-                  Turn turn);
-    void join_known(Ticket ticket,
-                    const Asker& who,
-                    const protocol::JoinGroupRequest& request,
-                    ClassicGroup& group,
-                    Turn turn);
-    void join_again(Ticket ticket,
-                    const protocol::JoinGroupRequest& request,
-                    ClassicGroup& group,
-                    ClassicMember& member,
-                    Turn turn);
-    void add_member(Ticket ticket,
-                    const Asker& who,
-                    const protocol::JoinGroupRequest& request,
-                    ClassicGroup& group,
-                    const std::string& member,
-                    Turn turn);
-    void replace_static(Ticket ticket,
-                        const Asker& who,
-                        const protocol::JoinGroupRequest& request,
-                        ClassicGroup& group,
-                        const std::string& old_id,
-                        const std::string& new_id,
-                        Turn turn);
-    void static_written(StaticWrite write, const Status& outcome, Turn turn);
-    [[nodiscard]] bool has_room(const ClassicGroup& group, const std::string& member) const;
-
-    // groups_rebalance.cc
-    void rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn);
-    void rebalance_or_complete(ClassicGroup& group, RebalanceCause cause, Turn turn);
-    void complete_join_if_all(ClassicGroup& group, Turn turn);
-    void complete_join(ClassicGroup& group, Turn turn);
-    void tell_generation(ClassicGroup& group, Turn turn);
-    void end_initial_delay(ClassicGroup& group, Turn turn);
-    void expire_member(ClassicGroup& group, const std::string& member, Turn turn);
-    void expire_sync(ClassicGroup& group, Turn turn);
-    /// Takes it out and answers what it still waits for; the group goes on as it was.
-    void drop_member(ClassicGroup& group, const std::string& member, Turn turn);
-    /// The same for one that fell silent, and whoever is left finds out.
-    void remove_member(ClassicGroup& group,
-                       const std::string& member,
-                       RebalanceCause cause,
-                       Turn turn);
-    void send_assignments(ClassicGroup& group, ErrorCode error, Turn turn);
-    void keep_alive(const ClassicGroup& group, const ClassicMember& member, Turn turn);
-    void set_deadline(const ClassicGroup& group,
-                      Due what,
-                      const std::string& member,
-                      int64_t timeout_ms,
-                      Turn turn);
-
-    // groups_members.cc
-    [[nodiscard]] static ErrorCode check_sync(const ClassicGroup& group,
-                                              const protocol::SyncGroupRequest& request);
-    void take_assignment(ClassicGroup& group, const protocol::SyncGroupRequest& request, Turn turn);
-    void assignment_written(const AssignmentWrite& write, const Status& outcome, Turn turn);
-    void member_synced(ClassicGroup& group, const std::string& member);
-    ErrorCode leave_one(ClassicGroup& group,
-                        const std::string& member,
-                        const std::optional<std::string>& instance,
-                        Turn turn);
-
     // groups_migration.cc
     /// The group is empty, and of the consumer protocol: it goes, and the member joins after all.
     void join_after_consumers(Ticket ticket,
@@ -248,65 +144,44 @@ private:
     void begin_as_classic(const std::string& group, std::string why, Turn turn) override;
 
     // groups_offsets.cc
+    class Expiry;
     [[nodiscard]] CommitRule commit_rule(const Committer& who, int16_t version) const;
     [[nodiscard]] CommitRule transaction_rule(const Committer& who, int16_t version) const;
-    [[nodiscard]] ErrorCode check_commit(const Committer& who, int16_t version) const;
-    [[nodiscard]] ErrorCode check_transactional(const Committer& who) const;
     [[nodiscard]] bool fits(const std::optional<std::string>& metadata) const;
     template <class Response, class Request>
     Response record(const Request& request,
+                    const Committer& who,
                     const CommitRule& rule,
                     WallTime now,
                     std::optional<WallTime> expires_at,
                     Write& write) const;
     template <class Response>
     void finish(Ticket ticket, Response response, Write write, Turn turn) const;
-    [[nodiscard]] ErrorCode check_offset_delete(const std::string& group) const;
-    [[nodiscard]] bool reads_topic(const std::string& group, const std::string& topic) const;
     void clean_up(Turn turn);
-    /// True when none is left and none is to come.
-    template <class Group>
-    [[nodiscard]] bool expire_offsets(const Group& group,
-                                      WallTime now,
-                                      std::vector<StateRecord>& tombstones) const;
-    [[nodiscard]] bool is_expired(const ClassicGroup& group,
-                                  const CommittedOffset& offset,
-                                  WallTime now) const;
-    [[nodiscard]] bool is_expired(const ConsumerGroup& group,
-                                  const CommittedOffset& offset,
-                                  WallTime now) const;
     void remove_offsets(const std::string& group, std::vector<StateRecord>& tombstones) const;
-    [[nodiscard]] ErrorCode check_delete(const std::string& group) const;
 
     // groups_replay.cc
-    Status replay_group(const RecordPlace& place, const StateRecord& record);
     Status replay_offset(const RecordPlace& place, const StateRecord& record);
-    Status replay_consumer(const RecordPlace& place, int16_t type, const StateRecord& record);
-    Status replay_foreign(int16_t type, const StateRecord& record);
-    /// One id, one group: what an offset made of it was a guess.
-    void forget_guess(const std::string& group);
-    ClassicGroup* find(const std::string& group);
-    ClassicGroup& find_or_make(const std::string& group, WallTime now);
-    void forget(const std::string& group);
+    /// The type that contains the group; the classic one if none does.
+    [[nodiscard]] GroupType& type_of(const std::string& group) const;
+    [[nodiscard]] bool exists(const std::string& group) const {
+        return type_of(group).contains(group);
+    }
 
     GroupSettings settings_;
-    std::map<std::string, ClassicGroup, std::less<>> groups_;
     ClusterFacts& cluster_;
+    ClassicGroups classic_;
     ConsumerGroups consumers_;
-    std::map<std::string, ForeignGroup, std::less<>> foreign_;
+    UnservedGroups unserved_;
+    struct Type {
+        GroupType* groups;
+        PeriodicWalk expiry{};
+    };
+    /// The classic type is the first.
+    std::array<Type, 3> types_{{{&classic_}, {&consumers_}, {&unserved_}}};
     GroupOffsets offsets_;
-    Deadlines<DueKey> deadlines_;
-    PeriodicWalk classic_cleanup_;
-    PeriodicWalk consumer_cleanup_;
-    std::map<uint64_t, AssignmentWrite> assignment_writes_;
-    std::map<uint64_t, StaticWrite> static_writes_;
-    uint64_t next_write_ = 1;
     /// Behind the last record that made a group come or go.
     Offset groups_changed_{0};
 };
-
-/// What a member is told about the generation that the group is in; the leader also who is with it.
-protocol::JoinGroupResponse generation_answer(const ClassicGroup& group,
-                                              const ClassicMember& member);
 
 }  // namespace ottla::coordinator

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "features/groups/consumer/consumer_records.h"
-#include "features/groups/group_records.h"
 #include "features/groups/groups.h"
 
 namespace ottla::coordinator {
@@ -19,8 +17,6 @@ namespace {
 
 /// Codes for groups that are not there came with this version of DescribeGroups (KIP-1043).
 constexpr int16_t kFirstWithGroupNotFound = 6;
-constexpr std::string_view kClassic = "classic";
-constexpr std::string_view kConsumer = "consumer";
 
 /// Filters are written as people write them.
 std::set<std::string> plain(const std::vector<std::string>& words) {
@@ -50,22 +46,12 @@ void Groups::list(Ticket ticket, const ListGroupsRequest& request, Turn turn) co
     const std::set<std::string> states = plain(request.states_filter);
     const std::set<std::string> types = plain(request.types_filter);
     std::vector<ListGroupsResponse::ListedGroup> listed;
-    for (const auto& [id, group] : groups_) {
-        const std::string_view state = name_of(group.state());
-        if (!lets_in(states, state) || !lets_in(types, kClassic)) continue;
-        listed.push_back(
-            {id, group.protocol_type().value_or(""), std::string(state), std::string(kClassic)});
-    }
-    for (const auto& [id, group] : consumers_.all()) {
-        const std::string_view state = name_of(group.state());
-        if (!lets_in(states, state) || !lets_in(types, kConsumer)) continue;
-        listed.push_back({id, std::string(kConsumer), std::string(state), std::string(kConsumer)});
-    }
-    for (const auto& [id, group] : foreign_) {
-        const std::string_view state = group.members.empty() ? "Empty" : "Stable";
-        if (!lets_in(states, state) || !lets_in(types, group.type)) continue;
-        const std::string type(group.type);  // also the name of its protocol
-        listed.push_back({id, type, std::string(state), type});
+    std::vector<GroupSummary> all;
+    for (const Type& type : types_) type.groups->list(all);
+    for (GroupSummary& group : all) {
+        if (!lets_in(states, group.state) || !lets_in(types, group.type)) continue;
+        listed.push_back({std::move(group.id), std::move(group.protocol_type),
+                          std::string(group.state), std::string(group.type)});
     }
     turn.effects.reply(ticket, std::move(listed), groups_changed_);
 }
@@ -83,12 +69,12 @@ void Groups::describe(Ticket ticket,
             answer.group_state = "Dead";
             if (version < kFirstWithGroupNotFound) continue;
             answer.error_code = wire_code(ErrorCode::group_id_not_found);
-            const bool is_other = foreign_.contains(id) || consumers_.find(id) != nullptr;
+            const bool is_other = exists(id);
             answer.error_message = is_other ? fmt::format("Group {} is not a classic group.", id)
                                             : fmt::format("Group {} not found.", id);
             continue;
         }
-        const bool is_stable = group->is(State::stable);
+        const bool is_stable = group->is(ClassicGroup::State::stable);
         const std::string protocol = is_stable ? group->protocol().value_or("") : "";
         answer.group_state = name_of(group->state());
         answer.protocol_type = group->protocol_type().value_or("");
@@ -111,23 +97,10 @@ void Groups::describe_consumer(Ticket ticket, const std::string& group, Turn tur
     ConsumerGroups::DescribedGroup answer;
     answer.group_id = group;
     answer.error_code = wire_code(ErrorCode::group_id_not_found);
-    const bool is_other = foreign_.contains(group) || find(group) != nullptr;
+    const bool is_other = exists(group);
     answer.error_message = is_other ? fmt::format("Group {} is not a consumer group.", group)
                                     : fmt::format("Group {} not found.", group);
     turn.effects.reply(ticket, std::move(answer), groups_changed_);
-}
-
-ErrorCode Groups::check_delete(const std::string& group) const {
-    if (const ConsumerGroup* found = consumers_.find(group)) {
-        return found->members().empty() ? ErrorCode::none : ErrorCode::non_empty_group;
-    }
-    if (const auto foreign = foreign_.find(group); foreign != foreign_.end()) {
-        return foreign->second.members.empty() ? ErrorCode::unsupported_version
-                                               : ErrorCode::non_empty_group;
-    }
-    const ClassicGroup* found = find(group);
-    if (found == nullptr) return ErrorCode::group_id_not_found;
-    return found->is(State::empty) ? ErrorCode::none : ErrorCode::non_empty_group;
 }
 
 void Groups::delete_groups(Ticket ticket, const std::vector<std::string>& groups, Turn turn) {
@@ -137,16 +110,13 @@ void Groups::delete_groups(Ticket ticket, const std::vector<std::string>& groups
         const bool is_done = std::ranges::any_of(
             results, [&id](const auto& result) { return result.group_id == id; });
         if (is_done) continue;
-        const ErrorCode code = check_delete(id);
+        const GroupType& type = type_of(id);
+        const ErrorCode code = type.check_delete(id);
         results.push_back({.group_id = id, .error_code = wire_code(code)});
         if (code != ErrorCode::none) continue;
         remove_offsets(id, write.records);
         // Last: a crash in between leaves a group that can be deleted again.
-        if (const ConsumerGroup* group = consumers_.find(id)) {
-            add_group_tombstones(*group, write.records);
-        } else {
-            write.records.push_back(group_tombstone(id));
-        }
+        type.add_tombstones(id, write.records);
     }
     if (write.records.empty()) {
         turn.effects.reply(ticket, std::move(results), groups_changed_);

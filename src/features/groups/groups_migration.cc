@@ -22,7 +22,8 @@ std::unexpected<Error> stays_classic(const std::string& group, std::string_view 
 }  // namespace
 
 Result<std::vector<StateRecord>> Groups::upgrade(const ClassicGroup& group) const {
-    if (group.is(State::empty)) return std::vector<StateRecord>{group_tombstone(group.id())};
+    if (group.is(ClassicGroup::State::empty))
+        return std::vector<StateRecord>{group_tombstone(group.id())};
     if (!settings_.consumer.migration.upgrade) {
         return stays_classic(group.id(), "online upgrade is disabled");
     }
@@ -42,37 +43,51 @@ void Groups::heartbeat_consumer(Ticket ticket,
                                 const protocol::ConsumerGroupHeartbeatRequest& request,
                                 Turn turn) {
     const std::string& id = request.group_id;
-    ClassicGroup* classic = find(id);
+    const ClassicGroup* classic = find(id);
     std::vector<StateRecord> first;
     if (classic != nullptr && request.member_epoch == 0) {
         auto records = upgrade(*classic);
         if (!records) return turn.effects.reply(ticket, error_answer(records.error()));
         first = *std::move(records);
-    } else if (classic != nullptr || foreign_.contains(id)) {
+    } else if (!consumers_.contains(id) && exists(id)) {
         const Error why{ErrorCode::group_id_not_found,
                         fmt::format("Group {} is not a consumer group.", id)};
         return turn.effects.reply(ticket, error_answer(why));
     }
     const bool is_written = consumers_.heartbeat(ticket, who, request, std::move(first), turn);
-    if (classic == nullptr || !is_written) return;
-    // Whoever waits for a generation joins again, and finds a consumer group.
-    std::vector<std::string> members;
-    for (const auto& [name, member] : classic->members()) members.push_back(name);
-    const int16_t code = wire_code(ErrorCode::rebalance_in_progress);
-    for (const std::string& name : members) {
-        ClassicMember& member = *classic->find(name);
-        // Its session did not count while it waited; if the upgrade is not written, it does again.
-        if (member.is_joining() || member.syncing) keep_alive(*classic, member, turn);
-        if (const auto joining = classic->take_joining(member)) {
-            protocol::JoinGroupResponse again;
-            again.error_code = code;
-            again.member_id = name;
-            turn.effects.reply(*joining, std::move(again));
-        }
-        if (const auto syncing = std::exchange(member.syncing, std::nullopt)) {
-            turn.effects.reply(*syncing, protocol::SyncGroupResponse{.error_code = code});
-        }
+    if (classic != nullptr && is_written) classic_.begin_upgrade(id, turn);
+}
+
+void Groups::join(Ticket ticket,
+                  const Asker& who,
+                  const protocol::JoinGroupRequest& request,
+                  Turn turn) {
+    const GroupType& type = type_of(request.group_id);
+    if (&type == &classic_) return classic_.join(ticket, who, request, turn);
+    if (&type != &consumers_) {
+        protocol::JoinGroupResponse response;
+        response.error_code = wire_code(ErrorCode::inconsistent_group_protocol);
+        return turn.effects.reply(ticket, std::move(response));
     }
+    if (consumers_.find(request.group_id)->members().empty())
+        return join_after_consumers(ticket, who, request, turn);
+    consumers_.join(ticket, who, request, turn);
+}
+
+void Groups::sync(Ticket ticket, const protocol::SyncGroupRequest& request, Turn turn) {
+    if (consumers_.contains(request.group_id)) return consumers_.sync(ticket, request, turn);
+    classic_.sync(ticket, request, turn);
+}
+
+void Groups::heartbeat(Ticket ticket, const protocol::HeartbeatRequest& request, Turn turn) {
+    if (consumers_.contains(request.group_id))
+        return consumers_.heartbeat_classic(ticket, request, turn);
+    classic_.heartbeat(ticket, request, turn);
+}
+
+void Groups::leave(Ticket ticket, const protocol::LeaveGroupRequest& request, Turn turn) {
+    if (consumers_.contains(request.group_id)) return consumers_.leave(ticket, request, turn);
+    classic_.leave(ticket, request, turn);
 }
 
 void Groups::join_after_consumers(Ticket ticket,
@@ -93,13 +108,7 @@ void Groups::join_after_consumers(Ticket ticket,
 }
 
 void Groups::begin_as_classic(const std::string& id, std::string why, Turn turn) {
-    ClassicGroup& group = *find(id);
-    for (const auto& [name, member] : group.members()) keep_alive(group, member, turn);
-    if (why.empty()) return;
-    rebalance(group,
-              {RebalanceKind::coordinator,
-               fmt::format("all its members speak the classic protocol now ({})", why)},
-              turn);
+    classic_.finish_downgrade(id, why, turn);
 }
 
 }  // namespace ottla::coordinator

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "features/groups/classic/classic_groups.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_requests.h"
-#include "features/groups/groups.h"
 
 namespace ottla::coordinator {
 
@@ -43,7 +43,7 @@ std::string reason_of(const JoinGroupRequest& request) {
 
 }  // namespace
 
-JoinGroupResponse generation_answer(const ClassicGroup& group, const ClassicMember& member) {
+JoinGroupResponse generation_response(const ClassicGroup& group, const ClassicMember& member) {
     JoinGroupResponse response;
     response.generation_id = group.generation();
     response.protocol_type = group.protocol_type();
@@ -58,7 +58,7 @@ JoinGroupResponse generation_answer(const ClassicGroup& group, const ClassicMemb
     return response;
 }
 
-bool Groups::has_room(const ClassicGroup& group, const std::string& member) const {
+bool ClassicGroups::has_capacity(const ClassicGroup& group, const std::string& member) const {
     const ClassicMember* known = group.find(member);
     switch (group.state()) {
         case State::empty: return true;
@@ -71,22 +71,17 @@ bool Groups::has_room(const ClassicGroup& group, const std::string& member) cons
     return true;
 }
 
-void Groups::join(Ticket ticket, const Asker& who, const JoinGroupRequest& request, Turn turn) {
-    if (foreign_.contains(request.group_id)) {
-        turn.effects.reply(ticket, refuse("", ErrorCode::inconsistent_group_protocol));
-        return;
-    }
-    if (const ConsumerGroup* consumers = consumers_.find(request.group_id)) {
-        if (!consumers->members().empty()) return consumers_.join(ticket, who, request, turn);
-        return join_after_consumers(ticket, who, request, turn);
-    }
+void ClassicGroups::join(Ticket ticket,
+                         const Asker& who,
+                         const JoinGroupRequest& request,
+                         Turn turn) {
     const bool is_new_group = find(request.group_id) == nullptr;
     if (is_new_group && !request.member_id.empty()) {
         turn.effects.reply(ticket, refuse(request.member_id, ErrorCode::unknown_member_id));
         return;
     }
     ClassicGroup& group = find_or_make(request.group_id, turn.moment.wall);
-    if (!has_room(group, request.member_id)) {
+    if (!has_capacity(group, request.member_id)) {
         drop_member(group, request.member_id, turn);
         turn.effects.reply(ticket, refuse("", ErrorCode::group_max_size_reached));
     } else if (request.member_id.empty()) {
@@ -103,11 +98,11 @@ void Groups::join(Ticket ticket, const Asker& who, const JoinGroupRequest& reque
     turn.effects.writes.push_back({.records = {new_group_record(group)}, .id = next_write_++});
 }
 
-void Groups::join_new(Ticket ticket,
-                      const Asker& who,
-                      const JoinGroupRequest& request,
-                      ClassicGroup& group,
-                      Turn turn) {
+void ClassicGroups::join_new(Ticket ticket,
+                             const Asker& who,
+                             const JoinGroupRequest& request,
+                             ClassicGroup& group,
+                             Turn turn) {
     if (!group.supports(request.protocol_type, distinct_protocols(request.protocols))) {
         turn.effects.reply(ticket, refuse("", ErrorCode::inconsistent_group_protocol));
         return;
@@ -130,11 +125,11 @@ void Groups::join_new(Ticket ticket,
     }
 }
 
-void Groups::join_known(Ticket ticket,
-                        const Asker& who,
-                        const JoinGroupRequest& request,
-                        ClassicGroup& group,
-                        Turn turn) {
+void ClassicGroups::join_known(Ticket ticket,
+                               const Asker& who,
+                               const JoinGroupRequest& request,
+                               ClassicGroup& group,
+                               Turn turn) {
     const std::string& id = request.member_id;
     ErrorCode code = ErrorCode::none;
     if (!group.supports(request.protocol_type, distinct_protocols(request.protocols))) {
@@ -154,17 +149,17 @@ void Groups::join_known(Ticket ticket,
     }
 }
 
-void Groups::join_again(Ticket ticket,
-                        const JoinGroupRequest& request,
-                        ClassicGroup& group,
-                        ClassicMember& member,
-                        Turn turn) {
+void ClassicGroups::join_again(Ticket ticket,
+                               const JoinGroupRequest& request,
+                               ClassicGroup& group,
+                               ClassicMember& member,
+                               Turn turn) {
     ClassicProtocols protocols = distinct_protocols(request.protocols);
     const bool says_the_same = member.protocols == protocols;
     const bool is_told = (group.is(State::completing_rebalance) && says_the_same) ||
                          (group.is(State::stable) && says_the_same && !group.is_leader(member.id));
     if (is_told) {  // It missed the answer, or only asks.
-        turn.effects.reply(ticket, generation_answer(group, member));
+        turn.effects.reply(ticket, generation_response(group, member));
         return;
     }
     const auto overtaken = group.update(member, std::move(protocols), request.rebalance_timeout_ms,
@@ -180,12 +175,12 @@ void Groups::join_again(Ticket ticket,
     rebalance_or_complete(group, std::move(cause), turn);
 }
 
-void Groups::add_member(Ticket ticket,
-                        const Asker& who,
-                        const JoinGroupRequest& request,
-                        ClassicGroup& group,
-                        const std::string& member,
-                        Turn turn) {
+void ClassicGroups::add_member(Ticket ticket,
+                               const Asker& who,
+                               const JoinGroupRequest& request,
+                               ClassicGroup& group,
+                               const std::string& member,
+                               Turn turn) {
     if (group.initial_delay.is_on) group.initial_delay.somebody_came = true;
     const ClassicMember& added = group.add({.id = member,
                                             .instance_id = request.group_instance_id,
@@ -203,13 +198,13 @@ void Groups::add_member(Ticket ticket,
                           turn);
 }
 
-void Groups::replace_static(Ticket ticket,
-                            const Asker& who,
-                            const JoinGroupRequest& request,
-                            ClassicGroup& group,
-                            const std::string& old_id,
-                            const std::string& new_id,
-                            Turn turn) {
+void ClassicGroups::replace_static(Ticket ticket,
+                                   const Asker& who,
+                                   const JoinGroupRequest& request,
+                                   ClassicGroup& group,
+                                   const std::string& old_id,
+                                   const std::string& new_id,
+                                   Turn turn) {
     StaticWrite write{.group = group.id(),
                       .generation = group.generation(),
                       .member = new_id,
@@ -246,15 +241,15 @@ void Groups::replace_static(Ticket ticket,
         turn);
 }
 
-void Groups::static_written(StaticWrite write, const Status& outcome, Turn turn) {
-    ClassicGroup* group = find(write.group);
+void ClassicGroups::static_written(StaticWrite write, const Status& outcome, Turn turn) {
+    ClassicGroup* group = find_mutable(write.group);
     if (group == nullptr || group->generation() != write.generation) return;
     ClassicMember* member = group->find(write.member);
     // A rebalance that began meanwhile answers it.
     if (member == nullptr || !group->is(State::stable)) return;
     const std::optional<Ticket> ticket = group->take_joining(*member);
     if (!ticket) return;
-    JoinGroupResponse response = generation_answer(*group, *member);
+    JoinGroupResponse response = generation_response(*group, *member);
     if (!outcome) {
         // Nobody has heard of the new id: the old one is the member again.
         response.error_code = wire_code(coordinator_error(outcome.error().code));

@@ -2,9 +2,9 @@
 // What members do between rebalances: fetch their assignment, say that they live, and go.
 #include <fmt/format.h>
 
+#include "features/groups/classic/classic_groups.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_requests.h"
-#include "features/groups/groups.h"
 
 namespace ottla::coordinator {
 
@@ -18,7 +18,8 @@ bool contradicts(const std::optional<std::string>& asked, const std::optional<st
 
 }  // namespace
 
-ErrorCode Groups::check_sync(const ClassicGroup& group, const protocol::SyncGroupRequest& request) {
+ErrorCode ClassicGroups::check_sync(const ClassicGroup& group,
+                                    const protocol::SyncGroupRequest& request) {
     const ErrorCode member = group.check_member(request.member_id, request.group_instance_id);
     if (member != ErrorCode::none) return member;
     if (request.generation_id != group.generation()) return ErrorCode::illegal_generation;
@@ -30,16 +31,13 @@ ErrorCode Groups::check_sync(const ClassicGroup& group, const protocol::SyncGrou
                                                 : ErrorCode::none;
 }
 
-void Groups::member_synced(ClassicGroup& group, const std::string& member) {
+void ClassicGroups::member_synced(ClassicGroup& group, const std::string& member) {
     group.synced(member);
     if (group.awaiting_sync().empty()) deadlines_.cancel({group.id(), Due::sync, ""});
 }
 
-void Groups::sync(Ticket ticket, const protocol::SyncGroupRequest& request, Turn turn) {
-    if (consumers_.find(request.group_id) != nullptr) {
-        return consumers_.sync(ticket, request, turn);
-    }
-    ClassicGroup* group = find(request.group_id);
+void ClassicGroups::sync(Ticket ticket, const protocol::SyncGroupRequest& request, Turn turn) {
+    ClassicGroup* group = find_mutable(request.group_id);
     const ErrorCode code = group == nullptr || group->is(State::empty)
                                ? ErrorCode::unknown_member_id
                                : check_sync(*group, request);
@@ -63,9 +61,9 @@ void Groups::sync(Ticket ticket, const protocol::SyncGroupRequest& request, Turn
     if (group->is_leader(member.id)) take_assignment(*group, request, turn);
 }
 
-void Groups::take_assignment(ClassicGroup& group,
-                             const protocol::SyncGroupRequest& request,
-                             Turn turn) {
+void ClassicGroups::take_assignment(ClassicGroup& group,
+                                    const protocol::SyncGroupRequest& request,
+                                    Turn turn) {
     AssignmentWrite write{.group = group.id(), .generation = group.generation()};
     for (const auto& one : request.assignments) {
         if (group.find(one.member_id) == nullptr) continue;
@@ -83,8 +81,10 @@ void Groups::take_assignment(ClassicGroup& group,
     assignment_writes_.emplace(id, std::move(write));
 }
 
-void Groups::assignment_written(const AssignmentWrite& write, const Status& outcome, Turn turn) {
-    ClassicGroup* group = find(write.group);
+void ClassicGroups::assignment_written(const AssignmentWrite& write,
+                                       const Status& outcome,
+                                       Turn turn) {
+    ClassicGroup* group = find_mutable(write.group);
     if (group == nullptr || !group->is(State::completing_rebalance) ||
         group->generation() != write.generation) {
         return;  // A newer rebalance has begun: this assignment is nobody's.
@@ -105,7 +105,7 @@ void Groups::assignment_written(const AssignmentWrite& write, const Status& outc
     group->move_to(State::stable, turn.moment.wall);
 }
 
-void Groups::written(uint64_t id, const Status& outcome, Turn turn) {
+void ClassicGroups::written(uint64_t id, const Status& outcome, Turn turn) {
     if (const auto node = assignment_writes_.extract(id)) {
         assignment_written(node.mapped(), outcome, turn);
     } else if (auto replaced = static_writes_.extract(id)) {
@@ -113,10 +113,7 @@ void Groups::written(uint64_t id, const Status& outcome, Turn turn) {
     }
 }
 
-void Groups::heartbeat(Ticket ticket, const protocol::HeartbeatRequest& request, Turn turn) {
-    if (consumers_.find(request.group_id) != nullptr) {
-        return consumers_.heartbeat_classic(ticket, request, turn);
-    }
+void ClassicGroups::heartbeat(Ticket ticket, const protocol::HeartbeatRequest& request, Turn turn) {
     const ClassicGroup* group = find(request.group_id);
     ErrorCode code = ErrorCode::unknown_member_id;
     if (group != nullptr) code = group->check_member(request.member_id, request.group_instance_id);
@@ -131,10 +128,10 @@ void Groups::heartbeat(Ticket ticket, const protocol::HeartbeatRequest& request,
     turn.effects.reply(ticket, protocol::HeartbeatResponse{.error_code = wire_code(code)});
 }
 
-ErrorCode Groups::leave_one(ClassicGroup& group,
-                            const std::string& member,
-                            const std::optional<std::string>& instance,
-                            Turn turn) {
+ErrorCode ClassicGroups::leave_one(ClassicGroup& group,
+                                   const std::string& member,
+                                   const std::optional<std::string>& instance,
+                                   Turn turn) {
     std::string id = member;
     if (member.empty()) {  // An administrator removes a static member by its name.
         const auto known = instance ? group.member_of_instance(*instance) : std::nullopt;
@@ -148,11 +145,8 @@ ErrorCode Groups::leave_one(ClassicGroup& group,
     return ErrorCode::none;
 }
 
-void Groups::leave(Ticket ticket, const protocol::LeaveGroupRequest& request, Turn turn) {
-    if (consumers_.find(request.group_id) != nullptr) {
-        return consumers_.leave(ticket, request, turn);
-    }
-    ClassicGroup* group = find(request.group_id);
+void ClassicGroups::leave(Ticket ticket, const protocol::LeaveGroupRequest& request, Turn turn) {
+    ClassicGroup* group = find_mutable(request.group_id);
     protocol::LeaveGroupResponse response;
     std::vector<std::string> gone;
     for (const auto& leaver : request.members) {

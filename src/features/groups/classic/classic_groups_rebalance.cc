@@ -3,8 +3,8 @@
 // happens to those who keep the others waiting.
 #include <fmt/format.h>
 
+#include "features/groups/classic/classic_groups.h"
 #include "features/groups/group_records.h"
-#include "features/groups/groups.h"
 
 namespace ottla::coordinator {
 
@@ -18,17 +18,17 @@ std::string join_names(const std::vector<std::string>& names) {
 }
 }  // namespace
 
-void Groups::set_deadline(
+void ClassicGroups::set_deadline(
     const ClassicGroup& group, Due what, const std::string& member, int64_t timeout_ms, Turn turn) {
     deadlines_.set({group.id(), what, member},
                    turn.moment.now + std::chrono::milliseconds(timeout_ms));
 }
 
-void Groups::keep_alive(const ClassicGroup& group, const ClassicMember& member, Turn turn) {
+void ClassicGroups::keep_alive(const ClassicGroup& group, const ClassicMember& member, Turn turn) {
     set_deadline(group, Due::member, member.id, member.session_timeout_ms, turn);
 }
 
-void Groups::rebalance_or_complete(ClassicGroup& group, RebalanceCause cause, Turn turn) {
+void ClassicGroups::rebalance_or_complete(ClassicGroup& group, RebalanceCause cause, Turn turn) {
     if (group.is(State::preparing_rebalance)) {
         complete_join_if_all(group, turn);
     } else {
@@ -36,7 +36,7 @@ void Groups::rebalance_or_complete(ClassicGroup& group, RebalanceCause cause, Tu
     }
 }
 
-void Groups::rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn) {
+void ClassicGroups::rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn) {
     turn.effects.notes.push_back(fmt::format("group {}: generation {} ends because {}", group.id(),
                                              group.generation(), cause.text));
     group.causes.add(cause, turn.moment.wall);
@@ -59,7 +59,7 @@ void Groups::rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn) {
     }
 }
 
-void Groups::end_initial_delay(ClassicGroup& group, Turn turn) {
+void ClassicGroups::end_initial_delay(ClassicGroup& group, Turn turn) {
     ClassicGroup::InitialDelay& delay = group.initial_delay;
     if (!delay.somebody_came || delay.left_ms == 0 || settings_.initial_rebalance_delay_ms == 0) {
         complete_join(group, turn);
@@ -72,12 +72,12 @@ void Groups::end_initial_delay(ClassicGroup& group, Turn turn) {
     set_deadline(group, Due::join, "", delay.delay_ms, turn);
 }
 
-void Groups::complete_join_if_all(ClassicGroup& group, Turn turn) {
+void ClassicGroups::complete_join_if_all(ClassicGroup& group, Turn turn) {
     const bool waits = group.initial_delay.is_on || !group.all_joined();
     if (group.is(State::preparing_rebalance) && !waits) complete_join(group, turn);
 }
 
-void Groups::complete_join(ClassicGroup& group, Turn turn) {
+void ClassicGroups::complete_join(ClassicGroup& group, Turn turn) {
     deadlines_.cancel({group.id(), Due::join, ""});
     group.initial_delay = {};
     std::vector<std::string> late;
@@ -105,7 +105,7 @@ void Groups::complete_join(ClassicGroup& group, Turn turn) {
     tell_generation(group, turn);
 }
 
-void Groups::tell_generation(ClassicGroup& group, Turn turn) {
+void ClassicGroups::tell_generation(ClassicGroup& group, Turn turn) {
     turn.effects.notes.push_back(fmt::format("group {}: generation {} with {} members, led by {}",
                                              group.id(), group.generation(), group.members().size(),
                                              *group.leader()));
@@ -114,7 +114,7 @@ void Groups::tell_generation(ClassicGroup& group, Turn turn) {
     for (const std::string& id : ids) {
         ClassicMember& member = *group.find(id);
         if (const auto ticket = group.take_joining(member)) {
-            turn.effects.reply(*ticket, generation_answer(group, member));
+            turn.effects.reply(*ticket, generation_response(group, member));
         }
         member.is_new = false;
         keep_alive(group, member, turn);
@@ -123,7 +123,7 @@ void Groups::tell_generation(ClassicGroup& group, Turn turn) {
     set_deadline(group, Due::sync, "", group.rebalance_timeout_ms(), turn);
 }
 
-void Groups::send_assignments(ClassicGroup& group, ErrorCode error, Turn turn) {
+void ClassicGroups::send_assignments(ClassicGroup& group, ErrorCode error, Turn turn) {
     std::vector<std::string> ids;
     for (const auto& [id, member] : group.members()) ids.push_back(id);
     for (const std::string& id : ids) {
@@ -143,7 +143,7 @@ void Groups::send_assignments(ClassicGroup& group, ErrorCode error, Turn turn) {
     }
 }
 
-void Groups::drop_member(ClassicGroup& group, const std::string& member, Turn turn) {
+void ClassicGroups::drop_member(ClassicGroup& group, const std::string& member, Turn turn) {
     deadlines_.cancel({group.id(), Due::member, member});
     const ClassicGroup::Removed tickets = group.remove(member);
     const int16_t code = wire_code(ErrorCode::unknown_member_id);
@@ -155,10 +155,10 @@ void Groups::drop_member(ClassicGroup& group, const std::string& member, Turn tu
     }
 }
 
-void Groups::remove_member(ClassicGroup& group,
-                           const std::string& member,
-                           RebalanceCause cause,
-                           Turn turn) {
+void ClassicGroups::remove_member(ClassicGroup& group,
+                                  const std::string& member,
+                                  RebalanceCause cause,
+                                  Turn turn) {
     drop_member(group, member, turn);
     if (group.is(State::preparing_rebalance)) {
         if (group.all_joined()) complete_join(group, turn);
@@ -167,7 +167,7 @@ void Groups::remove_member(ClassicGroup& group,
     }
 }
 
-void Groups::expire_member(ClassicGroup& group, const std::string& member, Turn turn) {
+void ClassicGroups::expire_member(ClassicGroup& group, const std::string& member, Turn turn) {
     if (group.is_pending(member)) {
         drop_member(group, member, turn);
         if (group.is(State::preparing_rebalance) && group.all_joined()) complete_join(group, turn);
@@ -183,7 +183,7 @@ void Groups::expire_member(ClassicGroup& group, const std::string& member, Turn 
                   turn);
 }
 
-void Groups::expire_sync(ClassicGroup& group, Turn turn) {
+void ClassicGroups::expire_sync(ClassicGroup& group, Turn turn) {
     const bool is_told = group.is(State::completing_rebalance) || group.is(State::stable);
     if (!is_told || group.awaiting_sync().empty()) return;
     const std::vector<std::string> silent(group.awaiting_sync().begin(),
@@ -195,11 +195,9 @@ void Groups::expire_sync(ClassicGroup& group, Turn turn) {
               turn);
 }
 
-void Groups::expire(Turn turn) {
-    clean_up(turn);
-    consumers_.expire(turn);
+void ClassicGroups::expire(Turn turn) {
     while (const auto due = deadlines_.take_due(turn.moment.now)) {
-        ClassicGroup* group = find(due->group);
+        ClassicGroup* group = find_mutable(due->group);
         if (group == nullptr) continue;
         if (due->what == Due::member) {
             expire_member(*group, due->member, turn);

@@ -284,7 +284,7 @@ bool ConsumerGroups::heartbeat(Ticket ticket,
     ConsumerGroup fresh(request.group_id);
     for (const StateRecord& record : first) {
         const int16_t type = *protocol::record_type(record.key);
-        if (!knows(type)) continue;
+        if (!owns_record(type)) continue;
         const Status replayed = fresh.replay({Offset{0}}, type, record);
         CHECK(replayed.has_value(), "a machine reads what it wrote");
     }

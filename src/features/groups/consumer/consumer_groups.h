@@ -25,6 +25,7 @@
 #include "features/groups/consumer/consumer_change.h"
 #include "features/groups/consumer/consumer_group.h"
 #include "features/groups/group_settings.h"
+#include "features/groups/group_type.h"
 #include "protocol/consumer_group_describe.h"
 #include "protocol/consumer_group_heartbeat.h"
 #include "protocol/heartbeat.h"
@@ -34,23 +35,7 @@
 
 namespace ottla::coordinator {
 
-/// Who commits offsets, as the request says.
-struct Committer {
-    const std::string& group;
-    const std::string& member;
-    const std::optional<std::string>& instance;
-    int32_t generation;  ///< or the member's epoch
-};
-
-/// What a commit may touch: nothing, everything, or what a member of an older epoch has owned since before.
-struct CommitRule {
-    ErrorCode refusal = ErrorCode::none;
-    const ConsumerMember* older = nullptr;
-    int32_t epoch = 0;
-    ErrorCode stale = ErrorCode::stale_member_epoch;
-};
-
-class ConsumerGroups {
+class ConsumerGroups final : public GroupType {
 public:
     /// The machine that these groups are a part of.
     class Home {
@@ -90,33 +75,38 @@ public:
     void heartbeat_classic(Ticket ticket, const protocol::HeartbeatRequest& request, Turn turn);
     void leave(Ticket ticket, const protocol::LeaveGroupRequest& request, Turn turn);
 
-    [[nodiscard]] CommitRule check_commit(const ConsumerGroup& group,
-                                          const Committer& who,
-                                          int16_t version) const;
-    [[nodiscard]] CommitRule check_transactional(const ConsumerGroup& group,
-                                                 const Committer& who) const;
-    [[nodiscard]] ErrorCode check_partition(const CommitRule& rule,
-                                            const std::string& topic,
-                                            int32_t partition) const;
-    /// Of who asks for offsets: an administrator has neither member nor epoch.
-    [[nodiscard]] static ErrorCode check_fetch(const ConsumerGroup& group,
-                                               const std::optional<std::string>& member,
-                                               int32_t epoch);
-
     [[nodiscard]] const ConsumerGroup* find(std::string_view group) const;
     [[nodiscard]] const std::map<std::string, ConsumerGroup, std::less<>>& all() const {
         return groups_;
     }
 
-    /// Types 3 to 8 and 16 of group_records.msg.
-    static bool knows(int16_t record_type);
+    // GroupType
+    [[nodiscard]] bool owns_record(int16_t type) const override;
     Status replay(const RecordPlace& place,
                   int16_t type,
                   const std::string& group,
-                  const StateRecord& record);
-    void loaded(Turn turn);
-    [[nodiscard]] Instant next_deadline() const { return deadlines_.next(); }
-    void expire(Turn turn);
+                  const StateRecord& record) override;
+    [[nodiscard]] bool contains(const std::string& group) const override;
+    void list(std::vector<GroupSummary>& into) const override;
+    [[nodiscard]] ErrorCode check_delete(const std::string& group) const override;
+    void add_tombstones(const std::string& group, std::vector<StateRecord>& into) const override;
+    [[nodiscard]] CommitRule check_commit(const Committer& who, int16_t version) const override;
+    [[nodiscard]] CommitRule check_transactional_commit(const Committer& who) const override;
+    [[nodiscard]] bool reads_topic(const std::string& group,
+                                   const std::string& topic) const override;
+    void visit_slice(PeriodicWalk& walk,
+                     Instant now,
+                     Duration interval,
+                     GroupVisitor& visitor) const override;
+    void loaded(Turn step) override;
+    void expire(Turn step) override;
+    [[nodiscard]] bool owned_since(const Committer& who,
+                                   const std::string& topic,
+                                   int32_t partition) const override;
+    [[nodiscard]] FetchCheck check_fetch(const std::string& group,
+                                         const std::optional<std::string>& member,
+                                         int32_t epoch) const override;
+    [[nodiscard]] Instant next_deadline() const override { return deadlines_.next(); }
 
 private:
     enum class Due : uint8_t { session, stall, revocation, join, sync };

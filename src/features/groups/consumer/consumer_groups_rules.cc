@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "features/groups/consumer/consumer_groups.h"
+#include "features/groups/consumer/consumer_records.h"
 
 namespace ottla::coordinator {
 
@@ -74,48 +75,76 @@ ConsumerGroups::DescribedGroup ConsumerGroups::describe(const ConsumerGroup& gro
     return answer;
 }
 
-CommitRule ConsumerGroups::check_commit(const ConsumerGroup& group,
-                                        const Committer& who,
-                                        int16_t version) const {
+CommitRule ConsumerGroups::check_commit(const Committer& who, int16_t version) const {
+    const ConsumerGroup& group = *find(who.group);
     if (who.generation < 0 && group.members().empty()) return {};
     const ConsumerMember* member = group.find(who.member);
-    if (member == nullptr) return {.refusal = ErrorCode::unknown_member_id};
+    if (member == nullptr) return {.error = ErrorCode::unknown_member_id};
     if (!member->is_classic() && version < kFirstWithEpochs) {
-        return {.refusal = ErrorCode::unsupported_version};
+        return {.error = ErrorCode::unsupported_version};
     }
     if (who.generation == member->epoch) return {};
     const ErrorCode stale = stale_code(*member);
-    if (who.generation > member->epoch) return {.refusal = stale};
-    return {.older = member, .epoch = who.generation, .stale = stale};
+    if (who.generation > member->epoch) return {.error = stale};
+    return {.stale = stale};
 }
 
-CommitRule ConsumerGroups::check_transactional(const ConsumerGroup& group,
-                                               const Committer& who) const {
+CommitRule ConsumerGroups::check_transactional_commit(const Committer& who) const {
     // A producer need not say for whom it commits.
-    if (who.generation < 0 && who.member.empty() && !who.instance) return {};
-    return check_commit(group, who, kFirstWithEpochs);
+    if (who.is_anonymous()) return {};
+    return check_commit(who, kFirstWithEpochs);
 }
 
-ErrorCode ConsumerGroups::check_partition(const CommitRule& rule,
-                                          const std::string& topic,
-                                          int32_t partition) const {
-    if (rule.older == nullptr) return ErrorCode::none;
+bool ConsumerGroups::owned_since(const Committer& who,
+                                 const std::string& topic,
+                                 int32_t partition) const {
     const metadata::TopicPtr known = cluster_.topic(topic);
-    if (!known) return rule.stale;
-    const auto since = rule.older->owner_since(known->id, partition);
-    return since && *since <= rule.epoch ? ErrorCode::none : rule.stale;
+    if (!known) return false;
+    const auto since = find(who.group)->find(who.member)->owner_since(known->id, partition);
+    return since && *since <= who.generation;
 }
 
-ErrorCode ConsumerGroups::check_fetch(const ConsumerGroup& group,
-                                      const std::optional<std::string>& member,
-                                      int32_t epoch) {
-    if (!member && epoch < 0) return ErrorCode::none;
+FetchCheck ConsumerGroups::check_fetch(const std::string& id,
+                                       const std::optional<std::string>& member,
+                                       int32_t epoch) const {
+    if (!member && epoch < 0) return {};
+    const ConsumerGroup& group = *find(id);
     const ConsumerMember* found = group.find(member.value_or(""));
-    if (found == nullptr) return ErrorCode::unknown_member_id;
-    return found->epoch == epoch ? ErrorCode::none : stale_code(*found);
+    if (found == nullptr) return {ErrorCode::unknown_member_id, group.changed()};
+    return {found->epoch == epoch ? ErrorCode::none : stale_code(*found), group.changed()};
 }
 
-bool ConsumerGroups::knows(int16_t record_type) {
+bool ConsumerGroups::contains(const std::string& group) const { return groups_.contains(group); }
+
+void ConsumerGroups::list(std::vector<GroupSummary>& into) const {
+    for (const auto& [id, group] : groups_)
+        into.push_back({id, "consumer", name_of(group.state()), "consumer"});
+}
+
+ErrorCode ConsumerGroups::check_delete(const std::string& group) const {
+    return find(group)->members().empty() ? ErrorCode::none : ErrorCode::non_empty_group;
+}
+
+void ConsumerGroups::add_tombstones(const std::string& group,
+                                    std::vector<StateRecord>& into) const {
+    add_group_tombstones(*find(group), into);
+}
+
+bool ConsumerGroups::reads_topic(const std::string& group, const std::string& topic) const {
+    return find(group)->reads_topic(topic);
+}
+
+void ConsumerGroups::visit_slice(PeriodicWalk& walk,
+                                 Instant now,
+                                 Duration interval,
+                                 GroupVisitor& visitor) const {
+    walk.take_slice(now, interval, groups_, [&](const std::string& id, const ConsumerGroup& group) {
+        return visitor.visit(id, {.may_expire = true, .is_removable = group.members().empty()});
+    });
+}
+
+/// Types 3 to 8 and 16 of group_records.msg.
+bool ConsumerGroups::owns_record(int16_t record_type) const {
     return (record_type >= protocol::ConsumerGroupMetadataKey::kRecordType &&
             record_type <= protocol::ConsumerGroupCurrentMemberAssignmentKey::kRecordType) ||
            record_type == protocol::ConsumerGroupRegularExpressionKey::kRecordType;
