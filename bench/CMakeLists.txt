@@ -16,7 +16,7 @@ add_executable(ottla_io_bench io.cc)
 ottla_link_all(ottla_io_bench)
 
 foreach(program ottla_bench ottla_io_bench ottla_load)
-    ottla_use_precompiled(${program} ottla_pch)
+    ottla_use_precompiled(${program} ottla_exceptions_pch)
     add_dependencies(${program} ottla_generated)
     set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endforeach()

@@ -17,9 +17,9 @@ separate_arguments(test_flags UNIX_COMMAND "${OTTLA_TEST_FLAGS}")
 target_compile_options(ottla_test_pch PRIVATE ${test_flags})
 target_compile_options(ottla_unit PRIVATE ${test_flags})
 
+# The files of one call are compiled as one unit (cmake/ottla.cmake).
 function(ottla_tests)
-    list(TRANSFORM ARGN PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-    target_sources(ottla_unit PRIVATE ${ARGN})
+    ottla_unit_sources(ottla_unit ${ARGN})
 endfunction()
 
 file(GLOB features RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS features/*)

@@ -4,22 +4,26 @@ if(TARGET yaml-cpp::yaml-cpp)
 else()
     set(OTTLA_YAML yaml-cpp)
 endif()
-ottla_module(app
-    SOURCES cli/acl_command.cc cli/acl_words.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc
-        cli/client_file.cc cli/cluster_checks.cc cli/cluster_command.cc cli/config_changes.cc cli/config_command.cc
-        cli/consume_command.cc cli/date_time.cc cli/group_command.cc cli/group_view.cc cli/inspect_command.cc
-        cli/moving.cc cli/offset_reset.cc cli/placement.cc cli/produce_command.cc cli/quorum_command.cc
-        cli/quota_command.cc cli/storage_command.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc
-        cli/topics.cc cli/txn_command.cc cli/user_command.cc common/arguments.cc common/config_providers.cc
-        common/configuration.cc common/core_dumps.cc common/mounted_secrets.cc common/output.cc
-        common/standard_streams.cc common/text_file.cc common/yaml.cc daemon/console_log.cc daemon/log_floods.cc
-        daemon/machine_name.cc daemon/start_command.cc inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc
-        inspect/file_source.cc inspect/indexes.cc inspect/journal.cc inspect/metadata.cc inspect/printers.cc
-        inspect/producer_snapshot.cc inspect/report.cc inspect/segment.cc inspect/source.cc inspect/sums.cc
-        inspect/text_files.cc kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc
-        kafka_tools/kafka_consumer_groups.cc kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc
-        kafka_tools/kafka_tools.cc kafka_tools/kafka_topics.cc kafka_tools/kafka_user_configs.cc
+ottla_module(app EXCEPTIONS
+    UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
+        common/output.cc common/standard_streams.cc common/text_file.cc common/yaml.cc
+    UNIT common/mounted_secrets.cc
+    UNIT daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc daemon/start_command.cc
+    UNIT cli/acl_command.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc
+        cli/cluster_checks.cc cli/cluster_command.cc cli/config_changes.cc cli/config_command.cc cli/date_time.cc
+        cli/inspect_command.cc cli/placement.cc cli/quota_command.cc
+    UNIT cli/acl_words.cc cli/consume_command.cc cli/group_view.cc cli/offset_reset.cc cli/produce_command.cc
+        cli/storage_command.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topics.cc
+        cli/txn_command.cc cli/user_command.cc
+    UNIT cli/group_command.cc cli/moving.cc cli/quorum_command.cc
+    UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
+        kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc
         kafka_tools/offset_csv.cc
+    UNIT kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc
+    UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
+        inspect/metadata.cc inspect/printers.cc inspect/report.cc inspect/source.cc inspect/sums.cc
+    UNIT inspect/journal.cc inspect/segment.cc
+    UNIT inspect/producer_snapshot.cc inspect/text_files.cc
     LINK ${OTTLA_YAML} spdlog::spdlog)
 
 ottla_application(ottla SOURCES main.cc)

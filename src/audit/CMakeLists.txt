@@ -1,1 +1,2 @@
-ottla_module(audit SOURCES chain.cc event.cc file_sink.cc queue.cc)
+ottla_module(audit
+    UNIT chain.cc event.cc file_sink.cc queue.cc)

@@ -1,3 +1,5 @@
-ottla_module(client SOURCES access.cc administration.cc classic_protocol.cc client.cc configs.cc connection.cc
-    connections.cc connector.cc consumer.cc group_member.cc groups.cc
-    offsets.cc producer.cc quotas.cc sasl_login.cc tokens.cc transactions.cc web_page.cc)
+ottla_module(client
+    UNIT access.cc administration.cc classic_protocol.cc client.cc connection.cc connections.cc connector.cc
+        consumer.cc producer.cc
+    UNIT configs.cc group_member.cc groups.cc quotas.cc sasl_login.cc tokens.cc transactions.cc
+    UNIT offsets.cc web_page.cc)

@@ -15,7 +15,7 @@ namespace {
 
 using security::Acl;
 
-Status refused(std::string_view what, int16_t wire, const std::optional<std::string>& why) {
+Status check_access(std::string_view what, int16_t wire, const std::optional<std::string>& why) {
     const auto code = static_cast<ErrorCode>(wire);
     if (code == ErrorCode::none) return {};
     return fail(code, fmt::format("{}: {}", what, why.value_or(std::string(name_of(code)))));
@@ -51,7 +51,7 @@ Task<Result<std::vector<Acl>>> Acls::list(security::AclFilter filter, Instant de
     protocol::DescribeAclsRequest request;
     fill(request, filter);
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
-    CO_TRY_STATUS(refused("access rules", answer.error_code, answer.error_message));
+    CO_TRY_STATUS(check_access("access rules", answer.error_code, answer.error_message));
     std::vector<Acl> rules;
     for (const auto& resource : answer.resources) {
         for (const auto& entry : resource.acls) rules.push_back(acl_of(resource, entry));
@@ -75,7 +75,7 @@ Task<Status> Acls::create(std::vector<Acl> rules, Instant deadline) {
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     for (size_t i = 0; i < answer.results.size() && i < rules.size(); ++i) {
         const auto& result = answer.results[i];
-        CO_TRY_STATUS(refused(to_string(rules[i]), result.error_code, result.error_message));
+        CO_TRY_STATUS(check_access(to_string(rules[i]), result.error_code, result.error_message));
     }
     co_return Status{};
 }
@@ -88,7 +88,7 @@ Task<Result<std::vector<Acl>>> Acls::remove(std::vector<security::AclFilter> fil
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     std::vector<Acl> removed;
     for (const auto& result : answer.filter_results) {
-        CO_TRY_STATUS(refused("access rules", result.error_code, result.error_message));
+        CO_TRY_STATUS(check_access("access rules", result.error_code, result.error_message));
         for (const auto& one : result.matching_acls) removed.push_back(acl_of(one, one));
     }
     co_return removed;
@@ -101,10 +101,10 @@ Task<Result<std::vector<UserCredential>>> Users::list(std::vector<std::string> n
     if (!names.empty()) request.users.emplace();
     for (std::string& name : names) request.users->push_back({std::move(name)});
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
-    CO_TRY_STATUS(refused("users", answer.error_code, answer.error_message));
+    CO_TRY_STATUS(check_access("users", answer.error_code, answer.error_message));
     std::vector<UserCredential> credentials;
     for (const auto& result : answer.results) {
-        CO_TRY_STATUS(refused(result.user, result.error_code, result.error_message));
+        CO_TRY_STATUS(check_access(result.user, result.error_code, result.error_message));
         for (const auto& one : result.credential_infos) {
             credentials.push_back({result.user,
                                    static_cast<security::ScramMechanism>(one.mechanism),
@@ -129,7 +129,7 @@ Task<Status> Users::set(UserCredential what, std::string password, Instant deadl
         security::stretch(security::hash_of(what.mechanism), password, bytes, what.iterations)));
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     for (const auto& result : answer.results) {
-        CO_TRY_STATUS(refused(result.user, result.error_code, result.error_message));
+        CO_TRY_STATUS(check_access(result.user, result.error_code, result.error_message));
     }
     co_return Status{};
 }
@@ -140,7 +140,7 @@ Task<Status> Users::remove(std::string name, security::ScramMechanism mechanism,
     request.deletions.push_back({name, static_cast<int8_t>(mechanism)});
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     for (const auto& result : answer.results) {
-        CO_TRY_STATUS(refused(result.user, result.error_code, result.error_message));
+        CO_TRY_STATUS(check_access(result.user, result.error_code, result.error_message));
     }
     co_return Status{};
 }

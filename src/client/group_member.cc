@@ -27,7 +27,7 @@ int32_t in_ms(Duration span) {
         std::chrono::duration_cast<std::chrono::milliseconds>(span).count());
 }
 
-std::unexpected<Error> refused(const std::string& group, ErrorCode code) {
+std::unexpected<Error> group_error(const std::string& group, ErrorCode code) {
     return fail(code, fmt::format("group {}: {}", group, name_of(code)));
 }
 
@@ -68,7 +68,7 @@ Task<Result<bool>> GroupMember::heartbeat() {
         co_return !is_old;
     }
     if (next != AfterError::rejoin && next != AfterError::join_anew) {
-        co_return refused(group_, code);
+        co_return group_error(group_, code);
     }
     drop_out(next);
     co_return false;
@@ -90,7 +90,7 @@ Task<Status> GroupMember::join() {
         const AfterError next = after_error(code);
         if (next == AfterError::go_on) break;
         if (next != AfterError::rejoin && next != AfterError::join_anew) {
-            co_return refused(group_, code);
+            co_return group_error(group_, code);
         }
         drop_out(next);
         co_await client_.runtime().sleep_for(kBetweenJoins);

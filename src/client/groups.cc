@@ -22,7 +22,9 @@ namespace {
 constexpr int16_t kLastWithNames = 9;
 constexpr auto kNotFound = static_cast<int16_t>(ErrorCode::group_id_not_found);
 
-Status refused(const std::string& group, int16_t wire, const std::optional<std::string>& why = {}) {
+Status check_group(const std::string& group,
+                   int16_t wire,
+                   const std::optional<std::string>& why = {}) {
     const auto code = static_cast<ErrorCode>(wire);
     if (code == ErrorCode::none) return {};
     return fail(code, fmt::format("group {}: {}{}{}", group, name_of(code), why ? ": " : "",
@@ -106,7 +108,7 @@ Task<Result<std::optional<DescribedGroup>>> Groups::describe_new_kind(std::strin
     if (code == ErrorCode::group_id_not_found || code == ErrorCode::unsupported_version) {
         co_return std::nullopt;
     }
-    CO_TRY_STATUS(refused(group, told.error_code, told.error_message));
+    CO_TRY_STATUS(check_group(group, told.error_code, told.error_message));
     DescribedGroup described{.id = group,
                              .state = told.group_state,
                              .assignor = told.assignor_name,
@@ -141,10 +143,10 @@ Task<Result<DescribedGroup>> Groups::describe_classic(std::string group, Instant
         co_return fail(ErrorCode::malformed, "DescribeGroups answered for other groups");
     }
     const auto& told = answer.groups.front();
-    CO_TRY_STATUS(refused(group, told.error_code, told.error_message));
+    CO_TRY_STATUS(check_group(group, told.error_code, told.error_message));
     // Older brokers have no error for it.
     if (told.group_state == "Dead") {
-        co_return std::unexpected(refused(group, kNotFound, std::nullopt).error());
+        co_return std::unexpected(check_group(group, kNotFound, std::nullopt).error());
     }
     DescribedGroup described{.id = group,
                              .state = told.group_state,
@@ -184,7 +186,7 @@ Task<Result<GroupOffsets>> Groups::committed(std::string group,
     const auto take = [&](const auto& topics) -> Status {
         for (const auto& topic : topics) {
             for (const auto& partition : topic.partitions) {
-                TRY_STATUS(refused(group, partition.error_code));
+                TRY_STATUS(check_group(group, partition.error_code));
                 if (partition.committed_offset < 0) continue;
                 const TopicPartition where{topic.name, PartitionIndex{partition.partition_index}};
                 offsets[where] = Offset{partition.committed_offset};
@@ -194,10 +196,10 @@ Task<Result<GroupOffsets>> Groups::committed(std::string group,
         }
         return {};
     };
-    CO_TRY_STATUS(refused(group, answer.error_code));
+    CO_TRY_STATUS(check_group(group, answer.error_code));
     CO_TRY_STATUS(take(answer.topics));
     for (const auto& one : answer.groups) {
-        CO_TRY_STATUS(refused(group, one.error_code));
+        CO_TRY_STATUS(check_group(group, one.error_code));
         CO_TRY_STATUS(take(one.topics));
     }
     co_return offsets;
@@ -225,8 +227,8 @@ Task<Status> Groups::commit(std::string group,
            co_await coordinator.connection->call(std::move(request), deadline, kLastWithNames));
     for (const auto& topic : answer.topics) {
         for (const auto& partition : topic.partitions) {
-            CO_TRY_STATUS(refused(group, partition.error_code,
-                                  fmt::format("{}-{}", topic.name, partition.partition_index)));
+            CO_TRY_STATUS(check_group(group, partition.error_code,
+                                      fmt::format("{}-{}", topic.name, partition.partition_index)));
         }
     }
     co_return Status{};
@@ -239,7 +241,7 @@ Task<Status> Groups::remove(std::string group, Instant deadline) {
     request.groups_names = {group};
     CO_TRY(const auto answer, co_await coordinator.connection->call(std::move(request), deadline));
     for (const auto& result : answer.results) {
-        CO_TRY_STATUS(refused(group, result.error_code, result.error_message));
+        CO_TRY_STATUS(check_group(group, result.error_code, result.error_message));
     }
     co_return Status{};
 }
@@ -256,7 +258,7 @@ Task<Result<std::map<TopicPartition, ErrorCode>>> Groups::forget_offsets(
         for (const int32_t index : indexes) topic.partitions.push_back({.partition_index = index});
     }
     CO_TRY(const auto answer, co_await coordinator.connection->call(std::move(request), deadline));
-    CO_TRY_STATUS(refused(group, answer.error_code));
+    CO_TRY_STATUS(check_group(group, answer.error_code));
     std::map<TopicPartition, ErrorCode> results;
     for (const auto& topic : answer.topics) {
         for (const auto& partition : topic.partitions) {

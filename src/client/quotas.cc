@@ -13,7 +13,7 @@ namespace {
 /// How DescribeClientQuotas compares a component.
 enum class Match : int8_t { exact = 0, default_entity = 1 };
 
-Status refused(int16_t wire, const std::optional<std::string>& why) {
+Status check_quotas(int16_t wire, const std::optional<std::string>& why) {
     const auto code = static_cast<ErrorCode>(wire);
     if (code == ErrorCode::none) return {};
     return fail(code,
@@ -33,7 +33,7 @@ Task<Result<std::vector<QuotaOf>>> Quotas::list(std::optional<QuotaEntity> entit
             {.entity_type = type, .match_type = static_cast<int8_t>(match), .match = name});
     }
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
-    CO_TRY_STATUS(refused(answer.error_code, answer.error_message));
+    CO_TRY_STATUS(check_quotas(answer.error_code, answer.error_message));
     std::vector<QuotaOf> quotas;
     if (!answer.entries) co_return quotas;
     for (const auto& entry : *answer.entries) {
@@ -56,7 +56,7 @@ Task<Status> Quotas::change(QuotaEntity entity,
     }
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     for (const auto& result : answer.entries) {
-        CO_TRY_STATUS(refused(result.error_code, result.error_message));
+        CO_TRY_STATUS(check_quotas(result.error_code, result.error_message));
     }
     co_return Status{};
 }

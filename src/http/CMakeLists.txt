@@ -1,2 +1,2 @@
 ottla_module(http
-    SOURCES http.cc http_server.cc)
+    UNIT http.cc http_server.cc)

@@ -1,7 +1,10 @@
-ottla_module(io SOURCES asio_source.cc auth_threads.cc backend.cc block_pool.cc certificate_name.cc
-    gssapi_session.cc io_threads.cc memory_limit.cc name_threads.cc
-    net_address.cc posix_error.cc page_cache.cc posix_file.cc posix_file_system.cc receive_buffer.cc runtime_loop.cc
-    saslauthd.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc tcp_transport.cc
-    tls.cc write_back.cc
+ottla_module(io EXCEPTIONS
+    UNIT auth_threads.cc backend.cc block_pool.cc certificate_name.cc io_threads.cc memory_limit.cc name_threads.cc
+        net_address.cc page_cache.cc posix_error.cc posix_file.cc receive_buffer.cc runtime_loop.cc saslauthd.cc
+        tls.cc
+    UNIT posix_file_system.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
+        tcp_transport.cc write_back.cc
+    UNIT asio_source.cc
+    UNIT gssapi_session.cc
     LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES})
 set_source_files_properties(gssapi_session.cc PROPERTIES COMPILE_OPTIONS "${gssapi_CFLAGS}")

@@ -1,2 +1,3 @@
-ottla_module(metadata SOURCES changes.cc delta.cc delta_settings.cc effective_settings.cc features.cc image.cc
-    image_records.cc quota_rules.cc)
+ottla_module(metadata
+    UNIT changes.cc delta.cc delta_settings.cc effective_settings.cc features.cc image.cc image_records.cc
+        quota_rules.cc)

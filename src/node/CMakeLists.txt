@@ -1,5 +1,7 @@
 ottla_module(node
-    SOURCES audit_log.cc audit_topic.cc broker.cc certificates.cc cluster_search.cc incarnation_files.cc
-        log_directories.cc membership.cc name_turns.cc node.cc node_disks.cc node_isolation.cc node_leaving.cc
-        node_probe.cc other_controllers.cc partition_manager.cc partition_work.cc patience.cc protection.cc
-        quorum_link.cc quorum_setup.cc registrations.cc tiered_topics.cc)
+    UNIT audit_log.cc audit_topic.cc broker.cc certificates.cc cluster_search.cc incarnation_files.cc
+        log_directories.cc membership.cc name_turns.cc node.cc
+    UNIT node_disks.cc node_leaving.cc node_probe.cc other_controllers.cc partition_manager.cc protection.cc
+        quorum_link.cc quorum_setup.cc registrations.cc tiered_topics.cc
+    UNIT node_isolation.cc partition_work.cc patience.cc
+    UNIT features.cc)

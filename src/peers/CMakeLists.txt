@@ -1,1 +1,2 @@
-ottla_module(peers SOURCES common_version.cc controller_channel.cc peers.cc)
+ottla_module(peers
+    UNIT common_version.cc controller_channel.cc peers.cc)

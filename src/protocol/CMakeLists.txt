@@ -1,6 +1,5 @@
 # Structs, layout tables and the registry are written by generate.py; unchanged files keep their time,
 # so a comment in a schema rebuilds nothing.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 set(generated ${CMAKE_BINARY_DIR}/generated/protocol)
 file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/schema/*.msg)
 file(GLOB generators CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/generator/*.py)
@@ -11,14 +10,7 @@ foreach(schema ${schemas})
         list(APPEND headers ${generated}/${stem}.h)
     endif()
 endforeach()
-set(units ${generated}/registry.cc)
-foreach(index RANGE 14)
-    string(LENGTH ${index} digits)
-    if(digits EQUAL 1)
-        set(index 0${index})
-    endif()
-    list(APPEND units ${generated}/tables_${index}.cc)
-endforeach()
+set(units ${generated}/registry.cc ${generated}/tables_00.cc ${generated}/tables_01.cc ${generated}/tables_02.cc)
 
 add_custom_command(
     OUTPUT ${units}
@@ -31,4 +23,5 @@ add_custom_target(ottla_protocol_generated DEPENDS ${units})
 add_dependencies(ottla_generated ottla_protocol_generated)
 
 ottla_module(protocol
-    SOURCES api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc wire.cc ${units})
+    UNIT api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc wire.cc)
+target_sources(ottla_protocol PRIVATE ${units})

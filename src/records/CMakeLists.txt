@@ -1,3 +1,5 @@
 ottla_module(records
-    SOURCES batch.cc codec.cc control.cc records.cc snappy_framing.cc validate.cc
+    UNIT batch.cc codec.cc control.cc records.cc
+    UNIT snappy_framing.cc
+    UNIT validate.cc
     LINK PkgConfig::zstd PkgConfig::lz4 Snappy::snappy ZLIB::ZLIB)

@@ -1,2 +1,3 @@
-ottla_module(replication SOURCES admissions.cc partition.cc partition_follower.cc
-    partition_metadata.cc partition_read.cc repair.cc replica_set.cc waiters.cc)
+ottla_module(replication
+    UNIT admissions.cc partition.cc partition_follower.cc partition_metadata.cc partition_read.cc repair.cc
+        replica_set.cc waiters.cc)

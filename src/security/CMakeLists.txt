@@ -1,4 +1,9 @@
 ottla_module(security
-    SOURCES acl.cc authorizer.cc bearer.cc crypto.cc host_pattern.cc jaas.cc jks.cc json.cc key_store.cc
-        bearer_login.cc login_config.cc plain.cc principal_rules.cc sasl.cc scram.cc web_keys.cc
+    UNIT acl.cc authorizer.cc bearer.cc bearer_login.cc crypto.cc host_pattern.cc plain.cc sasl.cc
+    UNIT jaas.cc scram.cc web_keys.cc
+    UNIT jks.cc
+    UNIT json.cc
+    UNIT key_store.cc
+    UNIT login_config.cc
+    UNIT principal_rules.cc
     LINK OpenSSL::Crypto PkgConfig::re2)

@@ -10,7 +10,7 @@ function(ottla_fuzzer name)
         target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
         list(TRANSFORM ARGN PREPEND ottla_)
         target_link_libraries(fuzz_${name} PRIVATE ${ARGN} Threads::Threads)
-        ottla_use_precompiled(fuzz_${name} ottla_pch)
+        ottla_use_precompiled(fuzz_${name} ottla_exceptions_pch)
     endif()
 endfunction()
 

@@ -1,1 +1,2 @@
-ottla_tests(batch_test.cc codec_test.cc control_test.cc golden_test.cc records_test.cc validate_test.cc)
+ottla_tests(batch_test.cc control_test.cc golden_test.cc)
+ottla_tests(codec_test.cc records_test.cc validate_test.cc)

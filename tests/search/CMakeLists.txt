@@ -3,7 +3,7 @@ add_executable(ottla_search cluster_model.cc controller_states.cc leader_states.
 set_target_properties(ottla_search PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 target_include_directories(ottla_search PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_options(ottla_search PRIVATE -O2)
-ottla_use_precompiled(ottla_search ottla_pch)
+ottla_use_precompiled(ottla_search ottla_exceptions_pch)
 ottla_link_all(ottla_search)
 add_dependencies(ottla_search ottla_generated)
 

@@ -1,25 +1,29 @@
 # The simulated twin: OBJECT libraries that unit tests use, the machines alone and what happens to them, and the
 # program `ottla_sim` (see sim_main.cc).
-add_library(ottla_machines OBJECT
-    connection.cc file_content.cc machine.cc network.cc random.cc sim_disk.cc sim_file_system.cc sim_runtime.cc
-    sim_transport.cc world.cc)
-add_library(ottla_simulator OBJECT
-    broker_node.cc chain_history.cc cluster_faults.cc cluster_mood.cc cluster_scenario.cc cluster_world.cc echo.cc
-    electable_history.cc workload_unclean.cc
-    echo_world.cc group_client.cc group_history.cc groups_scenario.cc history.cc log_model.cc metadata_history.cc
-    overload_scenario.cc workload_flood.cc
-    quorum_scenario.cc replica_history.cc scenarios.cc
-    fencing_scenario.cc kafka_paced_broker.cc network_mood.cc
-    storage_checks.cc storage_damage.cc storage_driver.cc storage_hurt.cc
-    storage_points.cc storage_program.cc storage_scenario.cc storage_world.cc transaction_model.cc
-    transactions_scenario.cc workload_admin.cc workload_calm.cc workload_chain.cc workload_consumer.cc
-    workload_group.cc workload_operator.cc workload_pacer.cc workload_producer.cc workload_reader.cc
-    workload_vandal.cc)
+add_library(ottla_machines OBJECT)
+ottla_units(ottla_machines
+    UNIT connection.cc file_content.cc machine.cc network.cc random.cc sim_disk.cc sim_file_system.cc sim_runtime.cc
+        sim_transport.cc world.cc)
+add_library(ottla_simulator OBJECT)
+ottla_units(ottla_simulator
+    UNIT broker_node.cc chain_history.cc cluster_faults.cc cluster_mood.cc cluster_scenario.cc echo.cc echo_world.cc
+        electable_history.cc group_client.cc group_history.cc groups_scenario.cc history.cc log_model.cc
+        metadata_history.cc network_mood.cc overload_scenario.cc replica_history.cc scenarios.cc storage_checks.cc
+        workload_consumer.cc workload_group.cc
+    UNIT cluster_world.cc fencing_scenario.cc kafka_paced_broker.cc storage_damage.cc storage_driver.cc
+        storage_hurt.cc storage_scenario.cc transactions_scenario.cc workload_admin.cc workload_calm.cc
+        workload_operator.cc workload_producer.cc workload_unclean.cc
+    UNIT quorum_scenario.cc storage_program.cc workload_chain.cc workload_reader.cc workload_vandal.cc
+    UNIT storage_points.cc storage_world.cc
+    UNIT transaction_model.cc
+    UNIT workload_flood.cc
+    UNIT workload_pacer.cc)
 foreach(part ottla_machines ottla_simulator)
     target_include_directories(${part} PUBLIC ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/include
         ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)
     add_dependencies(${part} ottla_generated)
     target_link_libraries(${part} PUBLIC ottla_flags fmt::fmt)
+    target_compile_options(${part} PRIVATE -fno-exceptions)
     ottla_use_precompiled(${part} ottla_pch)
     target_link_libraries(ottla_unit PRIVATE ${part})
 endforeach()
@@ -30,9 +34,9 @@ set_target_properties(ottla_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINA
 target_link_libraries(ottla_sim PRIVATE ottla_simulator ottla_machines)
 ottla_link_all(ottla_sim)
 
-ottla_tests(chain_history_test.cc crash_contract_test.cc determinism_test.cc group_history_test.cc history_test.cc
-    log_model_test.cc metadata_history_test.cc replica_history_test.cc
-    electable_history_test.cc sim_file_test.cc)
+ottla_tests(chain_history_test.cc crash_contract_test.cc determinism_test.cc electable_history_test.cc
+    group_history_test.cc history_test.cc log_model_test.cc metadata_history_test.cc replica_history_test.cc
+    sim_file_test.cc)
 
 # Every scenario holds, and each planted bug (ottla/test_faults.h) is found where it can show: the
 # first seed that does ends the test: for most of them below 30, for the worst 619 as things are.

@@ -11,6 +11,7 @@
 
 namespace ottla::app {
 
+namespace acl_verbs {
 namespace {
 
 using security::Acl;
@@ -181,7 +182,10 @@ Result<std::unique_ptr<Command>> read_acl_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace acl_verbs
 
-int acl_command(Arguments arguments) { return run_parsed(std::move(arguments), read_acl_command); }
+int acl_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), acl_verbs::read_acl_command);
+}
 
 }  // namespace ottla::app

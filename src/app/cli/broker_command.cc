@@ -11,6 +11,7 @@
 
 namespace ottla::app {
 
+namespace broker_verbs {
 namespace {
 
 using protocol::DescribeLogDirsResponse;
@@ -148,9 +149,10 @@ Result<std::unique_ptr<Command>> read_broker_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace broker_verbs
 
 int broker_command(Arguments arguments) {
-    return run_parsed(std::move(arguments), read_broker_command);
+    return run_parsed(std::move(arguments), broker_verbs::read_broker_command);
 }
 
 }  // namespace ottla::app

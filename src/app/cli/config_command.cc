@@ -15,6 +15,7 @@
 
 namespace ottla::app {
 
+namespace config_verbs {
 namespace {
 
 using client::ConfigOf;
@@ -113,11 +114,12 @@ int document(const Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace config_verbs
 
 int config_command(Arguments arguments) {
     Arguments offline = arguments;
-    if (offline.word() == "document") return document(offline);
-    return run_parsed(std::move(arguments), read_config_command);
+    if (offline.word() == "document") return config_verbs::document(offline);
+    return run_parsed(std::move(arguments), config_verbs::read_config_command);
 }
 
 }  // namespace ottla::app

@@ -9,6 +9,7 @@
 
 namespace ottla::app {
 
+namespace group_verbs {
 namespace {
 
 Cell cell_of(const std::optional<int64_t>& number) {
@@ -179,9 +180,10 @@ Result<std::unique_ptr<Command>> read_group_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace group_verbs
 
 int group_command(Arguments arguments) {
-    return run_parsed(std::move(arguments), read_group_command);
+    return run_parsed(std::move(arguments), group_verbs::read_group_command);
 }
 
 }  // namespace ottla::app

@@ -11,6 +11,7 @@
 
 namespace ottla::app {
 
+namespace quorum_verbs {
 namespace {
 
 using Replica = protocol::DescribeQuorumResponse::ReplicaState;
@@ -181,9 +182,10 @@ Result<std::unique_ptr<Command>> read_quorum_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace quorum_verbs
 
 int quorum_command(Arguments arguments) {
-    return run_parsed(std::move(arguments), read_quorum_command);
+    return run_parsed(std::move(arguments), quorum_verbs::read_quorum_command);
 }
 
 }  // namespace ottla::app

@@ -10,6 +10,7 @@
 
 namespace ottla::app {
 
+namespace quota_verbs {
 namespace {
 
 using client::QuotaEntity;
@@ -118,9 +119,10 @@ Result<std::unique_ptr<Command>> read_quota_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace quota_verbs
 
 int quota_command(Arguments arguments) {
-    return run_parsed(std::move(arguments), read_quota_command);
+    return run_parsed(std::move(arguments), quota_verbs::read_quota_command);
 }
 
 }  // namespace ottla::app

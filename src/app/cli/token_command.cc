@@ -10,6 +10,7 @@
 
 namespace ottla::app {
 
+namespace token_verbs {
 namespace {
 
 using client::DelegationToken;
@@ -116,9 +117,10 @@ Result<std::unique_ptr<Command>> read_token_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace token_verbs
 
 int token_command(Arguments arguments) {
-    return run_parsed(std::move(arguments), read_token_command);
+    return run_parsed(std::move(arguments), token_verbs::read_token_command);
 }
 
 }  // namespace ottla::app

@@ -13,6 +13,7 @@
 
 namespace ottla::app {
 
+namespace topic_verbs {
 namespace {
 
 class Create final : public Command {
@@ -174,9 +175,10 @@ Result<std::unique_ptr<Command>> read_topic_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace topic_verbs
 
 int topic_command(Arguments arguments) {
-    return run_parsed(std::move(arguments), read_topic_command);
+    return run_parsed(std::move(arguments), topic_verbs::read_topic_command);
 }
 
 }  // namespace ottla::app

@@ -11,6 +11,7 @@
 
 namespace ottla::app {
 
+namespace txn_verbs {
 namespace {
 
 using client::OpenTransaction;
@@ -197,7 +198,10 @@ Result<std::unique_ptr<Command>> read_txn_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace txn_verbs
 
-int txn_command(Arguments arguments) { return run_parsed(std::move(arguments), read_txn_command); }
+int txn_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), txn_verbs::read_txn_command);
+}
 
 }  // namespace ottla::app

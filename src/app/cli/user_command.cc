@@ -10,6 +10,7 @@
 
 namespace ottla::app {
 
+namespace user_verbs {
 namespace {
 
 using security::ScramMechanism;
@@ -99,7 +100,10 @@ Result<std::unique_ptr<Command>> read_user_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace user_verbs
 
-int user_command(Arguments arguments) { return run_parsed(std::move(arguments), read_user_command); }
+int user_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), user_verbs::read_user_command);
+}
 
 }  // namespace ottla::app

@@ -13,6 +13,7 @@
 
 namespace ottla::app {
 
+namespace acls_tool {
 namespace {
 
 using security::Acl;
@@ -341,9 +342,10 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace acls_tool
 
 int kafka_acls(Arguments arguments) {
-    return run_kafka_tool_at_any_node(std::move(arguments), read_command);
+    return run_kafka_tool_at_any_node(std::move(arguments), acls_tool::read_command);
 }
 
 }  // namespace ottla::app

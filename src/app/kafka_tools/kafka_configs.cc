@@ -18,6 +18,7 @@
 
 namespace ottla::app {
 
+namespace configs_tool {
 namespace {
 
 using client::ConfigEntry;
@@ -253,9 +254,10 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace configs_tool
 
 int kafka_configs(Arguments arguments) {
-    return run_kafka_tool(std::move(arguments), read_command);
+    return run_kafka_tool(std::move(arguments), configs_tool::read_command);
 }
 
 }  // namespace ottla::app

@@ -16,6 +16,7 @@
 
 namespace ottla::app {
 
+namespace consumer_groups_tool {
 namespace {
 
 /// What Kafka's tables have where there is nothing.
@@ -442,12 +443,13 @@ Status validate_regex(const std::string& text, Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace consumer_groups_tool
 
 int kafka_consumer_groups(Arguments arguments) {
     const auto regex = arguments.option("--validate-regex");
     if (!regex) return complain(regex.error());
-    if (!*regex) return run_kafka_tool(std::move(arguments), read_command);
-    const Status valid = validate_regex(**regex, arguments);
+    if (!*regex) return run_kafka_tool(std::move(arguments), consumer_groups_tool::read_command);
+    const Status valid = consumer_groups_tool::validate_regex(**regex, arguments);
     return valid ? 0 : complain(valid.error());
 }
 

@@ -11,6 +11,7 @@
 
 namespace ottla::app {
 
+namespace delegation_tokens_tool {
 namespace {
 
 using client::DelegationToken;
@@ -123,9 +124,10 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace delegation_tokens_tool
 
 int kafka_delegation_tokens(Arguments arguments) {
-    return run_kafka_tool(std::move(arguments), read_command);
+    return run_kafka_tool(std::move(arguments), delegation_tokens_tool::read_command);
 }
 
 }  // namespace ottla::app

@@ -15,6 +15,7 @@
 
 namespace ottla::app {
 
+namespace topics_tool {
 namespace {
 
 using Described = protocol::MetadataResponse::MetadataResponseTopic;
@@ -351,7 +352,10 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
 }
 
 }  // namespace
+}  // namespace topics_tool
 
-int kafka_topics(Arguments arguments) { return run_kafka_tool(std::move(arguments), read_command); }
+int kafka_topics(Arguments arguments) {
+    return run_kafka_tool(std::move(arguments), topics_tool::read_command);
+}
 
 }  // namespace ottla::app

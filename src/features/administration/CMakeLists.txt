@@ -1,4 +1,5 @@
 ottla_module(administration
-    SOURCES access.cc alter_configs.cc cluster.cc configs.cc controllers.cc delete_records.cc describe_topics.cc
-        failover.cc find_coordinator.cc log_dirs.cc loggers.cc metadata.cc partitions.cc quotas.cc tokens.cc
-        topics.cc)
+    UNIT access.cc administration.cc alter_configs.cc cluster.cc controller_apis.cc controllers.cc delete_records.cc
+        failover.cc find_coordinator.cc log_dirs.cc
+    UNIT apis.cc configs.cc loggers.cc metadata.cc partitions.cc quotas.cc topics.cc
+    UNIT describe_topics.cc tokens.cc)

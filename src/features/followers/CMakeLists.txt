@@ -1,3 +1,5 @@
 ottla_module(followers
-    SOURCES directory_assignment.cc fetch_connections.cc isr_proposer.cc replica_answers.cc replica_fetcher.cc
-        replica_repairs.cc replica_session.cc replicas.cc replication_rates.cc)
+    UNIT directory_assignment.cc fetch_connections.cc isr_proposer.cc replicas.cc
+    UNIT replica_answers.cc replica_fetcher.cc replication_rates.cc
+    UNIT replica_session.cc
+    UNIT replica_repairs.cc)

@@ -1,2 +1,2 @@
 ottla_module(produce
-    SOURCES acknowledgements.cc appends.cc follower_pacing.cc produce_handler.cc)
+    UNIT acknowledgements.cc apis.cc follower_pacing.cc produce.cc produce_handler.cc)

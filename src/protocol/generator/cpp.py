@@ -3,7 +3,7 @@
 
 from language import SchemaError, snake
 
-UNITS = 15
+UNITS = 3
 BANNER = "// Written by src/protocol/generate.py from src/protocol/schema: do not edit.\n"
 TYPES = {"bool": ("bool", "boolean"), "int8": ("int8_t", "int8"), "int16": ("int16_t", "int16"),
          "uint16": ("uint16_t", "uint16"), "int32": ("int32_t", "int32"), "uint32": ("uint32_t", "uint32"),
