@@ -77,7 +77,13 @@ Endpoint local_endpoint(int socket) {
 
 Endpoint peer_endpoint(int socket) {
     SocketAddress address;
-    if (::getpeername(socket, address.get(), &address.size) != 0) return {};
+    if (::getpeername(socket, address.get(), &address.size) == 0) return to_endpoint(address);
+    // After a reset the peer's last requests can still be read, and SO_PEERNAME still knows its
+    // address. It needs the exact size, which is that of our own address.
+    if (::getsockname(socket, address.get(), &address.size) != 0 ||
+        ::getsockopt(socket, SOL_SOCKET, SO_PEERNAME, address.get(), &address.size) != 0) {
+        return {};
+    }
     return to_endpoint(address);
 }
 

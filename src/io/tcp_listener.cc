@@ -74,6 +74,11 @@ Result<int> open_listening(const SocketAddress& address, int backlog, const std:
 Result<int> open_listening(const Endpoint& endpoint, int backlog) {
     TRY(const auto addresses, resolve(endpoint));
     const std::string name = to_string(endpoint);
+    if (to_endpoint(addresses.front()).host == "0.0.0.0") {
+        // Java binds this address as "::", so Kafka accepts IPv6 on it too.
+        TRY(const auto both, parse_literal({"::", endpoint.port}));
+        if (auto dual_stack = open_listening(both, backlog, name)) return dual_stack;
+    }
     auto opened = open_listening(addresses.front(), backlog, name);
     const bool any_address = endpoint.host.empty() || endpoint.host == "::";
     if (opened || !any_address || opened.error().code != ErrorCode::invalid_argument) return opened;
