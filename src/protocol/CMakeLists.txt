@@ -31,4 +31,5 @@ add_custom_target(ottla_protocol_generated DEPENDS ${units})
 add_dependencies(ottla_generated ottla_protocol_generated)
 
 ottla_module(protocol
-    SOURCES api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc wire.cc ${units})
+    SOURCES api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc well_formed.cc wire.cc
+        ${units})

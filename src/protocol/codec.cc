@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "protocol/field_access.h"
+#include "protocol/well_formed.h"
 
 namespace ottla::protocol {
 namespace {
@@ -248,7 +249,7 @@ private:
     void value(int64_t& v, Lengths) { v = in_.int64(); }
     void value(double& v, Lengths) { v = in_.float64(); }
     void value(Uuid& v, Lengths) { v = in_.uuid(); }
-    void value(std::string& v, Lengths lengths) { v = in_.string(lengths); }
+    void value(std::string& v, Lengths lengths) { v = well_formed(in_.string(lengths)); }
     void value(Buffer& v, Lengths lengths) { v = in_.bytes(lengths); }
     void value(Chain& v, Lengths lengths) { v = Chain{in_.bytes(lengths)}; }
 
@@ -271,7 +272,7 @@ private:
             case Kind::string: {
                 auto& held = member<std::optional<std::string>>(at);
                 held.reset();
-                if (const auto text = in_.nullable_string(lengths)) held.emplace(*text);
+                if (const auto text = in_.nullable_string(lengths)) held = well_formed(*text);
                 return;
             }
             case Kind::bytes:

@@ -8,6 +8,7 @@
 
 #include "base/printable.h"
 #include "ottla/check.h"
+#include "protocol/well_formed.h"
 
 namespace ottla::protocol {
 namespace {
@@ -132,7 +133,7 @@ Result<RequestHeader> decode_request_header(Reader& in) {
         return fail(ErrorCode::unsupported_version,
                     fmt::format("no API has the key {}", header.request_api_key));
     }
-    if (const auto id = in.nullable_string(Lengths::classic)) header.client_id.emplace(*id);
+    if (const auto id = in.nullable_string(Lengths::classic)) header.client_id = well_formed(*id);
     if (request_header_version(*api, header.request_api_version) >= 2) in.skip_tags();
     in.locate("RequestHeader");
     TRY_STATUS(in.status());
