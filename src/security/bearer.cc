@@ -45,6 +45,15 @@ struct Greeting {
     std::string token;
 };
 
+/// Empty unless the scheme is Bearer, in any case and with any number of blanks behind it.
+std::string_view bearer_token(std::string_view credentials) {
+    constexpr std::string_view kScheme = "bearer ";
+    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
+    if (!std::ranges::equal(credentials.substr(0, kScheme.size()), kScheme, {}, lower)) return {};
+    const size_t start = credentials.find_first_not_of(' ', kScheme.size());
+    return start == std::string_view::npos ? std::string_view() : credentials.substr(start);
+}
+
 /// Extensions may stand beside the token; none is known here.
 std::optional<Greeting> parse_greeting(std::string_view message) {
     Greeting greeting;
@@ -61,8 +70,7 @@ std::optional<Greeting> parse_greeting(std::string_view message) {
         if (end == std::string_view::npos) return std::nullopt;
         const std::string_view pair = message.substr(0, end);
         message.remove_prefix(end + 1);
-        constexpr std::string_view kToken = "auth=Bearer ";
-        if (pair.starts_with(kToken)) greeting.token = pair.substr(kToken.size());
+        if (pair.starts_with("auth=")) greeting.token = bearer_token(pair.substr(5));
     }
     if (message.size() != 1 || greeting.token.empty()) return std::nullopt;
     return greeting;

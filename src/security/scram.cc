@@ -27,11 +27,16 @@ public:
         rest_.remove_prefix(std::min(comma + 1, rest_.size()));
         return value;
     }
-    /// Is this one of the extensions that are left?
-    [[nodiscard]] bool has(std::string_view extension) const {
+    /// Whether the extension that begins with `key` is among those that are left, and true.
+    [[nodiscard]] bool is_true(std::string_view key) const {
+        constexpr std::string_view kTrue = "true";
+        const auto lower = [](char c) { return static_cast<char>(c | 0x20); };
         for (std::string_view rest = rest_; !rest.empty();) {
             const size_t comma = std::min(rest.find(','), rest.size());
-            if (rest.substr(0, comma) == extension) return true;
+            const std::string_view one = rest.substr(0, comma);
+            // Java reads "true" in any case.
+            if (one.starts_with(key) && std::ranges::equal(one.substr(key.size()), kTrue, {}, lower))
+                return true;
             rest.remove_prefix(std::min(comma + 1, rest.size()));
         }
         return false;
@@ -150,7 +155,6 @@ Result<std::string> ScramServer::step(std::string_view token) {
 Result<std::string> ScramServer::begin(std::string_view token) {
     const auto header = header_length(token);
     if (!header) return refuse();
-    header_ = token.substr(0, *header);
     const std::string_view bare = token.substr(*header);
     Attributes attributes(bare);
     const auto name = attributes.take('n');
@@ -159,11 +163,11 @@ Result<std::string> ScramServer::begin(std::string_view token) {
     // Extensions may follow.
     if (!user || !nonce || nonce->empty()) return refuse();
     // Whoever asks to act for somebody else is that somebody, or nobody.
-    const std::string_view acts_for = std::string_view(header_).substr(2, header_.size() - 3);
+    const std::string_view acts_for = token.substr(2, *header - 3);
     if (!acts_for.empty() && acts_for != "a=" + std::string(*name)) return refuse();
     name_ = *user;
     claim(name_);
-    look_up(attributes.has("tokenauth=true"));
+    look_up(attributes.is_true("tokenauth="));
     nonce_ = std::string(*nonce) + nonce_;
     const std::string answer =
         fmt::format("r={},s={},i={}", nonce_, to_base64(credential_.salt), credential_.iterations);
@@ -210,9 +214,9 @@ Result<std::string> ScramServer::end(std::string_view token) {
     const auto binding = attributes.take('c');
     const auto nonce = attributes.take('r');
     const auto proof = from_base64(token.substr(last + 3));
-    // librdkafka before 2.8 writes its own part of it twice, and Kafka lets it.
-    const bool repeats =
-        binding && *binding == to_base64(header_) && nonce && nonce->ends_with(nonce_);
+    // librdkafka before 2.8 writes its own part of it twice, which older Kafka accepts.
+    // Kafka does not compare `c=` with the header. That is safe, as no channel binding is offered.
+    const bool repeats = binding && from_base64(*binding) && nonce && nonce->ends_with(nonce_);
     const Hash hash = hash_of(mechanism_);
     const size_t size = digest(hash, "").size();
     if (!repeats || !proof || proof->size() != size) return refuse();

@@ -89,7 +89,6 @@ private:
     const ScramMechanism mechanism_;
     const ScramUsers& users_;
     std::string nonce_;
-    std::string header_;  // of GSS-API, which the end repeats
     std::string name_;
     bool exists_ = false;
     std::optional<WallTime> valid_until_;  // of a token
