@@ -24,6 +24,11 @@ struct BearerRules {
     security::TokenRules tokens;
     std::string keys_url;  ///< file, http or https; empty for unsecured tokens
     Duration keys_refresh{};
+    /// After a failed fetch; it doubles up to the max.
+    Duration retry_backoff{};
+    Duration max_retry_backoff{};
+    /// The `ssl.*` options of the login module, for an https issuer.
+    std::map<std::string, std::string> tls_options;
 };
 
 /// Of GSSAPI.

@@ -230,8 +230,27 @@ Task<Result<int64_t>> Shard::next_producer_id_here() {
 }
 
 void Shard::auto_create(const std::string& topic) {
-    if (!being_created_.insert(topic).second) return;
+    if (!being_created_.emplace(topic, runtime().now()).second) return;
     runtime().spawn(auto_create_now(topic));
+}
+
+Task<Status> Shard::wait_for_auto_creation(std::vector<std::string> topics) {
+    constexpr std::chrono::seconds kTimeout{3};
+    for (const std::string& topic : topics) {
+        const auto creation = being_created_.find(topic);
+        if (creation == being_created_.end()) continue;
+        const Instant since = creation->second;
+        const auto is_pending = [&] {
+            const auto found = being_created_.find(topic);
+            return found != being_created_.end() && found->second == since;
+        };
+        while (is_pending()) {
+            auto created = auto_created_.wait();
+            auto timed = with_deadline(runtime(), created, since + kTimeout);
+            CO_TRY_STATUS(co_await timed);
+        }
+    }
+    co_return Status();
 }
 
 Task<> Shard::auto_create_now(std::string topic) {
@@ -248,6 +267,7 @@ Task<> Shard::auto_create_now(std::string topic) {
     auto creating = ask_controller(std::move(request), this_node());
     const Result<protocol::CreateTopicsResponse> response = co_await std::move(creating);
     being_created_.erase(topic);
+    auto_created_.notify_all();
     if (!response) {
         log_.write(LogLevel::warning, fmt::format("topic \"{}\" was not created automatically: {}",
                                                   topic, response.error().detail));

@@ -186,6 +186,9 @@ public:
     /// Asks for a topic with the broker's defaults and does not wait (trap 18). Once at a time a
     /// name.
     void auto_create(const std::string& topic);
+    /// Until none of these topics is being created by `auto_create`. A creation that takes more than
+    /// a few seconds is not waited for.
+    Task<Status> wait_for_auto_creation(std::vector<std::string> topics);
 
     /// The broker begins to stop: requests and deletions that wait for disk space end now, without it.
     Task<Status> stop_waiting_for_space();
@@ -231,7 +234,8 @@ private:
     HostedPartitions hosted_;
     std::map<uint64_t, replication::FetchWaiter*> parked_;
     uint64_t tickets_ = 0;
-    std::set<std::string> being_created_;
+    std::map<std::string, Instant> being_created_;  // since when
+    Event auto_created_{ports_.runtime};
     Metrics metrics_;
     Counter& damaged_batches_;
     Counter& damaged_indexes_;

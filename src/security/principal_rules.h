@@ -3,8 +3,8 @@
 //
 //   RULE:^CN=(.*?),OU=Sales.*$/$1/L, DEFAULT      "CN=Alice,OU=Sales,O=x" -> "alice", others as they are
 //
-// The first rule whose pattern covers the whole name applies; L and U make the result small or capital. Patterns are
-// RE2's, which has all of Java's but look-around and back-references.
+// The first rule whose pattern covers the whole name applies; L and U make the result small or capital. Patterns and
+// replacements are Java's (java_regex.h).
 //
 // From a Kerberos principal to its user, by sasl.kerberos.principal.to.local.rules:
 //

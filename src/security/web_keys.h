@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The keys by which an issuer signs its tokens, as it publishes them (RFC 7517), and what they say of a signature
-// (RFC 7518: RS, PS and ES with 256, 384 and 512). A key serves only its own kind of signature: what a token's header asks
-// for never makes a public key a secret one. Keys of other kinds, or for encryption, are passed over. pure
+// (RFC 7518: RS, PS and ES with 256, 384 and 512; RFC 8037: EdDSA). A key serves only its own kind of signature: what a
+// token's header asks for never makes a public key a secret one. Keys of other kinds, or for encryption, are passed over.
+// pure
 #pragma once
 
 #include <memory>

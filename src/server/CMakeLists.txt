@@ -1,5 +1,5 @@
 ottla_module(server SOURCES authentication.cc classify.cc connection.cc connection_quota.cc context.cc dispatch.cc
-    provisional_connections.cc request_quota.cc handlers/access.cc
+    provisional_connections.cc request_order.cc request_quota.cc handlers/access.cc
     handlers/alter_configs.cc handlers/api_table.cc handlers/api_versions.cc handlers/charge.cc
     handlers/cluster.cc handlers/common.cc handlers/configs.cc handlers/consumer_groups.cc
     handlers/controllers.cc handlers/coordinator_call.cc handlers/coordinators.cc handlers/delete_records.cc

@@ -5,12 +5,14 @@
 
 #include <algorithm>
 
+#include "base/external_auth.h"
 #include "base/printable.h"
 #include "base/uuid.h"
 #include "broker/limit_log.h"
 #include "controller/delegation_tokens.h"
 #include "protocol/api_table.h"
 #include "protocol/metadata_records.h"
+#include "server/token_keys.h"
 
 namespace ottla::server {
 
@@ -90,14 +92,22 @@ Authentication::Authentication(broker::Shard& shard,
                                TokenKeys* token_keys)
     : shard_(shard), protection_(std::move(protection)), users_(shard), token_keys_(token_keys) {}
 
+Authentication::~Authentication() = default;
+
 Status Authentication::admit(ApiKey key) const {
     if (has_failed_)
         return fail(ErrorCode::illegal_sasl_state, "a request after a failed authentication");
     if (key == ApiKey::sasl_handshake) return {};
-    if (is_under_way() && key == ApiKey::sasl_authenticate) return {};
-    if (is_stranger() && key == ApiKey::api_versions) return {};
+    // During the exchange, the handler of ApiVersions responds with an error.
+    if (is_under_way() && (key == ApiKey::sasl_authenticate || key == ApiKey::api_versions))
+        return {};
+    if (is_stranger() && key == ApiKey::api_versions) {
+        if (!has_versions_) return {};
+        return fail(ErrorCode::illegal_sasl_state,
+                    "a second ApiVersions request before authentication");
+    }
     const std::string_view name = protocol::find_api(static_cast<int16_t>(key))->name;
-    if (is_stranger()) {
+    if (is_stranger() || is_under_way()) {
         return fail(ErrorCode::illegal_sasl_state,
                     fmt::format("{} before authentication; does the client use SASL?", name));
     }
@@ -125,8 +135,9 @@ std::unique_ptr<security::SaslServer> Authentication::begin(const std::string& m
 }
 
 Status Authentication::choose(const std::string& mechanism, bool raw) {
-    exchange_.reset();
-    gssapi_.reset();
+    if (is_under_way()) {
+        return fail(ErrorCode::illegal_sasl_state, "a second SaslHandshake during authentication");
+    }
     const auto& offered = rules().mechanisms;
     if (std::ranges::find(offered, mechanism) == offered.end()) {
         return fail(ErrorCode::unsupported_sasl_mechanism,

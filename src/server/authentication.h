@@ -11,14 +11,18 @@
 #include <memory>
 #include <optional>
 
-#include "base/external_auth.h"
 #include "broker/listener_protection.h"
 #include "broker/shard.h"
 #include "security/sasl.h"
 #include "security/scram.h"
-#include "server/token_keys.h"
+
+namespace ottla {
+class GssapiExchange;
+}  // namespace ottla
 
 namespace ottla::server {
+
+class TokenKeys;
 
 class Authentication {
 public:
@@ -26,12 +30,21 @@ public:
     Authentication(broker::Shard& shard,
                    broker::ListenerProtectionPtr protection,
                    TokenKeys* token_keys = nullptr);
+    ~Authentication();
+    Authentication(const Authentication&) = delete;
+    Authentication& operator=(const Authentication&) = delete;
 
     /// May this connection ask for that now? The reason is for the log: the connection is closed.
     [[nodiscard]] Status admit(protocol::ApiKey key) const;
     /// The next frame is a token without a header.
     [[nodiscard]] bool expects_raw_token() const { return is_under_way() && is_raw_; }
     [[nodiscard]] bool is_stranger() const { return user_.empty(); }
+    /// Between a handshake and the end of its exchange, when only tokens are allowed.
+    [[nodiscard]] bool is_under_way() const { return exchange_ != nullptr || gssapi_ != nullptr; }
+    /// A user may authenticate again only if the session has an end.
+    [[nodiscard]] bool accepts_handshake() const { return is_stranger() || expires_.has_value(); }
+    /// ApiVersions has succeeded, so the next request of a stranger has to be the handshake.
+    void note_api_versions() { has_versions_ = true; }
     [[nodiscard]] const broker::SaslRules& rules() const { return protection_->sasl; }
     /// Of the latest attempt, also after it failed. The name is unverified, and may be empty.
     [[nodiscard]] const std::string& mechanism() const { return chosen_; }
@@ -74,7 +87,6 @@ private:
     [[nodiscard]] std::string fresh_nonce() const;
     [[nodiscard]] std::unique_ptr<security::SaslServer> begin(const std::string& mechanism) const;
     [[nodiscard]] Duration session_of(std::optional<WallTime> valid_until) const;
-    [[nodiscard]] bool is_under_way() const { return exchange_ != nullptr || gssapi_ != nullptr; }
     Task<Result<Step>> advance(std::string_view token);
     Task<Result<Step>> ask_kerberos(std::string_view token);
     Task<Result<Step>> ask_directory(security::PlainCredentials given);
@@ -87,6 +99,7 @@ private:
     std::unique_ptr<security::SaslServer> exchange_;
     std::unique_ptr<GssapiExchange> gssapi_;  // instead of it
     bool has_failed_ = false;
+    bool has_versions_ = false;
     std::string chosen_;  // mechanism of the exchange
     std::string claimed_user_;
     bool is_raw_ = false;

@@ -76,11 +76,25 @@ Task<> Connection::run() {
     co_await read_loop();
     arriving_.wait_for_client(false);
     arriving_.end_frame();
-    tell_gone();
     services_.dispatcher.left(session_);
+    co_await drain();
+    close();
     co_await inside_.close();
-    stream_->close();
     co_await services_.dispatcher.forget(session_);
+}
+
+/// Returns when all responses are written, or cannot be.
+Task<> Connection::drain() {
+    // Nodes do not half-close, and a follower's fetch must not outlive its connection.
+    const Duration timeout = is_node_ ? Duration() : services_.limits.drain_timeout;
+    const Instant deadline = services_.runtime.now() + timeout;
+    while (!closing_ && !answers_.empty() && services_.runtime.now() < deadline) {
+        auto changed = changed_.wait();
+        auto over = services_.runtime.sleep_until(deadline);
+        (void)co_await when_any(changed, over);
+    }
+    tell_gone();
+    while (!closing_ && (!answers_.empty() || writing_)) co_await changed_.wait();
 }
 
 void Connection::close() {
@@ -111,7 +125,10 @@ void Connection::tell_gone() {
 
 Task<> Connection::read_loop() {
     while (!closing_) {
-        const Status room = co_await wait_for_turn(Flow::pipelined);
+        // Reading goes on during a long poll, to notice a reset. It waits if a login may change the
+        // frame limit, or if a partial frame would take memory before it can be served.
+        const bool waits_for_alone = session_.is_stranger() || frames_.block();
+        const Status room = co_await wait_for_turn({.waits_for_alone = waits_for_alone});
         if (!room) co_return;
         Result<std::vector<Buffer>> frames = co_await read_frames();
         if (!frames) {
@@ -119,7 +136,7 @@ Task<> Connection::read_loop() {
                 // Before the first bytes arrived only a TLS handshake can be malformed.
                 if (!is_met_) audit_handshake({}, std::unexpected(frames.error()));
                 refuse(frames.error());
-            } else {
+            } else if (frames.error().code != ErrorCode::end_of_stream) {
                 close();
             }
             co_return;
@@ -273,7 +290,9 @@ Task<Status> Connection::pass_entry_gate() {
 Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) {
     const size_t bytes = frame.size();
     // What this frame is, and whether it is allowed, may depend on a SASL step that is still running.
-    if (alone_ && session_.authentication) CO_TRY_STATUS(co_await wait_for_turn(Flow::pipelined));
+    if (running_.has_one_alone() && session_.authentication) {
+        CO_TRY_STATUS(co_await wait_for_turn({.waits_for_alone = true}));
+    }
     Result<Request> request = admit(std::move(frame));
     if (!request) {
         refuse(request.error());
@@ -286,7 +305,7 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
         key != static_cast<int16_t>(protocol::ApiKey::api_versions)) {
         CO_TRY_STATUS(co_await pass_entry_gate());
     }
-    CO_TRY_STATUS(co_await wait_for_turn(request->flow));
+    CO_TRY_STATUS(co_await wait_for_turn({.request = &*request}));
     Charge charge;
     if (!answers_.empty() || bytes > kFreeRequestBytes) {
         charge = {&services_.memory.requests(request->request_class), bytes + kRequestOverhead};
@@ -300,9 +319,8 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
     }
     const uint64_t sequence = first_sequence_ + answers_.size();
     CHECK(answers_.size() < services_.limits.in_flight, "requests in flight are bounded");
-    CHECK(!alone_, "nothing starts beside a request that runs alone");
     answers_.emplace_back();
-    count(request->flow, true);
+    running_.start(request->flow, request->pipeline);
     services_.runtime.spawn(serve(sequence, *std::move(request), charge));
     co_return Status();
 }
@@ -312,20 +330,12 @@ size_t Connection::max_unsent_bytes() const {
     return unsent_.memory().is_full() ? std::min(kLeastQueued, usual) : usual;
 }
 
-bool Connection::may_start(Flow flow) const {
-    if (alone_ || answers_.size() >= services_.limits.in_flight) return false;
+bool Connection::may_start(Next next) const {
+    if (answers_.size() >= services_.limits.in_flight) return false;
     if (unsent_.bytes() > max_unsent_bytes() && !arriving_.has_grant()) return false;
-    switch (flow) {
-        case Flow::pipelined: return true;
-        case Flow::one_at_a_time: return one_at_a_time_ == 0;
-        case Flow::alone: return answers_.empty();
-    }
-    return true;
-}
-
-void Connection::count(Flow flow, bool starts) {
-    if (flow == Flow::alone) alone_ = starts;
-    if (flow == Flow::one_at_a_time) starts ? ++one_at_a_time_ : --one_at_a_time_;
+    if (next.request == nullptr) return !next.waits_for_alone || !running_.has_one_alone();
+    if (next.request->flow == Flow::alone) return answers_.empty();
+    return running_.allows(next.request->flow, next.request->pipeline);
 }
 
 /// What arrived already waits too, and goes with its client when others need the memory.
@@ -342,19 +352,21 @@ Task<> Connection::wait_out_pause() {
 
 /// Other connections wait for the memory of a granted frame, so neither a quota nor unread answers
 /// hold that frame back; they apply to the next one.
-Task<Status> Connection::wait_for_turn(Flow flow) {
+Task<Status> Connection::wait_for_turn(Next next) {
     const bool is_paused = services_.runtime.now() < paused_until_ && !arriving_.has_grant();
-    if (is_paused || !may_start(flow)) credit_.give_back();
+    if (is_paused || !may_start(next)) credit_.give_back();
     if (is_paused) co_await wait_out_pause();
     if (answers_.size() >= services_.limits.in_flight) {
         services_.limit_log.reached(Limit::requests_in_flight, services_.limits.in_flight);
     } else if (unsent_.bytes() > max_unsent_bytes() && arriving_.bytes() != 0) {
         services_.limit_log.reached(Limit::queued_responses, max_unsent_bytes());
     }
-    const bool blocks_others = arriving_.has_grant() && !may_start(flow);
+    const bool blocks_others = arriving_.has_grant() && !may_start(next);
     if (blocks_others) arriving_.wait_for_client(true);
-    while (!closing_ && !may_start(flow)) co_await changed_.wait();
+    while (!closing_ && !may_start(next)) co_await changed_.wait();
     if (blocks_others) arriving_.wait_for_client(false);
+    // The response that it waited for may have throttled the client.
+    if (services_.runtime.now() < paused_until_ && !arriving_.has_grant()) co_await wait_out_pause();
     if (closing_) co_return fail(ErrorCode::cancelled, "the connection is closing");
     co_return Status();
 }
@@ -384,15 +396,14 @@ Task<Status> Connection::take_credit(broker::RequestPool& pool,
 Task<> Connection::serve(uint64_t sequence, Request request, Charge charge) {
     const Gate::Pass pass = inside_.enter();
     const Flow flow = request.flow;
-    const bool is_uncharged = !waits_for_group_ && waits_for_other_clients(request);
-    if (is_uncharged) {
-        waits_for_group_ = true;
-        charge.give_back();
+    if (waits_for_other_clients(request)) charge.give_back();
+    Answer answer;
+    if (!session_.has_failed) {
+        answer = co_await services_.dispatcher.serve(session_, std::move(request));
     }
-    Answer answer = co_await services_.dispatcher.serve(session_, std::move(request));
-    if (is_uncharged) waits_for_group_ = false;
+    if (answer.close) session_.has_failed = true;
     charge.give_back();
-    count(flow, false);
+    running_.finish(flow);
     put(sequence, std::move(answer));
 }
 

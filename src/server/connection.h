@@ -10,9 +10,10 @@
 // beyond which nothing more is started, and what it is slow to send or to read by the shard's
 // ConnectionMemory. A connection with nothing in flight may always start one small request.
 // A client that has used up a quota is answered, and what it sends next waits for the time that the
-// answer named. Garbage, an answer that closes, silence for connections.max.idle.ms and a write that
-// makes no progress for as long end the connection; what was answered before garbage is still
-// sent. A stranger, where clients have to prove who they are, may send little and has little time. Owned by the Server, which outlives every root.
+// answer named. Silence for connections.max.idle.ms, a write that makes no progress for as long and
+// a reset end the connection at once. After a bad request or the end of the client's stream, the
+// earlier requests are still served and get their responses.
+// A stranger, where clients have to prove who they are, may send little and has little time. Owned by the Server, which outlives every root.
 #pragma once
 
 #include <deque>
@@ -23,6 +24,7 @@
 #include "ottla/ports.h"
 #include "protocol/frame.h"
 #include "server/request.h"
+#include "server/request_order.h"
 
 namespace ottla::server {
 
@@ -37,6 +39,9 @@ struct ConnectionLimits {
     Duration stranger_patience = std::chrono::seconds(30);
     /// Frames until then; Kerberos needs six.
     size_t stranger_frames = 16;
+    /// How long a client's requests may still wait, for records or for a group, once nothing more is
+    /// read from it. A client that only shut down its output looks like one that is gone.
+    Duration drain_timeout = std::chrono::seconds(10);
 };
 
 /// What connections of one shard share.
@@ -110,6 +115,7 @@ private:
     };
 
     Task<> read_loop();
+    Task<> drain();
     Task<Status> start_all(std::vector<Buffer> frames);
     Task<> wait_to_grow();
     Task<Status> pass_entry_gate();
@@ -122,7 +128,12 @@ private:
     Task<Result<std::vector<Buffer>>> borrow(Instant deadline);
     Task<Result<std::vector<Buffer>>> fill(Instant deadline);
     Task<Status> start(Buffer frame, std::span<const Buffer> following);
-    Task<Status> wait_for_turn(Flow flow);
+    /// What the read loop does next: read, admit a frame, or start `request`.
+    struct Next {
+        const Request* request = nullptr;
+        bool waits_for_alone = false;
+    };
+    Task<Status> wait_for_turn(Next next);
     Task<> wait_out_pause();
     Task<Status> take_credit(broker::RequestPool& pool,
                              size_t cost,
@@ -135,9 +146,8 @@ private:
     Chain take_ready(bool& last);
     void evict(const std::string& why) override;
     void say_closing(const std::string& why);
-    [[nodiscard]] bool may_start(Flow flow) const;
+    [[nodiscard]] bool may_start(Next next) const;
     [[nodiscard]] size_t max_unsent_bytes() const;
-    void count(Flow flow, bool starts);
     void refuse(const Error& why);
     void put(uint64_t sequence, Answer answer);
     void tell_gone();
@@ -162,10 +172,8 @@ private:
     broker::RequestPool::Waiter pool_waiter_;
     /// Taken ahead for the frames of one read, and never held while the connection waits.
     Charge credit_;
-    bool waits_for_group_ = false;  // a JoinGroup or SyncGroup is being served without a charge
     bool writing_ = false;
-    size_t one_at_a_time_ = 0;  // such requests being served
-    bool alone_ = false;        // one that holds back what follows is being served
+    RunningRequests running_;
     bool closing_ = false;
     Instant paused_until_{};  // by a quota
     Event changed_;   // the read loop may go on

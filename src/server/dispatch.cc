@@ -6,6 +6,7 @@
 #include "server/classify.h"
 #include "server/handlers/api_table.h"
 #include "server/handlers/standing_poll.h"
+#include "server/request_order.h"
 #include "server/request_quota.h"
 
 namespace ottla::server {
@@ -38,9 +39,9 @@ Result<Request> Dispatch::admit(const Session& session, Buffer frame) {
     if (session.authentication) {
         TRY_STATUS(session.authentication->admit(request.api->key));
     }
-    request.flow = request.api->flow;
     request.body = frame.slice(reader.position(), reader.remaining());
     request.request_class = class_of(session, request.api->key, version, request.body.span());
+    set_order(request, office_ != nullptr);
     return request;
 }
 

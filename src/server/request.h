@@ -2,8 +2,8 @@
 // The words of the server: who talks to us (Session), what was asked (Request), what goes back
 // (Answer), and how a request relates to its neighbours on the connection (Flow).
 //
-// Kafka serves one request of a connection at a time. We run several at once where nobody can tell,
-// so the order is a property of the API (handlers/api_table.cc):
+// Kafka serves one request of a connection at a time. We run several at once where no client can
+// tell (request_order.h). Only requests of the same Pipeline overlap, as their Flow allows:
 //   pipelined      its ordering stage is what it does before its first suspension: requests are
 //                  started in order and messages to a shard arrive in order, so appends take their
 //                  place
@@ -13,6 +13,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/request_class.h"
 #include "ottla/buffer.h"
@@ -25,6 +26,7 @@
 namespace ottla::server {
 
 enum class Flow : uint8_t { pipelined, one_at_a_time, alone };
+enum class Pipeline : uint8_t { other, produce, produce_without_acks, offset_commit };
 
 class StandingPoll;
 
@@ -71,6 +73,10 @@ struct Session {
     bool is_librdkafka = false;
     bool is_gone = false;
     Event gone;  ///< the client left or is being shown the door: a long poll ends
+    /// A request has failed in a way that closes the connection, so no later one may take effect.
+    bool has_failed = false;
+    /// The same for acks=0 appends, by shard. Each shard reads and writes only its own entry.
+    std::vector<uint8_t> has_failed_on;
     /// Its last fetch had to wait for records: the next one is likely to.
     bool reads_at_end = false;
     /// The last fetch, if it found nothing (handlers/standing_poll.h).
@@ -86,6 +92,7 @@ struct Request {
     protocol::RequestHeader header;
     const ApiHandler* api = nullptr;
     Flow flow = Flow::pipelined;
+    Pipeline pipeline = Pipeline::other;
     broker::RequestClass request_class = broker::RequestClass::general;
     Buffer body;
 };

@@ -26,6 +26,7 @@
 #include "server/connection.h"
 #include "server/connection_quota.h"
 #include "server/dispatch.h"
+#include "server/token_keys.h"
 
 namespace ottla::server {
 

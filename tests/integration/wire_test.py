@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Raw bytes that no proper client sends, against the real binary."""
 import os
+import signal
+import socket
 import struct
 import time
 import unittest
@@ -112,6 +114,42 @@ class RawBytes(unittest.TestCase):
         self.assertEqual(wire.produce("damage", whole, acks=2)[0], 21)  # INVALID_REQUIRED_ACKS
         self.assertEqual(wire.produce("no-such-topic-here", whole)[0], 3)
         self.assertEqual(wire.produce("damage", whole), (0, 1))
+
+    def test_a_request_sees_the_records_of_an_earlier_one_without_acks(self):
+        wire = self.connect()
+        self.assertEqual(wire.partitions("own-writes"), {0: (1, [1], [1])}, "the request creates it")
+        for count in range(1, 51):
+            wire.send_produce("own-writes", batch([b"value"]), acks=0)
+            self.assertEqual(wire.end_offset("own-writes"), count)
+
+    def test_records_are_stored_that_came_before_a_reset_and_before_the_accept(self):
+        self.connect().partitions("reset")
+        self.broker.process.send_signal(signal.SIGSTOP)
+        try:
+            wire = self.connect()
+            wire.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            wire.send_produce("reset", batch([b"value"]), acks=0)
+            wire.close()
+        finally:
+            self.broker.process.send_signal(signal.SIGCONT)
+        wire = self.connect()
+        wire.fetch("reset", 0, 0, wait=20_000)
+        self.assertEqual(wire.end_offset("reset"), 1)
+
+
+class AnyAddress(unittest.TestCase):
+    def test_a_listener_on_the_ipv4_wildcard_accepts_ipv6_too(self):
+        try:
+            socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+        except OSError:
+            self.skipTest("this machine has no IPv6")
+        broker = Broker()
+        broker.overrides.append(f"listeners=PLAINTEXT://0.0.0.0:{broker.port}")
+        with broker:
+            for host in ("127.0.0.1", "::1"):
+                wire = Wire(broker.port, host=host)
+                self.addCleanup(wire.close)
+                self.assertEqual(list(wire.partitions("both")), [0])
 
 
 if __name__ == "__main__":

@@ -306,10 +306,9 @@ TEST_F(BrokerTest, ATopicIsCreatedOnFirstSightAndGoneAfterDeletion) {
     MetadataRequest request;
     request.topics.emplace();
     request.topics->push_back({{}, "t"});
-    EXPECT_EQ(ask(*raw, 9, request).topics.at(0).error_code, 3);
-    world_.run_for(1s);
     const auto metadata = ask(*raw, 12, request);
     ASSERT_EQ(metadata.topics.at(0).error_code, 0);
+    EXPECT_EQ(metadata.topics.at(0).partitions.at(0).leader_id, 1);
     const Uuid id = metadata.topics.at(0).topic_id;
     produce(*raw, 13, id, 0, {"short-lived"});
     protocol::DeleteTopicsRequest deletion;

@@ -32,9 +32,10 @@ def check_limits(checks, broker, certificates):
     with checks.check("before authentication a large frame ends the connection unread"), Wire(port) as wire:
         equal(None, wire.ask(struct.pack(">i", 600_000)), "answer")
     with checks.check("before authentication only a few requests are answered"):
-        for frame in (request(API_VERSIONS, 0), sasl_wire.handshake("PLAIN")):
+        unknown_version = request(API_VERSIONS, 99, b"\0")
+        for frame, count in ((unknown_version, 16), (request(API_VERSIONS, 0), 1), (sasl_wire.handshake("PLAIN"), 2)):
             with Wire(port) as wire:
-                equal(16, sum(bool(wire.ask(frame)) for _ in range(100)), "answers")
+                equal(count, sum(bool(wire.ask(frame)) for _ in range(100)), "answers")
     with checks.check("a huge SCRAM nonce is not kept or sent back"), Wire(port, SHA256) as wire:
         equal(AUTHENTICATION_FAILED, wire.authenticate(b"n,,n=sam,r=" + b"x" * 400_000)[0], "error")
     with checks.check("a token's header of 30,000 keys is not parsed"), Wire(port, "OAUTHBEARER") as wire:

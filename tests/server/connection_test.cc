@@ -19,9 +19,9 @@ public:
     std::vector<std::string> lines;
 };
 
-/// A frame is one letter for its flow (p, o, a; x is refused) and a name. Names that begin with '.'
-/// are answered at once, '~' with a pause of 5 seconds, '!' closes, '0' has no answer; everything else waits until the test lets
-/// it go.
+/// A frame is one letter for its flow (p, o, a; P is in another pipeline, x is refused) and a name.
+/// Names that begin with '.' are answered at once, '~' with a pause of 5 seconds, '!' closes, '0'
+/// has no answer; everything else waits until the test lets it go.
 class LetterDispatcher final : public Dispatcher {
 public:
     explicit LetterDispatcher(Runtime& runtime) : changed_(runtime) {}
@@ -30,9 +30,10 @@ public:
         const std::string_view text = frame.text();
         if (text.starts_with('x')) return fail(ErrorCode::unsupported_version, "no such request");
         Request request;
-        request.flow = text[0] == 'p'   ? Flow::pipelined
+        request.flow = text[0] == 'a'   ? Flow::alone
                        : text[0] == 'o' ? Flow::one_at_a_time
-                                        : Flow::alone;
+                                        : Flow::pipelined;
+        if (text[0] == 'P') request.pipeline = Pipeline::produce;
         request.body = frame.slice(1, frame.size() - 1);
         return request;
     }
@@ -211,7 +212,48 @@ TEST_F(ConnectionTest, AnAnswerThatClosesIsTheLast) {
     open();
     arrive(frame("p.a") + frame("p!") + frame("p.b"));
     EXPECT_EQ(stream_->written, "<.a>");
+    EXPECT_EQ(dispatcher_.started, (std::vector<std::string>{".a", "!"}));
     EXPECT_TRUE(stream_->closed);
+    EXPECT_TRUE(ended_);
+}
+
+TEST_F(ConnectionTest, ABadRequestDoesNotCutShortTheRequestsBeforeIt) {
+    open();
+    arrive(frame("aa") + frame("x"));
+    EXPECT_EQ(stream_->written, "");
+    release("a", 1);
+    EXPECT_EQ(stream_->written, "<a+>");
+    EXPECT_TRUE(ended_);
+}
+
+TEST_F(ConnectionTest, RequestsOfDifferentPipelinesDoNotOverlap) {
+    open();
+    arrive(frame("Pa") + frame("Pb") + frame("pc") + frame("Pd"));
+    release("b");
+    EXPECT_EQ(dispatcher_.started, (std::vector<std::string>{"a", "b"}));
+    release("a");
+    EXPECT_EQ(dispatcher_.started, (std::vector<std::string>{"a", "b", "c"}));
+}
+
+TEST_F(ConnectionTest, APauseHoldsBackARequestThatWaitedForTheThrottledOne) {
+    open();
+    arrive(frame("a~a") + frame("a.b"));
+    EXPECT_EQ(stream_->written, "<~a>");
+    runtime_.advance(5100ms);
+    EXPECT_EQ(stream_->written, "<~a><.b>");
+}
+
+TEST_F(ConnectionTest, AClientThatShutsDownItsOutputGetsAllItsResponses) {
+    open();
+    arrive(frame("aa") + frame("ab"));
+    stream_->end();
+    release("a", 1);
+    stream_->stalled = true;
+    release("b", 1);
+    EXPECT_FALSE(stream_->closed);
+    stream_->resume_writes();
+    runtime_.run();
+    EXPECT_EQ(stream_->written, "<a+><b+>");
     EXPECT_TRUE(ended_);
 }
 
@@ -377,12 +419,15 @@ TEST_F(ConnectionTest, ClosingWhileAFrameWaitsForMemoryReturns) {
     EXPECT_TRUE(ended_);
 }
 
-TEST_F(ConnectionTest, TheEndOfTheClientEndsItsLongPoll) {
+TEST_F(ConnectionTest, TheEndOfTheClientEndsItsLongPollAfterTheDrainTimeout) {
     open();
-    arrive(frame("oa"));
-    EXPECT_FALSE(ended_);
+    arrive(frame("aa"));
     stream_->end();
     runtime_.run();
+    runtime_.advance(9s);
+    EXPECT_FALSE(ended_);
+    runtime_.advance(2s);
+    EXPECT_EQ(stream_->written, "<a>");
     EXPECT_TRUE(ended_);
     EXPECT_EQ(pool().used(), 0U);
 }

@@ -206,7 +206,7 @@ TEST_F(MetadataTest, ALeaderWithoutTheClientsListenerIsReportedPerVersion) {
     EXPECT_EQ(ask(6, for_topics({"events"})).topics[0].partitions[0].error_code, 72);
 }
 
-TEST_F(MetadataTest, AnUnknownTopicIsCreatedInTheBackgroundAndUnknownForNow) {
+TEST_F(MetadataTest, AnUnknownTopicIsCreatedAndStaysUnknownIfNoImageShowsIt) {
     const auto response = ask(9, for_topics({"fresh"}));
     EXPECT_EQ(response.topics[0].error_code, 3);
     runtime_.run();

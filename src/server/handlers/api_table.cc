@@ -67,7 +67,7 @@ constexpr ApiHandler kRows[] = {
     row<handle_sync_group>(0, 5, pipelined, {read, group}),
     row<handle_describe_groups>(0, 6, pipelined, {describe, group}),
     row<handle_list_groups>(0, 5, pipelined, {describe, group}),
-    free_of_quota(row<handle_sasl_handshake>(0, 1, alone, kNoPermission)),
+    free_of_quota({ApiKey::sasl_handshake, 0, 1, 0, alone, kNoPermission, serve_sasl_handshake}),
     {ApiKey::api_versions, 0, 5, 0, pipelined, kNoPermission, serve_api_versions},
     row<handle_create_topics>(2, 7, alone, {create, topic}),
     row<handle_delete_topics>(1, 6, alone, {remove, topic}),

@@ -69,6 +69,7 @@ Task<protocol::ApiVersionsResponse> handle_api_versions(Context context,
         response.error_code = to_wire(refusal);
         co_return response;
     }
+    if (context.session.is_stranger()) context.session.authentication->note_api_versions();
     context.session.is_librdkafka = is_librdkafka(request.client_software_name);
     for (const ApiHandler& api : handlers_behind(context.office)) {
         response.api_keys.push_back(
@@ -80,7 +81,16 @@ Task<protocol::ApiVersionsResponse> handle_api_versions(Context context,
 
 Task<Answer> serve_api_versions(Context context, Buffer body) {
     const int16_t version = context.version();
-    if (version >= 0 && version <= kNewestVersion) {
+    const bool is_known = version >= 0 && version <= kNewestVersion;
+    if (context.session.authentication && context.session.authentication->is_under_way()) {
+        protocol::ApiVersionsResponse response;
+        response.error_code = to_wire(ErrorCode::illegal_sasl_state);
+        Answer answer = Answer::closing("an ApiVersions request during authentication");
+        answer.frame = protocol::response_frame(context.header.correlation_id,
+                                                is_known ? version : int16_t{0}, response);
+        co_return answer;
+    }
+    if (is_known) {
         auto normal =
             handle<protocol::ApiVersionsRequest, handle_api_versions>(context, std::move(body));
         co_return co_await std::move(normal);

@@ -213,8 +213,8 @@ Task<protocol::ExpireDelegationTokenResponse> handle_expire_delegation_token(
 Task<protocol::DescribeDelegationTokenResponse> handle_describe_delegation_token(
     Context context, protocol::DescribeDelegationTokenRequest request);
 // sasl.cc
-Task<protocol::SaslHandshakeResponse> handle_sasl_handshake(Context context,
-                                                            protocol::SaslHandshakeRequest request);
+/// A row of its own: a failed handshake closes the connection behind the response (trap 13).
+Task<Answer> serve_sasl_handshake(Context context, Buffer body);
 /// A row of its own: a wrong credential closes the connection behind the answer (trap 13).
 Task<Answer> serve_sasl_authenticate(Context context, Buffer body);
 /// A token without a header, and an answer without one.

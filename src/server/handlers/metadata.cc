@@ -83,12 +83,16 @@ TopicAnswer describe(const Context& context, const metadata::Topic& topic, bool 
     return answer;
 }
 
-/// Creation goes its way; this answer says that the topic is not there yet (trap 18).
+bool allows_creation(const Context& context, const MetadataRequest& request) {
+    return (context.version() < 4 || request.allow_auto_topic_creation) &&
+           context.node().settings.flag("auto.create.topics.enable");
+}
+
+/// Starts the creation of the topic, if that is allowed.
 TopicAnswer missing_by_name(const Context& context,
                             const MetadataRequest& request,
                             const std::string& name) {
-    const bool allowed = (context.version() < 4 || request.allow_auto_topic_creation) &&
-                         context.node().settings.flag("auto.create.topics.enable");
+    const bool allowed = allows_creation(context, request);
     if (allowed && !may_create(context, name)) return hidden(name, {});
     TopicAnswer answer;
     answer.name = name;
@@ -143,6 +147,29 @@ MetadataResponse refuse_all(const MetadataRequest& request) {
     return response;
 }
 
+/// Kafka says that a topic which the request creates is unknown (trap 18). Some consumers do not ask
+/// again, and are left without partitions.
+Task<> describe_created(Context context, std::vector<TopicAnswer>& answers, bool with_operations) {
+    const auto is_missing = [](const TopicAnswer& answer) {
+        return answer.error_code == to_wire(ErrorCode::unknown_topic_or_partition);
+    };
+    std::vector<std::string> names;
+    for (const TopicAnswer& answer : answers) {
+        if (is_missing(answer) && !answer.is_internal) names.push_back(*answer.name);
+    }
+    if (names.empty()) co_return;
+    auto work = [names](broker::Shard& here) { return here.wait_for_auto_creation(names); };
+    auto waiting = context.on(context.runtime().shard(), std::move(work));
+    (void)co_await std::move(waiting);
+    // The other topics too, so that the whole response shows one image.
+    for (TopicAnswer& answer : answers) {
+        if (answer.error_code != 0 && !is_missing(answer)) continue;
+        const metadata::TopicPtr topic = is_missing(answer) ? context.image().topic(*answer.name)
+                                                            : context.image().topic(answer.topic_id);
+        if (topic) answer = describe(context, *topic, with_operations);
+    }
+}
+
 }  // namespace
 
 Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request) {
@@ -150,15 +177,6 @@ Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request)
     if (asks_too_much(version, request)) co_return refuse_all(request);
     const std::vector<BrokerId> just_lost = co_await wait_for_election(context);
     MetadataResponse response;
-    for (const auto& [id, broker] : context.image().brokers) {
-        if (broker->fenced && std::ranges::count(just_lost, id) == 0) continue;
-        const auto endpoint = endpoint_for(context, *broker);
-        if (!endpoint) continue;
-        response.brokers.push_back(
-            {broker->id.value(), endpoint->host, endpoint->port, broker->rack});
-    }
-    response.cluster_id = context.node().cluster_id;
-    response.controller_id = some_live_broker(context);
     if (wants_all_topics(version, request)) {
         for (const auto& [name, topic] : context.image().topics) {
             if (!may_see(context, name, Audited::never)) continue;
@@ -173,7 +191,20 @@ Task<MetadataResponse> handle_metadata(Context context, MetadataRequest request)
             if (!seen.emplace(wanted.topic_id, name).second) continue;
             response.topics.push_back(find_topic(context, request, wanted));
         }
+        if (allows_creation(context, request)) {
+            co_await describe_created(context, response.topics,
+                                      request.include_topic_authorized_operations);
+        }
     }
+    for (const auto& [id, broker] : context.image().brokers) {
+        if (broker->fenced && std::ranges::count(just_lost, id) == 0) continue;
+        const auto endpoint = endpoint_for(context, *broker);
+        if (!endpoint) continue;
+        response.brokers.push_back(
+            {broker->id.value(), endpoint->host, endpoint->port, broker->rack});
+    }
+    response.cluster_id = context.node().cluster_id;
+    response.controller_id = some_live_broker(context);
     if (request.include_cluster_authorized_operations && version >= 8 && version <= 10) {
         response.cluster_authorized_operations = cluster_operations(context);
     }

@@ -194,6 +194,42 @@ Task<std::vector<broker::AppendOutcome>> append_paced(broker::Shard& there,
     co_return outcomes;
 }
 
+/// acks=0. Consumers see records only once they are durable, so the request lasts until then: what
+/// follows it on the connection must see them. `has_failed` is this shard's Session::has_failed_on.
+Task<std::vector<broker::AppendOutcome>> append_without_acks(broker::Shard& there,
+                                                             std::vector<broker::AppendItem> items,
+                                                             broker::AppendTerms terms,
+                                                             uint8_t& has_failed) {
+    if (has_failed != 0) {
+        const replication::AppendRefusal refusal{
+            {ErrorCode::network_exception, "an earlier request with acks=0 failed"}, {}, kNoOffset};
+        co_return std::vector<broker::AppendOutcome>(items.size(), std::unexpected(refusal));
+    }
+    std::vector<broker::PartitionKey> keys;
+    keys.reserve(items.size());
+    for (const broker::AppendItem& item : items) keys.push_back(item.key);
+    auto appending = append_paced(there, std::move(items), std::move(terms));
+    std::vector<broker::AppendOutcome> outcomes = co_await std::move(appending);
+    if (!std::ranges::all_of(outcomes, &broker::AppendOutcome::has_value)) {
+        has_failed = 1;
+        co_return outcomes;
+    }
+    for (size_t i = 0; i < keys.size(); ++i) {
+        replication::Partition* const partition = there.find(keys[i]);
+        if (partition == nullptr) continue;
+        (void)co_await partition->wait_durable(outcomes[i]->end, outcomes[i]->epoch);
+    }
+    co_return outcomes;
+}
+
+bool has_errors(const ProduceResponse& response) {
+    return std::ranges::any_of(response.responses, [](const auto& topic) {
+        return std::ranges::any_of(topic.partition_responses, [](const PartitionAnswer& partition) {
+            return partition.error_code != 0;
+        });
+    });
+}
+
 }  // namespace
 
 Task<ProduceResponse> handle_produce(Context context, ProduceRequest request) {
@@ -203,9 +239,19 @@ Task<ProduceResponse> handle_produce(Context context, ProduceRequest request) {
                                     std::chrono::milliseconds(std::max(request.timeout_ms, 0)),
                                     transaction_of(context, request)};
     Appends appends = place_answers(context, request, response);
+    std::span<uint8_t> has_failed_on;
+    if (terms.acks == 0) {
+        if (has_errors(response)) context.session.has_failed = true;
+        context.session.has_failed_on.resize(context.shard_count());
+        has_failed_on = context.session.has_failed_on;
+    }
     auto appending = ask<broker::AppendOutcome>(
         context, std::move(appends),
-        [terms](broker::Shard& there, std::vector<broker::AppendItem> items) {
+        [terms, has_failed_on](broker::Shard& there, std::vector<broker::AppendItem> items) {
+            if (terms.acks == 0) {
+                uint8_t& has_failed = has_failed_on[there.runtime().shard().value()];
+                return append_without_acks(there, std::move(items), terms, has_failed);
+            }
             if (terms.acks != -1) return append_paced(there, std::move(items), terms);
             return broker::append_group(there, std::move(items), terms);
         });
@@ -237,12 +283,7 @@ Task<Answer> serve_produce(Context context, Buffer body) {
             protocol::response_frame(context.header.correlation_id, context.version(), response);
         co_return answer;
     }
-    for (const auto& topic : response.responses) {
-        for (const PartitionAnswer& partition : topic.partition_responses) {
-            if (partition.error_code == 0) continue;
-            co_return Answer::closing("a produce request with acks=0 failed");
-        }
-    }
+    if (has_errors(response)) co_return Answer::closing("a produce request with acks=0 failed");
     co_return answer;
 }
 

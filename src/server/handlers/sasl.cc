@@ -62,18 +62,25 @@ std::string closing_reason(const Error& why) {
 
 }  // namespace
 
-Task<protocol::SaslHandshakeResponse> handle_sasl_handshake(
-    Context context, protocol::SaslHandshakeRequest request) {
+Task<Answer> serve_sasl_handshake(Context context, Buffer body) {
+    const auto request =
+        decode_body<protocol::SaslHandshakeRequest>(std::move(body), context.version());
+    if (!request) co_return Answer::closing(request.error().detail);
     protocol::SaslHandshakeResponse response;
+    Answer answer;
     Authentication* const authentication = context.session.authentication.get();
-    if (authentication == nullptr) {
+    if (authentication == nullptr || !authentication->accepts_handshake()) {
         response.error_code = to_wire(ErrorCode::illegal_sasl_state);
-        co_return response;
+    } else {
+        if (!authentication->is_under_way()) response.mechanisms = authentication->rules().mechanisms;
+        const Status chosen = authentication->choose(request->mechanism, context.version() == 0);
+        if (!chosen) {
+            response.error_code = to_wire(chosen.error().code);
+            answer = Answer::closing(closing_reason(chosen.error()));
+        }
     }
-    const Status chosen = authentication->choose(request.mechanism, context.version() == 0);
-    if (!chosen) response.error_code = to_wire(chosen.error().code);
-    response.mechanisms = authentication->rules().mechanisms;
-    co_return response;
+    answer.frame = protocol::response_frame(context.header.correlation_id, context.version(), response);
+    co_return answer;
 }
 
 Task<Answer> serve_sasl_authenticate(Context context, Buffer body) {
@@ -83,7 +90,8 @@ Task<Answer> serve_sasl_authenticate(Context context, Buffer body) {
     if (!request) co_return Answer::closing(request.error().detail);
     protocol::SaslAuthenticateResponse response;
     Answer answer;
-    if (context.session.authentication == nullptr) {
+    if (context.session.authentication == nullptr ||
+        !context.session.authentication->is_under_way()) {
         response.error_code = to_wire(ErrorCode::illegal_sasl_state);
         response.error_message = "SaslAuthenticate request received after successful authentication";
     } else {
