@@ -25,14 +25,13 @@ TEST(InspectLine, PrintsFieldsByName) {
     EXPECT_EQ(inspect_line("message ResponseHeader 1 0000000700", true), R"({"correlationId":7})");
 }
 
-TEST(InspectLine, TextThatIsNotUtf8IsReplacedInJsonAndKeptInBytes) {
+TEST(InspectLine, TextThatIsNotUtf8IsReplacedAsInJava) {
     EXPECT_EQ(inspect_line("request 18 3 05ff22c3a9023100", true),
-              R"({"clientSoftwareName":"\ufffd\"é","clientSoftwareVersion":"1"})");
-    EXPECT_EQ(inspect_line("request 18 3 05ff22c3a9023100", false), "05ff22c3a9023100");
-    EXPECT_EQ(inspect_line("request 18 3 02010431c081"
-                           "00",
-                           true),
-              R"({"clientSoftwareName":"\u0001","clientSoftwareVersion":"1\ufffd\ufffd"})");
+              R"({"clientSoftwareName":"�\"é","clientSoftwareVersion":"1"})");
+    EXPECT_EQ(inspect_line("request 18 3 05ff22c3a9023100", false), "07efbfbd22c3a9023100");
+    // An overlong form is two replacements; a surrogate and a character that is cut short are one.
+    EXPECT_EQ(inspect_line("request 18 3 020109c081eda080f09f9800", true),
+              R"({"clientSoftwareName":"\u0001","clientSoftwareVersion":"����"})");
 }
 
 TEST(InspectLine, WhateverItGetsItAnswers) {
