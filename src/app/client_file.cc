@@ -3,7 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "app/configuration.h"
+#include "app/config_providers.h"
+#include "app/environment.h"
 #include "app/mounted_secrets.h"
 #include "app/text_file.h"
 #include "broker/node_facts.h"
@@ -18,12 +19,29 @@ std::unexpected<Error> bad(const std::string& file, std::string_view why) {
     return fail(ErrorCode::invalid_config, fmt::format("{}: {}", file, why));
 }
 
-std::string value_of(const KeyValues& values, std::string_view key) {
-    std::string found;
-    for (const auto& [name, value] : values) {
-        if (name == key) found = value;
+/// False for the settings of brokers, which Kafka's clients do not validate, and for unknown ones.
+bool is_client_setting(std::string_view name) {
+    if (name == "client.id" || name == "security.protocol" || name == "sasl.mechanism") return true;
+    for (const std::string_view of_brokers :
+         {"ssl.allow.", "ssl.client.", "ssl.principal.", "sasl.server."}) {
+        if (name.starts_with(of_brokers)) return false;
     }
-    return found;
+    return (name.starts_with("ssl.") || name.starts_with("sasl.")) &&
+           find_broker_setting(name) != nullptr;
+}
+
+/// The settings that a connection needs, with their references to providers replaced.
+Result<KeyValues> client_settings(std::string_view text) {
+    TRY(KeyValues values, parse_properties(text));
+    TRY(const ConfigProviders providers,
+        ConfigProviders::make(values, environment_variables(), &read_text_file));
+    std::erase_if(values, [](const auto& entry) { return !is_client_setting(entry.first); });
+    for (auto& [name, value] : values) {
+        auto resolved = providers.resolve(value);
+        if (!resolved) return fail(resolved.error().code, name + "=" + resolved.error().detail);
+        value = *std::move(resolved);
+    }
+    return values;
 }
 
 Result<TlsProfilePtr> read_tls(const std::string& file, const KeyValues& values) {
@@ -35,7 +53,7 @@ Result<TlsProfilePtr> read_tls(const std::string& file, const KeyValues& values)
     }
     broker::KeyFiles files;
     for (const std::string_view name : {"ssl.keystore.location", "ssl.truststore.location"}) {
-        const std::string path = value_of(values, name);
+        const std::string path = trimmed_property(values, name);
         if (path.empty()) continue;
         TRY(files[path], read_text_file(path));
     }
@@ -43,15 +61,16 @@ Result<TlsProfilePtr> read_tls(const std::string& file, const KeyValues& values)
 }
 
 Result<security::JaasModule> find_login(const KeyValues& values, std::string_view mechanism) {
-    const std::string entry = value_of(values, "sasl.jaas.config");
+    const std::string entry = trimmed_property(values, "sasl.jaas.config");
     if (!entry.empty()) return security::parse_jaas_entry(entry);
-    if (const std::string name = kafka_opts_property(kJaasFileProperty); !name.empty()) {
-        TRY(const std::string text, read_text_file(name));
-        TRY(security::JaasFile contexts, security::parse_jaas_file(text));
-        for (const security::JaasModule& module : contexts["KafkaClient"]) {
-            if (module.is(security::login_module_of(mechanism))) return module;
-        }
+    TRY(const std::string text, read_jaas_file(environment_variables(), &read_text_file));
+    TRY(security::JaasFile contexts, security::parse_jaas_file(text));
+    const std::vector<security::JaasModule>& modules = contexts["KafkaClient"];
+    for (const security::JaasModule& module : modules) {
+        if (module.is(security::login_module_of(mechanism))) return module;
     }
+    // The modules of PLAIN and SCRAM both give a name and a password, and Java takes either.
+    if (!modules.empty()) return modules.front();
     return fail(ErrorCode::invalid_config, "SASL needs sasl.jaas.config, which says who you are");
 }
 
@@ -62,7 +81,7 @@ Result<security::SaslIdentity> read_identity(const std::string& file, const KeyV
         const Status set = settings.set(name, value, Settings::Source::file);
         if (!set) return bad(file, set.error().detail);
     }
-    std::string mechanism = value_of(values, "sasl.mechanism");
+    std::string mechanism = trimmed_property(values, "sasl.mechanism");
     const bool is_default = mechanism.empty();
     if (is_default) mechanism = security::kGssapi;
     const auto module = find_login(values, mechanism);
@@ -79,8 +98,10 @@ Result<security::SaslIdentity> read_identity(const std::string& file, const KeyV
 
 Result<client::ConnectionOptions> read_client_file(const std::string& name) {
     TRY(const std::string text, read_text_file(name));
-    TRY(const KeyValues values, parse_properties(text));
-    const std::string written = value_of(values, "security.protocol");
+    const Result<KeyValues> parsed = client_settings(text);
+    if (!parsed) return bad(name, parsed.error().detail);
+    const KeyValues& values = *parsed;
+    const std::string written = trimmed_property(values, "security.protocol");
     const std::string protocol = written.empty() ? "PLAINTEXT" : broker::listener_name(written);
     const bool has_tls = protocol == "SSL" || protocol == "SASL_SSL";
     const bool has_sasl = protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL";
@@ -90,6 +111,9 @@ Result<client::ConnectionOptions> read_client_file(const std::string& name) {
                                      written));
     }
     client::ConnectionOptions options;
+    if (std::string id = trimmed_property(values, "client.id"); !id.empty()) {
+        options.client_id = std::move(id);
+    }
     if (has_tls) {
         TRY(options.tls, read_tls(name, values));
     }

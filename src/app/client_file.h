@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What Kafka's clients read from a file to reach a protected cluster (--command-config): security.protocol,
 // sasl.* and ssl.*. Without sasl.jaas.config the login is KafkaClient of the JAAS file that KAFKA_OPTS names.
+// config.providers and client.id apply, and other keys are ignored.
 #pragma once
 
 #include <string>

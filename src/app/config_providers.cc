@@ -13,14 +13,6 @@ namespace {
 
 constexpr std::string_view kNames = "config.providers";
 
-std::string value_of(const KeyValues& values, std::string_view key) {
-    std::string found;
-    for (const auto& [name, value] : values) {
-        if (name == key) found = value;
-    }
-    return found;
-}
-
 std::unexpected<Error> bad(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
 }
@@ -42,12 +34,12 @@ Result<ConfigProviders> ConfigProviders::make(const KeyValues& values,
     ConfigProviders made;
     made.environment_ = std::move(environment);
     made.read_ = read;
-    for (const std::string& name : split_list(value_of(values, kNames))) {
+    for (const std::string& name : split_list(trimmed_property(values, kNames))) {
         const std::string prefix = fmt::format("{}.{}.", kNames, name);
-        const std::string java = value_of(values, prefix + "class");
+        const std::string java = trimmed_property(values, prefix + "class");
         Provider provider{
-            .allowed_paths = split_list(value_of(values, prefix + "param.allowed.paths")),
-            .allowed_names = value_of(values, prefix + "param.allowlist.pattern")};
+            .allowed_paths = split_list(trimmed_property(values, prefix + "param.allowed.paths")),
+            .allowed_names = trimmed_property(values, prefix + "param.allowlist.pattern")};
         if (java.ends_with(".FileConfigProvider")) {
             provider.kind = Kind::file;
         } else if (java.ends_with(".DirectoryConfigProvider")) {
@@ -72,14 +64,13 @@ Result<std::string> ConfigProviders::resolve(std::string_view value) const {
         const size_t end = begin == std::string_view::npos ? begin : value.find('}', begin);
         if (end == std::string_view::npos) return whole.append(value);
         const std::string_view reference = value.substr(begin + 2, end - begin - 2);
-        const size_t colon = std::min(reference.find(':'), reference.size());
+        const size_t colon = reference.find(':');
         const auto provider = providers_.find(reference.substr(0, colon));
-        if (provider == providers_.end()) {
+        if (provider == providers_.end() || colon == std::string_view::npos) {
             whole += value.substr(0, end + 1);  // Such as "${" in a password.
         } else {
             whole += value.substr(0, begin);
-            const std::string_view what = reference.substr(std::min(colon + 1, reference.size()));
-            auto found = look_up(provider->second, what);
+            auto found = look_up(provider->second, reference.substr(colon + 1));
             if (!found) return bad(fmt::format("${{{}}}: {}", reference, found.error().detail));
             whole += *found;
         }
@@ -98,12 +89,21 @@ Result<std::string> ConfigProviders::look_up(const Provider& provider,
         return bad(is_allowed ? "there is no such variable"
                               : "allowlist.pattern forbids this variable");
     }
-    const size_t colon = reference.rfind(':');
-    if (colon == std::string_view::npos) return bad("it needs a path, ':' and a name");
-    const std::string path(reference.substr(0, colon));
-    const std::string_view key = reference.substr(colon + 1);
+    const size_t first = reference.find(':');
+    if (first == std::string_view::npos) return bad("it needs a path, ':' and a name");
+    // In Kafka the path ends at the first colon, so a key may have colons. A path may have them too.
+    auto value = read_value(provider, reference.substr(0, first), reference.substr(first + 1));
+    const size_t last = reference.rfind(':');
+    if (value || last == first) return value;
+    auto other = read_value(provider, reference.substr(0, last), reference.substr(last + 1));
+    return other ? other : value;
+}
+
+Result<std::string> ConfigProviders::read_value(const Provider& provider,
+                                                std::string_view path,
+                                                std::string_view key) const {
     const bool is_folder = provider.kind == Kind::directory;
-    const std::string file = is_folder ? fmt::format("{}/{}", path, key) : path;
+    const std::string file = is_folder ? fmt::format("{}/{}", path, key) : std::string(path);
     const bool is_allowed =
         provider.allowed_paths.empty() ||
         std::ranges::any_of(provider.allowed_paths,
@@ -112,9 +112,9 @@ Result<std::string> ConfigProviders::look_up(const Provider& provider,
     TRY(std::string text, read_(file));
     if (is_folder) return text;
     TRY(const KeyValues values, parse_properties(text));
-    const auto found = std::ranges::find(values, key, &KeyValues::value_type::first);
-    if (found == values.end()) return bad("the file has no such key");
-    return found->second;
+    const std::string* const found = find_property(values, key);
+    if (found == nullptr) return bad("the file has no such key");
+    return *found;
 }
 
 }  // namespace ottla::app

@@ -37,6 +37,9 @@ private:
     };
     [[nodiscard]] Result<std::string> look_up(const Provider& provider,
                                               std::string_view reference) const;
+    [[nodiscard]] Result<std::string> read_value(const Provider& provider,
+                                                 std::string_view path,
+                                                 std::string_view key) const;
 
     std::map<std::string, Provider, std::less<>> providers_;
     std::map<std::string, std::string> environment_;

@@ -5,11 +5,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include "app/config_providers.h"
-#include "app/mounted_secrets.h"
+#include "app/environment.h"
+#include "app/setting_warnings.h"
+#include "base/java_text.h"
 #include "base/listener_settings.h"
 #include "node/protection.h"
 
@@ -17,122 +18,63 @@ namespace ottla::app {
 
 namespace {
 
-bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\f'; }
-
-std::string_view without_leading_blanks(std::string_view text) {
-    while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-    return text;
-}
-
-/// Whether the line goes on below: an odd number of backslashes at its end.
-bool continues(std::string_view line) {
-    size_t backslashes = 0;
-    while (backslashes < line.size() && line[line.size() - 1 - backslashes] == '\\') ++backslashes;
-    return backslashes % 2 == 1;
-}
-
-std::string_view take_line(std::string_view& text) {
-    const size_t end = text.find('\n');
-    std::string_view line = text.substr(0, end);
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    return line;
-}
-
-/// A logical line with its continuations joined; empty for comments and blank lines.
-std::string take_logical_line(std::string_view& text) {
-    std::string_view line = without_leading_blanks(take_line(text));
-    if (line.starts_with('#') || line.starts_with('!')) return {};
-    std::string whole(line);
-    while (continues(whole) && !text.empty()) {
-        whole.pop_back();
-        whole += without_leading_blanks(take_line(text));
-    }
-    return whole;
-}
-
-char unescaped(char c) {
-    switch (c) {
-        case 't': return '\t';
-        case 'n': return '\n';
-        case 'r': return '\r';
-        case 'f': return '\f';
-        default: return c;
-    }
-}
-
-std::pair<std::string, std::string> split_property(std::string_view line) {
+/// The value of a key that wins, and where it stands: a file's name, "environment", "--override".
+struct Entry {
     std::string key;
-    size_t at = 0;
-    for (; at < line.size(); ++at) {
-        const char c = line[at];
-        if (c == '\\' && at + 1 < line.size()) {
-            key += unescaped(line[++at]);
-        } else if (c == '=' || c == ':' || is_blank(c)) {
-            break;
-        } else {
-            key += c;
-        }
-    }
-    std::string_view rest = without_leading_blanks(line.substr(at));
-    if (rest.starts_with('=') || rest.starts_with(':')) rest.remove_prefix(1);
-    rest = without_leading_blanks(rest);
     std::string value;
-    for (size_t i = 0; i < rest.size(); ++i) {
-        if (rest[i] == '\\' && i + 1 < rest.size()) {
-            value += unescaped(rest[++i]);
-        } else {
-            value += rest[i];
+    Settings::Source source;
+    std::string_view from;
+};
+
+class Entries {
+public:
+    void add(const KeyValues& values, Settings::Source source, std::string_view from) {
+        for (const auto& [key, value] : values) {
+            const auto [at, is_new] = positions_.try_emplace(key, all.size());
+            if (is_new) all.emplace_back();
+            all[at->second] = {key, value, source, from};
         }
     }
-    return {std::move(key), std::move(value)};
+    std::vector<Entry> all;
+
+private:
+    std::map<std::string, size_t> positions_;
+};
+
+bool is_setting(std::string_view key) {
+    return find_broker_setting(key) != nullptr || find_listener_setting(key) != nullptr;
 }
 
-/// Variables of Kafka's official image that are not settings.
-bool steers_the_jvm(std::string_view name) {
-    static constexpr std::array<std::string_view, 9> kPrefixes = {
-        "KAFKA_HEAP_OPTS", "KAFKA_OPTS",   "KAFKA_JMX_", "KAFKA_LOG4J_", "KAFKA_JVM_",
-        "KAFKA_GC_",       "KAFKA_TOOLS_", "KAFKA_HOME", "KAFKA_VERSION"};
-    return std::ranges::any_of(kPrefixes,
-                               [name](std::string_view p) { return name.starts_with(p); });
-}
-
-/// What the images of Apache, Confluent and Bitnami call the id of a new cluster.
-constexpr std::array<std::string_view, 3> kClusterIds = {"CLUSTER_ID", "KAFKA_CLUSTER_ID",
-                                                         "KAFKA_KRAFT_CLUSTER_ID"};
-
-std::string setting_of_variable(std::string_view name) {
-    std::string key;
-    for (size_t at = 0; at < name.size();) {
-        if (name[at] != '_') {
-            key += static_cast<char>(name[at] >= 'A' && name[at] <= 'Z' ? name[at] + 32 : name[at]);
-            ++at;
-            continue;
-        }
-        size_t run = 1;
-        while (run < 3 && at + run < name.size() && name[at + run] == '_') ++run;
-        key += run == 1 ? '.' : run == 2 ? '_' : '-';
-        at += run;
-    }
-    return key;
+/// Files that are pasted from web pages or concatenated have no-break spaces and byte order marks in
+/// their keys. Kafka ignores such a key. If it asks for protection, that is not enough.
+Status check_hidden_characters(const Entry& entry) {
+    std::string visible = entry.key;
+    std::erase_if(visible, [](char c) { return static_cast<unsigned char>(c) > '~'; });
+    const bool protects = visible == "authorizer.class.name" || visible.starts_with("listener") ||
+                          visible.starts_with("security.") || node::tunes_protection(visible);
+    if (!protects || !is_setting(visible)) return {};
+    return fail(ErrorCode::invalid_config,
+                fmt::format("{}: the key {} contains an invisible or non-ASCII character, so it "
+                            "would be ignored; type it again",
+                            entry.from, visible));
 }
 
 class Collector {
 public:
-    /// `from` says where a value stands: a file's name, "environment", "--override".
-    Status take(const KeyValues& values, Settings::Source source, std::string_view from) {
-        for (const auto& [key, value] : values) {
-            const Status done = configured_.settings.set(key, value, source);
-            if (find_listener_setting(key) != nullptr) of_listeners_.insert(key);
-            if (done) continue;
-            if (done.error().code != ErrorCode::not_found) {
-                return fail(ErrorCode::invalid_config,
-                            fmt::format("{}: {}", from, done.error().detail));
-            }
-            if (key == "zookeeper.connect") zookeeper_in_ = from;
-            warn_unknown(key, from);
+    explicit Collector(std::vector<std::string> warnings) {
+        configured_.warnings = std::move(warnings);
+    }
+    Status take(const Entry& entry) {
+        const Status done = configured_.settings.set(entry.key, entry.value, entry.source);
+        if (find_listener_setting(entry.key) != nullptr) of_listeners_.insert(entry.key);
+        if (done) return {};
+        if (done.error().code != ErrorCode::not_found) {
+            return fail(ErrorCode::invalid_config,
+                        fmt::format("{}: {}", entry.from, done.error().detail));
         }
-        return {};
+        if (entry.key == "zookeeper.connect" && !entry.value.empty()) zookeeper_in_ = entry.from;
+        warn_unknown(entry.key, entry.from);
+        return check_hidden_characters(entry);
     }
     /// In addition to those that the operator has named.
     Status mark_sensitive(std::set<std::string> keys) {
@@ -166,6 +108,8 @@ public:
             }
         }
         warn_of_unknown_listeners();
+        std::ranges::move(setting_warnings(configured_.settings),
+                          std::back_inserter(configured_.warnings));
         return std::move(configured_);
     }
 
@@ -203,7 +147,7 @@ private:
 
 Result<KeyValues> read_file_text(const Sources& sources) {
     const std::string& name = sources.file_name;
-    const bool yaml = name.ends_with(".yaml") || name.ends_with(".yml");
+    const bool yaml = ascii_lower(name).ends_with(".yaml") || ascii_lower(name).ends_with(".yml");
     auto values = yaml ? parse_yaml(sources.file_text) : parse_properties(sources.file_text);
     if (!values) {
         return fail(ErrorCode::invalid_config, fmt::format("{}: {}", name, values.error().detail));
@@ -219,55 +163,28 @@ Result<KeyValues> read_file_text(const Sources& sources) {
                     name));
 }
 
-/// What belongs to the providers has done its duty. Returns the keys whose values they gave.
-Result<std::vector<std::string>> resolve(const ConfigProviders& providers,
-                                         KeyValues& values,
-                                         std::string_view from) {
-    std::erase_if(values, [](const auto& pair) { return is_about_one_provider(pair.first); });
-    std::vector<std::string> provided;
-    for (auto& [key, value] : values) {
-        auto resolved = providers.resolve(value);
+/// Replaces references to providers in the values of settings. Returns the keys that had one.
+Result<std::set<std::string>> resolve(const Sources& sources, std::vector<Entry>& entries) {
+    KeyValues all;
+    for (const Entry& entry : entries) all.emplace_back(entry.key, entry.value);
+    TRY(const ConfigProviders providers,
+        ConfigProviders::make(all, sources.environment, sources.read_file));
+    std::erase_if(entries, [](const Entry& entry) { return is_about_one_provider(entry.key); });
+    std::set<std::string> provided;
+    for (Entry& entry : entries) {
+        if (!is_setting(entry.key)) continue;
+        auto resolved = providers.resolve(entry.value);
         if (!resolved) {
             return fail(ErrorCode::invalid_config,
-                        fmt::format("{}: {}={}", from, key, resolved.error().detail));
+                        fmt::format("{}: {}={}", entry.from, entry.key, resolved.error().detail));
         }
-        if (*resolved != value) provided.push_back(key);
-        value = *std::move(resolved);
+        if (*resolved != entry.value) provided.insert(entry.key);
+        entry.value = *std::move(resolved);
     }
     return provided;
 }
 
 }  // namespace
-
-Result<KeyValues> parse_properties(std::string_view text) {
-    KeyValues values;
-    while (!text.empty()) {
-        const std::string line = take_logical_line(text);
-        if (line.empty()) continue;
-        auto property = split_property(line);
-        if (property.first.empty()) {
-            return fail(ErrorCode::invalid_config, fmt::format("a line without a key: '{}'", line));
-        }
-        values.push_back(std::move(property));
-    }
-    return values;
-}
-
-KeyValues from_environment(const std::map<std::string, std::string>& environment) {
-    static constexpr std::string_view kPrefix = "KAFKA_";
-    KeyValues values;
-    for (const auto& [name, value] : environment) {
-        if (std::ranges::find(kClusterIds, name) != kClusterIds.end()) {
-            values.emplace_back("cluster.id", value);
-            continue;
-        }
-        const bool is_setting = !steers_the_jvm(name) && !names_mounted_secret(name);
-        if (!name.starts_with(kPrefix) || !is_setting) continue;
-        values.emplace_back(setting_of_variable(std::string_view(name).substr(kPrefix.size())),
-                            value);
-    }
-    return values;
-}
 
 Result<std::pair<std::string, std::string>> parse_override(std::string_view text) {
     const size_t equals = text.find('=');
@@ -279,36 +196,21 @@ Result<std::pair<std::string, std::string>> parse_override(std::string_view text
 }
 
 Result<Configured> configure(const Sources& sources) {
-    struct Layer {
-        KeyValues values;
-        Settings::Source source;
-        std::string_view name;
-    };
-    std::vector<Layer> layers;
+    Entries entries;
     if (!sources.file_name.empty()) {
-        TRY(KeyValues values, read_file_text(sources));
-        layers.push_back({std::move(values), Settings::Source::file, sources.file_name});
+        TRY(const KeyValues values, read_file_text(sources));
+        entries.add(values, Settings::Source::file, sources.file_name);
     }
-    layers.push_back(
-        {from_environment(sources.environment), Settings::Source::environment, "environment"});
-    layers.push_back({sources.mounted, Settings::Source::environment, "mounted files"});
-    Layer overrides{{}, Settings::Source::command_line, "--override"};
+    TRY(EnvironmentSettings environment, from_environment(sources.environment));
+    entries.add(environment.values, Settings::Source::environment, "environment");
+    entries.add(sources.mounted, Settings::Source::environment, "mounted files");
     for (const std::string& text : sources.overrides) {
-        TRY(auto pair, parse_override(text));
-        overrides.values.push_back(std::move(pair));
+        TRY(const auto pair, parse_override(text));
+        entries.add({pair}, Settings::Source::command_line, "--override");
     }
-    layers.push_back(std::move(overrides));
-    KeyValues all;
-    for (const Layer& layer : layers) std::ranges::copy(layer.values, std::back_inserter(all));
-    TRY(const ConfigProviders providers,
-        ConfigProviders::make(all, sources.environment, sources.read_file));
-    Collector collector;
-    std::set<std::string> provided;
-    for (Layer& layer : layers) {
-        TRY(const auto keys, resolve(providers, layer.values, layer.name));
-        provided.insert(keys.begin(), keys.end());
-        TRY_STATUS(collector.take(layer.values, layer.source, layer.name));
-    }
+    TRY(std::set<std::string> provided, resolve(sources, entries.all));
+    Collector collector(std::move(environment.warnings));
+    for (const Entry& entry : entries.all) TRY_STATUS(collector.take(entry));
     TRY_STATUS(collector.mark_sensitive(std::move(provided)));
     TRY_STATUS(collector.check_quorum());
     return std::move(collector).finish();

@@ -216,8 +216,9 @@ Result<std::vector<client::ConfigChange>> take_changes(Arguments& arguments) {
     TRY(const auto file, arguments.option("--add-config-file"));
     if (file) {
         TRY(const std::string text, read_text_file(*file));
-        TRY(const KeyValues values, parse_properties(text));
-        for (const auto& [name, value] : values) changes.push_back({name, value});
+        const auto values = parse_properties(text);
+        if (!values) return fail(values.error().code, *file + ": " + values.error().detail);
+        for (const auto& [name, value] : *values) changes.push_back({name, value});
     }
     if (!changes.empty()) return changes;
     return fail(ErrorCode::invalid_argument,

@@ -11,6 +11,7 @@
 #include "app/kafka_tools.h"
 #include "app/offset_csv.h"
 #include "app/text_file.h"
+#include "base/java_text.h"
 #include "coordinator/topic_pattern.h"
 #include "ottla/settings.h"
 
@@ -399,7 +400,8 @@ Result<std::unique_ptr<Command>> read_reset(Arguments& arguments) {
     arguments.flag("--all-topics");
     TRY_STATUS(take_topic_choices(arguments));
     TRY(reset->wish.execute, take_execute(arguments));
-    TRY(const std::string text, read_text_file(*file));
+    TRY(const std::string bytes, read_text_file(*file));
+    TRY(const std::string text, decode_text_file(bytes));
     TRY(reset->from_file, parse_offset_csv(text, reset->choice.only_one()));
     return reset;
 }

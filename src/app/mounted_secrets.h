@@ -22,11 +22,11 @@ Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& envi
 /// Whether a variable is one of them, and no setting by itself.
 bool names_mounted_secret(std::string_view variable);
 
-inline constexpr std::string_view kJaasFileProperty = "java.security.auth.login.config";
 /// The value of -DNAME=VALUE among options for Java; empty without one.
 std::string java_property(std::string_view options, std::string_view name);
-/// The same in this process's KAFKA_OPTS.
-std::string kafka_opts_property(std::string_view name);
+/// The text of the JAAS file that KAFKA_OPTS names; empty without one. As in Java, `${NAME}` in a value stands for the
+/// system property -DNAME, and is an error without one.
+Result<std::string> read_jaas_file(const std::map<std::string, std::string>& environment, ReadFile read);
 /// Points the Kerberos library to the file that KAFKA_OPTS names. Call it before any thread starts.
 void adopt_krb5_conf();
 

@@ -11,6 +11,7 @@
 #include "app/configuration.h"
 #include "app/console_log.h"
 #include "app/core_dumps.h"
+#include "app/environment.h"
 #include "app/machine_name.h"
 #include "app/mounted_secrets.h"
 #include "app/text_file.h"
@@ -25,17 +26,6 @@ namespace ottla::app {
 namespace {
 
 constexpr int64_t kMostShardsByDefault = 8;
-
-std::map<std::string, std::string> environment_variables() {
-    std::map<std::string, std::string> variables;
-    for (char** entry = environ; *entry != nullptr; ++entry) {
-        const std::string_view text(*entry);
-        const size_t equals = text.find('=');
-        if (equals == std::string_view::npos) continue;
-        variables.emplace(text.substr(0, equals), text.substr(equals + 1));
-    }
-    return variables;
-}
 
 Result<Configured> read_configuration(Arguments& arguments) {
     Sources sources;

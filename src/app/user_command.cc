@@ -6,6 +6,7 @@
 
 #include "app/cli.h"
 #include "app/usage.h"
+#include "base/java_text.h"
 #include "client/access.h"
 
 namespace ottla::app {
@@ -59,8 +60,12 @@ public:
 
 /// On the command line others of the machine could read it.
 Result<std::string> read_password() {
-    std::string password;
-    std::getline(std::cin, password);
+    std::string line;
+    std::getline(std::cin, line);
+    line.resize(std::min(line.find('\r'), line.size()));
+    auto decoded = decode_text_file(line);
+    if (!decoded) return fail(ErrorCode::invalid_argument, "standard input: " + decoded.error().detail);
+    const std::string& password = *decoded;
     if (!password.empty()) return password;
     return fail(ErrorCode::invalid_argument, "the password is read from standard input, and is empty");
 }

@@ -2,58 +2,220 @@
 // The one place that includes yaml-cpp, and one of the few that catch exceptions: the library's
 // own.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
+#include <algorithm>
+#include <sstream>
+
 #include "app/configuration.h"
+#include "base/java_text.h"
+#include "base/listener_settings.h"
 
 namespace ottla::app {
 
 namespace {
 
 constexpr int kMaxDepth = 16;
+/// Aliases let a small file stand for billions of nodes.
+constexpr size_t kMaxNodes = 100'000;
+constexpr size_t kMaxBytes = 16UZ * 1024 * 1024;
+constexpr int kMaxDocuments = 100;
 
-Status flatten(const YAML::Node& node, const std::string& prefix, int depth, KeyValues& out) {
-    const auto wrong = [&](const char* what) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("line {}: {} {}", node.Mark().line + 1, prefix, what));
-    };
-    if (depth > kMaxDepth) return wrong("nests too deeply");
-    if (node.IsNull()) {
-        out.emplace_back(prefix, "");
-        return {};
-    }
-    if (node.IsScalar()) {
-        out.emplace_back(prefix, node.Scalar());
-        return {};
-    }
-    if (node.IsSequence()) {
-        std::string joined;
-        for (const YAML::Node& item : node) {
-            if (!item.IsScalar()) return wrong("must be a list of plain values");
-            joined += (joined.empty() ? "" : ",") + item.Scalar();
+const Setting* row_of(std::string_view key) {
+    const Setting* const row = find_broker_setting(key);
+    return row == nullptr ? find_listener_setting(key) : row;
+}
+
+/// Whether the items of the setting are NAME:VALUE, so that it can be written as a map.
+bool holds_pairs(std::string_view key) {
+    return key == "listener.security.protocol.map" || key == "max.connections.per.ip.overrides" ||
+           key == "ottla.first.users";
+}
+
+/// What stands between the items of a setting; empty if it takes a single value.
+std::string_view separator_of(std::string_view key) {
+    const Setting* const row = row_of(key);
+    if (row == nullptr || row->type == SettingType::list) return ",";
+    if (key == "super.users" || key == "ottla.first.users") return ";";
+    const bool has_commas =
+        row->name == "ssl.principal.mapping.rules" || key.ends_with(".providers");
+    return has_commas || holds_pairs(key) ? "," : "";
+}
+
+/// Other programs give tags such as !env or !!binary a meaning, which would be lost here.
+bool has_plain_tag(const YAML::Node& node) {
+    constexpr std::string_view kCore = "tag:yaml.org,2002:";
+    const std::string& tag = node.Tag();
+    if (!tag.starts_with(kCore)) return tag.empty() || tag == "?" || tag == "!";
+    return tag.substr(kCore.size()) != "binary";
+}
+
+class Flattener {
+public:
+    Status add(const YAML::Node& node, const std::string& key, int depth) {
+        if (depth > kMaxDepth) return wrong(node, key, "nests too deeply");
+        TRY_STATUS(visit(node, key));
+        if (node.IsNull() || node.IsScalar()) {
+            values.emplace_back(key, node.IsNull() ? "" : node.Scalar());
+            return {};
         }
-        out.emplace_back(prefix, joined);
+        if (node.IsSequence() || holds_pairs(key)) return add_items(node, key);
+        return add_map(node, key, depth);
+    }
+    KeyValues values;
+
+private:
+    static std::unexpected<Error> wrong(const YAML::Node& node,
+                                        std::string_view key,
+                                        std::string_view what) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("line {}: {} {}", node.Mark().line + 1, key, what));
+    }
+
+    Status visit(const YAML::Node& node, const std::string& key) {
+        bytes_ += key.size() + node.Scalar().size();
+        if (++nodes_ > kMaxNodes || bytes_ > kMaxBytes) {
+            return wrong(node, key, "makes the configuration too large");
+        }
+        if (has_plain_tag(node)) return {};
+        return wrong(node, key, "has a YAML tag; quote a value that starts with '!'");
+    }
+
+    Result<std::string> scalar(const YAML::Node& node, const std::string& key) {
+        if (!node.IsScalar()) return wrong(node, key, "must be a list of plain values");
+        TRY_STATUS(visit(node, key));
+        return node.Scalar();
+    }
+
+    Status add_items(const YAML::Node& node, const std::string& key) {
+        std::vector<std::string> items;
+        for (const auto& entry : node) {
+            TRY(std::string item, scalar(node.IsMap() ? entry.first : YAML::Node(entry), key));
+            if (node.IsMap()) {
+                TRY(const std::string value, scalar(entry.second, key));
+                item += ":" + value;
+            }
+            items.push_back(std::move(item));
+        }
+        const std::string_view separator = separator_of(key);
+        if (items.size() > 1 && separator.empty()) {
+            return wrong(node, key, "takes one value, not a list");
+        }
+        const auto has_semicolon = [](const std::string& item) { return item.contains(';'); };
+        if (separator == ";" && (items.size() > 1 || node.IsMap()) &&
+            std::ranges::any_of(items, has_semicolon)) {
+            return wrong(node, key, "has an item with ';', which separates its items");
+        }
+        values.emplace_back(key, fmt::to_string(fmt::join(items, separator)));
         return {};
     }
-    for (const auto& entry : node) {
-        if (!entry.first.IsScalar()) return wrong("has a key that is not plain text");
-        const std::string key =
-            prefix.empty() ? entry.first.Scalar() : prefix + "." + entry.first.Scalar();
-        TRY_STATUS(flatten(entry.second, key, depth + 1, out));
+
+    /// `<<: *other`, or a list of those, of which the first wins.
+    Status add_merged(const YAML::Node& merged, const std::string& prefix, int depth) {
+        const size_t count = merged.IsSequence() ? merged.size() : 1;
+        for (size_t i = count; i-- > 0;) {
+            const YAML::Node map = merged.IsSequence() ? merged[i] : merged;
+            if (!map.IsMap()) return wrong(map, "<<", "must refer to a map");
+            TRY_STATUS(add(map, prefix, depth + 1));
+        }
+        return {};
     }
-    return {};
+
+    Status add_map(const YAML::Node& node, const std::string& prefix, int depth) {
+        for (const auto& entry : node) {
+            if (!entry.first.IsScalar()) {
+                return wrong(node, prefix, "has a key that is not plain text");
+            }
+            if (entry.first.Scalar() == "<<") TRY_STATUS(add_merged(entry.second, prefix, depth));
+        }
+        for (const auto& entry : node) {
+            const std::string& name = entry.first.Scalar();
+            if (name == "<<") continue;
+            const size_t before = values.size();
+            TRY_STATUS(add(entry.second, prefix.empty() ? name : prefix + "." + name, depth + 1));
+            // Some settings, such as sasl.oauthbearer.scope, are also the prefix of others.
+            if (row_of(prefix) != nullptr && prefix != "config.providers" &&
+                values.size() > before && row_of(values.back().first) == nullptr) {
+                return wrong(node, prefix, "takes a value, not a map");
+            }
+        }
+        return {};
+    }
+
+    size_t nodes_ = 0;
+    size_t bytes_ = 0;
+};
+
+/// Finds the first line of content after the first document.
+class LaterContent final : public YAML::EventHandler {
+public:
+    std::optional<int> line;
+
+    void OnDocumentStart(const YAML::Mark&) override {}
+    void OnDocumentEnd() override { is_later_ = true; }
+    void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
+    void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
+    void OnScalar(const YAML::Mark& mark,
+                  const std::string&,
+                  YAML::anchor_t,
+                  const std::string&) override {
+        if (is_later_ && !line) line = mark.line + 1;
+    }
+    void OnSequenceStart(const YAML::Mark&,
+                         const std::string&,
+                         YAML::anchor_t,
+                         YAML::EmitterStyle::value) override {}
+    void OnSequenceEnd() override {}
+    void OnMapStart(const YAML::Mark&,
+                    const std::string&,
+                    YAML::anchor_t,
+                    YAML::EmitterStyle::value) override {}
+    void OnMapEnd() override {}
+
+private:
+    bool is_later_ = false;
+};
+
+/// Not with YAML::LoadAll, which never returns from some malformed texts.
+Status check_single_document(const std::string& text) {
+    std::istringstream input(text);
+    YAML::Parser parser(input);
+    LaterContent later;
+    for (int documents = 0; !later.line && parser.HandleNextDocument(later); ++documents) {
+        if (documents == kMaxDocuments) {
+            return fail(ErrorCode::invalid_config, "malformed YAML after the first document");
+        }
+    }
+    if (!later.line) return {};
+    return fail(ErrorCode::invalid_config,
+                fmt::format("line {}: a second YAML document begins; put all settings into one",
+                            *later.line));
+}
+
+/// yaml-cpp reads UTF-16 itself, but neither Latin-1 nor a CR without LF.
+Result<std::string> decode(const std::string& bytes) {
+    if (is_utf16(bytes)) return bytes;
+    TRY(std::string text, decode_text_file(bytes));
+    for (size_t at = 0; (at = text.find('\r', at)) != std::string::npos; ++at) {
+        if (text[at + 1] != '\n') text[at] = '\n';
+    }
+    return text;
 }
 
 }  // namespace
 
-Result<KeyValues> parse_yaml(const std::string& text) {
+Result<KeyValues> parse_yaml(const std::string& bytes) {
+    TRY(const std::string text, decode(bytes));
     try {
+        TRY_STATUS(check_single_document(text));
         const YAML::Node root = YAML::Load(text);
-        KeyValues values;
-        if (root.IsNull()) return values;
+        if (root.IsNull()) return KeyValues();
         if (!root.IsMap()) return fail(ErrorCode::invalid_config, "must be a map of settings");
-        TRY_STATUS(flatten(root, "", 0, values));
-        return values;
+        Flattener flattener;
+        TRY_STATUS(flattener.add(root, "", 0));
+        return std::move(flattener.values);
     } catch (const YAML::Exception& error) {
         return fail(ErrorCode::invalid_config,
                     fmt::format("line {}: {}", error.mark.line + 1, error.msg));

@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
-#include <set>
 
+#include "base/ip_address.h"
+#include "base/java_text.h"
 #include "base/listener_settings.h"
 #include "base/resource_settings.h"
 #include "base/setting_tables.h"
+#include "base/setting_values.h"
 #include "ottla/check.h"
 
 namespace ottla {
@@ -39,10 +41,10 @@ std::optional<T> parse_number(std::string_view text) {
     return value;
 }
 
-std::string_view trimmed(std::string_view text) {
-    const size_t first = text.find_first_not_of(" \t\r\n");
+std::string_view trimmed(std::string_view text, std::string_view blanks = " \t\r\n") {
+    const size_t first = text.find_first_not_of(blanks);
     if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
+    return text.substr(first, text.find_last_not_of(blanks) - first + 1);
 }
 
 constexpr std::string_view kAddressLimits = "max.connections.per.ip.overrides";
@@ -76,11 +78,6 @@ bool has_type(SettingType type, std::string_view value) {
         case SettingType::float64: return parse_number<double>(value).has_value();
         default: return true;
     }
-}
-
-bool is_number(SettingType type) {
-    return type == SettingType::int16 || type == SettingType::int32 || type == SettingType::int64 ||
-           type == SettingType::float64;
 }
 
 std::string_view name_of_type(SettingType type) {
@@ -141,16 +138,21 @@ std::span<const std::string_view> broker_synonyms(std::string_view topic_setting
 }
 
 std::string plain_value(const Setting& setting, std::string_view value) {
-    std::string text(trimmed(value));
-    if (setting.type == SettingType::boolean) {
-        for (char& letter : text) {
-            if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-        }
+    // The key may be binary, and existing audit logs were signed with its control bytes.
+    if (setting.name == "ottla.audit.key") return std::string(trimmed(value));
+    const std::string_view text = java_trim(value);
+    switch (setting.type) {
+        case SettingType::boolean: return ascii_lower(text);
+        case SettingType::int16:
+        case SettingType::int32:
+        case SettingType::int64: return canonical_integer(text);
+        case SettingType::float64: return canonical_double(text);
+        case SettingType::list:
+            // Listeners are known by their names in upper case.
+            if (setting.name == "controller.listener.names") return canonical_list(ascii_upper(text));
+            return canonical_list(text);
+        default: return std::string(text);
     }
-    // As Java reads it, which may have let it in.
-    const bool signed_twice = text.starts_with("+-");
-    if (is_number(setting.type) && text.starts_with('+') && !signed_twice) text.erase(0, 1);
-    return text;
 }
 
 Status check_value(const Setting& setting, std::string_view given) {
@@ -167,10 +169,9 @@ Status check_value(const Setting& setting, std::string_view given) {
         return fail(ErrorCode::invalid_config,
                     fmt::format("{}={}: must be within {}", setting.name, item, setting.bounds));
     };
-    if (setting.type != SettingType::list)
-        return fits_any(setting.bounds, value) ? Status() : bad(value);
-    for (const std::string& item : split_list(value)) {
-        if (!fits_any(setting.bounds, item)) return bad(item);
+    const bool is_list = setting.type == SettingType::list;
+    for (const std::string& item : is_list ? split_list(value) : std::vector{value}) {
+        if (!fits_any(setting.bounds, canonical_word(setting.name, item))) return bad(item);
     }
     return {};
 }
@@ -220,12 +221,16 @@ Result<std::map<std::string, int64_t>> address_limits(std::string_view text) {
         const size_t colon = item.rfind(':');
         const auto limit = colon == std::string::npos
                                ? std::nullopt
-                               : parse_number<int64_t>(std::string_view(item).substr(colon + 1));
+                               : parse_number<int64_t>(
+                                     canonical_integer(java_trim(item.substr(colon + 1))));
         if (colon == 0 || !limit || *limit < 0) {
             return fail(ErrorCode::invalid_config,
                         fmt::format("{}={}: must look like 127.0.0.1:10", kAddressLimits, item));
         }
-        limits[item.substr(0, colon)] = *limit;
+        const std::string host(java_trim(item.substr(0, colon)));
+        const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+        const auto address = parse_ip_address(has_brackets ? host.substr(1, host.size() - 2) : host);
+        limits[address ? ip_address_text(address->span()) : host] = *limit;
     }
     return limits;
 }
@@ -248,7 +253,7 @@ std::vector<std::string> split_list(std::string_view text) {
     std::vector<std::string> items;
     while (!text.empty()) {
         const size_t comma = text.find(',');
-        const std::string_view item = trimmed(text.substr(0, comma));
+        const std::string_view item = trimmed(text.substr(0, comma), " \t\r\n\f\v");
         if (!item.empty()) items.emplace_back(item);
         if (comma == std::string_view::npos) break;
         text.remove_prefix(comma + 1);
@@ -270,10 +275,13 @@ Status Settings::set(std::string_view name, std::string_view value, Source sourc
     const Setting* setting = row_of(name);
     if (setting == nullptr)
         return fail(ErrorCode::not_found, fmt::format("unknown setting {}", name));
-    TRY_STATUS(check_value(*setting, value));
+    // Kafka validates the case of this value only where it is set for all listeners.
+    const bool ignores_case = setting->name == "ssl.client.auth" && name != setting->name;
+    const std::string given = ignores_case ? ascii_lower(value) : std::string(value);
+    TRY_STATUS(check_value(*setting, given));
     const auto found = values_.find(name);
     if (found != values_.end() && found->second.source > source) return {};
-    values_.insert_or_assign(std::string(name), Value{plain_value(*setting, value), source});
+    values_.insert_or_assign(std::string(name), Value{plain_value(*setting, given), source});
     return {};
 }
 
@@ -340,14 +348,7 @@ std::optional<std::string> topic_override(const TopicOverrides& overrides, std::
     const Setting* setting = find_topic_setting(name);
     CHECK(setting != nullptr, "only settings of the table are read");
     if (!check_value(*setting, found->second)) return std::nullopt;
-    if (setting->type != SettingType::list) return plain_value(*setting, found->second);
-    // As Kafka reports a list: without blanks, each item once.
-    std::set<std::string> seen;
-    std::string list;
-    for (const std::string& item : split_list(found->second)) {
-        if (seen.insert(item).second) list += (list.empty() ? "" : ",") + item;
-    }
-    return list;
+    return plain_value(*setting, found->second);
 }
 
 std::string topic_text(const Settings& settings,

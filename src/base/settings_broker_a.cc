@@ -164,7 +164,7 @@ constexpr Setting kRows[] = {
     {"group.consumer.max.size", int32, "2147483647", "1..", kStatic,
      "Most members of a consumer group."},
     {"group.consumer.migration.policy", string, "bidirectional",
-     "disabled|downgrade|upgrade|bidirectional|DISABLED|DOWNGRADE|UPGRADE|BIDIRECTIONAL", kStatic,
+     "disabled|downgrade|upgrade|bidirectional", kStatic,
      "Which groups with members may change between the classic and the consumer protocol."},
     {"group.consumer.min.assignment.interval.ms", int32, "0", "0..", kStatic,
      "Shortest consumer.assignment.interval.ms of a group."},

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/group_coordinators.h"
 
+#include "base/setting_values.h"
 #include "broker/shard.h"
 #include "ottla/check.h"
 
@@ -19,6 +20,7 @@ coordinator::MigrationPolicy migration_policy(std::string policy) {
 coordinator::ConsumerGroupSettings consumer_settings(const Settings& settings) {
     const auto number = [&settings](std::string_view name) { return settings.number(name); };
     std::vector<std::string> assignors = settings.list("group.consumer.assignors");
+    for (std::string& name : assignors) name = canonical_word("group.consumer.assignors", name);
     if (assignors.empty()) assignors = {"uniform"};
     return {.session_timeout = {number("group.consumer.session.timeout.ms"),
                                 number("group.consumer.min.session.timeout.ms"),

@@ -8,6 +8,7 @@
 #include "base/interval.h"
 #include "base/listener_settings.h"
 #include "base/numbers.h"
+#include "base/protocol_map.h"
 #include "broker/node_facts.h"
 #include "security/jaas.h"
 #include "security/login_config.h"
@@ -52,10 +53,8 @@ Result<std::optional<JaasModule>> mounted_module(const Settings& settings,
     for (const std::string& context :
          {lower(listener) + ".KafkaServer", std::string("KafkaServer")}) {
         const auto found = file.find(context);
-        if (found == file.end()) continue;
-        for (const JaasModule& module : found->second) {
-            if (module.is(login_module_of(mechanism))) return module;
-        }
+        if (found == file.end() || found->second.empty()) continue;
+        return security::merged_module(found->second, login_module_of(mechanism));
     }
     return std::nullopt;
 }
@@ -189,28 +188,8 @@ std::string_view name_of(SecurityProtocol protocol) {
 }
 
 Result<SecurityProtocol> protocol_of(const Settings& settings, std::string_view listener) {
-    std::string name = listener_name(listener);
-    for (const std::string& written : settings.list("listener.security.protocol.map")) {
-        const std::string entry = listener_name(written);
-        const size_t colon = entry.find(':');
-        if (colon != std::string::npos && entry.substr(0, colon) == name) {
-            name = entry.substr(colon + 1);
-            break;
-        }
-    }
-    for (const auto& [protocol, text] : kProtocols) {
-        if (text == name) return protocol;
-    }
-    // As in Kafka the map need not name a listener of controllers.
-    const auto controllers = settings.list("controller.listener.names");
-    const bool of_controllers = std::ranges::find(controllers, name) != controllers.end();
-    if (of_controllers && !settings.is_set("listener.security.protocol.map")) {
-        return SecurityProtocol::plaintext;
-    }
-    return bad(
-        fmt::format("listener {}: {} is no security protocol; listener.security.protocol.map "
-                    "says which one it has (a controller's belongs in controller.listener.names)",
-                    listener, name));
+    TRY(const std::string name, listener_protocol(settings, listener));
+    return std::ranges::find(kProtocols, name, [](const auto& row) { return row.second; })->first;
 }
 
 Result<ListenerProtection> protection_of(const Settings& settings, std::string_view listener) {

@@ -112,19 +112,15 @@ bool LogDirectories::are_new() const {
 }
 
 Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
-    constexpr size_t kLongest = 64;
+    constexpr size_t kMaxBytes = 1024;
     auto id = facts_.settings.find("cluster.id");
     if (!id || id->empty()) return std::nullopt;
-    const auto is_plain = [](char c) {
-        return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-               c == '-' || c == '_';
-    };
-    if (id->size() <= kLongest && std::ranges::all_of(*id, is_plain)) return id;
-    return fail(
-        ErrorCode::invalid_config,
-        fmt::format("cluster.id={} (CLUSTER_ID): must be letters, digits, '-' and '_', at most "
-                    "{}; `kafka-storage random-uuid` makes one",
-                    quoted(*id), kLongest));
+    // Kafka takes any text, not only the base64 of a UUID.
+    if (id->size() <= kMaxBytes && printable(*id) == *id) return id;
+    return fail(ErrorCode::invalid_config,
+                fmt::format("cluster.id={} (CLUSTER_ID): must be printable text of at most {} "
+                            "bytes; `kafka-storage random-uuid` makes one",
+                            quoted(*id), kMaxBytes));
 }
 
 Task<Status> LogDirectories::format(raft::Beginning beginning,

@@ -5,24 +5,60 @@
 
 #include <algorithm>
 
+#include "base/java_text.h"
+
 namespace ottla::security {
 
 namespace {
 
 constexpr std::string_view kSymbols = ";{}=";
-constexpr std::string_view kBlanks = " \t\r\n\f";
+
+enum class Syntax : uint8_t {
+    java,     ///< java.io.StreamTokenizer, as Kafka and the JDK set it up
+    relaxed,  ///< also unquoted paths, URLs and numbers
+};
+
+bool is_blank(char c) { return static_cast<unsigned char>(c) <= ' '; }
+
+bool starts_java_word(char c) {
+    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    return is_letter || c == '_' || c == '$' || static_cast<unsigned char>(c) >= 0x80;
+}
+
+bool continues_java_word(char c) {
+    return starts_java_word(c) || (c >= '0' && c <= '9') || c == '.' || c == '-';
+}
+
+/// Moves what follows a backslash from `text` to `value`: an octal code, a letter as in C, or any
+/// other character as itself.
+void take_escape(std::string_view& text, std::string& value) {
+    const size_t max_digits = text.front() <= '3' ? 3 : 2;
+    char32_t code = 0;
+    size_t digits = 0;
+    for (; digits < std::min(max_digits, text.size()); ++digits) {
+        if (text[digits] < '0' || text[digits] > '7') break;
+        code = 8 * code + static_cast<char32_t>(text[digits] - '0');
+    }
+    if (digits > 0) {
+        append_utf8(value, code);
+    } else {
+        const size_t letter = std::string_view("abfnrtv").find(text.front());
+        value += letter == std::string_view::npos ? text.front() : "\a\b\f\n\r\t\v"[letter];
+    }
+    text.remove_prefix(std::max<size_t>(digits, 1));
+}
 
 struct Token {
     std::string text;
     bool is_symbol = false;
-    [[nodiscard]] bool is(char symbol) const { return is_symbol && text[0] == symbol; }
+    [[nodiscard]] bool is(char symbol) const { return is_symbol && text.starts_with(symbol); }
     /// Of the end of the text.
     [[nodiscard]] bool is_end() const { return is_symbol && text.empty(); }
 };
 
 class Scanner {
 public:
-    explicit Scanner(std::string_view text) : rest_(text) {}
+    Scanner(std::string_view text, Syntax syntax) : rest_(text), syntax_(syntax) {}
 
     Result<Token> next() {
         TRY_STATUS(skip_blanks());
@@ -33,7 +69,12 @@ public:
             return Token{std::string(1, first), true};
         }
         if (first == '"' || first == '\'') return quoted(first);
-        const size_t end = std::min(rest_.find_first_of(";{}= \t\r\n\f"), rest_.size());
+        if (syntax_ == Syntax::java && !starts_java_word(first)) return bad("a value needs quotes");
+        const auto is_in_word = [this](char c) {
+            return syntax_ == Syntax::java ? continues_java_word(c)
+                                           : !is_blank(c) && !kSymbols.contains(c);
+        };
+        const auto end = static_cast<size_t>(std::ranges::find_if_not(rest_, is_in_word) - rest_.begin());
         Token word{std::string(rest_.substr(0, end)), false};
         rest_.remove_prefix(end);
         return word;
@@ -50,14 +91,16 @@ private:
     }
     Status skip_blanks() {
         while (!rest_.empty()) {
-            if (kBlanks.contains(rest_.front())) {
+            if (is_blank(rest_.front())) {
                 skip(1);
-            } else if (rest_.starts_with("//")) {
-                skip(std::min(rest_.find('\n'), rest_.size()));
             } else if (rest_.starts_with("/*")) {
                 const size_t end = rest_.find("*/", 2);
-                if (end == std::string_view::npos) return bad("a comment without an end");
-                skip(end + 2);
+                if (end == std::string_view::npos && syntax_ == Syntax::relaxed) {
+                    return bad("a comment without an end");
+                }
+                skip(std::min(end, rest_.size()) + 2);
+            } else if (rest_.starts_with(syntax_ == Syntax::java ? "/" : "//")) {
+                skip(rest_.find_first_of("\r\n"));
             } else {
                 return {};
             }
@@ -66,18 +109,27 @@ private:
     }
     Result<Token> quoted(char quote) {
         Token token;
-        for (size_t at = 1; at < rest_.size(); ++at) {
-            if (rest_[at] == quote) {
-                skip(at + 1);
+        std::string_view text = rest_.substr(1);
+        while (!text.empty() && text.front() != '\n' && text.front() != '\r') {
+            const char c = text.front();
+            text.remove_prefix(1);
+            if (c == quote) {
+                skip(rest_.size() - text.size());
                 return token;
             }
-            const bool escapes = rest_[at] == '\\' && at + 1 < rest_.size();
-            token.text += rest_[escapes ? ++at : at];
+            if (c == '\\' && !text.empty()) {
+                take_escape(text, token.text);
+            } else {
+                token.text += c;
+            }
         }
-        return bad("a quoted text without an end");
+        if (syntax_ == Syntax::relaxed) return bad("a quoted text without an end");
+        skip(rest_.size() - text.size());
+        return token;
     }
 
     std::string_view rest_;
+    Syntax syntax_;
     size_t line_ = 1;
 };
 
@@ -98,19 +150,7 @@ Result<JaasModule> parse_module(Scanner& scanner, std::string name) {
     }
 }
 
-}  // namespace
-
-std::string JaasModule::option(std::string_view key) const {
-    const auto found = options.find(key);
-    return found == options.end() ? "" : found->second;
-}
-
-bool JaasModule::is(std::string_view class_name) const {
-    return name == class_name || name.ends_with("." + std::string(class_name));
-}
-
-Result<JaasModule> parse_jaas_entry(std::string_view text) {
-    Scanner scanner(text);
+Result<JaasModule> parse_entry(Scanner scanner) {
     TRY(Token name, scanner.next());
     if (name.is_symbol) return scanner.bad("the name of a class is missing");
     TRY(JaasModule module, parse_module(scanner, std::move(name.text)));
@@ -119,9 +159,8 @@ Result<JaasModule> parse_jaas_entry(std::string_view text) {
     return module;
 }
 
-Result<JaasFile> parse_jaas_file(std::string_view text) {
+Result<JaasFile> parse_file(Scanner scanner) {
     JaasFile file;
-    Scanner scanner(text);
     while (true) {
         TRY(const Token context, scanner.next());
         if (context.is_end()) return file;
@@ -138,6 +177,64 @@ Result<JaasFile> parse_jaas_file(std::string_view text) {
         TRY(const Token end, scanner.next());
         if (!end.is(';')) return scanner.bad("';' is missing behind '}'");
     }
+}
+
+std::string in_quotes(std::string_view text) {
+    std::string quoted = "\"";
+    for (const char c : text) {
+        const bool is_special = c == '"' || c == '\\' || c == '\n' || c == '\r';
+        quoted += is_special ? fmt::format("\\{:03o}", static_cast<int>(c)) : std::string(1, c);
+    }
+    return quoted + '"';
+}
+
+}  // namespace
+
+std::string JaasModule::option(std::string_view key) const {
+    const auto found = options.find(key);
+    return found == options.end() ? "" : found->second;
+}
+
+bool JaasModule::is(std::string_view class_name) const {
+    return name == class_name || name.ends_with("." + std::string(class_name));
+}
+
+Result<JaasModule> parse_jaas_entry(std::string_view text) {
+    auto module = parse_entry({text, Syntax::java});
+    return module ? module : parse_entry({text, Syntax::relaxed});
+}
+
+Result<JaasFile> parse_jaas_file(std::string_view text) {
+    TRY(const std::string decoded, decode_text_file(text));
+    auto file = parse_file({decoded, Syntax::java});
+    return file ? file : parse_file({decoded, Syntax::relaxed});
+}
+
+std::string jaas_file_text(const JaasFile& file) {
+    std::string text;
+    for (const auto& [context, modules] : file) {
+        text += fmt::format("{} {{\n", in_quotes(context));
+        for (const JaasModule& module : modules) {
+            text += in_quotes(module.name) + " required";
+            for (const auto& [key, value] : module.options) {
+                text += fmt::format(" {}={}", in_quotes(key), in_quotes(value));
+            }
+            text += ";\n";
+        }
+        text += "};\n";
+    }
+    return text;
+}
+
+std::optional<JaasModule> merged_module(const std::vector<JaasModule>& modules,
+                                        std::string_view class_name) {
+    std::optional<JaasModule> merged;
+    for (const JaasModule& module : modules) {
+        if (!module.is(class_name)) continue;
+        if (!merged) merged = module;
+        merged->options.insert(module.options.begin(), module.options.end());
+    }
+    return merged;
 }
 
 }  // namespace ottla::security

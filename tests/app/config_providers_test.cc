@@ -7,7 +7,7 @@ namespace ottla::app {
 namespace {
 
 Result<std::string> read(const std::string& name) {
-    if (name == "/run/tls.properties") return "password=secret\n";
+    if (name == "/run/tls.properties") return "password=old\npassword=secret\na\\:b=c\n";
     if (name == "/run/tls/key.pem") return "-----BEGIN\n";
     return fail(ErrorCode::not_found, "cannot be read");
 }
@@ -32,6 +32,7 @@ TEST(ConfigProviders, ReferencesAreReplacedWhereverTheyStand) {
     EXPECT_EQ(resolved("x ${file:/run/tls.properties:password} y ${env:KEY_A}"), "x secret y a");
     EXPECT_EQ(resolved("${dir:/run/tls:key.pem}"), "-----BEGIN\n");
     EXPECT_EQ(resolved("pa${ss ${other:x}"), "pa${ss ${other:x}") << "nobody's reference";
+    EXPECT_EQ(resolved("${file:/run/tls.properties:a:b} ${env}"), "c ${env}");
 }
 
 TEST(ConfigProviders, WhatIsNotThereOrNotAllowedIsNamed) {

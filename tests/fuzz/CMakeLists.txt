@@ -26,6 +26,7 @@ ottla_fuzzer(metadata_snapshot base protocol records storage metadata raft)
 
 # What strangers and mounted files say about who somebody is.
 ottla_fuzzer(credentials base security)
+ottla_fuzzer(configuration base security)
 
 ottla_tests(corpus_test.cc seeds_test.cc)
 set_source_files_properties(corpus_test.cc seeds_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES

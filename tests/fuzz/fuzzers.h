@@ -24,5 +24,6 @@ void fuzz_journal(std::span<const std::byte> input);
 void fuzz_metadata_snapshot(std::span<const std::byte> input);
 
 void fuzz_credentials(std::span<const std::byte> input);
+void fuzz_configuration(std::span<const std::byte> input);
 
 }  // namespace ottla

@@ -37,6 +37,25 @@ Client {};
     EXPECT_TRUE(file->at("Client").empty());
 }
 
+TEST(Jaas, EscapesAndCommentsAreJavas) {
+    const auto entry = parse_jaas_entry(
+        "a.X required/* c */ a=\"1\\t2\\101\\374\\d\" b=word//comment\r c=\"open\n d=/x\n\"y\";");
+    ASSERT_TRUE(entry) << entry.error().detail;
+    EXPECT_EQ(entry->option("a"), "1\t2Aüd");
+    EXPECT_EQ(entry->option("b"), "word");
+    EXPECT_EQ(entry->option("c"), "open");
+    EXPECT_EQ(entry->option("d"), "y");
+    EXPECT_EQ(parse_jaas_entry("a.X required keyTab=/etc/k;")->option("keyTab"), "/etc/k");
+}
+
+TEST(Jaas, ModulesOfOneClassAreMergedAndAFileCanBeWrittenAgain) {
+    const auto read = parse_jaas_file(
+        "\xEF\xBB\xBFS { a.X required a=\"\\\"\\n\\\\1\"; a.Y required c=y; a.X required a=z b=z; };");
+    ASSERT_TRUE(read) << read.error().detail;
+    const auto merged = merged_module(parse_jaas_file(jaas_file_text(*read))->at("S"), "X");
+    EXPECT_EQ(merged->options, (decltype(merged->options){{"a", "\"\n\\1"}, {"b", "z"}}));
+}
+
 TEST(Jaas, MistakesAreToldWithTheirLineAndWithoutSecrets) {
     const auto broken = parse_jaas_file("KafkaServer {\n  a.X required password=\"secret\"\n};");
     ASSERT_FALSE(broken);
