@@ -23,7 +23,8 @@ function(ottla_tests)
 endfunction()
 
 foreach(folder base protocol records storage raft metadata controller coordinator replication
-        security audit client peers broker server admin node io app sim search golden scenarios fuzz tidy integration clients)
+        security audit client peers broker server admin node io app sim search golden scenarios fuzz tidy integration clients
+        config)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
         add_subdirectory(${folder})
     endif()
