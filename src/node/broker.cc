@@ -11,6 +11,7 @@
 #include "admin/admin.h"
 #include "broker/storage_settings.h"
 #include "node/certificates.h"
+#include "node/listener_checks.h"
 #include "node/node.h"
 #include "node/protection.h"
 #include "server/server.h"
@@ -185,6 +186,8 @@ Result<std::unique_ptr<Broker>> make_broker(BrokerParts parts) {
     CHECK(!parts.shards.empty(), "a broker has at least one shard");
     TRY(broker::NodeFacts facts, facts_of(parts));
     TRY(node::QuorumSetup setup, node::read_quorum_setup(facts));
+    TRY(const auto warnings, node::check_listeners(facts, !setup.others.empty()));
+    for (const std::string& warning : warnings) parts.log.write(LogLevel::warning, warning);
     return std::make_unique<WholeBroker>(std::move(facts), std::move(setup), std::move(parts));
 }
 

@@ -44,6 +44,14 @@ Task<> RaftDriver::send(Outgoing asked) {
                          fmt::format("the controller at {}:{} belongs to another cluster",
                                      asked.where.host, asked.where.port));
     }
+    const ErrorCode code = reply ? std::visit(error_of, *reply) : reply.error().code;
+    if (code == ErrorCode::cluster_authorization_failed && options_.log != nullptr) {
+        options_.log->write(
+            LogLevel::warning,
+            fmt::format("the controller at {}:{} refuses this node (CLUSTER_AUTHORIZATION_FAILED); "
+                        "its log names the principal that is missing from super.users",
+                        asked.where.host, asked.where.port));
+    }
     const Status heard = raft_.answered(ports_.runtime.now(), asked, reply);
     const auto* const fetched = reply ? std::get_if<FetchAnswer>(&*reply) : nullptr;
     if (fetched != nullptr) note_fetch_response(std::get<FetchRequest>(asked.request), *fetched);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/context.h"
 
+#include <fmt/format.h>
+
 #include "audit/queue.h"
+#include "base/printable.h"
 #include "broker/group_coordinators.h"
 #include "broker/transaction_calls.h"
 #include "broker/transaction_coordinators.h"
@@ -27,6 +30,14 @@ bool Context::may(security::Operation operation,
                                        .resource = name,
                                        .allowed = allowed};
         audit()->record(decision, access().authorizer(), runtime().wall_time());
+    }
+    // Only nodes need CLUSTER_ACTION, and a cluster whose nodes refuse each other does not work.
+    if (!allowed && operation == security::Operation::cluster_action && audited == Audited::always) {
+        log(LogLevel::warning,
+            fmt::format("refused a {} request of {} from {} on listener {}: a node needs "
+                        "CLUSTER_ACTION on the cluster; add its principal to super.users",
+                        protocol::find_api(header.request_api_key)->name, quoted(session.identity),
+                        session.peer.host, session.listener));
     }
     return allowed;
 }

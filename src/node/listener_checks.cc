@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/listener_checks.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "base/protocol_map.h"
+#include "base/tls_profile.h"
+#include "security/authorizer.h"
+
+namespace ottla::node {
+namespace {
+
+using broker::ListenerConfig;
+using broker::ListenerProtection;
+using Listeners = std::vector<ListenerConfig>;
+
+std::unexpected<Error> refuse(std::string why) {
+    return fail(ErrorCode::invalid_config, std::move(why));
+}
+
+const ListenerConfig* find(const Listeners& listeners, std::string_view name) {
+    const auto found = std::ranges::find(listeners, name, &ListenerConfig::name);
+    return found == listeners.end() ? nullptr : &*found;
+}
+
+bool is_loopback(std::string_view host) {
+    return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
+bool requires_login(const ListenerProtection& listener) {
+    return listener.has_sasl() ||
+           (listener.tls && listener.tls->client_certificate == ClientCertificate::required);
+}
+
+/// Whether every connection is User:ANONYMOUS.
+bool is_anonymous(const ListenerProtection& listener) {
+    return !listener.has_sasl() &&
+           (!listener.tls || listener.tls->client_certificate == ClientCertificate::none);
+}
+
+class ListenerChecks {
+public:
+    ListenerChecks(const broker::NodeFacts& facts, bool has_peers)
+        : facts_(facts),
+          settings_(facts.settings),
+          peers_(broker::peer_listeners(facts.settings)),
+          has_peers_(has_peers) {}
+
+    Result<std::vector<std::string>> run() && {
+        if (facts_.is_broker) {
+            TRY_STATUS(check_inter_broker_listener());
+            TRY_STATUS(check_inter_broker_protocol());
+        }
+        if (has_peers_ && find(facts_.controller_listeners, peers_.controller) != nullptr) {
+            TRY_STATUS(check_mechanism(peers_.controller, "sasl.mechanism.controller.protocol"));
+            TRY_STATUS(check_controllers_are_super_users());
+            warn_of_loopback_controller();
+        }
+        TRY_STATUS(warn_of_unusual_listeners());
+        warn_of_open_listeners();
+        return std::move(warnings_);
+    }
+
+private:
+    [[nodiscard]] const ListenerProtection& protection(const std::string& listener) const {
+        return *facts_.protections.at(listener);
+    }
+
+    /// A single node needs no inter-broker listener.
+    Status check_inter_broker_listener() {
+        const bool is_bound = find(facts_.listeners, peers_.broker) != nullptr;
+        if (is_bound && (facts_.auto_advertise || find(facts_.advertised, peers_.broker))) {
+            if (!has_peers_) return {};
+            return check_mechanism(peers_.broker, "sasl.mechanism.inter.broker.protocol");
+        }
+        std::vector<std::string_view> names;
+        for (const auto& one : facts_.auto_advertise ? facts_.listeners : facts_.advertised) {
+            names.push_back(one.name);
+        }
+        std::string problem = fmt::format(
+            "the inter-broker listener {} is not among this broker's {}, so other brokers cannot "
+            "replicate from it; set inter.broker.listener.name to one of: {}",
+            peers_.broker, is_bound ? "advertised.listeners" : "listeners", fmt::join(names, ", "));
+        if (has_peers_) return refuse(std::move(problem));
+        const bool can_be_joined = std::ranges::any_of(
+            facts_.controller_listeners, [](const auto& one) { return !is_loopback(one.host); });
+        if (can_be_joined || settings_.is_set("inter.broker.listener.name") ||
+            settings_.is_set("security.inter.broker.protocol")) {
+            warnings_.push_back(std::move(problem));
+        }
+        return {};
+    }
+
+    /// Kafka takes only one of the two settings. Here the name of the listener decides.
+    Status check_inter_broker_protocol() {
+        if (!settings_.is_set("inter.broker.listener.name") ||
+            !settings_.is_set("security.inter.broker.protocol")) {
+            return {};
+        }
+        const std::string wanted = settings_.text("security.inter.broker.protocol");
+        TRY(const std::string actual, listener_protocol(settings_, peers_.broker));
+        std::string problem = fmt::format(
+            "security.inter.broker.protocol={} is ignored beside inter.broker.listener.name={}, "
+            "whose protocol is {}; set only one of them",
+            wanted, peers_.broker, actual);
+        if (wanted != actual && wanted != "PLAINTEXT" && actual != "SASL_SSL") {
+            return refuse(std::move(problem));
+        }
+        warnings_.push_back(std::move(problem));
+        return {};
+    }
+
+    [[nodiscard]] Status check_mechanism(const std::string& listener,
+                                         std::string_view setting) const {
+        const std::vector<std::string>& enabled = protection(listener).sasl.mechanisms;
+        const std::string mechanism = settings_.text(setting);
+        if (!protection(listener).has_sasl() || std::ranges::count(enabled, mechanism) != 0) {
+            return {};
+        }
+        return refuse(fmt::format(
+            "{}={} is not in sasl.enabled.mechanisms of listener {} ({}), so other nodes cannot "
+            "log in",
+            setting, mechanism, listener, fmt::join(enabled, ",")));
+    }
+
+    /// ACLs are in the metadata log, which needs a leader, so only super users can elect one.
+    [[nodiscard]] Status check_controllers_are_super_users() const {
+        if (settings_.text("authorizer.class.name").empty()) return {};
+        const auto super_users = security::super_users(settings_.text("super.users"));
+        const ListenerProtection& listener = protection(peers_.controller);
+        const auto is_super_user = [&super_users](const auto& user) {
+            return super_users.contains("User:" + user.first);
+        };
+        const bool has_listed_users = facts_.to_controllers.sasl.mechanism == "PLAIN" &&
+                                      listener.sasl.saslauthd_socket.empty();
+        std::string remedy;
+        if (is_anonymous(listener)) {
+            if (super_users.contains("User:ANONYMOUS")) return {};
+            remedy =
+                "they are User:ANONYMOUS there; protect it with SASL or client certificates, and "
+                "add the nodes' principal to super.users";
+        } else if (has_listed_users) {
+            if (std::ranges::any_of(listener.sasl.plain_users, is_super_user)) return {};
+            remedy = fmt::format("add User:{} to super.users", facts_.to_controllers.sasl.user);
+        } else {
+            if (!super_users.empty()) return {};
+            remedy = "add the nodes' principal to super.users";
+        }
+        return refuse(fmt::format(
+            "the authorizer would refuse the other controllers on listener {}, and no leader "
+            "could be elected: {} (docs/SECURITY.md, \"Secure a cluster\")",
+            peers_.controller, remedy));
+    }
+
+    /// Only a warning: a proxy on this machine may forward to it.
+    void warn_of_loopback_controller() {
+        const ListenerConfig& bound = *find(facts_.controller_listeners, peers_.controller);
+        if (!is_loopback(bound.host)) return;
+        const std::string own_prefix = fmt::format("{}@", facts_.id.value());
+        for (const std::string& voter : settings_.list("controller.quorum.voters")) {
+            if (!voter.starts_with(own_prefix)) continue;
+            const auto address = broker::parse_listeners("V://" + voter.substr(own_prefix.size()));
+            if (!address || is_loopback(address->front().host)) continue;
+            warnings_.push_back(fmt::format(
+                "listener {} is bound to {}, but the other controllers connect to this one at {}",
+                bound.name, bound.host, address->front().host));
+        }
+    }
+
+    Status warn_of_unusual_listeners() {
+        TRY(const Listeners configured, broker::parse_listeners(settings_.text("listeners")));
+        TRY(const auto mapped,
+            parse_protocol_map(settings_.text("listener.security.protocol.map")));
+        for (const ListenerConfig& one : configured) {
+            if (!find(facts_.listeners, one.name) && !find(facts_.controller_listeners, one.name)) {
+                if (!settings_.is_set("listeners")) continue;
+                warnings_.push_back(
+                    fmt::format("listener {} is not served, because process.roles has no {}",
+                                one.name, facts_.is_broker ? "controller" : "broker"));
+            } else if (settings_.is_set("listener.security.protocol.map") &&
+                       !mapped.contains(one.name)) {
+                warnings_.push_back(fmt::format(
+                    "listener {0} is not in listener.security.protocol.map, so its protocol is {0}",
+                    one.name));
+            }
+        }
+        return {};
+    }
+
+    void warn_of_open_listeners() {
+        bool is_protected = false;
+        bool has_logins = false;
+        for (const ListenerConfig& one : facts_.listeners) {
+            const ListenerProtection& clients = protection(one.name);
+            is_protected = is_protected || clients.has_tls() || clients.has_sasl();
+            has_logins = has_logins || requires_login(clients);
+        }
+        const auto warn = [&](std::string_view role, const std::string& name) {
+            const bool is_plaintext = listener_protocol(settings_, name) == "PLAINTEXT";
+            const bool is_open =
+                facts_.protections.contains(name) && !requires_login(protection(name));
+            if (!(is_protected && is_plaintext) && !(has_logins && is_open)) return;
+            warnings_.push_back(fmt::format(
+                "client listeners are protected, but the {} listener {} is {}: anyone who can "
+                "reach its port gets in without a login",
+                role, name, is_plaintext ? "PLAINTEXT" : "SSL without ssl.client.auth=required"));
+        };
+        for (const ListenerConfig& one : facts_.controller_listeners) warn("controller", one.name);
+        if (!facts_.is_controller && !peers_.controller.empty()) {
+            warn("controller", peers_.controller);
+        }
+        if (find(facts_.listeners, peers_.broker)) warn("inter-broker", peers_.broker);
+    }
+
+    const broker::NodeFacts& facts_;
+    const Settings& settings_;
+    const broker::PeerListeners peers_;
+    const bool has_peers_;
+    std::vector<std::string> warnings_;
+};
+
+}  // namespace
+
+Result<std::vector<std::string>> check_listeners(const broker::NodeFacts& facts, bool has_peers) {
+    return ListenerChecks(facts, has_peers).run();
+}
+
+}  // namespace ottla::node
