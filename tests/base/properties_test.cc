@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Examples for base/properties, base/java_text, base/setting_values and base/protocol_map. The suite
-// tests/config compares them with Java on generated inputs.
+// tests/parsers compares them with Java on generated inputs.
 #include "base/properties.h"
 
 #include <gtest/gtest.h>
