@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "controller/access_rules.h"
 #include "metadata/delta.h"
 #include "ottla/settings.h"
 #include "protocol/metadata_frame.h"
@@ -22,7 +23,18 @@ bool is_read(int16_t type) {
            type == protocol::BrokerRegistrationChangeRecord::kRecordType ||
            type == protocol::ConfigRecord::kRecordType ||
            type == protocol::TopicRecord::kRecordType ||
-           type == protocol::RemoveTopicRecord::kRecordType;
+           type == protocol::RemoveTopicRecord::kRecordType ||
+           type == protocol::AccessControlEntryRecord::kRecordType;
+}
+
+bool allows_cluster_action(const protocol::MetadataRecord& record) {
+    const auto* const entry = std::get_if<protocol::AccessControlEntryRecord>(&record);
+    if (entry == nullptr) return false;
+    const security::Acl acl = acl_of(*entry);
+    return acl.resource == security::ResourceType::cluster &&
+           acl.effect == security::Effect::allow &&
+           (acl.operation == security::Operation::cluster_action ||
+            acl.operation == security::Operation::all);
 }
 
 }  // namespace
@@ -84,6 +96,7 @@ Status FoundMetadata::found(const protocol::MetadataRecord& record) {
     }
     keep(record);
     keep_tiering(record);
+    has_acl_for_nodes_ = has_acl_for_nodes_ || allows_cluster_action(record);
     used_ = used_ || std::holds_alternative<protocol::RegisterBrokerRecord>(record) ||
             std::holds_alternative<protocol::TopicRecord>(record);
     return {};

@@ -39,6 +39,8 @@ public:
     [[nodiscard]] const std::set<Uuid>& topics() const { return topics_; }
     /// The names of existing topics with remote.storage.enable=true.
     [[nodiscard]] const std::set<std::string>& tiered_topics() const { return tiered_topics_; }
+    /// Whether an ACL ever allowed some principal CLUSTER_ACTION.
+    [[nodiscard]] bool has_acl_for_nodes() const { return has_acl_for_nodes_; }
 
 private:
     Status found(const protocol::MetadataRecord& record);
@@ -52,6 +54,7 @@ private:
     std::set<Uuid> topics_;
     std::map<Uuid, std::string> topic_names_;
     std::set<std::string> tiered_topics_;
+    bool has_acl_for_nodes_ = false;
     /// Somebody registered or made a topic.
     bool used_ = false;
 };

@@ -56,7 +56,6 @@ public:
         }
         if (has_peers_ && find(facts_.controller_listeners, peers_.controller) != nullptr) {
             TRY_STATUS(check_mechanism(peers_.controller, "sasl.mechanism.controller.protocol"));
-            TRY_STATUS(check_controllers_are_super_users());
             warn_of_loopback_controller();
         }
         TRY_STATUS(warn_of_unusual_listeners());
@@ -126,35 +125,6 @@ private:
             setting, mechanism, listener, fmt::join(enabled, ",")));
     }
 
-    /// ACLs are in the metadata log, which needs a leader, so only super users can elect one.
-    [[nodiscard]] Status check_controllers_are_super_users() const {
-        if (settings_.text("authorizer.class.name").empty()) return {};
-        const auto super_users = security::super_users(settings_.text("super.users"));
-        const ListenerProtection& listener = protection(peers_.controller);
-        const auto is_super_user = [&super_users](const auto& user) {
-            return super_users.contains("User:" + user.first);
-        };
-        const bool has_listed_users = facts_.to_controllers.sasl.mechanism == "PLAIN" &&
-                                      listener.sasl.saslauthd_socket.empty();
-        std::string remedy;
-        if (is_anonymous(listener)) {
-            if (super_users.contains("User:ANONYMOUS")) return {};
-            remedy =
-                "they are User:ANONYMOUS there; protect it with SASL or client certificates, and "
-                "add the nodes' principal to super.users";
-        } else if (has_listed_users) {
-            if (std::ranges::any_of(listener.sasl.plain_users, is_super_user)) return {};
-            remedy = fmt::format("add User:{} to super.users", facts_.to_controllers.sasl.user);
-        } else {
-            if (!super_users.empty()) return {};
-            remedy = "add the nodes' principal to super.users";
-        }
-        return refuse(fmt::format(
-            "the authorizer would refuse the other controllers on listener {}, and no leader "
-            "could be elected: {} (docs/SECURITY.md, \"Secure a cluster\")",
-            peers_.controller, remedy));
-    }
-
     /// Only a warning: a proxy on this machine may forward to it.
     void warn_of_loopback_controller() {
         const ListenerConfig& bound = *find(facts_.controller_listeners, peers_.controller);
@@ -222,7 +192,44 @@ private:
     std::vector<std::string> warnings_;
 };
 
+/// What to do so that controllers are super users; empty if they may be already.
+std::string missing_super_users(const broker::NodeFacts& facts,
+                                const ListenerProtection& listener) {
+    const auto super_users = security::super_users(facts.settings.text("super.users"));
+    if (is_anonymous(listener)) {
+        if (super_users.contains("User:ANONYMOUS")) return "";
+        return "they are User:ANONYMOUS there; protect it with SASL or client certificates, and "
+               "add "
+               "the nodes' principal to super.users";
+    }
+    if (facts.to_controllers.sasl.mechanism != "PLAIN" || !listener.sasl.saslauthd_socket.empty()) {
+        return super_users.empty() ? "add the nodes' principal to super.users" : "";
+    }
+    for (const auto& [user, password] : listener.sasl.plain_users) {
+        if (super_users.contains("User:" + user)) return "";
+    }
+    return fmt::format("add User:{} to super.users", facts.to_controllers.sasl.user);
+}
+
 }  // namespace
+
+Status check_controllers_are_admitted(const broker::NodeFacts& facts, bool has_acl, Logger& log) {
+    const std::string listener = broker::peer_listeners(facts.settings).controller;
+    if (facts.settings.text("authorizer.class.name").empty() ||
+        find(facts.controller_listeners, listener) == nullptr) {
+        return {};
+    }
+    const std::string remedy = missing_super_users(facts, *facts.protections.at(listener));
+    if (remedy.empty()) return {};
+    std::string problem = fmt::format(
+        "until it has a leader, the authorizer refuses the other controllers on listener {}, so "
+        "controllers that start together cannot elect one: {} (docs/SECURITY.md, \"Secure a "
+        "cluster\")",
+        listener, remedy);
+    if (!has_acl) return refuse(std::move(problem));
+    log.write(LogLevel::warning, problem);
+    return {};
+}
 
 Result<std::vector<std::string>> check_listeners(const broker::NodeFacts& facts, bool has_peers) {
     return ListenerChecks(facts, has_peers).run();

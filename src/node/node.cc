@@ -11,6 +11,7 @@
 #include "broker/replicas.h"
 #include "broker/topic_config.h"
 #include "node/cluster_search.h"
+#include "node/listener_checks.h"
 #include "node/protection.h"
 #include "node/tiered_topics.h"
 #include "storage/segment/atomic_file.h"
@@ -106,6 +107,10 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     CO_TRY_STATUS(co_await format_directories());
     CO_TRY_STATUS(co_await open_quorum());
     CO_TRY_STATUS(check_found_settings());
+    if (!setup_.others.empty()) {
+        const bool has_acl = quorum_->found().has_acl_for_nodes();
+        CO_TRY_STATUS(check_controllers_are_admitted(facts_, has_acl, log_));
+    }
     const std::vector<std::string> paths = directories_->paths();
     auto checking = check_no_tiered_logs(ports_.files, paths, quorum_->found().tiered_topics());
     CO_TRY_STATUS(co_await std::move(checking));

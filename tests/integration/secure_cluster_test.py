@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs "Secure a cluster" of docs/SECURITY.md word for word. Only the addresses of its first step are the test's own."""
+"""Runs "Secure a cluster" of docs/SECURITY.md word for word, with other addresses in its first step."""
+
 import contextlib
 import os
 import pathlib
@@ -33,9 +34,15 @@ class SecureCluster(unittest.TestCase):
     def run_script(self, blocks):
         script = blocks[0].replace("127.0.0.", self.network) + "".join(blocks[1:])
         with open(self.directory / "script.log", "w") as log:
-            shell = subprocess.Popen(["bash", "-euo", "pipefail", "-c", script], cwd=self.directory, stdin=subprocess.DEVNULL,
-                                     stdout=log, stderr=log, start_new_session=True,
-                                     env=os.environ | {"PATH": f"{self.directory}/bin:{os.environ['PATH']}"})
+            shell = subprocess.Popen(
+                ["bash", "-euo", "pipefail", "-c", script],
+                cwd=self.directory,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                start_new_session=True,
+                env=os.environ | {"PATH": f"{self.directory}/bin:{os.environ['PATH']}"},
+            )
         self.addCleanup(self.kill_group, shell.pid)
         with contextlib.suppress(subprocess.TimeoutExpired):
             shell.wait(LIMIT_SECONDS)
@@ -56,15 +63,30 @@ class SecureCluster(unittest.TestCase):
             time.sleep(0.05)
 
     def ottla(self, *words, port=9093, config="client.properties", stdin=b""):
-        return run("env", "-C", self.directory, os.path.abspath(OTTLA), *words, "--bootstrap-server", f"{self.network}2:{port}",
-                   "--command-config", config, "--timeout-ms", "3000", stdin=stdin, check=False)
+        return run(
+            "env",
+            "-C",
+            self.directory,
+            os.path.abspath(OTTLA),
+            *words,
+            "--bootstrap-server",
+            f"{self.network}2:{port}",
+            "--command-config",
+            config,
+            "--timeout-ms",
+            "3000",
+            stdin=stdin,
+            check=False,
+        )
 
     def test_the_recipe_gives_a_cluster_that_replicates_and_admits_only_its_users(self):
         self.run_script(steps())
         self.assertNotRegex(self.logs(), "without a login|unknown setting|refuse")
         admin = (self.directory / "client.properties").read_text()
         password = (self.directory / "billing.password").read_text().strip()
-        (self.directory / "billing").write_text(re.sub("username=.*", f'username="billing" password="{password}";', admin))
+        (self.directory / "billing").write_text(
+            re.sub("username=.*", f'username="billing" password="{password}";', admin)
+        )
         read = ["consume", "orders", "--from-beginning", "--max-messages", "1"]
         self.wait_for(lambda: self.ottla(*read, config="billing").stdout == b"hello\n")
         self.assertIn(b"uthoriz", self.ottla("topic", "create", "other", config="billing").stderr)
@@ -74,9 +96,13 @@ class SecureCluster(unittest.TestCase):
 
     def test_both_sides_log_a_node_that_is_refused(self):
         blocks = steps()
-        self.run_script([*blocks[:3], "sed -i 's/User:CN=ottla-node;//' node-*.properties\n", blocks[3].splitlines()[0]])
-        for line in (r"refused a \w+ request of .User:CN=ottla-node. from [\d.]+ on listener CONTROLLER",
-                     r"the controller at [\d.]+:9095 refuses this node"):
+        self.run_script(
+            [*blocks[:3], "sed -i 's/User:CN=ottla-node;//' node-*.properties\n", blocks[3].splitlines()[0]]
+        )
+        for line in (
+            r"refused a \w+ request of .User:CN=ottla-node. from [\d.]+ on listener CONTROLLER",
+            r"the controller at [\d.]+:9095 refuses this node",
+        ):
             self.wait_for(lambda line=line: re.search(line, self.logs()))
 
 

@@ -3,22 +3,34 @@
 import re
 
 PROPERTY_PIECES = [
-    *"abku=:#! \t\f", "=", "\\", "\\", "\\\\", "\n", "\n", "\r", "\r\n", "\\\n", "\\\r\n", "\\\r", "\\t", "\\n", "\\ ", "\\=",
-    "\\u00fc", "\\u00FC", "\\u20ac", "\\u003d", "\\u000a", "\\u005c", "\\ud83d\\ude00", "\\u00\\\n  e9", "ü", "é", "\u00a0",
-    "\x85", "\x0b", "\x1a", "key", "key=", "00", "\"", "'"]
-RARE_PROPERTY_PIECES = ["\\u12", "\\u-001", "\\u+001", "\\uu0041", "=\\ud83d", "=\\ude00", "€", "😀", "\u2028", "x\ufeff"]
+    *"abku=:#! \t\f", "=", "\\", "\\", "\\\\", "\n", "\n", "\r", "\r\n", "\\\n", "\\\r\n", "\\\r", "\\t", "\\n",
+    "\\ ", "\\=", "\\u00fc", "\\u00FC", "\\u20ac", "\\u003d", "\\u000a", "\\u005c", "\\ud83d\\ude00",
+    "\\u00\\\n  e9", "ü", "é", "\u00a0", "\x85", "\x0b", "\x1a", "key", "key=", "00", "\"", "'",
+]
+RARE_PROPERTY_PIECES = [
+    "\\u12", "\\u-001", "\\u+001", "\\uu0041", "=\\ud83d", "=\\ude00", "€", "😀", "\u2028", "x\ufeff",
+]
 PADDING = ["", "", "", " ", "  ", "\t", "\r", "\n", "\f", "\x0b", "\x01", "\u00a0"]
-INTEGERS = ["0", "1", "-1", "-2", "+7", "007", "-0", "+-1", "--1", "100", "1024", "32767", "32768", "1048576", "2147483647",
-            "2147483648", "-2147483649", "9223372036854775807", "9223372036854775808", "1.0", "1e3", "0x10", "1_000", "1,000",
-            "1 000", "10L", "5m", "", "+", "-"]
-DOUBLES = ["0", "1", "0.5", ".5", "1.", "+0.25", "-0.1", "1.5", "5e-1", "5E-1", "0.5d", "0.5F", "1D", "0x1p-1", "0X.8P0f", "0x1",
-           "0,5", "50%", "1e", "d", "", "Infinity", "-Infinity", "Infinityd", "+-1", "0.5dd"]
+INTEGERS = [
+    "0", "1", "-1", "-2", "+7", "007", "-0", "+-1", "--1", "100", "1024", "32767", "32768", "1048576",
+    "2147483647", "2147483648", "-2147483649", "9223372036854775807", "9223372036854775808", "1.0", "1e3", "0x10",
+    "1_000", "1,000", "1 000", "10L", "5m", "", "+", "-",
+]
+DOUBLES = [
+    "0", "1", "0.5", ".5", "1.", "+0.25", "-0.1", "1.5", "5e-1", "5E-1", "0.5d", "0.5F", "1D", "0x1p-1",
+    "0X.8P0f", "0x1", "0,5", "50%", "1e", "d", "", "Infinity", "-Infinity", "Infinityd", "+-1", "0.5dd",
+]
 BOOLEANS = ["true", "false", "True", "FALSE", "tRuE", "yes", "1", "0", "on", "", "truee", '"true"']
 TEXTS = ["a", "two words", "grün", '"quoted"', "a=b", "#x"]
-JAAS_VALUE_PIECES = [*"ab1 =;{}/*#'", "ü", "\\\\", '\\"', "\\n", "\\t", "\\a", "\\v", "\\101", "\\7", "\\374", "\\477", "\\8",
-                     "\\u00fc", "\\d", "//", "/*", "\\\n"]
+JAAS_VALUE_PIECES = [
+    *"ab1 =;{}/*#'", "ü", "\\\\", '\\"', "\\n", "\\t", "\\a", "\\v", "\\101", "\\7", "\\374", "\\477", "\\8",
+    "\\u00fc", "\\d", "//", "/*", "\\\n",
+]
 JAAS_WORDS = ["true", "a-b_c$d", "x1.2", "grün", "user_alice", "/etc/kafka.keytab", "123", "a@b", "a/b", "http://h/x"]
-JAAS_GAPS = [" ", " ", " ", " ", "  ", "\t", "\n", "\r\n", "\r", "\x0b", " /* c; */ ", "/**/", " // c\"\n", "// c\r", " / c\n"]
+JAAS_GAPS = [
+    " ", " ", " ", " ", "  ", "\t", "\n", "\r\n", "\r", "\x0b", " /* c; */ ", "/**/", " // c\"\n", "// c\r",
+    " / c\n",
+]
 PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]
 
 
@@ -42,11 +54,12 @@ def setting_values(random, kind, validator):
     bracket = re.search(r"\[(.*)\]", validator)
     limits = [word.strip() for word in bracket[1].split(",") if word.strip(". ")] if bracket else []
     if kind in ("SHORT", "INT", "LONG"):
-        values = INTEGERS + [str(int(limit) + step) for limit in limits if re.fullmatch(r"-?\d+", limit) for step in (-1, 0, 1)]
+        numbers = [int(limit) for limit in limits if re.fullmatch(r"-?\d+", limit)]
+        values = INTEGERS + [str(number + step) for number in numbers for step in (-1, 0, 1)]
     elif kind == "LIST":
         comma = [",", ", ", " , ", ",\t", "\f,"]
-        values = [random.choice(comma).join(in_any_case(random, word) for word in random.choices(limits or TEXTS, k=count))
-                  for count in (1, 1, 1, 2, 2, 2, 3, 3, 3, 3)]
+        lists = [random.choices(limits or TEXTS, k=count) for count in (1, 1, 1, 2, 2, 2, 3, 3, 3, 3)]
+        values = [random.choice(comma).join(in_any_case(random, word) for word in words) for words in lists]
     elif kind in ("STRING", "PASSWORD"):
         values = TEXTS + [in_any_case(random, word) for word in limits * 4]
     else:
@@ -62,7 +75,8 @@ def jaas_module(random):
         if random.random() < 0.25:
             return random.choice(JAAS_WORDS)
         quote = random.choice('""""\'')
-        return quote + "".join(random.choices(JAAS_VALUE_PIECES, k=random.randrange(5))) + random.choice([quote] * 20 + ["\n"])
+        text = "".join(random.choices(JAAS_VALUE_PIECES, k=random.randrange(5)))
+        return quote + text + random.choice([quote] * 20 + ["\n"])
 
     def maybe_gap():
         return random.choice(["", "", gap()])
@@ -81,7 +95,8 @@ def jaas_file(random):
 def listeners_file(random):
     """A combined node with one or two client listeners, with or without a protocol map."""
     names = random.sample([*PROTOCOLS, "INSIDE"], random.choice([1, 2]))
-    listeners = [f"{in_any_case(random, name)}://localhost:{9092 + at}" for at, name in enumerate([*names, "CONTROLLER"])]
+    listeners = [f"{in_any_case(random, name)}://localhost:{port}"
+                 for port, name in enumerate([*names, "CONTROLLER"], 9092)]
     lines = ["node.id=1", "process.roles=broker,controller", "controller.quorum.voters=1@localhost:9099",
              "controller.listener.names=CONTROLLER", "listeners=" + random.choice([",", " , "]).join(listeners),
              f"inter.broker.listener.name={names[0]}"]
