@@ -10,7 +10,7 @@ std::span<const ApiHandler> connection_apis() {
         {protocol::ApiKey::api_versions, 0, 5, 0, Flow::pipelined, security::kNoPermission,
          serve_api_versions, Listeners::both},
         {protocol::ApiKey::sasl_handshake, 0, 1, 0, Flow::alone, security::kNoPermission,
-         handle<handle_sasl_handshake>, Listeners::both, /*is_charged=*/false},
+         serve_sasl_handshake, Listeners::both, /*is_charged=*/false},
         {protocol::ApiKey::sasl_authenticate, 0, 2, 0, Flow::alone, security::kNoPermission,
          serve_sasl_authenticate, Listeners::both, /*is_charged=*/false},
     };

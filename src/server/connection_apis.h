@@ -19,8 +19,8 @@ const ApiHandler& raw_token_handler();
 Task<Answer> serve_api_versions(Context context, Buffer body);
 Task<protocol::ApiVersionsResponse> handle_api_versions(Context context,
                                                         protocol::ApiVersionsRequest request);
-Task<protocol::SaslHandshakeResponse> handle_sasl_handshake(Context context,
-                                                            protocol::SaslHandshakeRequest request);
+/// A row of its own: a failed handshake closes the connection behind the response.
+Task<Answer> serve_sasl_handshake(Context context, Buffer body);
 /// A row of its own: a wrong credential closes the connection behind the answer.
 Task<Answer> serve_sasl_authenticate(Context context, Buffer body);
 /// A token without a header, and an answer without one.

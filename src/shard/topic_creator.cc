@@ -21,8 +21,27 @@ TopicCreator::TopicCreator(const Services& services, Gate& background)
       background_(background) {}
 
 void TopicCreator::create(const std::string& topic) {
-    if (!in_flight_.insert(topic).second) return;
+    if (!in_flight_.emplace(topic, runtime_.now()).second) return;
     runtime_.spawn(run(topic));
+}
+
+Task<Status> TopicCreator::wait_for(std::vector<std::string> topics) {
+    constexpr std::chrono::seconds kTimeout{3};
+    for (const std::string& topic : topics) {
+        const auto creation = in_flight_.find(topic);
+        if (creation == in_flight_.end()) continue;
+        const Instant since = creation->second;
+        const auto is_pending = [&] {
+            const auto found = in_flight_.find(topic);
+            return found != in_flight_.end() && found->second == since;
+        };
+        while (is_pending()) {
+            auto created = finished_.wait();
+            auto timed = with_deadline(runtime_, created, since + kTimeout);
+            CO_TRY_STATUS(co_await timed);
+        }
+    }
+    co_return Status();
 }
 
 Task<> TopicCreator::run(std::string topic) {
@@ -40,6 +59,7 @@ Task<> TopicCreator::run(std::string topic) {
     auto creating = controller_.send(std::move(request));
     const Result<protocol::CreateTopicsResponse> response = co_await std::move(creating);
     in_flight_.erase(topic);
+    finished_.notify_all();
     if (!response) {
         log_.write(LogLevel::warning, fmt::format("topic \"{}\" was not created automatically: {}",
                                                   topic, response.error().detail));

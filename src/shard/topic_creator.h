@@ -5,8 +5,9 @@
 // Invariant: a shard has at most one request for a name in flight.
 #pragma once
 
-#include <set>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "ottla/sync.h"
 #include "shard/services.h"
@@ -20,6 +21,9 @@ public:
 
     /// Does not wait for the topic.
     void create(const std::string& topic);
+    /// Returns when none of these topics is being created. A creation that takes more than a few seconds is
+    /// not waited for.
+    Task<Status> wait_for(std::vector<std::string> topics);
     /// The broker is stopping: creations that wait for more brokers end.
     void cancel() { is_cancelled_ = true; }
 
@@ -32,7 +36,9 @@ private:
     const MetadataView& metadata_;
     ControllerClient& controller_;
     Gate& background_;
-    std::set<std::string> in_flight_;
+    /// With the time when each began.
+    std::map<std::string, Instant> in_flight_;
+    Event finished_{runtime_};
     bool is_cancelled_ = false;
 };
 

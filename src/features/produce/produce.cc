@@ -252,4 +252,29 @@ Task<std::vector<AppendOutcome>> Produce::append_paced(std::vector<AppendItem> i
     co_return outcomes;
 }
 
+Task<std::vector<AppendOutcome>> Produce::append_without_acks(std::vector<AppendItem> items,
+                                                              AppendOptions options,
+                                                              uint8_t& has_failed) {
+    if (has_failed != 0) {
+        const replication::AppendRefusal error{
+            {ErrorCode::network_exception, "an earlier request with acks=0 failed"}, {}, kNoOffset};
+        co_return std::vector<AppendOutcome>(items.size(), std::unexpected(error));
+    }
+    std::vector<PartitionKey> keys;
+    keys.reserve(items.size());
+    for (const AppendItem& item : items) keys.push_back(item.key);
+    auto appending = append_paced(std::move(items), std::move(options));
+    std::vector<AppendOutcome> outcomes = co_await std::move(appending);
+    if (!std::ranges::all_of(outcomes, &AppendOutcome::has_value)) {
+        has_failed = 1;
+        co_return outcomes;
+    }
+    for (size_t i = 0; i < keys.size(); ++i) {
+        replication::Partition* const partition = partitions_.find(keys[i]);
+        if (partition == nullptr) continue;
+        (void)co_await partition->wait_durable(outcomes[i]->end, outcomes[i]->epoch);
+    }
+    co_return outcomes;
+}
+
 }  // namespace ottla::broker

@@ -49,6 +49,11 @@ public:
     /// `append` for producers that do not wait for replication themselves (follower_pacing.h).
     Task<std::vector<AppendOutcome>> append_paced(std::vector<AppendItem> items,
                                                   AppendOptions options);
+    /// acks=0. Consumers see records only once they are durable, so the request lasts until then: what
+    /// follows it on the connection must see them. `has_failed` is this shard's Session::has_failed_on.
+    Task<std::vector<AppendOutcome>> append_without_acks(std::vector<AppendItem> items,
+                                                         AppendOptions options,
+                                                         uint8_t& has_failed);
 
 private:
     /// A batch that is the first of its transaction on a partition, or behind such a one of its producer.

@@ -176,6 +176,14 @@ Appends place_answers(const Context& context, ProduceRequest& request, ProduceRe
     return appends;
 }
 
+bool has_errors(const ProduceResponse& response) {
+    return std::ranges::any_of(response.responses, [](const auto& topic) {
+        return std::ranges::any_of(topic.partition_responses, [](const PartitionAnswer& partition) {
+            return partition.error_code != 0;
+        });
+    });
+}
+
 }  // namespace
 
 Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest request) {
@@ -185,9 +193,19 @@ Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest requ
                                       std::chrono::milliseconds(std::max(request.timeout_ms, 0)),
                                       transaction_of(context, request)};
     Appends appends = place_answers(context, request, response);
+    std::span<uint8_t> has_failed_on;
+    if (terms.acks == 0) {
+        if (has_errors(response)) context.session.has_failed = true;
+        context.session.has_failed_on.resize(context.router().count());
+        has_failed_on = context.session.has_failed_on;
+    }
     auto appending = ask<broker::AppendOutcome>(
         context, std::move(appends),
-        [terms](broker::Produce& there, std::vector<broker::AppendItem> items) {
+        [terms, has_failed_on](broker::Produce& there, std::vector<broker::AppendItem> items) {
+            if (terms.acks == 0) {
+                uint8_t& has_failed = has_failed_on[there.runtime().shard().value()];
+                return there.append_without_acks(std::move(items), terms, has_failed);
+            }
             if (terms.acks != -1) return there.append_paced(std::move(items), terms);
             return there.append(std::move(items), terms);
         });
@@ -219,12 +237,7 @@ Task<Answer> serve_produce(Context context, Buffer body) {
             protocol::response_frame(context.header.correlation_id, context.version(), response);
         co_return answer;
     }
-    for (const auto& topic : response.responses) {
-        for (const PartitionAnswer& partition : topic.partition_responses) {
-            if (partition.error_code == 0) continue;
-            co_return Answer::closing("a produce request with acks=0 failed");
-        }
-    }
+    if (has_errors(response)) co_return Answer::closing("a produce request with acks=0 failed");
     co_return answer;
 }
 
