@@ -44,12 +44,26 @@ void FetchWaiter::gained(FetchWatch&, size_t bytes) {
 
 void FetchWaiter::stir() {
     news_ = true;
-    call_off();
+    due_ = true;
+    wake_.notify_all();
 }
 
 void FetchWaiter::call_off() {
-    due_ = true;
+    is_called_off_ = true;
     wake_.notify_all();
+}
+
+void FetchWaiter::set_missing(size_t bytes) {
+    missing_ = bytes;
+    due_ = false;
+}
+
+Task<> FetchWaiter::park(Instant deadline) {
+    while (!is_due() && runtime_.now() < deadline) {
+        auto woke = wake_.wait();
+        auto late = runtime_.sleep_until(deadline);
+        (void)co_await when_any(woke, late);
+    }
 }
 
 }  // namespace ottla::replication

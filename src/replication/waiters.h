@@ -83,9 +83,10 @@ struct FetchWatch : Link {
     FetchIsolation isolation = FetchIsolation::high_watermark;
 };
 
-class FetchWaiter final : public EndListener {
+class FetchWaiter : public EndListener {
 public:
-    explicit FetchWaiter(Runtime& runtime) : wake_(runtime) {}
+    explicit FetchWaiter(Runtime& runtime) : runtime_(runtime), wake_(runtime) {}
+    virtual ~FetchWaiter() = default;
 
     void gained(FetchWatch& watch, size_t bytes) override;
     void stirred(FetchWatch& /*watch*/) override { stir(); }
@@ -93,17 +94,27 @@ public:
     void stir();
     /// Its fetch waits no longer, and that is no news.
     void call_off();
-    [[nodiscard]] bool is_due() const { return due_; }
+    [[nodiscard]] bool is_due() const { return due_ || is_called_off_; }
     /// Anything at all happened, also if it is not worth an answer yet.
     [[nodiscard]] bool has_news() const { return news_; }
-    void set_missing(size_t bytes) { missing_ = bytes; }
-    Event::WaitOp wait() { return wake_.wait(); }
+    /// It is due again only when the partitions have gained so much from now on, or are stirred.
+    void set_missing(size_t bytes);
+    /// Returns when it is due, or at the deadline.
+    Task<> park(Instant deadline);
+
+    /// For other waits of the same fetch: the event is notified when it is called off.
+    [[nodiscard]] const bool& is_called_off() const { return is_called_off_; }
+    [[nodiscard]] Event& wake_event() { return wake_; }
+    /// For a waiter that serves one fetch after the other.
+    void reuse() { is_called_off_ = false; }
 
 private:
+    Runtime& runtime_;
     Event wake_;
     size_t missing_ = 1;
     bool news_ = false;
     bool due_ = false;
+    bool is_called_off_ = false;
 };
 
 /// A partition's watches.

@@ -41,16 +41,17 @@ private:
 };
 
 /// Answers in no particular order, each with its place.
-template <class Answer, class Feature, class Item, class Work>
-Task<std::vector<std::pair<Place, Answer>>> ask(FeatureContext<Feature> context,
+template <class Answer, class Service, class Item, class Work>
+Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
+                                                Service& local,
                                                 ByOwner<Item> asked,
                                                 Work call) {
     std::vector<Task<std::vector<Answer>>> calls;
     for (auto& [owner, group] : asked.groups()) {
-        auto work = [call, items = std::move(group.items)](Feature& there) mutable {
+        auto work = [call, items = std::move(group.items)](Service& there) mutable {
             return call(there, std::move(items));
         };
-        calls.push_back(context.on(owner, std::move(work)));
+        calls.push_back(context.on(owner, local, std::move(work)));
     }
     auto all = when_all(context.runtime(), std::move(calls));
     std::vector<std::vector<Answer>> answers = co_await std::move(all);
@@ -63,6 +64,12 @@ Task<std::vector<std::pair<Place, Answer>>> ask(FeatureContext<Feature> context,
         ++which;
     }
     co_return placed;
+}
+
+/// The same on the feature that serves the request.
+template <class Answer, class Feature, class Item, class Work>
+auto ask(const FeatureContext<Feature>& context, ByOwner<Item> asked, Work call) {
+    return ask<Answer>(context, context.feature(), std::move(asked), std::move(call));
 }
 
 }  // namespace ottla::server

@@ -40,26 +40,26 @@ Name name_of(const Partition& partition) {
 
 }  // namespace
 
-void FetchSession::update(std::vector<FetchWish> wishes,
+void FetchSession::update(std::vector<NamedPartition> named,
                           const std::vector<ForgottenPartition>& forgotten) {
     epoch_ = epoch_ == kLastEpoch ? 1 : epoch_ + 1;
-    change(std::move(wishes), forgotten);
+    change(std::move(named), forgotten);
 }
 
-void FetchSession::change(std::vector<FetchWish> wishes,
+void FetchSession::change(std::vector<NamedPartition> named,
                           const std::vector<ForgottenPartition>& forgotten) {
-    if (wishes.empty() && forgotten.empty()) return;
-    std::map<Name, FetchWish*> latest;
-    for (FetchWish& wish : wishes) latest.insert_or_assign(name_of(wish), &wish);
+    if (named.empty() && forgotten.empty()) return;
+    std::map<Name, NamedPartition*> latest;
+    for (NamedPartition& one : named) latest.insert_or_assign(name_of(one), &one);
     for (Partition& partition : partitions_) {
         const auto found = latest.find(name_of(partition));
         if (found == latest.end()) continue;
-        static_cast<FetchWish&>(partition) = *found->second;
+        static_cast<NamedPartition&>(partition) = *found->second;
         latest.erase(found);
     }
-    for (FetchWish& wish : wishes) {
-        const auto found = latest.find(name_of(wish));
-        if (found != latest.end() && found->second == &wish) partitions_.push_back({wish});
+    for (NamedPartition& one : named) {
+        const auto found = latest.find(name_of(one));
+        if (found != latest.end() && found->second == &one) partitions_.push_back({one});
     }
     std::set<Name> gone;
     for (const ForgottenPartition& one : forgotten) gone.insert(name_of(one));
@@ -112,7 +112,7 @@ std::expected<FetchSessions::Turn, ErrorCode> FetchSessions::begin(Request reque
     if (request.epoch == kOpens || request.epoch == kCloses) {
         if (known != sessions_.end()) remove(known);
         turn.opens = request.epoch == kOpens;
-        turn.session = std::make_shared<FetchSession>(std::move(request.wishes));
+        turn.session = std::make_shared<FetchSession>(std::move(request.named));
         return turn;
     }
     if (known == sessions_.end()) {
@@ -125,7 +125,7 @@ std::expected<FetchSessions::Turn, ErrorCode> FetchSessions::begin(Request reque
         return std::unexpected(ErrorCode::fetch_session_topic_id_error);
     }
     turn.session = known->second.session;
-    turn.session->update(std::move(request.wishes), request.forgotten);
+    turn.session->update(std::move(request.named), request.forgotten);
     turn.epoch = turn.session->epoch();
     if (turn.session->partitions().empty()) {
         remove(known);

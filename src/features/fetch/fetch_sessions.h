@@ -27,6 +27,7 @@
 #include <tuple>
 #include <vector>
 
+#include "features/fetch/fetch_partition.h"
 #include "ottla/result.h"
 #include "ottla/types.h"
 
@@ -39,17 +40,11 @@ struct FetchTopic {
     auto operator<=>(const FetchTopic&) const = default;
 };
 
-/// What a client wants of one partition.
-struct FetchWish {
+/// A partition as its client names it.
+struct NamedPartition {
     std::shared_ptr<const FetchTopic> topic;
     PartitionIndex index;
-    int32_t max_bytes = 0;
-    Offset from;
-    LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
-    /// Of the last record that the reader has.
-    LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
-    /// Of a follower.
-    Offset log_start_there = kNoOffset;
+    FetchPosition position;
 };
 
 struct ForgottenPartition {
@@ -69,17 +64,18 @@ struct FetchNews {
 /// The partitions of one client, in the order in which they are read.
 class FetchSession {
 public:
-    struct Partition : FetchWish {
+    struct Partition : NamedPartition {
         /// What the client was told last; none before that, and after an error.
         Offset high_watermark = kNoOffset;
         Offset log_start = kNoOffset;
     };
 
     FetchSession() = default;
-    explicit FetchSession(std::vector<FetchWish> wishes) { change(std::move(wishes), {}); }
+    explicit FetchSession(std::vector<NamedPartition> named) { change(std::move(named), {}); }
 
     /// The next incremental fetch. New partitions go to the end; of one that is named twice the last word counts.
-    void update(std::vector<FetchWish> wishes, const std::vector<ForgottenPartition>& forgotten);
+    void update(std::vector<NamedPartition> named,
+                const std::vector<ForgottenPartition>& forgotten);
     /// One item of news for each partition, in their order. Gives back which of them the client has to be told.
     std::vector<bool> tell(std::span<const FetchNews> news);
 
@@ -90,7 +86,8 @@ public:
     [[nodiscard]] size_t bytes() const { return bytes_; }
 
 private:
-    void change(std::vector<FetchWish> wishes, const std::vector<ForgottenPartition>& forgotten);
+    void change(std::vector<NamedPartition> named,
+                const std::vector<ForgottenPartition>& forgotten);
     void rotate(std::span<const FetchNews> news);
 
     std::vector<Partition> partitions_;
@@ -109,7 +106,7 @@ public:
         int32_t epoch = -1;
         bool names_ids = false;
         bool is_follower = false;
-        std::vector<FetchWish> wishes;
+        std::vector<NamedPartition> named;
         std::vector<ForgottenPartition> forgotten;
     };
     /// One fetch, from its request to its answer.

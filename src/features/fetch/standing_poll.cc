@@ -40,7 +40,7 @@ bool StandingPoll::suits(const Buffer& body, Duration wait) {
 }
 
 StandingPoll::StandingPoll(const FetchContext& context, std::string body, const EmptyPoll& poll)
-    : watches_(context.feature()),
+    : watches_(context.feature().reader()),
       version_(context.version()),
       next_body_(std::move(body)),
       session_(poll.session) {
@@ -52,7 +52,7 @@ void StandingPoll::stand(const FetchContext& context, EmptyPoll poll, const Chai
     wait_ = poll.wait;
     image_end_ = poll.image_end;
     stands_until_ = context.runtime().now() + kStanding;
-    watches_.arm(std::move(poll.watched), 0, stands_until_);
+    watches_.arm(poll.caller, std::move(poll.watched), 0, stands_until_);
 }
 
 void StandingPoll::expect_next_epoch() {
@@ -66,7 +66,7 @@ Task<std::optional<Chain>> StandingPoll::wait_and_repeat(const FetchContext& con
     Runtime& runtime = context.runtime();
     const Instant deadline = runtime.now() + wait_;
     const auto holds = [&] {
-        return deadline < stands_until_ && !watches_.has_news() && !context.session.is_gone &&
+        return deadline < stands_until_ && !watches_.has_update() && !context.session.is_gone &&
                context.image().end == image_end_;
     };
     while (holds() && runtime.now() < deadline) {

@@ -23,6 +23,7 @@ namespace ottla::server {
 
 /// A fetch that has waited in vain, of a consumer that has read everything.
 struct EmptyPoll {
+    broker::FetchCaller caller;
     Watched watched;
     Duration wait{};
     /// Of the metadata that it was planned with.

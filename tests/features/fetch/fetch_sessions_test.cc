@@ -28,8 +28,8 @@ protected:
     static std::shared_ptr<const FetchTopic> topic(const std::string& name) {
         return std::make_shared<const FetchTopic>(name, Uuid{});
     }
-    static std::vector<FetchWish> wishes(const Names& names) {
-        std::vector<FetchWish> all;
+    static std::vector<NamedPartition> named(const Names& names) {
+        std::vector<NamedPartition> all;
         for (const std::string& name : names) all.push_back({.topic = topic(name)});
         return all;
     }
@@ -66,7 +66,7 @@ protected:
             names.push_back("t" + std::to_string(i));
             logs[names.back()] = at(0);
         }
-        const auto turn = begin({.epoch = 0, .is_follower = is_follower, .wishes = wishes(names)});
+        const auto turn = begin({.epoch = 0, .is_follower = is_follower, .named = named(names)});
         EXPECT_EQ(told(turn, logs).size(), partitions);
         return last_.session_id;
     }
@@ -80,7 +80,7 @@ protected:
 
 TEST_F(FetchSessionsTest, AConsumerIsToldOfEverythingOnceAndOfNewsAfterwards) {
     Logs logs = {{"a", at(5, true)}, {"b", at(0)}, {"c", at(7)}};
-    EXPECT_EQ(told(begin({.epoch = 0, .wishes = wishes({"a", "b", "c"})}), logs),
+    EXPECT_EQ(told(begin({.epoch = 0, .named = named({"a", "b", "c"})}), logs),
               (Names{"a", "b", "c"}));
     const int32_t id = last_.session_id;
     ASSERT_GT(id, 0);
@@ -97,7 +97,7 @@ TEST_F(FetchSessionsTest, AConsumerIsToldOfEverythingOnceAndOfNewsAfterwards) {
 
 TEST_F(FetchSessionsTest, AnErrorIsToldUntilItIsGoneAndThenThePartitionAgain) {
     Logs logs = {{"a", at(5)}, {"b", at(5)}};
-    (void)told(begin({.epoch = 0, .wishes = wishes({"a", "b"})}), logs);
+    (void)told(begin({.epoch = 0, .named = named({"a", "b"})}), logs);
     const int32_t id = last_.session_id;
     logs["b"] = kError;
     for (int32_t epoch = 1; epoch < 4; ++epoch) {
@@ -111,7 +111,7 @@ TEST_F(FetchSessionsTest, AnErrorIsToldUntilItIsGoneAndThenThePartitionAgain) {
 TEST_F(FetchSessionsTest, EndsThatWentWithADivergingEpochAreToldAgain) {
     Logs logs = {{"a", at(5)}};
     logs["a"].is_error = true;
-    (void)told(begin({.epoch = 0, .wishes = wishes({"a"})}), logs);
+    (void)told(begin({.epoch = 0, .named = named({"a"})}), logs);
     const int32_t id = last_.session_id;
     logs["a"] = at(5);
     EXPECT_EQ(told(begin({.session_id = id, .epoch = 1}), logs), Names{"a"});
@@ -125,7 +125,7 @@ TEST_F(FetchSessionsTest, WhatHadRecordsIsReadLastNextTime) {
         for (const auto& one : turn.session->partitions()) names.push_back(one.topic->name);
         return names;
     };
-    (void)told(begin({.epoch = 0, .wishes = wishes({"a", "b", "c", "d"})}), logs);
+    (void)told(begin({.epoch = 0, .named = named({"a", "b", "c", "d"})}), logs);
     const int32_t id = last_.session_id;
     auto turn = begin({.session_id = id, .epoch = 1});
     EXPECT_EQ(order(turn), (Names{"b", "d", "a", "c"}));
@@ -137,17 +137,17 @@ TEST_F(FetchSessionsTest, WhatHadRecordsIsReadLastNextTime) {
 
 TEST_F(FetchSessionsTest, PartitionsComeGoAndChangeTheirOffsets) {
     Logs logs = {{"a", at(0)}, {"b", at(0)}, {"c", at(0)}};
-    (void)told(begin({.epoch = 0, .wishes = wishes({"a", "b"})}), logs);
+    (void)told(begin({.epoch = 0, .named = named({"a", "b"})}), logs);
     const int32_t id = last_.session_id;
-    auto wanted = wishes({"b", "c"});
-    wanted[0].from = Offset{7};
+    auto wanted = named({"b", "c"});
+    wanted[0].position.from = Offset{7};
     auto turn =
         begin({.session_id = id,
                .epoch = 1,
-               .wishes = wanted,
+               .named = wanted,
                .forgotten = {{topic("a"), PartitionIndex{0}}, {topic("x"), PartitionIndex{0}}}});
     ASSERT_EQ(turn.session->partitions().size(), 2U);
-    EXPECT_EQ(turn.session->partitions()[0].from, Offset{7});
+    EXPECT_EQ(turn.session->partitions()[0].position.from, Offset{7});
     EXPECT_EQ(told(turn, logs), Names{"c"});  // New to the client; b is as it was.
     // Without any partition left there is nothing to remember.
     turn = begin({.session_id = id,
@@ -160,11 +160,11 @@ TEST_F(FetchSessionsTest, PartitionsComeGoAndChangeTheirOffsets) {
 }
 
 TEST_F(FetchSessionsTest, APartitionNamedTwiceIsReadOnceFromWhereItWasNamedLast) {
-    auto wanted = wishes({"a", "b", "a"});
-    wanted[2].from = Offset{9};
-    const auto turn = begin({.epoch = -1, .wishes = wanted});
+    auto wanted = named({"a", "b", "a"});
+    wanted[2].position.from = Offset{9};
+    const auto turn = begin({.epoch = -1, .named = wanted});
     ASSERT_EQ(turn.session->partitions().size(), 2U);
-    EXPECT_EQ(turn.session->partitions()[1].from, Offset{9});
+    EXPECT_EQ(turn.session->partitions()[1].position.from, Offset{9});
 }
 
 TEST_F(FetchSessionsTest, WhoIsLostIsToldHow) {
@@ -206,11 +206,11 @@ TEST_F(FetchSessionsTest, WhoIsThrottledHearsTheNewsNextTime) {
 TEST_F(FetchSessionsTest, ClosingAndOpeningAnewLeavesOneSession) {
     const int32_t id = open(1);
     const Logs logs = {{"a", at(0)}};
-    (void)told(begin({.session_id = id, .epoch = 0, .wishes = wishes({"a"})}), logs);
+    (void)told(begin({.session_id = id, .epoch = 0, .named = named({"a"})}), logs);
     EXPECT_EQ(sessions_->size(), 1U);
     const int32_t second = last_.session_id;
     EXPECT_EQ(refusal(id, 1), ErrorCode::fetch_session_id_not_found);
-    EXPECT_EQ(told(begin({.session_id = second, .epoch = -1, .wishes = wishes({"a"})}), logs),
+    EXPECT_EQ(told(begin({.session_id = second, .epoch = -1, .named = named({"a"})}), logs),
               Names{"a"});
     EXPECT_EQ(last_.session_id, 0);
     EXPECT_EQ(sessions_->size(), 0U);
@@ -264,7 +264,7 @@ TEST_F(FetchSessionsTest, BytesAreBoundedWhateverIsAsked) {
     ASSERT_GT(id, 0);
     EXPECT_LE(sessions_->bytes(), 4096U);
     const auto grown = sessions_->begin(
-        {.session_id = id, .epoch = 1, .wishes = wishes({std::string(5000, 'n')})}, now_);
+        {.session_id = id, .epoch = 1, .named = named({std::string(5000, 'n')})}, now_);
     EXPECT_EQ(grown.error(), ErrorCode::fetch_session_id_not_found);
     EXPECT_EQ(sessions_->bytes(), 0U);
     allow({0, 4096});

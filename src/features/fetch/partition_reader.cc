@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/fetch/partition_reader.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "features/followers/replica_status.h"
+#include "shard/partition_table.h"
+
+namespace ottla::broker {
+
+namespace {
+
+replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& position) {
+    return {.from = position.from,
+            .max_bytes = position.max_bytes,
+            .current_leader_epoch = position.current_leader_epoch,
+            .last_fetched_epoch = position.last_fetched_epoch,
+            .replica = caller.replica,
+            .replica_epoch = caller.replica_epoch,
+            .replica_log_start = position.replica_log_start,
+            .from_any = caller.from_any,
+            .rack = caller.rack,
+            .committed = caller.committed};
+}
+
+}  // namespace
+
+replication::FetchView view_after(const FetchCaller& caller,
+                                  const FetchPosition& position,
+                                  const replication::FetchAnswer& result) {
+    return replication::FetchView::after(params_of(caller, position), result);
+}
+
+Task<replication::FetchAnswer> PartitionReader::read_one(replication::Partition& partition,
+                                                         const FetchCaller& caller,
+                                                         const FetchPosition& position,
+                                                         size_t max_bytes,
+                                                         bool at_least_one) {
+    replication::FetchAsk params = params_of(caller, position);
+    params.max_bytes = std::min(params.max_bytes, max_bytes);
+    params.at_least_one = at_least_one;
+    return caller.is_follower() ? replicas_.read(partition, std::move(params))
+                                : partition.fetch(std::move(params));
+}
+
+Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
+    FetchCaller caller, std::vector<FetchPartition> wanted, size_t max_bytes, bool may_exceed) {
+    std::vector<replication::FetchAnswer> results;
+    results.reserve(wanted.size());
+    size_t total = 0;
+    const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
+    for (const auto& [key, position] : wanted) {
+        replication::Partition* partition = partitions_.find(key);
+        if (partition == nullptr) partition = co_await partitions_.find_when_open(key, open_by);
+        if (partition == nullptr) {
+            results.push_back({.error = partitions_.why_missing(key).code});
+            continue;
+        }
+        auto reading = read_one(*partition, caller, position,
+                                max_bytes - std::min(total, max_bytes), total == 0 && may_exceed);
+        replication::FetchAnswer result = co_await std::move(reading);
+        total += result.records.size();
+        results.push_back(std::move(result));
+    }
+    co_return results;
+}
+
+bool PartitionReader::take_first_views(const FetchCaller& caller,
+                                       std::vector<WatchedPartition>& watched,
+                                       std::vector<replication::FetchAnswer>& views) const {
+    for (auto& [wanted, seen] : watched) {
+        if (seen) continue;
+        replication::Partition* const partition = partitions_.find(wanted.key);
+        if (partition == nullptr) return false;
+        const replication::FetchAsk params = params_of(caller, wanted.position);
+        views.reserve(watched.size());
+        const auto& view = views.emplace_back(partition->look(params));
+        if (view.has_other_word() || params.from < view.readable_end) return false;
+        seen = replication::FetchView::after(params, view);
+    }
+    return true;
+}
+
+Task<ParkResult> PartitionReader::park(FetchCaller caller,
+                                       std::vector<WatchedPartition> watched,
+                                       size_t missing_bytes,
+                                       Instant deadline,
+                                       uint64_t ticket) {
+    ParkResult result;
+    if (!take_first_views(caller, watched, result.first_views)) co_return ParkResult();
+    replication::FetchWaiter waiter(runtime());
+    waiter.set_missing(missing_bytes);
+    const auto watches = std::make_unique<replication::FetchWatch[]>(watched.size());
+    for (size_t i = 0; i < watched.size(); ++i) {
+        watches[i].waiter = &waiter;
+        replication::Partition* const partition = partitions_.find(watched[i].partition.key);
+        if (partition == nullptr || !partition->watch(watches[i], *watched[i].seen)) waiter.stir();
+    }
+    watched = std::vector<WatchedPartition>();  // Not held while it waits.
+    add_waiter(ticket, waiter);
+    co_await waiter.park(deadline);
+    remove_waiter(ticket);
+    result.has_update = waiter.has_news();
+    co_return result;
+}
+
+Task<Status> PartitionReader::cancel(uint64_t ticket) {
+    const auto found = waiters_.find(ticket);
+    if (found != waiters_.end()) found->second->call_off();
+    co_return Status();
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// PartitionReader: the part of a fetch that runs on the shard that owns its partitions. Every read of a
+// consumer or a follower goes through `read_one`, and every fetch that waits here has a
+// replication::FetchWaiter that `cancel` finds by its ticket.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "features/fetch/fetch_partition.h"
+#include "replication/partition.h"
+#include "shard/services.h"
+#include "shard/shard_router.h"
+
+namespace ottla::broker {
+
+class ReplicaStatus;
+
+/// What the reader knows of a partition once it has this result.
+replication::FetchView view_after(const FetchCaller& caller,
+                                  const FetchPosition& position,
+                                  const replication::FetchAnswer& result);
+
+struct WatchedPartition {
+    FetchPartition partition;
+    /// Nothing: the reader has not seen the partition yet, and has probably read all of it.
+    std::optional<replication::FetchView> seen;
+};
+
+struct ParkResult {
+    /// False: all partitions are as they were seen.
+    bool has_update = true;
+    /// For partitions that were not seen before: their state, without records. Empty if one of them had
+    /// something to report at once.
+    std::vector<replication::FetchAnswer> first_views;
+};
+
+class PartitionReader final : public Sharded {
+public:
+    PartitionReader(const Services& services, ReplicaStatus& replicas)
+        : Sharded(services.router), partitions_(services.partitions), replicas_(replicas) {}
+
+    /// Reads at most `max_bytes`, or with `at_least_one` a first batch of any size.
+    Task<replication::FetchAnswer> read_one(replication::Partition& partition,
+                                            const FetchCaller& caller,
+                                            const FetchPosition& position,
+                                            size_t max_bytes,
+                                            bool at_least_one);
+    /// Reads in order, at most `max_bytes` together. With `may_exceed`, the first batch found comes whatever
+    /// its size.
+    Task<std::vector<replication::FetchAnswer>> read(FetchCaller caller,
+                                                     std::vector<FetchPartition> wanted,
+                                                     size_t max_bytes,
+                                                     bool may_exceed);
+    /// Waits until the partitions have gained `missing_bytes` together, one has changed in another way, the
+    /// deadline passes, or the ticket is cancelled.
+    Task<ParkResult> park(FetchCaller caller,
+                          std::vector<WatchedPartition> watched,
+                          size_t missing_bytes,
+                          Instant deadline,
+                          uint64_t ticket);
+    /// The call with this ticket has arrived before, since messages between two shards keep their order.
+    Task<Status> cancel(uint64_t ticket);
+
+    /// For fetches that wait with watches of their own.
+    void add_waiter(uint64_t ticket, replication::FetchWaiter& waiter) {
+        waiters_[ticket] = &waiter;
+    }
+    void remove_waiter(uint64_t ticket) { waiters_.erase(ticket); }
+
+private:
+    /// Fills in `seen`. False: a partition has something to report already.
+    bool take_first_views(const FetchCaller& caller,
+                          std::vector<WatchedPartition>& watched,
+                          std::vector<replication::FetchAnswer>& views) const;
+
+    PartitionTable& partitions_;
+    ReplicaStatus& replicas_;
+    std::map<uint64_t, replication::FetchWaiter*> waiters_;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/fetch/planner.h"
+
+#include <algorithm>
+
+#include "server/response_memory.h"
+#include "shard/limit_log.h"
+
+namespace ottla::broker {
+
+Task<bool> FetchPlanner::run(FetchSet& set) {
+    size_t available = 0;
+    while (true) {
+        if (!set.needs_read()) {
+            const bool has_changed =
+                co_await set.park(enough_bytes_ - available, options_.limits.deadline);
+            if (!has_changed) co_return false;
+        }
+        const bool has_read = co_await read_within_memory(set);
+        const FetchProgress progress = set.progress();
+        if (!has_read || is_done(progress)) co_return true;
+        available = progress.available_bytes;
+    }
+}
+
+bool FetchPlanner::is_done(const FetchProgress& progress) const {
+    return progress.is_complete || progress.available_bytes >= enough_bytes_ ||
+           cancellation_.is_set || runtime_.now() >= options_.limits.deadline;
+}
+
+Task<bool> FetchPlanner::read_within_memory(FetchSet& set) {
+    const FetchLimits& limits = options_.limits;
+    const size_t wanted = set.wanted_bytes(limits.max_bytes);
+    if (options_.may_read_small && !memory_.can_reserve(wanted)) {
+        const bool has_read = co_await read_small(set);
+        if (has_read) co_return true;
+    }
+    auto reserving = memory_.reserve(wanted, options_.memory_deadline, &cancellation_.is_set,
+                                     &cancellation_.event);
+    const auto reservation = co_await std::move(reserving);
+    if (!reservation || cancellation_.is_set) co_return false;
+    const size_t kept = std::min(set.progress().found_bytes, limits.max_bytes);
+    enough_bytes_ = std::min(limits.min_bytes, kept + reservation->bytes());
+    const size_t max_bytes =
+        reservation->bytes() >= wanted ? limits.max_bytes - kept : reservation->bytes();
+    co_await set.read(max_bytes, /*may_exceed=*/true);
+    co_return true;
+}
+
+Task<bool> FetchPlanner::read_small(FetchSet& set) {
+    const auto reservation = memory_.try_reserve_small();
+    if (!reservation) co_return false;
+    limit_log_.reached(Limit::response_memory, memory_.limit());
+    enough_bytes_ = std::min(options_.limits.min_bytes, reservation->bytes());
+    co_await set.read(reservation->bytes(), /*may_exceed=*/false);
+    const FetchProgress progress = set.progress();
+    co_return progress.found_bytes != 0 || !progress.has_backlog;
+}
+
+}  // namespace ottla::broker

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/fetch/sharded_fetch.h"
+
+#include <algorithm>
+
+namespace ottla::server {
+
+ShardedFetch::ShardedFetch(const Context& context,
+                           broker::PartitionReader& reader,
+                           broker::FetchCaller caller,
+                           std::vector<Item> items,
+                           Start start)
+    : context_(context),
+      reader_(reader),
+      caller_(std::move(caller)),
+      items_(std::move(items)),
+      needs_read_(start == Start::unknown),
+      has_results_(start == Start::at_end) {
+    CHECK(needs_read_ || (!items_.empty() && std::ranges::all_of(items_, &Item::is_readable)),
+          "only a fetch without errors waits");
+}
+
+size_t ShardedFetch::wanted_bytes(size_t max_bytes) const {
+    size_t bytes = 0;
+    for (const Item& item : items_) {
+        if (item.is_readable) bytes += item.partition.position.max_bytes;
+    }
+    return std::min(bytes, max_bytes);
+}
+
+// Each shard keeps to the limit by itself. What they found together is held against it afterwards, in the
+// order of the items: the first batch always goes, and later partitions wait for the next fetch.
+Task<> ShardedFetch::read(size_t max_bytes, bool may_exceed) {
+    ByOwner<broker::FetchPartition> wanted;
+    for (size_t i = 0; i < items_.size(); ++i) {
+        const Item& item = items_[i];
+        if (item.is_readable && !item.is_unchanged)
+            wanted.add(owner_of(item), item.partition, {.partition = i});
+    }
+    auto work = [caller = caller_, max_bytes, may_exceed](
+                    broker::PartitionReader& there, std::vector<broker::FetchPartition> some) {
+        return there.read(caller, std::move(some), max_bytes, may_exceed);
+    };
+    auto reading = ask<replication::FetchAnswer>(context_, reader_, std::move(wanted), work);
+    auto results = co_await std::move(reading);
+    for (auto& [place, result] : results) items_[place.partition].result = std::move(result);
+    size_t total = 0;
+    for (Item& item : items_) {
+        const size_t limit = std::min<size_t>(item.partition.position.max_bytes,
+                                              max_bytes - std::min(total, max_bytes));
+        if (total != 0 && item.result.records.size() > limit) {
+            item.result.records = Chain();
+            item.result.has_more = true;
+        }
+        total += item.result.records.size();
+    }
+    needs_read_ = false;
+    has_results_ = true;
+}
+
+bool ShardedFetch::has_more(const Item& item) const {
+    const broker::FetchPosition& position = item.partition.position;
+    // A throttled follower is given nothing although there are records.
+    return item.result.has_more || (!caller_.is_follower() && item.is_readable &&
+                                    item.result.records.empty() && position.max_bytes > 0 &&
+                                    !item.is_unchanged && position.from < item.result.readable_end);
+}
+
+broker::FetchProgress ShardedFetch::progress() const {
+    broker::FetchProgress progress{.is_complete = items_.empty()};
+    bool all_have_more = true;
+    for (const Item& item : items_) {
+        const bool more = has_more(item);
+        const size_t bytes = item.result.records.size();
+        progress.found_bytes += bytes;
+        // Only whole batches are returned, and those rarely add up to a limit exactly. So a partition that
+        // has more counts with its limit, as it does in Kafka.
+        progress.available_bytes +=
+            std::max<size_t>(bytes, more ? item.partition.position.max_bytes : 0);
+        progress.is_complete = progress.is_complete || item.result.has_other_word();
+        progress.has_backlog = progress.has_backlog || more;
+        all_have_more = all_have_more && more;
+    }
+    if (progress.found_bytes == 0) progress.available_bytes = 0;
+    if (progress.found_bytes != 0 && all_have_more) progress.is_complete = true;
+    return progress;
+}
+
+Watched ShardedFetch::watched() const {
+    Watched watched;
+    for (size_t i = 0; i < items_.size(); ++i) {
+        const Item& item = items_[i];
+        broker::WatchedPartition one{item.partition, {}};
+        if (has_results_)
+            one.seen = broker::view_after(caller_, item.partition.position, item.result);
+        watched.add(owner_of(item), one, {.partition = i});
+    }
+    return watched;
+}
+
+Task<bool> ShardedFetch::park(size_t missing_bytes, Instant deadline) {
+    bool had_records = false;
+    for (Item& item : items_) {
+        had_records = had_records || !item.result.records.empty();
+        item.result.records = Chain();  // They are read again after the wait.
+    }
+    ShardWatches watches(reader_);
+    watches.arm(caller_, watched(), missing_bytes, deadline);
+    while (watches.is_armed() && !watches.has_update() && !context_.session.is_gone) {
+        auto report = watches.wait();
+        auto gone = context_.session.gone.wait();
+        (void)co_await when_any(report, gone);
+    }
+    if (watches.is_armed()) co_await watches.disarm();
+
+    auto views = watches.take_first_views();
+    was_at_end_ = has_results_ ? !had_records : views.size() == items_.size();
+    for (auto& [place, view] : views) items_[place.partition].result = std::move(view);
+    has_results_ = true;
+    // A follower's read is also its report.
+    const bool reads_all = had_records || caller_.is_follower();
+    for (Item& item : items_) item.is_unchanged = !reads_all && !watches.has_update(owner_of(item));
+    co_return watches.has_update() || had_records;
+}
+
+}  // namespace ottla::server

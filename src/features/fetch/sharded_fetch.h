@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// ShardedFetch: the FetchSet of one request whose partitions may lie on any shard. A read goes to every
+// owning shard once, to all at the same time. A parked fetch waits on every shard for its share of the
+// missing bytes; the first report ends all waits, and only the shards that reported are read again.
+//
+// It holds no records while it is parked. Belongs to the shard of the connection.
+#pragma once
+
+#include <vector>
+
+#include "features/fetch/planner.h"
+#include "features/fetch/shard_watches.h"
+#include "server/context.h"
+
+namespace ottla::server {
+
+class ShardedFetch final : public broker::FetchSet {
+public:
+    struct Item {
+        broker::FetchPartition partition;
+        replication::FetchAnswer result;
+        /// False: `result` is an error that needed no shard.
+        bool is_readable = false;
+        /// `result` has no records, and its shard has just seen that it still holds.
+        bool is_unchanged = false;
+    };
+    /// What is known before the first read.
+    enum class Start : uint8_t {
+        unknown,
+        /// The reader has probably read everything: the call that takes the first look also waits.
+        probably_at_end,
+        /// The items' results are what the reader was last told, and it has read all of that.
+        at_end,
+    };
+
+    /// `items`: in the order in which they get their share of `max_bytes`.
+    ShardedFetch(const Context& context,
+                 broker::PartitionReader& reader,
+                 broker::FetchCaller caller,
+                 std::vector<Item> items,
+                 Start start);
+
+    [[nodiscard]] const broker::FetchCaller& caller() const { return caller_; }
+    [[nodiscard]] std::vector<Item>& items() { return items_; }
+    /// Its last wait began with nothing to read, so the reader's next fetch is likely to wait too.
+    [[nodiscard]] bool was_at_end() const { return was_at_end_; }
+    /// The items as their results show them.
+    [[nodiscard]] Watched watched() const;
+
+    // FetchSet
+    [[nodiscard]] bool needs_read() const override { return needs_read_; }
+    [[nodiscard]] size_t wanted_bytes(size_t max_bytes) const override;
+    Task<> read(size_t max_bytes, bool may_exceed) override;
+    [[nodiscard]] broker::FetchProgress progress() const override;
+    Task<bool> park(size_t missing_bytes, Instant deadline) override;
+
+private:
+    [[nodiscard]] bool has_more(const Item& item) const;
+    [[nodiscard]] ShardIndex owner_of(const Item& item) const {
+        return reader_.router().owner_of(item.partition.key);
+    }
+
+    const Context context_;
+    broker::PartitionReader& reader_;
+    const broker::FetchCaller caller_;
+    std::vector<Item> items_;
+    bool needs_read_;
+    /// False until the results come from a look at the partitions, or from the reader's session.
+    bool has_results_;
+    bool was_at_end_ = false;
+};
+
+}  // namespace ottla::server
