@@ -10,6 +10,10 @@ option(OTTLA_TESTS "Build unit tests and the simulator" ON)
 option(OTTLA_BENCH "Build the benchmarks" OFF)
 option(OTTLA_FUZZ "Build the fuzzers (clang, libFuzzer)" OFF)
 
+if(OTTLA_TESTS)
+    target_compile_definitions(ottla_flags INTERFACE OTTLA_PLANTED_BUGS=1)  # include/ottla/test_faults.h
+endif()
+
 add_subdirectory(src)
 if(OTTLA_TESTS)
     enable_testing()

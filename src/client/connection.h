@@ -94,10 +94,6 @@ public:
         post(protocol::request_frame(next_id_++, options_.client_id, version, request));
         return {};
     }
-    /// Raw frames, for tests of what no proper client sends: an answer without its length prefix.
-    Task<Result<Buffer>> exchange_raw(Chain frame, int32_t correlation_id, Instant deadline) {
-        return exchange(std::move(frame), correlation_id, deadline);
-    }
 
     [[nodiscard]] bool has_ended() const { return ended_; }
     [[nodiscard]] const Error& reason() const { return reason_; }

@@ -88,12 +88,6 @@ std::vector<const Broker*> MetadataImage::live_brokers() const {
     return live;
 }
 
-const ListenerEndpoint* MetadataImage::leader_endpoint(const Partition& partition,
-                                                       std::string_view listener) const {
-    if (!is_alive(partition.leader)) return nullptr;
-    return broker(partition.leader)->endpoint(listener);
-}
-
 const ConfigValues& MetadataImage::config(ResourceType type, std::string_view name) const {
     static const ConfigValues kNone;
     const auto* found = configs.find(ConfigResource{type, std::string(name)});

@@ -168,9 +168,6 @@ struct MetadataImage {
     /// Registered, not fenced: a broker that clients are told about.
     [[nodiscard]] bool is_alive(BrokerId id) const;
     [[nodiscard]] std::vector<const Broker*> live_brokers() const;
-    /// Where a partition's leader is for clients of `listener`; null: no leader, or not there.
-    [[nodiscard]] const ListenerEndpoint* leader_endpoint(const Partition& partition,
-                                                          std::string_view listener) const;
     /// The dynamic values of a resource; empty without any.
     [[nodiscard]] const ConfigValues& config(ResourceType type, std::string_view name) const;
     /// One of them; null when it is not set. Defaults are the settings table's business.

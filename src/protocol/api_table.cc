@@ -12,11 +12,6 @@ const ApiRow* find_api(int16_t key) {
     return row != apis.end() && static_cast<int16_t>(row->key) == key ? &*row : nullptr;
 }
 
-bool is_supported(int16_t key, int16_t version) {
-    const ApiRow* api = find_api(key);
-    return api != nullptr && api->min_version <= version && version <= api->max_version;
-}
-
 int16_t request_header_version(const ApiRow& api, int16_t version) {
     return version >= api.first_flexible ? 2 : 1;
 }

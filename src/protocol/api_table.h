@@ -28,8 +28,6 @@ struct ApiRow {
 std::span<const ApiRow> all_apis();
 /// Null for a key that no API has.
 const ApiRow* find_api(int16_t key);
-/// The API exists and has this stable version.
-bool is_supported(int16_t key, int16_t version);
 
 int16_t request_header_version(const ApiRow& api, int16_t version);
 int16_t response_header_version(const ApiRow& api, int16_t version);

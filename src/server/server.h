@@ -51,7 +51,6 @@ public:
     Task<Result<std::vector<BoundListener>>> listen(std::vector<broker::ListenerConfig> wanted);
     Task<Status> serve();
     Task<Status> stop();
-    [[nodiscard]] size_t connection_count() const { return connections_.size(); }
 
 private:
     using Guests = ConnectionQuota::Guests;

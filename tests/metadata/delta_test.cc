@@ -116,9 +116,6 @@ TEST(MetadataDelta, ReplaysWhatTheRecordsSay) {
     EXPECT_EQ(partition.leader_epoch, LeaderEpoch{2});
     EXPECT_EQ(partition.partition_epoch, 2);
     EXPECT_EQ(partition.directory_of(BrokerId{1}), kDirectory);
-    ASSERT_NE(image->leader_endpoint(partition, "PLAINTEXT"), nullptr);
-    EXPECT_EQ(image->leader_endpoint(partition, "PLAINTEXT")->port, 9092);
-    EXPECT_EQ(image->leader_endpoint(partition, "OTHER"), nullptr);
     EXPECT_EQ(image->topic(kOther)->name, "other");
 }
 

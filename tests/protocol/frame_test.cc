@@ -128,7 +128,7 @@ TEST(RequestHeader, AnUnknownVersionOfAKnownApiStillHasAHeader) {
     const auto header = decode_request_header(in);
     ASSERT_TRUE(header);
     EXPECT_EQ(header->correlation_id, 5);
-    EXPECT_FALSE(is_supported(header->request_api_key, header->request_api_version));
+    EXPECT_GT(header->request_api_version, find_api(header->request_api_key)->max_version);
 }
 
 TEST(RequestHeader, UnknownKeysAndTornHeadersAreErrors) {

@@ -74,7 +74,7 @@ ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group ac
     keep-producers-over-truncation keep-snapshots-over-truncation retry-failed-sync
     count-flushes-during-sync free-journal-before-names believe-sync-all sync-active-segment-only
     forget-log-start swap-before-sync recreate-inherits
-    relax-whole-group strict-without-sync list-aborted-later forget-reserved-tail
+    relax-whole-group list-aborted-later forget-reserved-tail
     forget-move-mark copy-ignores-truncation drop-journals-before-sweep)
 
 # Seeds that found a bug of ours, under its name. A change of timing makes another run of a seed: where the bug can be

@@ -83,9 +83,6 @@ public:
     /// that is written, no more.
     std::optional<std::string> durable_end_moved(Offset end, bool synced = true);
     /// How many changes a kill must not take back.
-    [[nodiscard]] size_t acknowledged() const { return std::max(durable_, acknowledged_); }
-    /// The first `count` changes are synced.
-    void synced(size_t count) { durable_ = std::max(durable_, count); }
     /// The power went, or the disk failed, before the next start: what is only written may be gone.
     void lose_unsynced() { unsynced_lost_ = true; }
     /// A start found this; what is wrong with that, if anything. The model goes on from here.

@@ -463,16 +463,14 @@ Task<> LogDriver::switch_durability() {
     const auto to = relaxed ? storage::Durability::strict : storage::Durability::relaxed;
     if (relaxed) co_await have_something_unsynced();
     if (is_offline()) co_return;
-    const size_t acknowledged = tested_.model.acknowledged();
-    const Status done = co_await log_->set_durability(to);
-    if (!done) {
-        is_fatal(done.error(), "another durability");
-        co_return;
-    }
-    // Back to strict: whatever it acknowledged while it was not is synced now.
-    if (relaxed) tested_.model.synced(acknowledged);
-    if (relaxed && tested_.durability.below(10) == 0) world_.power_goes = true;
     tested_.config.durability = to;
+    log_->configure(tested_.config);
+    if (!relaxed) co_return;
+    // Back to strict: the next acknowledgement covers all that was acknowledged without a sync.
+    co_await append();
+    if (is_offline()) co_return;
+    co_await wait_until_durable();
+    if (tested_.durability.below(10) == 0) world_.power_goes = true;
 }
 
 /// Written and acknowledged, and its sync on the way.

@@ -40,18 +40,6 @@ void Log::configure(const LogConfig& config) {
     for (auto& segment : parts_->segments) segment->set_limits(parts_->limits());
 }
 
-Task<Status> Log::set_durability(Durability durability) {
-    LogParts& parts = *parts_;
-    if (durability == Durability::strict && parts.config.durability == Durability::relaxed) {
-        // From here on nothing is acknowledged before its sync; what was must be synced first.
-        parts.config.durability = Durability::strict;
-        if (parts.home.settings().faults.strict_without_sync) co_return Status();
-        CO_TRY_STATUS(co_await parts.home.journal().wait_durable(parts.journal.marked_group()));
-    }
-    parts_->config.durability = durability;
-    co_return Status();
-}
-
 namespace {
 std::unexpected<Error> refuse_for_space(LogParts& log, const BatchView& batch) {
     log.producers.refused(producer_batch(batch));

@@ -203,11 +203,9 @@ public:
     Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(Offset from, Offset to);
 
     /// For everything from now on. What was acknowledged while the log was relaxed is synced with
-    /// the next group; who has to know when that was, asks set_durability.
+    /// the next group.
     void configure(const LogConfig& config);
     [[nodiscard]] const LogConfig& config() const;
-    /// relaxed -> strict returns after everything acknowledged so far is synced.
-    Task<Status> set_durability(Durability durability);
 
     /// What replication-offset-checkpoint will say; the partition owns it, the checkpoint is
     /// storage's.

@@ -148,7 +148,6 @@ Task<Result<Buffer>> SoundWalk::next() {
         if (verdict.damage_end) found.ends_at = next_position_ + *verdict.damage_end;
         auto noting = log_.damage.note(segment_, std::move(found));
         CO_TRY(const DamagedRange damaged, co_await std::move(noting));
-        if (damaged.resume == end_) damaged_tail_ = next_position_;
         next_position_ = damaged.resume;
         floor_ = damaged.end;
     }

@@ -126,9 +126,8 @@ public:
     [[nodiscard]] uint64_t position() const { return position_; }
     /// Behind the last record of what came so far.
     [[nodiscard]] Offset offset() const { return floor_; }
-    /// Behind the last sound batch, and where the file is damaged up to its end.
+    /// Behind the last sound batch.
     [[nodiscard]] Offset last_sound() const { return last_sound_; }
-    [[nodiscard]] std::optional<uint64_t> damaged_tail() const { return damaged_tail_; }
     [[nodiscard]] bool met_damage() const { return met_damage_; }
     /// Where damage begins that lies between the piece before and the one that came last, or the
     /// end.
@@ -145,7 +144,6 @@ private:
     uint64_t next_position_ = 0;
     Offset floor_{0};
     Offset last_sound_{0};
-    std::optional<uint64_t> damaged_tail_;
     std::optional<uint64_t> hole_;
     bool met_damage_ = false;
 };

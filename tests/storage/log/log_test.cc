@@ -355,10 +355,14 @@ TEST(Log, DurableEndWaitsForTheSyncOrOnlyForTheWriteWhenRelaxed) {
         bench.run_for(std::chrono::milliseconds(500));
         EXPECT_EQ(log.durable_end(), Offset{durability == Durability::relaxed ? 1 : 0});
         if (durability == Durability::strict) continue;
-        // Switching back waits for the sync of what was acknowledged without one.
-        const Duration before = bench.bench.world.now();
-        ASSERT_TRUE(bench.bench.run(log.set_durability(Durability::strict)));
-        EXPECT_GT(bench.bench.world.now() - before, std::chrono::seconds(1));
+        // After switching back, the next record waits for a sync.
+        bench.config.durability = Durability::strict;
+        log.configure(bench.config);
+        ASSERT_TRUE(bench.append(log, "w"));
+        bench.run_for(std::chrono::milliseconds(500));
+        EXPECT_EQ(log.durable_end(), Offset{1});
+        bench.run_for(std::chrono::seconds(60));
+        EXPECT_EQ(log.durable_end(), Offset{2});
     }
 }
 

@@ -207,7 +207,6 @@ bool ClassicGroup::elect_joined_leader() {
 }
 
 void ClassicGroup::move_to(State state, WallTime now) {
-    previous_state_ = state_;
     state_ = state;
     state_since_ = now;
 }

@@ -82,7 +82,6 @@ public:
     [[nodiscard]] const std::string& id() const { return id_; }
     [[nodiscard]] State state() const { return state_; }
     /// Where it came from: the first rebalance of an empty group waits for more members.
-    [[nodiscard]] State previous_state() const { return previous_state_; }
     [[nodiscard]] bool is(State state) const { return state_ == state; }
     [[nodiscard]] int32_t generation() const { return generation_; }
     [[nodiscard]] const std::optional<std::string>& protocol_type() const { return protocol_type_; }
@@ -128,9 +127,6 @@ public:
     Replaced rename(const std::string& old_id, const std::string& new_id);
     /// The ticket of its join, which is answered now.
     std::optional<Ticket> take_joining(ClassicMember& member);
-    void set_assignment(ClassicMember& member, Buffer assignment) {
-        member.assignment = std::move(assignment);
-    }
 
     // Who got an id and has not joined yet (KIP-394).
     void add_pending(const std::string& member) { pending_.insert(member); }
@@ -186,7 +182,6 @@ private:
 
     std::string id_;
     State state_ = State::empty;
-    State previous_state_ = State::empty;
     WallTime state_since_;
     int32_t generation_ = 0;
     std::optional<std::string> protocol_type_;
