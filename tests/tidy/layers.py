@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Who may include whom: the table of docs/ARCHITECTURE.md as a rule that fails."""
 
-from source import rule
+from source import module_of, rule
 
-_BELOW_BROKER = {"base", "protocol", "records", "storage", "raft", "metadata", "controller", "coordinator",
-                 "replication", "security", "client", "peers", "audit"}
+_CORES = {"base", "protocol", "records", "storage", "raft", "metadata", "controller", "replication", "security", "client",
+          "peers", "audit"}
 
 # module -> modules it may include besides itself and include/. A new module needs a row here.
 ALLOWED = {
@@ -20,14 +20,23 @@ ALLOWED = {
     "raft": {"base", "protocol", "records"},
     "controller": {"base", "protocol", "records", "metadata", "security", "audit"},
     "peers": {"base", "protocol", "records", "metadata", "controller", "client"},
-    "coordinator": {"base", "protocol", "records", "metadata"},
     "replication": {"base", "protocol", "records", "metadata", "storage"},
-    "broker": _BELOW_BROKER,
-    "server": _BELOW_BROKER | {"broker"},
-    "admin": _BELOW_BROKER | {"broker"},
-    "node": _BELOW_BROKER | {"broker", "server", "admin"},
+    "config": _CORES,
+    "shard": _CORES | {"config"},
+    "coordinator": {"base", "protocol", "records", "metadata", "replication", "storage", "config", "shard"},
+    "server": _CORES | {"config", "shard"},
+    "http": {"base"},
+    "features": _CORES | {"config", "shard", "coordinator", "server", "http"},  # the row of every features/NAME
+    "node": _CORES | {"config", "shard", "server", "features"},
     "io": {"base"},
-    "app": _BELOW_BROKER | {"broker", "server", "node", "admin", "io"},
+    "app": _CORES | {"config", "coordinator", "features", "node", "io"},
+}
+
+# All that one feature may include of another.
+INTERFACES = {
+    "features/followers/replica_status.h",
+    "features/groups/group_report.h",
+    "features/transactions/transaction_entry.h",
 }
 
 # Rooms of a module, from the ground up: each may include those before it.
@@ -49,14 +58,14 @@ THIRD_PARTY = {
     "openssl/": ("src/io/", "src/security/", "tests/io/certificate_name_test"),
     "sasl/": ("src/io/gssapi_session",),
     "gssapi/": ("src/io/gssapi_session",),
-    "spdlog/": ("src/app/console_log",),
-    "yaml-cpp/": ("src/app/yaml"),
+    "spdlog/": ("src/app/daemon/console_log",),
+    "yaml-cpp/": ("src/app/common/yaml",),
     "zstd": ("src/records/codec", "tests/records/"),
     "lz4": ("src/records/codec", "tests/records/"),
     "snappy": ("src/records/codec", "src/records/snappy_framing", "tests/records/"),
     "zlib.h": ("src/records/codec", "tests/records/"),
-    "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/config_providers"),
-    "xxhash.h": ("src/coordinator/cluster_facts", "tests/sim/random.cc"),
+    "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/common/config_providers"),
+    "xxhash.h": ("src/features/groups/cluster_facts", "tests/sim/random.cc"),
     "gtest/": ("tests/",),
     "gmock/": ("tests/",),
     "benchmark/": ("bench/",),
@@ -85,18 +94,23 @@ PORTS = {"ottla/runtime.h", "ottla/file.h", "ottla/transport.h", "ottla/ports.h"
 def layers(tree):
     for source in tree.cpp("src", "include"):
         module = source.module
-        if module not in ALLOWED:
+        row = module and module.split("/")[0]
+        if row not in ALLOWED:
             yield source.path, 1, f"module '{module}' has no row in tests/tidy/layers.py"
             continue
-        allowed = set(ALLOWED[module])
+        allowed = set(ALLOWED[row])
         for prefix, more in EXTRA.items():
             if source.path.startswith(prefix):
                 allowed |= more
         for line, name, is_system in source.includes:
             if is_system or "/" not in name:
                 continue
-            target = name.split("/")[0]
-            if target not in ("ottla", module) and target not in allowed:
+            target = module_of(name)
+            if name == "shard/shard.h" and row not in ("shard", "node"):
+                yield source.path, line, "only node may include the Shard: take its services (shard/services.h)"
+            if target in ("ottla", module) or (row == "features" and name in INTERFACES):
+                continue
+            if target.split("/")[0] not in allowed:
                 yield source.path, line, f"{module} may not include {target} (\"{name}\")"
 
 

@@ -46,6 +46,12 @@ def _blank_part(match):
     return text[0] + _blank(text[1:-1]) + text[-1] if len(text) > 1 else text
 
 
+def module_of(name):
+    """Of a path below src/."""
+    parts = name.split("/")
+    return "/".join(parts[:2]) if parts[0] == "features" else parts[0]
+
+
 class Source:
     """One file. `code` has the shape of `text` (same lines and columns) without comments and strings."""
 
@@ -116,10 +122,11 @@ class Source:
 
     @property
     def module(self):
-        """`storage` for src/storage/log/log.h; `include` for the contracts; None elsewhere."""
+        """`storage` for src/storage/log/log.h, `features/fetch` for a feature, `include` for the contracts; None
+        elsewhere."""
         parts = self.path.split("/")
         if parts[0] == "src" and len(parts) > 2:
-            return parts[1]
+            return module_of(self.path[len("src/"):])
         return "include" if parts[0] == "include" else None
 
 

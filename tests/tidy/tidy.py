@@ -6,6 +6,8 @@ usage: tidy.py [ROOT] [--rule NAME]... [--strict]
 
 layers.py   who may include whom, third-party headers, `// pure`
 words.py    banned words and what to write in their place
+retired.py  words that new names do not use
+units.py    private names of files that are compiled together
 shapes.py   sizes, co_await, heads of headers, duplicates
 papers.py   build lists, tests, links, generated pages
 settings.py what a setting is said to do against what reads it
@@ -19,8 +21,10 @@ import sys
 
 import layers  # noqa: F401  (registers its rules)
 import papers  # noqa: F401
+import retired  # noqa: F401
 import settings  # noqa: F401
 import shapes
+import units  # noqa: F401
 import words  # noqa: F401
 from source import RULES, Tree
 

@@ -6,6 +6,7 @@ import pathlib
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 sys.dont_write_bytecode = True
 import tidy  # noqa: E402
@@ -29,8 +30,24 @@ BAD = {
         {"src/storage/log/log.h": header('#include "server/session.h"\n')},
         {"src/raft/voters.h": header('#include "storage/log/log.h"\n')},
         {"include/ottla/x.h": header('#include "base/endian.h"\n')},
-        {"src/broker/x.h": header('#include "io/reactor.h"\n')},
+        {"src/shard/x.h": header('#include "io/reactor.h"\n')},
+        {"src/features/a/x.h": header('#include "shard/shard.h"\n')},
+        {"src/features/a/x.h": header('#include "features/groups/groups.h"\n')},
+        {"src/server/x.h": header('#include "features/groups/group_report.h"\n')},
         {"src/newcomer/x.h": header("")},
+    ],
+    "unit": [
+        {"src/raft/CMakeLists.txt": "ottla_module(raft UNIT a.cc b.cc)\n",
+         "src/raft/a.cc": unit(f"namespace ottla {{\nnamespace {{\n{private}\n}}\n}}\n"),
+         "src/raft/b.cc": unit('#include "raft/b.h"\nnamespace ottla {\nint f() { return size_of("x"); }\n}\n'),
+         "src/raft/b.h": header("namespace ottla {\nstruct B { Offset at; };\n}\n")}
+        for private in ("int size_of(const char* text) { return 1; }", "using Offset = int;")
+    ],
+    "retired-word": [
+        {"src/raft/x.h": header(body)}
+        for body in ("struct VoteAnswer {};\n", "constexpr int kMostVoters = 9;\n", "void f(Duration patience);\n",
+                     "enum class Kind { plain, wish };\n", "void f() { auto [news, n] = g(); }\n",
+                     "using Terms = int;\n", "std::vector<int> asked;\n")
     ],
     "room": [
         {"src/storage/log.h": header("")},
@@ -41,7 +58,7 @@ BAD = {
         {"src/server/x.h": header("#include <boost/asio.hpp>\n")},
         {"src/server/x.h": header("#include <openssl/ssl.h>\n")},
         {"src/storage/x.h": header("#include <spdlog/spdlog.h>\n")},
-        {"src/broker/x.h": header("#include <yaml-cpp/yaml.h>\n")},
+        {"src/shard/x.h": header("#include <yaml-cpp/yaml.h>\n")},
         {"src/raft/x.h": header("#include <mutex>\n")},
         {"src/storage/x.h": header("#include <sys/stat.h>\n")},
         {"tests/sim/x.h": header("#include <thread>\n")},
@@ -56,13 +73,13 @@ BAD = {
     ],
     "settings": [
         {"src/base/settings_topic.cc": unit('R r[] = {{"a.b", int32, "1", "", kStatic, {}}};\n'),
-         "src/broker/x.cc": unit('auto x = settings.number("a.b");\n')},
+         "src/shard/x.cc": unit('auto x = settings.number("a.b");\n')},
         {"src/base/settings_topic.cc": unit('R r[] = {{"a.b", int32, "1", "", kStatic, "Does it."}};\n')},
         {"src/base/settings_topic.cc": unit('R r[] = {{"a", list, "", "", kStatic, {}}};\n'
                                             'S s[] = {{"t.a", {"x", "a"}}};\n'),
-         "src/broker/x.cc": unit('auto x = topic_text(settings, overrides, "t.a");\n')},
+         "src/shard/x.cc": unit('auto x = topic_text(settings, overrides, "t.a");\n')},
         {"src/base/settings_topic.cc": unit('R r[] = {{"a", list, "", "", kStatic, "Does it.", "Why?"}};\n'),
-         "src/broker/x.cc": unit('auto x = settings.list("a");\n')},
+         "src/shard/x.cc": unit('auto x = settings.list("a");\n')},
     ],
     "banned-word": [
         {"src/raft/x.cc": unit(line + "\n")} for line in (
@@ -157,6 +174,8 @@ GOOD = [
         "std::unordered_map<int, int> counts_;\nvoid f() {\n"
         "    // order-free: a sum.\n    for (auto& c : counts_) sum += c.second;\n}\n"),
      "tests/raft/CMakeLists.txt": "ottla_tests(x_test.cc)\n"},
+    {"include/ottla/x.h": header("struct NodeFacts;\nstruct X : Y { void stir() override; };\n"
+                                 "inline Answer f(Turn step) { return ask(step, returned, a > kMost); }\n")},
     {"docs/x.md": "# Two words: `code`\n[here](#two-words-code) [there](y.md) [web](https://example.org)\n"
                   "```\n[no](link.md)\n```\n", "docs/y.md": "text\n"},
 ]
@@ -168,7 +187,8 @@ def names_of(tree):
             full = pathlib.Path(folder, path)
             full.parent.mkdir(parents=True, exist_ok=True)
             full.write_text(text, encoding="utf-8")
-        return [(name, f"{path}:{line}: {message}") for name, path, line, message in tidy.findings(folder)]
+        with mock.patch("retired.new_files", return_value=set(tree)):
+            return [(name, f"{path}:{line}: {message}") for name, path, line, message in tidy.findings(folder)]
 
 
 class TidyTest(unittest.TestCase):

@@ -73,7 +73,7 @@ def _used_names(source):
 
 
 @functools.cache
-def _with_headers(tree, source):
+def with_headers(tree, source):
     reached, waiting = {source}, [source]
     while waiting:
         for _, name, is_system in waiting.pop().includes:
@@ -96,7 +96,7 @@ def conflicts(tree, first, second):
         own, others = private_names(one), private_names(other)
         if _sees(other, one):
             found |= {name for name in own.keys() & others.keys() if own[name] != others[name]}
-        for reader in _with_headers(tree, other) - _with_headers(tree, one):
+        for reader in with_headers(tree, other) - with_headers(tree, one):
             if _sees(reader, one):
                 found |= (own.keys() - others.keys()) & _used_names(reader)
     return sorted(found)

@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Runs clang-tidy over C++ files with the flags of a build tree; every finding fails.
+
+usage: clang_tidy.py PROGRAM BUILD_TREE FILE...
+
+Most of clang-tidy's time goes into the headers that a file includes, so the given files of one unit
+(cmake/ottla.cmake) are checked together. Headers that none of them includes are checked in a unit of their own.
+"""
+
+import concurrent.futures
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+from source import Tree  # noqa: E402
+from units import with_headers  # noqa: E402
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+def members(unit):
+    """The source files of an entry of compile_commands.json."""
+    if not unit.name.endswith("_unit.cc"):
+        return [unit]
+    return [(unit.parent / name).resolve() for name in re.findall(r'#include "(.*)"', unit.read_text())]
+
+
+def flags_of(entry):
+    words = shlex.split(entry["command"])[1:]
+    return words[:words.index("-o")]
+
+
+def jobs(build, wanted):
+    """(flags, files) that together cover the wanted files."""
+    entries = json.loads((build / "compile_commands.json").read_text())
+    left = set(wanted)
+    for entry in entries:
+        files = [path for path in members(pathlib.Path(entry["file"])) if path in left and path.suffix == ".cc"]
+        left -= set(files)
+        if files:
+            yield flags_of(entry), files
+    tree = Tree(ROOT)
+    for path in set(wanted) - left:
+        left -= {source.full for source in with_headers(tree, tree.by_path[str(path.relative_to(ROOT))])}
+    # The unit tests may include everything. Files of programs that this tree does not build get their flags too.
+    flags = flags_of(next(entry for entry in entries if entry["file"].endswith("unit_main.cc")))
+    if headers := sorted(path for path in left if path.suffix == ".h"):
+        yield flags, headers
+    for path in sorted(left - set(headers)):
+        yield flags, [path]
+
+
+def check(program, build, pattern, flags, files):
+    with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=build) as unit:
+        unit.writelines(f'#include "{path}"\n' for path in files)
+        unit.flush()
+        command = [program, "--quiet", f"--config-file={ROOT / '.clang-tidy'}", "--warnings-as-errors=*",
+                   f"--header-filter={pattern}", unit.name, "--", *flags, "-fno-caret-diagnostics"]
+        return subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
+
+
+def main(program, build, *names):
+    build = pathlib.Path(build).resolve()
+    wanted = [pathlib.Path(name).resolve() for name in names]
+    pattern = "/(" + "|".join(re.escape(str(path.relative_to(ROOT))) for path in wanted) + ")$"
+    failed, printed = False, set()
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for done in pool.map(lambda job: check(program, build, pattern, *job), jobs(build, wanted)):
+            findings = [line for line in done.stdout.splitlines() if ": error: " in line]
+            for line in findings if findings or done.returncode == 0 else done.stderr.splitlines():
+                if line not in printed:
+                    printed.add(line)
+                    print(line, flush=True)
+            failed |= done.returncode != 0
+    print(f"clang-tidy: {len(wanted)} files, {len(printed)} findings")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
