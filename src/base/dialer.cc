@@ -88,13 +88,13 @@ void Dialer::refresh(const std::string& name, bool force) {
 
 bool Dialer::resolved(const std::string& name, const Result<Addresses>& result) {
     const NameCache::Entry& before = cache_.get(name, runtime_.now());
-    const bool turns_stale = !result && !before.error && !before.addresses.empty();
+    const bool becomes_stale = !result && !before.error && !before.addresses.empty();
     cache_.resolved(name, result, runtime_.now());
     if (result) {
         unconfirmed_.for_each([&](UnconfirmedStream& stream) { stream.resolved(name, *result); });
     }
     changed_.notify_all();
-    return turns_stale;
+    return becomes_stale;
 }
 
 void Dialer::shut_down() {
@@ -197,11 +197,11 @@ Dialer::Connected Dialer::confirm(const std::string& name,
 
 Error Dialer::failure_of(const Race& race) {
     if (is_shut_down_) return {ErrorCode::cancelled, "the process is stopping"};
-    const bool is_refusal = race.error && race.error->code == ErrorCode::connection_refused;
-    if (!race.error || (is_refusal && race.running > 0)) {
+    const bool is_refused = race.error && race.error->code == ErrorCode::connection_refused;
+    if (!race.error || (is_refused && race.running > 0)) {
         return {ErrorCode::request_timed_out, "deadline passed"};
     }
-    if (is_refusal && cache_.get(race.endpoint.host, runtime_.now()).has_expired(runtime_.now())) {
+    if (is_refused && cache_.get(race.endpoint.host, runtime_.now()).has_expired(runtime_.now())) {
         return {ErrorCode::connection_reset,
                 fmt::format("the DNS lookup is slow or fails, and at the last known address: {}",
                             race.error->detail)};

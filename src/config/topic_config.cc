@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/topic_config.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
-
-#include "features/followers/replication_rates.h"
 
 namespace ottla::broker {
 
@@ -87,6 +87,20 @@ replication::PartitionConfig partition_config(const Settings& settings,
     config.rules.compression = compression(settings, overrides);
     config.min_in_sync = static_cast<int32_t>(number("min.insync.replicas"));
     return config;
+}
+
+bool is_throttled(std::string_view replicas, PartitionIndex partition, BrokerId broker) {
+    if (replicas.empty()) return false;
+    if (replicas.contains('*')) return true;
+    // Searched, not split: it is asked for each partition, and names thousands.
+    const std::string own = fmt::format("{}:{}", partition.value(), broker.value());
+    const auto is_digit = [replicas](size_t at) {
+        return at < replicas.size() && replicas[at] >= '0' && replicas[at] <= '9';
+    };
+    for (size_t at = replicas.find(own); at != replicas.npos; at = replicas.find(own, at + 1)) {
+        if ((at == 0 || !is_digit(at - 1)) && !is_digit(at + own.size())) return true;
+    }
+    return false;
 }
 
 void set_throttles(replication::PartitionConfig& config,

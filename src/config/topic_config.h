@@ -10,6 +10,8 @@ namespace ottla::broker {
 /// `settings`: those that act on this node (metadata/effective_settings.h).
 replication::PartitionConfig partition_config(const Settings& settings,
                                               const TopicOverrides& overrides);
+/// `replicas`: the value of leader.replication.throttled.replicas, or of its twin for followers.
+bool is_throttled(std::string_view replicas, PartitionIndex partition, BrokerId broker);
 /// Whether this replica is throttled, as leader and as follower (replication_rates.h).
 void set_throttles(replication::PartitionConfig& config,
                    const TopicOverrides& overrides,

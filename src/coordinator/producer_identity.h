@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A producer id with its epoch.
+// A producer id with its epoch, which together name one incarnation of a producer.
 // pure
 #pragma once
 

@@ -16,11 +16,11 @@ namespace {
 /// Carries a result to one shard.
 class Delivery final : public IoJob {
 public:
-    Delivery(IoHome& home,
+    Delivery(IoHome& completions,
              NameThreads::Receiver receiver,
              std::string name,
              Result<Addresses> result)
-        : IoJob(home),
+        : IoJob(completions),
           receiver_(std::move(receiver)),
           name_(std::move(name)),
           result_(std::move(result)) {}
@@ -52,8 +52,9 @@ Result<Addresses> look_up_name(const std::string& name) {
 struct NameThreads::State {
     /// The caller holds the mutex.
     void publish(const std::string& name, const Result<Addresses>& result) {
-        for (const auto& [home, receiver] : subscribers) {
-            home->deliver(*std::make_unique<Delivery>(*home, receiver, name, result).release());
+        for (const auto& [completions, receiver] : subscribers) {
+            completions->deliver(
+                *std::make_unique<Delivery>(*completions, receiver, name, result).release());
         }
     }
 
@@ -90,9 +91,9 @@ NameThreads::~NameThreads() {
     state_->queued.clear();
 }
 
-void NameThreads::subscribe(IoHome& home, Receiver receiver) {
+void NameThreads::subscribe(IoHome& completions, Receiver receiver) {
     const std::lock_guard lock(state_->mutex);
-    state_->subscribers.emplace_back(&home, std::move(receiver));
+    state_->subscribers.emplace_back(&completions, std::move(receiver));
 }
 
 void NameThreads::start(const std::string& name) {

@@ -34,7 +34,7 @@ public:
     ~NameThreads();
 
     /// `receiver` is called on the shard of `home`, which has to outlive this object.
-    void subscribe(IoHome& home, Receiver receiver);
+    void subscribe(IoHome& completions, Receiver receiver);
     /// From any shard.
     void start(const std::string& name);
 

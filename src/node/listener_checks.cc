@@ -43,18 +43,18 @@ bool is_anonymous(const ListenerProtection& listener) {
 
 class ListenerChecks {
 public:
-    ListenerChecks(const broker::NodeFacts& facts, bool has_peers)
-        : facts_(facts),
-          settings_(facts.settings),
-          peers_(broker::peer_listeners(facts.settings)),
+    ListenerChecks(const broker::NodeFacts& node, bool has_peers)
+        : node_(node),
+          settings_(node.settings),
+          peers_(broker::peer_listeners(node.settings)),
           has_peers_(has_peers) {}
 
     Result<std::vector<std::string>> run() && {
-        if (facts_.is_broker) {
+        if (node_.is_broker) {
             TRY_STATUS(check_inter_broker_listener());
             TRY_STATUS(check_inter_broker_protocol());
         }
-        if (has_peers_ && find(facts_.controller_listeners, peers_.controller) != nullptr) {
+        if (has_peers_ && find(node_.controller_listeners, peers_.controller) != nullptr) {
             TRY_STATUS(check_mechanism(peers_.controller, "sasl.mechanism.controller.protocol"));
             warn_of_loopback_controller();
         }
@@ -65,18 +65,18 @@ public:
 
 private:
     [[nodiscard]] const ListenerProtection& protection(const std::string& listener) const {
-        return *facts_.protections.at(listener);
+        return *node_.protections.at(listener);
     }
 
     /// A single node needs no inter-broker listener.
     Status check_inter_broker_listener() {
-        const bool is_bound = find(facts_.listeners, peers_.broker) != nullptr;
-        if (is_bound && (facts_.auto_advertise || find(facts_.advertised, peers_.broker))) {
+        const bool is_bound = find(node_.listeners, peers_.broker) != nullptr;
+        if (is_bound && (node_.auto_advertise || find(node_.advertised, peers_.broker))) {
             if (!has_peers_) return {};
             return check_mechanism(peers_.broker, "sasl.mechanism.inter.broker.protocol");
         }
         std::vector<std::string_view> names;
-        for (const auto& one : facts_.auto_advertise ? facts_.listeners : facts_.advertised) {
+        for (const auto& one : node_.auto_advertise ? node_.listeners : node_.advertised) {
             names.push_back(one.name);
         }
         std::string problem = fmt::format(
@@ -85,7 +85,7 @@ private:
             peers_.broker, is_bound ? "advertised.listeners" : "listeners", fmt::join(names, ", "));
         if (has_peers_) return refuse(std::move(problem));
         const bool can_be_joined = std::ranges::any_of(
-            facts_.controller_listeners, [](const auto& one) { return !is_loopback(one.host); });
+            node_.controller_listeners, [](const auto& one) { return !is_loopback(one.host); });
         if (can_be_joined || settings_.is_set("inter.broker.listener.name") ||
             settings_.is_set("security.inter.broker.protocol")) {
             warnings_.push_back(std::move(problem));
@@ -127,9 +127,9 @@ private:
 
     /// Only a warning: a proxy on this machine may forward to it.
     void warn_of_loopback_controller() {
-        const ListenerConfig& bound = *find(facts_.controller_listeners, peers_.controller);
+        const ListenerConfig& bound = *find(node_.controller_listeners, peers_.controller);
         if (!is_loopback(bound.host)) return;
-        const std::string own_prefix = fmt::format("{}@", facts_.id.value());
+        const std::string own_prefix = fmt::format("{}@", node_.id.value());
         for (const std::string& voter : settings_.list("controller.quorum.voters")) {
             if (!voter.starts_with(own_prefix)) continue;
             const auto address = broker::parse_listeners("V://" + voter.substr(own_prefix.size()));
@@ -145,11 +145,11 @@ private:
         TRY(const auto mapped,
             parse_protocol_map(settings_.text("listener.security.protocol.map")));
         for (const ListenerConfig& one : configured) {
-            if (!find(facts_.listeners, one.name) && !find(facts_.controller_listeners, one.name)) {
+            if (!find(node_.listeners, one.name) && !find(node_.controller_listeners, one.name)) {
                 if (!settings_.is_set("listeners")) continue;
                 warnings_.push_back(
                     fmt::format("listener {} is not served, because process.roles has no {}",
-                                one.name, facts_.is_broker ? "controller" : "broker"));
+                                one.name, node_.is_broker ? "controller" : "broker"));
             } else if (settings_.is_set("listener.security.protocol.map") &&
                        !mapped.contains(one.name)) {
                 warnings_.push_back(fmt::format(
@@ -163,7 +163,7 @@ private:
     void warn_of_open_listeners() {
         bool is_protected = false;
         bool has_logins = false;
-        for (const ListenerConfig& one : facts_.listeners) {
+        for (const ListenerConfig& one : node_.listeners) {
             const ListenerProtection& clients = protection(one.name);
             is_protected = is_protected || clients.has_tls() || clients.has_sasl();
             has_logins = has_logins || requires_login(clients);
@@ -171,21 +171,21 @@ private:
         const auto warn = [&](std::string_view role, const std::string& name) {
             const bool is_plaintext = listener_protocol(settings_, name) == "PLAINTEXT";
             const bool is_open =
-                facts_.protections.contains(name) && !requires_login(protection(name));
+                node_.protections.contains(name) && !requires_login(protection(name));
             if (!(is_protected && is_plaintext) && !(has_logins && is_open)) return;
             warnings_.push_back(fmt::format(
                 "client listeners are protected, but the {} listener {} is {}: anyone who can "
                 "reach its port gets in without a login",
                 role, name, is_plaintext ? "PLAINTEXT" : "SSL without ssl.client.auth=required"));
         };
-        for (const ListenerConfig& one : facts_.controller_listeners) warn("controller", one.name);
-        if (!facts_.is_controller && !peers_.controller.empty()) {
+        for (const ListenerConfig& one : node_.controller_listeners) warn("controller", one.name);
+        if (!node_.is_controller && !peers_.controller.empty()) {
             warn("controller", peers_.controller);
         }
-        if (find(facts_.listeners, peers_.broker)) warn("inter-broker", peers_.broker);
+        if (find(node_.listeners, peers_.broker)) warn("inter-broker", peers_.broker);
     }
 
-    const broker::NodeFacts& facts_;
+    const broker::NodeFacts& node_;
     const Settings& settings_;
     const broker::PeerListeners peers_;
     const bool has_peers_;
@@ -193,33 +193,32 @@ private:
 };
 
 /// What to do so that controllers are super users; empty if they may be already.
-std::string missing_super_users(const broker::NodeFacts& facts,
-                                const ListenerProtection& listener) {
-    const auto super_users = security::super_users(facts.settings.text("super.users"));
+std::string missing_super_users(const broker::NodeFacts& node, const ListenerProtection& listener) {
+    const auto super_users = security::super_users(node.settings.text("super.users"));
     if (is_anonymous(listener)) {
         if (super_users.contains("User:ANONYMOUS")) return "";
         return "they are User:ANONYMOUS there; protect it with SASL or client certificates, and "
                "add "
                "the nodes' principal to super.users";
     }
-    if (facts.to_controllers.sasl.mechanism != "PLAIN" || !listener.sasl.saslauthd_socket.empty()) {
+    if (node.to_controllers.sasl.mechanism != "PLAIN" || !listener.sasl.saslauthd_socket.empty()) {
         return super_users.empty() ? "add the nodes' principal to super.users" : "";
     }
     for (const auto& [user, password] : listener.sasl.plain_users) {
         if (super_users.contains("User:" + user)) return "";
     }
-    return fmt::format("add User:{} to super.users", facts.to_controllers.sasl.user);
+    return fmt::format("add User:{} to super.users", node.to_controllers.sasl.user);
 }
 
 }  // namespace
 
-Status check_controllers_are_admitted(const broker::NodeFacts& facts, bool has_acl, Logger& log) {
-    const std::string listener = broker::peer_listeners(facts.settings).controller;
-    if (facts.settings.text("authorizer.class.name").empty() ||
-        find(facts.controller_listeners, listener) == nullptr) {
+Status check_controllers_are_admitted(const broker::NodeFacts& node, bool has_acl, Logger& log) {
+    const std::string listener = broker::peer_listeners(node.settings).controller;
+    if (node.settings.text("authorizer.class.name").empty() ||
+        find(node.controller_listeners, listener) == nullptr) {
         return {};
     }
-    const std::string remedy = missing_super_users(facts, *facts.protections.at(listener));
+    const std::string remedy = missing_super_users(node, *node.protections.at(listener));
     if (remedy.empty()) return {};
     std::string problem = fmt::format(
         "until it has a leader, the authorizer refuses the other controllers on listener {}, so "
@@ -231,8 +230,8 @@ Status check_controllers_are_admitted(const broker::NodeFacts& facts, bool has_a
     return {};
 }
 
-Result<std::vector<std::string>> check_listeners(const broker::NodeFacts& facts, bool has_peers) {
-    return ListenerChecks(facts, has_peers).run();
+Result<std::vector<std::string>> check_listeners(const broker::NodeFacts& node, bool has_peers) {
+    return ListenerChecks(node, has_peers).run();
 }
 
 }  // namespace ottla::node

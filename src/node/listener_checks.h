@@ -16,11 +16,11 @@ namespace ottla::node {
 
 /// After read_protection. `has_peers`: the configuration names another controller. Returns the
 /// warnings.
-Result<std::vector<std::string>> check_listeners(const broker::NodeFacts& facts, bool has_peers);
+Result<std::vector<std::string>> check_listeners(const broker::NodeFacts& node, bool has_peers);
 
 /// For a node with other controllers. ACLs are in the metadata log, which needs a leader, so only
 /// super users can elect the first one. `has_acl`: an ACL in this node's log allows CLUSTER_ACTION,
 /// so it can join a running quorum, and gets a warning instead.
-Status check_controllers_are_admitted(const broker::NodeFacts& facts, bool has_acl, Logger& log);
+Status check_controllers_are_admitted(const broker::NodeFacts& node, bool has_acl, Logger& log);
 
 }  // namespace ottla::node

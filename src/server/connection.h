@@ -26,6 +26,10 @@
 #include "server/request.h"
 #include "server/request_order.h"
 
+namespace ottla::audit {
+class Queue;
+}  // namespace ottla::audit
+
 namespace ottla::server {
 
 struct ConnectionLimits {

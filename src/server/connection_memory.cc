@@ -21,15 +21,14 @@ size_t max_unreplicated_bytes(const MemoryPlan& memory) {
     return memory.hot_tail_bytes / (memory.direct_flush ? 6 : 2);
 }
 
-ConnectionMemory::Sizes ConnectionMemory::sizes_of(const NodeFacts& facts) {
-    const int64_t configured = facts.settings.number("queued.max.request.bytes");
-    const auto requests = static_cast<size_t>(configured > 0 ? configured / facts.shard_count
-                                                             : facts.memory.request_bytes);
-    const size_t produce = configured > 0
-                               ? requests / 2
-                               : std::min(requests / 2, max_unreplicated_bytes(facts.memory));
-    const size_t clients = facts.memory.client_bytes;
-    const int64_t idle = facts.settings.number("connections.max.idle.ms");
+ConnectionMemory::Sizes ConnectionMemory::sizes_of(const NodeFacts& node) {
+    const int64_t configured = node.settings.number("queued.max.request.bytes");
+    const auto requests = static_cast<size_t>(configured > 0 ? configured / node.shard_count
+                                                             : node.memory.request_bytes);
+    const size_t produce =
+        configured > 0 ? requests / 2 : std::min(requests / 2, max_unreplicated_bytes(node.memory));
+    const size_t clients = node.memory.client_bytes;
+    const int64_t idle = node.settings.number("connections.max.idle.ms");
     return {.produce_requests = std::max<size_t>(produce, 1),
             .other_requests = std::max<size_t>(requests / 8, 1),
             .arriving_produce = clients / 4,

@@ -41,7 +41,7 @@ public:
         Duration stall_timeout{};
     };
     /// For the client listeners of one shard.
-    static Sizes sizes_of(const NodeFacts& facts);
+    static Sizes sizes_of(const NodeFacts& node);
 
     ConnectionMemory(Runtime& runtime, const Sizes& sizes, LimitLog& limits);
 

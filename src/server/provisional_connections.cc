@@ -61,25 +61,25 @@ Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
     const auto provisional = provisional_.find(id);
     if (provisional == provisional_.end()) co_return fail(ErrorCode::cancelled, "it was replaced");
     provisional->second.is_client = !is_node;
-    const Guests guests = is_node ? Guests::peers : provisional->second.guests;
-    std::optional<Error> refusal = is_node ? std::nullopt : provisional->second.refusal;
-    while (!refusal && !session.is_gone) {
-        auto asking = ask_for_place(session.peer.host, guests, Attempt::retry);
-        const Result<Duration> admitted = co_await std::move(asking);
+    const Guests kind = is_node ? Guests::peers : provisional->second.guests;
+    std::optional<Error> error = is_node ? std::nullopt : provisional->second.refusal;
+    while (!error && !session.is_gone) {
+        auto admitting = ask_for_place(session.peer.host, kind, Attempt::retry);
+        const Result<Duration> admitted = co_await std::move(admitting);
         if (admitted) {
-            connections_.at(id).slot = guests;
+            connections_.at(id).slot = kind;
             provisional_.erase(id);
             co_return Status();
         }
         if (admitted.error().code != ErrorCode::would_block) {
-            refusal = admitted.error();
+            error = admitted.error();
         } else if (!session.is_gone) {
             auto later = runtime_.sleep_for(kPollInterval);
             auto gone = session.gone.wait();
             (void)co_await when_any(later, gone);
         }
     }
-    if (refusal) log_refusal(session.peer.host, *refusal);
+    if (error) log_refusal(session.peer.host, *error);
     co_return fail(ErrorCode::cancelled, "the connection has no slot");
 }
 

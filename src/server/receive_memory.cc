@@ -39,8 +39,8 @@ void ReceiveMemory::released() {
 }
 
 void ReceiveMemory::grant(FairQueue<Receiver>& queue) {
-    is_turn_of_back_ = !is_turn_of_back_ && runtime().now() < serves_both_ends_until_;
-    Receiver& receiver = is_turn_of_back_ ? queue.pop_back() : queue.pop();
+    is_back_next_ = !is_back_next_ && runtime().now() < serves_both_ends_until_;
+    Receiver& receiver = is_back_next_ ? queue.pop_back() : queue.pop();
     receiver.queue_ = nullptr;
     queued_bytes_ -= receiver.arrived_;
     receiver.grant_ = receiver.wanted_;

@@ -81,7 +81,7 @@ private:
     size_t granted_bytes_ = 0;  // without the oversized frame
     Receiver* oversized_ = nullptr;
     Instant serves_both_ends_until_;
-    bool is_turn_of_back_ = false;
+    bool is_back_next_ = false;
 };
 
 }  // namespace ottla::broker

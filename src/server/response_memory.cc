@@ -38,7 +38,7 @@ void ResponseMemory::released() {
     if (!waiters_.empty()) waiters_.front().changed.notify_all();
 }
 
-bool ResponseMemory::has_room(size_t wanted) const {
+bool ResponseMemory::has_capacity(size_t wanted) const {
     const bool others_will_release = reservations_ != 0 || waits_for_any_client();
     return free() >= smallest_for(wanted) || !others_will_release;
 }
@@ -61,7 +61,7 @@ Task<std::optional<ResponseMemory::Reservation>> ResponseMemory::reserve(size_t 
     limits_.reached(Limit::response_memory, limit());
     Waiter self(runtime());
     waiters_.push_back(self);
-    const auto is_served = [&] { return &waiters_.front() == &self && has_room(wanted); };
+    const auto is_served = [&] { return &waiters_.front() == &self && has_capacity(wanted); };
     while (!is_served()) {
         // An eviction may be that of this waiter's own connection.
         const Instant next_eviction = evict_stalled();

@@ -35,7 +35,7 @@ public:
 
     /// `reserve` would not wait.
     [[nodiscard]] bool can_reserve(size_t wanted) const {
-        return waiters_.empty() && has_room(wanted);
+        return waiters_.empty() && has_capacity(wanted);
     }
     /// kSmallRead bytes beyond the limit, which a socket buffer takes at once. A consumer that keeps up
     /// needs no more, so it does not wait for stalled ones. The read must not exceed it for a first batch.
@@ -55,7 +55,7 @@ private:
 
     void released() override;
     [[nodiscard]] size_t free() const { return is_full() ? 0 : limit() - held(); }
-    [[nodiscard]] bool has_room(size_t wanted) const;
+    [[nodiscard]] bool has_capacity(size_t wanted) const;
     Reservation share_of(size_t wanted);
 
     LimitLog& limits_;

@@ -58,9 +58,9 @@ protected:
     [[nodiscard]] size_t count() const { return controller_.image().delegation_tokens.size(); }
 
     Controller controller_{"cluster",
-                           test::configured({{"delegation.token.secret.key", "master"},
-                                             {"delegation.token.expiry.time.ms", "1000"},
-                                             {"delegation.token.max.lifetime.ms", "2500"}})};
+                           ottla::test::configured({{"delegation.token.secret.key", "master"},
+                                                    {"delegation.token.expiry.time.ms", "1000"},
+                                                    {"delegation.token.max.lifetime.ms", "2500"}})};
     Offset end_{0};
     uint64_t drawn_ = 0;
     int64_t until_ = 0;

@@ -28,6 +28,7 @@ ottla_fuzzer(metadata_snapshot base protocol records storage metadata raft)
 ottla_fuzzer(credentials base security)
 ottla_fuzzer(configuration base security)
 
-ottla_tests(corpus_test.cc seeds_test.cc)
+ottla_tests(corpus_test.cc)
+ottla_tests(seeds_test.cc)
 set_source_files_properties(corpus_test.cc seeds_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES
     COMPILE_DEFINITIONS OTTLA_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")

@@ -27,7 +27,7 @@ protected:
             if (name.starts_with("hung")) server->may_respond.wait();
             return Addresses{"10.0.0.1"};
         });
-        names_->subscribe(home_, [this](const std::string& name, const Result<Addresses>&) {
+        names_->subscribe(completions_, [this](const std::string& name, const Result<Addresses>&) {
             resolved_.push_back(name);
         });
     }
@@ -37,7 +37,7 @@ protected:
 
     Shards shards_;
     RuntimeLoop loop_{ShardIndex{0}, shards_, RuntimeLoop::Clock::now(), 1};
-    IoHome home_{loop_};
+    IoHome completions_{loop_};
     std::shared_ptr<Server> server_ = std::make_shared<Server>();
     std::optional<NameThreads> names_;
     std::vector<std::string> resolved_;

@@ -17,7 +17,7 @@ Task<> wait_into(OffsetWaiters& waiters, Offset end, std::vector<std::string>& l
 }
 
 TEST(OffsetWaiters, ReleaseCompletesWhatIsReachedAndKeepsTheRest) {
-    test::ManualRuntime runtime;
+    ottla::test::ManualRuntime runtime;
     OffsetWaiters waiters(runtime);
     std::vector<std::string> log;
     for (const int64_t end : {3, 7, 2}) runtime.spawn(wait_into(waiters, Offset{end}, log));
@@ -31,7 +31,7 @@ TEST(OffsetWaiters, ReleaseCompletesWhatIsReachedAndKeepsTheRest) {
 }
 
 TEST(OffsetWaiters, AnEndThatIsReachedAlreadyDoesNotWait) {
-    test::ManualRuntime runtime;
+    ottla::test::ManualRuntime runtime;
     OffsetWaiters waiters(runtime);
     std::vector<std::string> log;
     waiters.release(Offset{5});
@@ -40,7 +40,7 @@ TEST(OffsetWaiters, AnEndThatIsReachedAlreadyDoesNotWait) {
 }
 
 TEST(OffsetWaiters, FailTellsEverybodyWhy) {
-    test::ManualRuntime runtime;
+    ottla::test::ManualRuntime runtime;
     OffsetWaiters waiters(runtime);
     std::vector<std::string> log;
     runtime.spawn(wait_into(waiters, Offset{5}, log));
@@ -50,7 +50,7 @@ TEST(OffsetWaiters, FailTellsEverybodyWhy) {
 }
 
 TEST(OffsetWaiters, ADeadlineTakesTheWaiterOut) {
-    test::ManualRuntime runtime;
+    ottla::test::ManualRuntime runtime;
     OffsetWaiters waiters(runtime);
     auto wait_timed = [](Runtime& here, OffsetWaiters& on, ErrorCode& out) -> Task<> {
         auto wait = on.wait(Offset{9});
@@ -66,7 +66,7 @@ TEST(OffsetWaiters, ADeadlineTakesTheWaiterOut) {
 }
 
 TEST(FetchWaiter, WakesOnceTheMissingBytesCameFromAnyPartition) {
-    test::ManualRuntime runtime;
+    ottla::test::ManualRuntime runtime;
     FetchWatches first;
     FetchWatches second;
     FetchWaiter waiter(runtime);
@@ -83,7 +83,7 @@ TEST(FetchWaiter, WakesOnceTheMissingBytesCameFromAnyPartition) {
 }
 
 TEST(FetchWaiter, BeingCalledOffIsNoNews) {
-    test::ManualRuntime runtime;
+    ottla::test::ManualRuntime runtime;
     FetchWaiter waiter(runtime);
     waiter.call_off();
     EXPECT_TRUE(waiter.is_due());
@@ -91,7 +91,7 @@ TEST(FetchWaiter, BeingCalledOffIsNoNews) {
 }
 
 TEST(FetchWaiter, AChangeOfAnotherKindWakesAtOnceAndAWatchLeavesWithItsFrame) {
-    test::ManualRuntime runtime;
+    ottla::test::ManualRuntime runtime;
     FetchWatches watches;
     FetchWaiter waiter(runtime);
     waiter.set_missing(1'000'000);

@@ -27,8 +27,8 @@ std::string bucket_of(const ReplicaSet& set, ImageId image) {
 
 LeaderStates::LeaderStates(const ControllerStates& images, TestFaults faults)
     : images_(images),
-      terms_{.max_lag = Duration{-1}, .faults = faults},
-      sets_(1, ReplicaSet(kNoBroker, terms_)),
+      options_{.max_lag = Duration{-1}, .faults = faults},
+      sets_(1, ReplicaSet(kNoBroker, options_)),
       applied_(1),
       edges_(1),
       proposals_(1) {}
@@ -38,7 +38,7 @@ LeaderOutput LeaderStates::after(LeaderId from,
                                  const LeaderInput& input) {
     const auto known = edges_[from].find(input);
     if (known != edges_[from].end()) return known->second;
-    ReplicaSet set = from == 0 ? ReplicaSet(broker.id, terms_) : sets_[from];
+    ReplicaSet set = from == 0 ? ReplicaSet(broker.id, options_) : sets_[from];
     const ImageId image = input.kind == Kind::metadata ? input.subject : applied_[from];
     const ReplicaSet::Effects effects = apply(set, input);
     CHECK(!effects.needs_epoch_bump, "our controller raises the epoch for an unchanged ISR");

@@ -67,7 +67,7 @@ private:
     ProposalId intern(const SentProposal& proposal);
 
     const ControllerStates& images_;
-    const replication::ReplicaTerms terms_;
+    const replication::ReplicaTerms options_;
     std::deque<replication::ReplicaSet> sets_;
     /// The image that each of them has applied last.
     std::vector<ImageId> applied_;

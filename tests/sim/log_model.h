@@ -83,6 +83,7 @@ public:
     /// that is written, no more.
     std::optional<std::string> durable_end_moved(Offset end, bool synced = true);
     /// How many changes a kill must not take back.
+    [[nodiscard]] size_t acknowledged() const { return std::max(durable_, acknowledged_); }
     /// The power went, or the disk failed, before the next start: what is only written may be gone.
     void lose_unsynced() { unsynced_lost_ = true; }
     /// A start found this; what is wrong with that, if anything. The model goes on from here.

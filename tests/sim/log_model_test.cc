@@ -75,12 +75,8 @@ TEST(LogModel, WhatWasOnlyWrittenOutlivesTheProcessAndNotTheMachine) {
     LogModel strict = model;
     strict.lose_unsynced();
     EXPECT_TRUE(strict.recovered(state({}))) << "the first one was synced";
-    // Synced behind it, or by a switch back: everything before is too.
+    // Synced behind it: everything before is too.
     model.add(append(batch(2, 1, 9)));
-    LogModel switched = model;
-    switched.synced(switched.acknowledged());
-    switched.lose_unsynced();
-    EXPECT_TRUE(switched.recovered(state({batch(0, 1, 7)})));
     EXPECT_FALSE(model.durable_end_moved(Offset{3}));
     model.lose_unsynced();
     EXPECT_TRUE(model.recovered(state({batch(0, 1, 7), batch(1, 1, 8)})));

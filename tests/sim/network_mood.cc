@@ -69,10 +69,10 @@ void maybe_disturb_lookups(ClusterWorld& cluster) {
                                    length / 1ms, fault.name, fault.asker, fault.delay / 1ms,
                                    fault.fails ? "fail" : "succeed"));
     // Clients are spared: they give up on a name that they have never resolved.
-    const std::string asker = fault.asker;
+    const std::string caller = fault.asker;
     for (const auto& node : cluster.nodes) {
         fault.asker = node->host;
-        if (asker.empty() || asker == node->host) cluster.world.network().add_name_fault(fault);
+        if (caller.empty() || caller == node->host) cluster.world.network().add_name_fault(fault);
     }
 }
 

@@ -6,78 +6,76 @@
 
 namespace ottla::server {
 
-std::span<const ApiHandler> administration_apis() {
-    using security::Operation;
-    using security::ResourceType;
+namespace {
 
-    static constexpr ApiHandler kRows[] = {
-        // Alone: behind a produce that waits for a dead follower its answer would be out of date when it is sent.
-        row<handle_metadata>(0, 13, Flow::alone, {Operation::describe, ResourceType::topic}),
-        row<handle_find_coordinator>(0, 6, Flow::pipelined,
-                                     {Operation::describe, ResourceType::any}),
-        row<handle_create_topics>(2, 7, Flow::alone, {Operation::create, ResourceType::topic},
-                                  Listeners::both),
-        row<handle_delete_topics>(1, 6, Flow::alone, {Operation::remove, ResourceType::topic},
-                                  Listeners::both),
-        row<handle_delete_records>(0, 2, Flow::alone, {Operation::remove, ResourceType::topic}),
-        row<handle_describe_acls>(1, 3, Flow::pipelined,
-                                  {Operation::describe, ResourceType::cluster}, Listeners::both),
-        row<handle_create_acls>(1, 3, Flow::alone, {Operation::alter, ResourceType::cluster},
-                                Listeners::both),
-        row<handle_delete_acls>(1, 3, Flow::alone, {Operation::alter, ResourceType::cluster},
-                                Listeners::both),
-        row<handle_describe_configs>(1, 4, Flow::pipelined,
-                                     {Operation::describe_configs, ResourceType::any},
-                                     Listeners::both),
-        row<handle_alter_configs>(0, 2, Flow::alone, {Operation::alter_configs, ResourceType::any},
-                                  Listeners::both),
-        row<handle_alter_replica_log_dirs>(1, 2, Flow::alone,
-                                           {Operation::alter, ResourceType::cluster}),
-        row<handle_describe_log_dirs>(1, 5, Flow::pipelined,
-                                      {Operation::describe, ResourceType::cluster}),
-        row<handle_create_partitions>(0, 3, Flow::alone, {Operation::alter, ResourceType::topic},
-                                      Listeners::both),
-        row<handle_create_delegation_token>(1, 3, Flow::alone, security::kNoPermission,
-                                            Listeners::both),
-        row<handle_renew_delegation_token>(1, 2, Flow::alone, security::kNoPermission,
-                                           Listeners::both),
-        row<handle_expire_delegation_token>(1, 2, Flow::alone, security::kNoPermission,
-                                            Listeners::both),
-        row<handle_describe_delegation_token>(1, 3, Flow::pipelined, security::kNoPermission,
-                                              Listeners::both),
-        row<handle_elect_leaders>(0, 2, Flow::alone, {Operation::alter, ResourceType::cluster},
-                                  Listeners::both),
-        row<handle_incremental_alter_configs>(
-            0, 1, Flow::alone, {Operation::alter_configs, ResourceType::any}, Listeners::both),
-        row<handle_alter_partition_reassignments>(
-            0, 1, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
-        row<handle_list_partition_reassignments>(
-            0, 0, Flow::pipelined, {Operation::describe, ResourceType::cluster}, Listeners::both),
-        row<handle_describe_client_quotas>(0, 1, Flow::pipelined,
-                                           {Operation::describe_configs, ResourceType::cluster}),
-        row<handle_alter_client_quotas>(
-            0, 1, Flow::alone, {Operation::alter_configs, ResourceType::cluster}, Listeners::both),
-        row<handle_describe_user_scram_credentials>(
-            0, 0, Flow::pipelined, {Operation::describe, ResourceType::cluster}, Listeners::both),
-        row<handle_alter_user_scram_credentials>(
-            0, 0, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
-        row<handle_describe_quorum>(0, 2, Flow::pipelined,
-                                    {Operation::describe, ResourceType::cluster}, Listeners::both),
-        row<handle_update_features>(0, 2, Flow::alone, {Operation::alter, ResourceType::cluster},
-                                    Listeners::both),
-        row<handle_describe_cluster>(0, 2, Flow::pipelined, security::kNoPermission),
-        row<handle_unregister_broker>(0, 0, Flow::alone, {Operation::alter, ResourceType::cluster},
-                                      Listeners::both),
-        row<handle_list_config_resources>(0, 1, Flow::pipelined,
-                                          {Operation::describe_configs, ResourceType::cluster}),
-        row<handle_describe_topic_partitions>(0, 0, Flow::pipelined,
-                                              {Operation::describe, ResourceType::topic}),
-        row<handle_add_raft_voter>(0, 1, Flow::pipelined,
-                                   {Operation::alter, ResourceType::cluster}),
-        row<handle_remove_raft_voter>(0, 0, Flow::pipelined,
-                                      {Operation::alter, ResourceType::cluster}),
-    };
-    return kRows;
-}
+using security::Operation;
+using security::ResourceType;
+
+constexpr ApiHandler kAdministrationApis[] = {
+    // Alone: behind a produce that waits for a dead follower its answer would be out of date when it is sent.
+    row<handle_metadata>(0, 13, Flow::alone, {Operation::describe, ResourceType::topic}),
+    row<handle_find_coordinator>(0, 6, Flow::pipelined, {Operation::describe, ResourceType::any}),
+    row<handle_create_topics>(
+        2, 7, Flow::alone, {Operation::create, ResourceType::topic}, Listeners::both),
+    row<handle_delete_topics>(
+        1, 6, Flow::alone, {Operation::remove, ResourceType::topic}, Listeners::both),
+    row<handle_delete_records>(0, 2, Flow::alone, {Operation::remove, ResourceType::topic}),
+    row<handle_describe_acls>(
+        1, 3, Flow::pipelined, {Operation::describe, ResourceType::cluster}, Listeners::both),
+    row<handle_create_acls>(
+        1, 3, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_delete_acls>(
+        1, 3, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_describe_configs>(
+        1, 4, Flow::pipelined, {Operation::describe_configs, ResourceType::any}, Listeners::both),
+    row<handle_alter_configs>(
+        0, 2, Flow::alone, {Operation::alter_configs, ResourceType::any}, Listeners::both),
+    row<handle_alter_replica_log_dirs>(
+        1, 2, Flow::alone, {Operation::alter, ResourceType::cluster}),
+    row<handle_describe_log_dirs>(
+        1, 5, Flow::pipelined, {Operation::describe, ResourceType::cluster}),
+    row<handle_create_partitions>(
+        0, 3, Flow::alone, {Operation::alter, ResourceType::topic}, Listeners::both),
+    row<handle_create_delegation_token>(
+        1, 3, Flow::alone, security::kNoPermission, Listeners::both),
+    row<handle_renew_delegation_token>(1, 2, Flow::alone, security::kNoPermission, Listeners::both),
+    row<handle_expire_delegation_token>(
+        1, 2, Flow::alone, security::kNoPermission, Listeners::both),
+    row<handle_describe_delegation_token>(
+        1, 3, Flow::pipelined, security::kNoPermission, Listeners::both),
+    row<handle_elect_leaders>(
+        0, 2, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_incremental_alter_configs>(
+        0, 1, Flow::alone, {Operation::alter_configs, ResourceType::any}, Listeners::both),
+    row<handle_alter_partition_reassignments>(
+        0, 1, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_list_partition_reassignments>(
+        0, 0, Flow::pipelined, {Operation::describe, ResourceType::cluster}, Listeners::both),
+    row<handle_describe_client_quotas>(
+        0, 1, Flow::pipelined, {Operation::describe_configs, ResourceType::cluster}),
+    row<handle_alter_client_quotas>(
+        0, 1, Flow::alone, {Operation::alter_configs, ResourceType::cluster}, Listeners::both),
+    row<handle_describe_user_scram_credentials>(
+        0, 0, Flow::pipelined, {Operation::describe, ResourceType::cluster}, Listeners::both),
+    row<handle_alter_user_scram_credentials>(
+        0, 0, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_describe_quorum>(
+        0, 2, Flow::pipelined, {Operation::describe, ResourceType::cluster}, Listeners::both),
+    row<handle_update_features>(
+        0, 2, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_describe_cluster>(0, 2, Flow::pipelined, security::kNoPermission),
+    row<handle_unregister_broker>(
+        0, 0, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_list_config_resources>(
+        0, 1, Flow::pipelined, {Operation::describe_configs, ResourceType::cluster}),
+    row<handle_describe_topic_partitions>(
+        0, 0, Flow::pipelined, {Operation::describe, ResourceType::topic}),
+    row<handle_add_raft_voter>(0, 1, Flow::pipelined, {Operation::alter, ResourceType::cluster}),
+    row<handle_remove_raft_voter>(0, 0, Flow::pipelined, {Operation::alter, ResourceType::cluster}),
+};
+
+}  // namespace
+
+std::span<const ApiHandler> administration_apis() { return kAdministrationApis; }
 
 }  // namespace ottla::server

@@ -27,7 +27,7 @@ bool wants_all_topics(int16_t version, const MetadataRequest& request) {
     return version == 0 ? !request.topics || request.topics->empty() : !request.topics;
 }
 
-PartitionAnswer describe(const AdminContext& context,
+PartitionAnswer describe(const Context& context,
                          PartitionIndex index,
                          const metadata::Partition& partition) {
     PartitionAnswer answer;
@@ -51,9 +51,7 @@ PartitionAnswer describe(const AdminContext& context,
     return answer;
 }
 
-bool may_see(const AdminContext& context,
-             std::string_view topic,
-             Audited audited = Audited::always) {
+bool may_see(const Context& context, std::string_view topic, Audited audited = Audited::always) {
     return context.may(security::Operation::describe, security::ResourceType::topic, topic,
                        audited);
 }
@@ -67,14 +65,12 @@ TopicAnswer hidden(std::optional<std::string> name, const Uuid& id) {
     return answer;
 }
 
-bool may_create(const AdminContext& context, std::string_view topic) {
+bool may_create(const Context& context, std::string_view topic) {
     return context.may_cluster(security::Operation::create, Audited::if_allowed) ||
            context.may(security::Operation::create, security::ResourceType::topic, topic);
 }
 
-TopicAnswer describe(const AdminContext& context,
-                     const metadata::Topic& topic,
-                     bool with_operations) {
+TopicAnswer describe(const Context& context, const metadata::Topic& topic, bool with_operations) {
     TopicAnswer answer;
     answer.name = topic.name;
     answer.topic_id = topic.id;
@@ -113,7 +109,7 @@ TopicAnswer missing_by_name(const Context& context,
     return answer;
 }
 
-TopicAnswer find_topic(const AdminContext& context,
+TopicAnswer find_topic(const Context& context,
                        const MetadataRequest& request,
                        const MetadataRequest::MetadataRequestTopic& wanted) {
     const bool with_operations = request.include_topic_authorized_operations;

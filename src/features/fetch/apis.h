@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The APIs that read partitions.
+// The APIs that read partitions: Fetch, ListOffsets and OffsetForLeaderEpoch.
 #pragma once
 
 #include <span>

@@ -297,8 +297,8 @@ Task<Fetched> fetch_in_session(FetchContext context,
     const bool has_read = co_await planner.run(set);
     context.session.reads_at_end = set.was_at_end();
 
-    const Charged charged =
-        co_await charge_bytes(context, quota, quota ? set.progress().found_bytes : 0);
+    const size_t found_bytes = quota ? set.progress().found_bytes : 0;
+    const Charged charged = co_await charge_bytes(context, quota, found_bytes);
     if (!charged.delivers) co_return Fetched{throttled(*current, charged.pause), {}};
     fetched.response = make_response(context, *current, names, set);
     fetched.response.throttle_time_ms = to_milliseconds(charged.pause);

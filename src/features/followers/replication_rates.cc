@@ -1,23 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/followers/replication_rates.h"
 
-#include <fmt/format.h>
-
 namespace ottla::broker {
-
-bool is_throttled(std::string_view replicas, PartitionIndex partition, BrokerId broker) {
-    if (replicas.empty()) return false;
-    if (replicas.contains('*')) return true;
-    // Searched, not split: it is asked for each partition, and names thousands.
-    const std::string own = fmt::format("{}:{}", partition.value(), broker.value());
-    const auto is_digit = [replicas](size_t at) {
-        return at < replicas.size() && replicas[at] >= '0' && replicas[at] <= '9';
-    };
-    for (size_t at = replicas.find(own); at != replicas.npos; at = replicas.find(own, at + 1)) {
-        if ((at == 0 || !is_digit(at - 1)) && !is_digit(at + own.size())) return true;
-    }
-    return false;
-}
 
 void ReplicationRates::follow(const Settings& settings, uint32_t shards) {
     windows_ = {

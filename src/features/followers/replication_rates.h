@@ -19,9 +19,6 @@ namespace ottla::broker {
 
 enum class ReplicationSide : uint8_t { leader, follower };
 
-/// `replicas`: the value of leader.replication.throttled.replicas, or of its twin for followers.
-bool is_throttled(std::string_view replicas, PartitionIndex partition, BrokerId broker);
-
 class ReplicationRates {
 public:
     void follow(const Settings& settings, uint32_t shards);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The API of the produce feature.
+// The Produce API: its row of the API table, and its handler.
 #pragma once
 
 #include <span>

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "config/topic_config.h"
 #include "features/followers/replication_rates.h"
 
 #include <gtest/gtest.h>

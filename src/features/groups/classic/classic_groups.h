@@ -62,23 +62,23 @@ public:
                   int16_t type,
                   const std::string& group,
                   const StateRecord& record) override;
+    void loaded(Turn step) override;
+    [[nodiscard]] Instant next_deadline() const override { return deadlines_.next(); }
+    void expire(Turn step) override;
     [[nodiscard]] bool contains(const std::string& group) const override;
     void list(std::vector<GroupSummary>& into) const override;
     [[nodiscard]] ErrorCode check_delete(const std::string& group) const override;
     void add_tombstones(const std::string& group, std::vector<StateRecord>& into) const override;
     [[nodiscard]] CommitRule check_commit(const Committer& who, int16_t version) const override;
     [[nodiscard]] CommitRule check_transactional_commit(const Committer& who) const override;
+    void committed(const Committer& who, Turn step) override;
+    [[nodiscard]] ErrorCode check_offset_delete(const std::string& group) const override;
     [[nodiscard]] bool reads_topic(const std::string& group,
                                    const std::string& topic) const override;
     void visit_slice(PeriodicWalk& walk,
                      Instant now,
                      Duration interval,
                      GroupVisitor& visitor) const override;
-    void loaded(Turn step) override;
-    void expire(Turn step) override;
-    void committed(const Committer& who, Turn step) override;
-    [[nodiscard]] ErrorCode check_offset_delete(const std::string& group) const override;
-    [[nodiscard]] Instant next_deadline() const override { return deadlines_.next(); }
 
 private:
     using State = ClassicGroup::State;
