@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include <climits>
 
@@ -18,6 +17,7 @@
 #include "broker/memory_plan.h"
 #include "broker/tls_settings.h"
 #include "io/backend.h"
+#include "io/cpu_limit.h"
 #include "io/memory_limit.h"
 #include "ottla/broker.h"
 
@@ -44,7 +44,7 @@ Result<Configured> read_configuration(Arguments& arguments) {
 uint32_t shard_count(const Settings& settings) {
     const int64_t asked = settings.number("ottla.shards");
     if (asked > 0) return static_cast<uint32_t>(asked);
-    const int64_t cores = sysconf(_SC_NPROCESSORS_ONLN);
+    const int64_t cores = io::cpu_limit();
     return static_cast<uint32_t>(std::clamp<int64_t>(cores, 1, kMostShardsByDefault));
 }
 

@@ -274,7 +274,8 @@ constexpr Setting kRows[] = {
      "Broker settings whose configured values DescribeConfigs hides like passwords. Those that "
      "refer to config.providers are added at the start."},
     {"ottla.shards", int32, "0", "0..64", kStatic,
-     "Threads that own partitions and connections; 0 is one for each core, at most 8."},
+     "Threads that own partitions and connections; 0 is one for each core that the CPU affinity and "
+     "the cgroup quota allow, at most 8."},
     {"ottla.votes.without.log", boolean, "false", "", kStatic,
      "A voter of controller.quorum.voters whose metadata log is empty, because its disk was "
      "replaced, votes for no "

@@ -1,4 +1,5 @@
 ottla_module(io SOURCES asio_source.cc auth_threads.cc backend.cc block_pool.cc certificate_name.cc
+    control_group.cc cpu_limit.cc
     gssapi_session.cc io_threads.cc memory_limit.cc name_threads.cc
     net_address.cc posix_error.cc page_cache.cc posix_file.cc posix_file_system.cc receive_buffer.cc runtime_loop.cc
     saslauthd.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc tcp_transport.cc

@@ -8,7 +8,8 @@
 #include <charconv>
 #include <fstream>
 #include <optional>
-#include <string_view>
+
+#include "io/control_group.h"
 
 namespace ottla::io {
 namespace {
@@ -24,26 +25,6 @@ std::optional<uint64_t> limit_in(const std::string& path) {
     return bytes;
 }
 
-/// The limits of a group and of all above it. Inside a container the path may name what the outside
-/// sees, while the root that is mounted is the container's own: the root is always looked at.
-uint64_t least_up(const std::string& root, std::string path, const char* name, uint64_t least) {
-    for (;;) {
-        while (path.ends_with('/')) path.pop_back();
-        if (const auto limit = limit_in(root + path + "/" + name)) least = std::min(least, *limit);
-        if (path.empty()) return least;
-        path.resize(path.rfind('/') == std::string::npos ? 0 : path.rfind('/'));
-    }
-}
-
-bool names_memory(std::string_view controllers) {
-    while (!controllers.empty()) {
-        const size_t comma = std::min(controllers.find(','), controllers.size());
-        if (controllers.substr(0, comma) == "memory") return true;
-        controllers.remove_prefix(std::min(comma + 1, controllers.size()));
-    }
-    return false;
-}
-
 uint64_t physical_memory() {
     const auto pages = static_cast<uint64_t>(std::max(0L, ::sysconf(_SC_PHYS_PAGES)));
     return pages * static_cast<uint64_t>(std::max(0L, ::sysconf(_SC_PAGESIZE)));
@@ -53,20 +34,10 @@ uint64_t physical_memory() {
 
 uint64_t memory_limit(const MemorySources& sources) {
     uint64_t least = sources.physical_bytes != 0 ? sources.physical_bytes : physical_memory();
-    std::ifstream membership(sources.membership);
-    std::string line;
-    // Each line is "hierarchy:controllers:path"; that of version 2 has no controllers.
-    while (std::getline(membership, line)) {
-        const size_t first = line.find(':');
-        const size_t second = first == std::string::npos ? first : line.find(':', first + 1);
-        if (second == std::string::npos) continue;
-        const std::string_view controllers(line.data() + first + 1, second - first - 1);
-        const std::string path = line.substr(second + 1);
-        if (controllers.empty()) {
-            least = least_up(sources.groups, path, "memory.max", least);
-            least = least_up(sources.groups + "/unified", path, "memory.max", least);
-        } else if (names_memory(controllers)) {
-            least = least_up(sources.groups + "/memory", path, "memory.limit_in_bytes", least);
+    for (const std::string& directory :
+         control_group_directories(sources.membership, sources.groups, "memory")) {
+        for (const char* name : {"/memory.max", "/memory.limit_in_bytes"}) {
+            least = std::min(least, limit_in(directory + name).value_or(least));
         }
     }
     return least;
