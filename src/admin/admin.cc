@@ -183,7 +183,7 @@ Task<std::vector<Admin::Disk>> Admin::view_disks() {
         if (disk.is_offline) continue;
         auto asking = first_.files().space(disk.log_dir);
         const Result<DiskSpace> space = co_await std::move(asking);
-        if (space) disk.space = *space;
+        if (space && space->size != 0) disk.space = *space;
     }
     co_return disks;
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/page_cache.h"
 
+#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,7 +16,6 @@ namespace ottla::io {
 namespace {
 
 constexpr long kCachestat = 451;  // On every architecture; headers before Linux 6.5 lack it.
-constexpr uint64_t kPage = 4096;
 
 struct CacheRange {
     uint64_t offset;
@@ -28,6 +29,19 @@ struct CacheCounts {
     uint64_t recently_evicted;
 };
 
+/// Up to 64 KiB on arm64.
+uint64_t page_size() { return static_cast<uint64_t>(::getpagesize()); }
+
+/// Whether the file's pages belong to the file itself. On overlayfs and other stacked file systems
+/// they belong to a file below, so cachestat counts none, while a mapping finds them.
+bool owns_its_pages(int descriptor) {
+    struct statfs about{};
+    if (::fstatfs(descriptor, &about) != 0) return false;
+    const auto type = static_cast<uint32_t>(about.f_type);
+    return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC ||
+           type == F2FS_SUPER_MAGIC || type == TMPFS_MAGIC;
+}
+
 /// How many pages of the range are there; nothing where the kernel does not say.
 std::optional<uint64_t> count_pages(int descriptor,
                                     uint64_t begin,
@@ -36,11 +50,14 @@ std::optional<uint64_t> count_pages(int descriptor,
     CacheRange range{begin, end - begin};
     CacheCounts counts{};
     const bool first = how == CacheQuestion::cachestat_or_mincore;
-    if (first && ::syscall(kCachestat, descriptor, &range, &counts, 0U) == 0) return counts.cached;
-    const uint64_t pages = (end - begin) / kPage;
+    if (first && ::syscall(kCachestat, descriptor, &range, &counts, 0U) == 0 &&
+        (counts.cached != 0 || owns_its_pages(descriptor))) {
+        return counts.cached;
+    }
+    const uint64_t pages = (end - begin) / page_size();
     // Never read through: only its page table is asked.
     void* mapped =
-        ::mmap(nullptr, end - begin, PROT_NONE, MAP_SHARED, descriptor, static_cast<off_t>(begin));
+        ::mmap(nullptr, end - begin, PROT_READ, MAP_SHARED, descriptor, static_cast<off_t>(begin));
     if (mapped == MAP_FAILED) return std::nullopt;
     std::vector<unsigned char> there(pages);
     const bool told = ::mincore(mapped, end - begin, there.data()) == 0;
@@ -58,10 +75,11 @@ bool is_cached(int descriptor, uint64_t position, size_t length, CacheQuestion h
     const uint64_t end =
         std::min<uint64_t>(position + length, static_cast<uint64_t>(about.st_size));
     if (position >= end) return true;
-    const uint64_t begin = position / kPage * kPage;
-    const uint64_t pages_end = (end + kPage - 1) / kPage * kPage;
+    const uint64_t page = page_size();
+    const uint64_t begin = position / page * page;
+    const uint64_t pages_end = (end + page - 1) / page * page;
     const auto pages = count_pages(descriptor, begin, pages_end, how);
-    return pages && *pages == (pages_end - begin) / kPage;
+    return pages && *pages == (pages_end - begin) / page;
 }
 
 }  // namespace ottla::io

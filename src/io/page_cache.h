@@ -3,7 +3,7 @@
 // question: one that misses starts the kernel's readahead on the spot, up to read_ahead_kb of pages that
 // are allocated by the thread that asked (2 to 11 ms were measured for 8 MiB) and queue at the disk in
 // front of the journal's writes. cachestat(2) answers in half a microsecond (Linux 6.5); where it is
-// missing or forbidden mincore(2) does in 15 to 50.
+// missing, forbidden or blind (overlayfs) mincore(2) does in 15 to 50.
 #pragma once
 
 #include <cstddef>

@@ -119,9 +119,13 @@ Status sync_file_system(const std::string& path) {
 
 Status space_of(FileSystemOp& op) {
     struct statvfs about{};
-    if (::statvfs(op.path.c_str(), &about) != 0) return failure("space of", op.path);
-    op.space.free = uint64_t{about.f_bavail} * about.f_frsize;
+    if (::statvfs(op.path.c_str(), &about) != 0 && errno != ENOSYS) {
+        return failure("space of", op.path);
+    }
     op.space.size = uint64_t{about.f_blocks} * about.f_frsize;
+    // ramfs and some FUSE mounts report no size. They are full only when a write says so.
+    constexpr uint64_t kUnlimited = uint64_t{1} << 60U;
+    op.space.free = op.space.size == 0 ? kUnlimited : uint64_t{about.f_bavail} * about.f_frsize;
     return {};
 }
 

@@ -19,13 +19,13 @@ SETTINGS = ["ottla.shards=2"]
 
 @contextlib.contextmanager
 def small_disk():
-    """A tmpfs of SIZE bytes. That takes root, which continuous integration has: there it is a failure not to."""
+    """A tmpfs of SIZE bytes. Without the right to mount one the test is skipped, except under .ci/run."""
     with tempfile.TemporaryDirectory(prefix="ottla-full-") as directory:
         done = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={SIZE}", "ottla-test", directory],
                               capture_output=True, text=True)
         if done.returncode != 0:
             why = f"a tmpfs cannot be mounted here: {done.stderr.strip()}"
-            raise AssertionError(why) if os.environ.get("CI") else unittest.SkipTest(why)
+            raise AssertionError(why) if os.environ.get("OTTLA_CI") else unittest.SkipTest(why)
         try:
             yield directory
         finally:
@@ -145,4 +145,4 @@ class DiskFull(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -6,6 +6,7 @@ It covers app/start_command, app/config_command, app/console_log and app/cli.
 import contextlib
 import json
 import os
+import pathlib
 import re
 import signal
 import socket
@@ -167,30 +168,19 @@ class StockConfiguration(unittest.TestCase):
             self.assertTrue(said[0].endswith(": controller.quorum.fetch.max.bytes\n"), said)
 
 
-class UnnamedContainer(Broker):
-    """On a machine that Docker named, where the service is called "broker"."""
-
-    SCRIPT = 'mount --bind "$1" /etc/hosts && hostname 3f2a9c01be77 && shift && exec "$@"'
-
+class OnOneProcessor(Broker):
     def command(self):
-        hosts = os.path.join(self.directory, "hosts")
-        with open(hosts, "w", encoding="utf-8") as file:
-            file.write(f"127.0.0.1 localhost\n{own_address()} broker\n")
-        return ["unshare", "--uts", "--mount", "sh", "-c", self.SCRIPT, "sh", hosts, *super().command()]
-
-
-def own_address():
-    """Under which others reach this machine; None without any."""
-    return next(iter(run("hostname", "-I").stdout.decode().split()), None)
+        return ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0))), *super().command()]
 
 
 class Containers(unittest.TestCase):
     """What the images of Kafka promise."""
 
-    @unittest.skipUnless(os.geteuid() == 0 and own_address(), "a machine of its own takes root and an address")
-    def test_the_name_of_its_service_is_its_own_where_nobody_named_the_machine(self):
-        with UnnamedContainer("controller.quorum.bootstrap.servers=broker:9093") as broker:
-            cli(broker, "topic", "list")
+    def test_there_are_no_more_shards_than_processors_that_it_may_use(self):
+        with OnOneProcessor() as broker:
+            cli(broker, "topic", "create", "t")
+            tasks = pathlib.Path(f"/proc/{broker.process.pid}/task")
+            self.assertEqual([name for comm in tasks.glob("*/comm") if "shard" in (name := comm.read_text())], [])
 
     def test_a_new_cluster_has_the_id_of_its_environment_and_an_old_one_its_own(self):
         first, second = "MkU3OEVBNTcwNTJENDM2Qk", "5L6g3nShT-eMCtK--X86sw"

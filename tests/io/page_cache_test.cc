@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -42,6 +43,12 @@ public:
     [[nodiscard]] bool evict() const {
         ::posix_fadvise(file_, 0, 0, POSIX_FADV_DONTNEED);
         return !has(0, kSize);
+    }
+    /// False where RWF_NOWAIT is not supported: on some file systems, and under qemu-user.
+    [[nodiscard]] bool can_read_without_waiting() const {
+        char byte = 0;
+        const iovec vector{&byte, 1};
+        return ::preadv2(file_, &vector, 1, 0, RWF_NOWAIT) == 1;
     }
     [[nodiscard]] size_t pages() const {
         size_t count = 0;
@@ -88,7 +95,7 @@ Task<int> asks_without_reading(FileSystem& files, std::string path) {
     EXPECT_EQ(watcher.pages(), 0U) << "no readahead began";
     const std::string first = co_await read_all(*file, 0, 1);
     EXPECT_TRUE(watcher.has(0, kPage));
-    EXPECT_TRUE(file->read_cached(0, into).has_value());
+    EXPECT_EQ(file->read_cached(0, into).has_value(), watcher.can_read_without_waiting());
     EXPECT_FALSE(watcher.has(0, kSize));
     co_return 0;
 }

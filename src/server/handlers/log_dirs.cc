@@ -141,8 +141,10 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(Context context,
         describe_logs(picture, wanted, result);
         if (context.version() >= kWithSpace) {
             const auto space = co_await context.files().space(path);
-            if (space) result.total_bytes = static_cast<int64_t>(space->size);
-            if (space) result.usable_bytes = static_cast<int64_t>(space->free);
+            if (space && space->size != 0) {
+                result.total_bytes = static_cast<int64_t>(space->size);
+                result.usable_bytes = static_cast<int64_t>(space->free);
+            }
         }
         response.results.push_back(std::move(result));
         self = context.image().broker(context.node().id);
