@@ -33,6 +33,11 @@ endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
     target_compile_options(ottla_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp" -fpch-instantiate-templates)
 endif()
+# Clang's type-based alias analysis does not know that placement new changes the type of memory. On arm64 it lets the
+# store of a destructor pass that of the next constructor, so an error assigned to a Result<unique_ptr> loses its code.
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
+    target_compile_options(ottla_flags INTERFACE -fno-strict-aliasing)
+endif()
 if(OTTLA_SANITIZE STREQUAL "address")
     target_compile_options(ottla_flags INTERFACE
         -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)

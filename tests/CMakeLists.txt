@@ -24,7 +24,7 @@ endfunction()
 
 foreach(folder base protocol records storage raft metadata controller coordinator replication
         security audit client peers broker server admin node io app sim search golden scenarios fuzz tidy integration clients
-        parsers)
+        parsers arm64)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
         add_subdirectory(${folder})
     endif()

@@ -8,6 +8,10 @@
 #if defined(__x86_64__)
 #include <nmmintrin.h>
 #include <wmmintrin.h>
+#elif defined(__aarch64__)
+#include <arm_acle.h>
+#include <arm_neon.h>
+#include <sys/auxv.h>
 #endif
 
 namespace ottla {
@@ -61,6 +65,46 @@ uint32_t table_state(uint32_t state, const std::byte* at, size_t size) {
 
 #if defined(__x86_64__)
 
+#define OTTLA_CRC __attribute__((target("sse4.2,pclmul")))
+
+bool has_crc() { return __builtin_cpu_supports("sse4.2") != 0; }
+bool has_carryless_product() { return __builtin_cpu_supports("pclmul") != 0; }
+
+OTTLA_CRC uint64_t crc_word(uint64_t state, uint64_t word) { return _mm_crc32_u64(state, word); }
+OTTLA_CRC uint64_t crc_byte(uint64_t state, uint8_t byte) {
+    return _mm_crc32_u8(static_cast<uint32_t>(state), byte);
+}
+
+/// The 64-bit product of two reversed polynomials. Reversal leaves it one power of x too high, and
+/// folding it into the last word of a stream multiplies by x^32: hence the 33 in the constants.
+OTTLA_CRC uint64_t carryless_product(uint64_t a, uint32_t b) {
+    __m128i product = _mm_clmulepi64_si128(_mm_cvtsi64_si128(static_cast<int64_t>(a)),
+                                           _mm_cvtsi64_si128(static_cast<int64_t>(b)), 0);
+    return static_cast<uint64_t>(_mm_cvtsi128_si64(product));
+}
+
+#elif defined(__aarch64__)
+
+#define OTTLA_CRC __attribute__((target("+crc+aes")))
+
+bool has_crc() { return (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+/// The Raspberry Pi 4, for one, has only the CRC instructions.
+bool has_carryless_product() { return (::getauxval(AT_HWCAP) & HWCAP_PMULL) != 0; }
+
+OTTLA_CRC uint64_t crc_word(uint64_t state, uint64_t word) {
+    return __crc32cd(static_cast<uint32_t>(state), word);
+}
+OTTLA_CRC uint64_t crc_byte(uint64_t state, uint8_t byte) {
+    return __crc32cb(static_cast<uint32_t>(state), byte);
+}
+OTTLA_CRC uint64_t carryless_product(uint64_t a, uint32_t b) {
+    return vgetq_lane_u64(vreinterpretq_u64_p128(vmull_p64(a, b)), 0);
+}
+
+#endif
+
+#if defined(OTTLA_CRC)
+
 /// x^power modulo the polynomial, reversed: the constant that moves a state past power/8 bytes.
 constexpr uint32_t x_to_the(uint32_t power) {
     uint32_t v = 0x80000000U;
@@ -68,28 +112,18 @@ constexpr uint32_t x_to_the(uint32_t power) {
     return v;
 }
 
-#define OTTLA_SSE42 __attribute__((target("sse4.2,pclmul")))
-
-OTTLA_SSE42 uint64_t one_stream(uint64_t state, const std::byte* at, size_t size) {
-    for (; size >= 8; at += 8, size -= 8) state = _mm_crc32_u64(state, load_little<uint64_t>(at));
+OTTLA_CRC uint64_t one_stream(uint64_t state, const std::byte* at, size_t size) {
+    for (; size >= 8; at += 8, size -= 8) state = crc_word(state, load_little<uint64_t>(at));
     for (; size > 0; ++at, --size) {
-        state = _mm_crc32_u8(static_cast<uint32_t>(state), std::to_integer<uint8_t>(*at));
+        state = crc_byte(state, std::to_integer<uint8_t>(*at));
     }
     return state;
-}
-
-/// The 64-bit product of two reversed polynomials. Reversal leaves it one power of x too high, and
-/// folding it into the last word of a stream multiplies by x^32: hence the 33 in the constants.
-OTTLA_SSE42 uint64_t carryless_product(uint64_t a, uint32_t b) {
-    __m128i product = _mm_clmulepi64_si128(_mm_cvtsi64_si128(static_cast<int64_t>(a)),
-                                           _mm_cvtsi64_si128(static_cast<int64_t>(b)), 0);
-    return static_cast<uint64_t>(_mm_cvtsi128_si64(product));
 }
 
 /// Runs of three neighbouring blocks of `Block` bytes: the instruction takes 3 cycles and can start
 /// every cycle, so three independent streams keep it busy; two products join them afterwards.
 template <size_t Block>
-OTTLA_SSE42 uint64_t three_streams(uint64_t state, const std::byte*& at, size_t& size) {
+OTTLA_CRC uint64_t three_streams(uint64_t state, const std::byte*& at, size_t& size) {
     static_assert(Block % 8 == 0);
     constexpr uint32_t kTwoBlocks = x_to_the(16 * Block - 33);
     constexpr uint32_t kOneBlock = x_to_the(8 * Block - 33);
@@ -97,20 +131,24 @@ OTTLA_SSE42 uint64_t three_streams(uint64_t state, const std::byte*& at, size_t&
         uint64_t second = 0;
         uint64_t third = 0;
         for (size_t i = 0; i < Block - 8; i += 8) {
-            state = _mm_crc32_u64(state, load_little<uint64_t>(at + i));
-            second = _mm_crc32_u64(second, load_little<uint64_t>(at + Block + i));
-            third = _mm_crc32_u64(third, load_little<uint64_t>(at + 2 * Block + i));
+            state = crc_word(state, load_little<uint64_t>(at + i));
+            second = crc_word(second, load_little<uint64_t>(at + Block + i));
+            third = crc_word(third, load_little<uint64_t>(at + 2 * Block + i));
         }
-        state = _mm_crc32_u64(state, load_little<uint64_t>(at + Block - 8));
-        second = _mm_crc32_u64(second, load_little<uint64_t>(at + 2 * Block - 8));
+        state = crc_word(state, load_little<uint64_t>(at + Block - 8));
+        second = crc_word(second, load_little<uint64_t>(at + 2 * Block - 8));
         uint64_t last = load_little<uint64_t>(at + 3 * Block - 8);
         last ^= carryless_product(state, kTwoBlocks) ^ carryless_product(second, kOneBlock);
-        state = _mm_crc32_u64(third, last);
+        state = crc_word(third, last);
     }
     return state;
 }
 
-OTTLA_SSE42 uint32_t hardware_state(uint32_t start, const std::byte* at, size_t size) {
+OTTLA_CRC uint32_t one_stream_state(uint32_t start, const std::byte* at, size_t size) {
+    return static_cast<uint32_t>(one_stream(start, at, size));
+}
+
+OTTLA_CRC uint32_t hardware_state(uint32_t start, const std::byte* at, size_t size) {
     uint64_t state = start;
     state = three_streams<4096>(state, at, size);
     state = three_streams<512>(state, at, size);
@@ -120,6 +158,15 @@ OTTLA_SSE42 uint32_t hardware_state(uint32_t start, const std::byte* at, size_t 
 
 #endif
 
+using StateFunction = uint32_t (*)(uint32_t state, const std::byte* at, size_t size);
+
+StateFunction fastest_function() {
+#if defined(OTTLA_CRC)
+    if (has_crc()) return has_carryless_product() ? &hardware_state : &one_stream_state;
+#endif
+    return &table_state;
+}
+
 }  // namespace
 
 namespace crc32c_parts {
@@ -128,31 +175,18 @@ uint32_t table(uint32_t previous, std::span<const std::byte> bytes) {
     return ~table_state(~previous, bytes.data(), bytes.size());
 }
 
-#if defined(__x86_64__)
-bool has_hardware() {
-    return __builtin_cpu_supports("sse4.2") != 0 && __builtin_cpu_supports("pclmul") != 0;
-}
+bool has_hardware() { return fastest_function() != &table_state; }
+
 uint32_t hardware(uint32_t previous, std::span<const std::byte> bytes) {
-    if (!has_hardware()) return table(previous, bytes);
-    return ~hardware_state(~previous, bytes.data(), bytes.size());
+    return crc32c(previous, bytes);
 }
-#else
-bool has_hardware() { return false; }
-uint32_t hardware(uint32_t previous, std::span<const std::byte> bytes) {
-    return table(previous, bytes);
-}
-#endif
 
 }  // namespace crc32c_parts
 
 uint32_t crc32c(uint32_t previous, std::span<const std::byte> bytes) {
-#if defined(__x86_64__)
     // Immutable once made and the same for every caller, so not state anyone could share or reset.
-    static const auto state_of = crc32c_parts::has_hardware() ? &hardware_state : &table_state;
+    static const StateFunction state_of = fastest_function();
     return ~state_of(~previous, bytes.data(), bytes.size());
-#else
-    return crc32c_parts::table(previous, bytes);
-#endif
 }
 
 }  // namespace ottla

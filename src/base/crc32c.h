@@ -2,9 +2,10 @@
 // CRC-32C (Castagnoli), the checksum of record batches, producer snapshots and journal groups.
 //
 // Extendable: crc32c(crc32c(0, a), b) == crc32c(0, ab), so a checksum over several pieces needs no
-// copy. Two implementations, chosen once per process by what the processor has: SSE4.2 with three
-// interleaved streams joined by PCLMUL (measured 30 GB/s at 16 KiB), and slicing-by-8 tables
-// (2.3 GB/s) everywhere else. Both give the same numbers; tests hold them against each other.
+// copy. The implementation is chosen once per process by what the processor has: its CRC
+// instructions (SSE4.2 or ARMv8) in three interleaved streams that a carry-less product joins
+// (measured on x86-64: 30 GB/s at 16 KiB), one stream without that product, and slicing-by-8 tables
+// (2.3 GB/s) everywhere else. All give the same numbers; tests hold them against each other.
 // pure
 #pragma once
 

@@ -36,7 +36,7 @@ TEST(Crc32c, GivesTheKnownAnswers) {
 }
 
 TEST(Crc32c, BothImplementationsAgreeAtEveryLengthAndAlignment) {
-    if (!crc32c_parts::has_hardware()) GTEST_SKIP() << "no SSE4.2 here";
+    if (!crc32c_parts::has_hardware()) GTEST_SKIP() << "no CRC instructions here";
     // Around every block size of the three streams: 3 * 64, 3 * 512, 3 * 4096.
     const auto bytes = some_bytes(3 * 4096 * 2 + 3 * 512 + 3 * 64 + 40);
     for (size_t offset : {0UZ, 1UZ, 3UZ, 7UZ}) {

@@ -73,6 +73,7 @@ IMPURE = {
 }
 IMPURE["atomic"] = _OUTER + ("include/ottla/buffer.h", "src/base/frame_pool", "src/base/metrics",
                              "include/ottla/metrics.h")
+IMPURE["sys/auxv.h"] = ("src/base/crc32c.cc",)  # It asks which instructions the processor has.
 IMPURE["ctime"] = _OUTER + ("tests/sim/sim_main.cc",)  # It times runs from outside.
 _IMPURE_FOLDERS = ("sys/", "netinet/", "arpa/", "linux/")
 # Tests may look at the real disk (golden files, temporary folders).
