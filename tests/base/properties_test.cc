@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/protocol_map.h"
+#include "base/setting_values.h"
 #include "ottla/settings.h"
 
 namespace ottla {
@@ -53,6 +54,7 @@ TEST(SettingValues, KafkasSpellingsAreAccepted) {
     EXPECT_EQ(stored("controller.listener.names", "controller"), "CONTROLLER");
     const std::string range = "org.apache.kafka.coordinator.group.assignor.RangeAssignor";
     EXPECT_EQ(stored("group.consumer.assignors", range), range);
+    EXPECT_EQ(canonical_word("group.consumer.assignors", range), "range");
     EXPECT_EQ(stored("group.consumer.assignors", "com.example.RangeAssignor"), "refused");
 }
 
