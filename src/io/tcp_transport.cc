@@ -129,8 +129,7 @@ Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
     const int descriptor = socket.native_handle();
     std::unique_ptr<TlsSession> session;
     if (context) {
-        const std::string host = tls->checks_host ? endpoint.host : "";
-        session = std::make_unique<TlsSession>(context, descriptor, host);
+        session = std::make_unique<TlsSession>(context, descriptor, endpoint.host, tls->checks_host);
         CO_TRY_STATUS(co_await shake_hands(*session, socket, deadline));
     }
     asio_error error;

@@ -257,7 +257,10 @@ Status TlsContexts::renew(const TlsProfilePtr& profile, const TlsProfile& now) {
     return {};
 }
 
-TlsSession::TlsSession(const TlsContextPtr& context, int descriptor, const std::string& host)
+TlsSession::TlsSession(const TlsContextPtr& context,
+                       int descriptor,
+                       const std::string& host,
+                       bool checks_host)
     : session_(context->new_session()) {
     SSL_set_fd(session_, descriptor);
     if (context->side() == TlsSide::server) {
@@ -267,9 +270,9 @@ TlsSession::TlsSession(const TlsContextPtr& context, int descriptor, const std::
     SSL_set_connect_state(session_);
     if (host.empty()) return;
     if (parse_ip_address(host)) {
-        X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session_), host.c_str());
+        if (checks_host) X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session_), host.c_str());
     } else {
-        SSL_set1_host(session_, host.c_str());
+        if (checks_host) SSL_set1_host(session_, host.c_str());
         SSL_set_tlsext_host_name(session_, host.c_str());
     }
 }

@@ -74,8 +74,9 @@ struct TlsOutcome {
 
 class TlsSession {
 public:
-    /// `host`: of a client that checks whose certificate it is shown; empty: it does not.
-    TlsSession(const TlsContextPtr& context, int descriptor, const std::string& host);
+    /// `host`: what a client connects to. A name is sent as SNI, also if the certificate need not have it.
+    TlsSession(const TlsContextPtr& context, int descriptor, const std::string& host,
+               bool checks_host = true);
     ~TlsSession() { SSL_free(session_); }
     TlsSession(const TlsSession&) = delete;
     TlsSession& operator=(const TlsSession&) = delete;
