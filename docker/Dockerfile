@@ -29,7 +29,7 @@ FROM debian:bookworm-slim
 RUN apt-get update -qq \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ca-certificates \
         libfmt9 liblz4-1 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libxxhash0 libyaml-cpp0.7 libzstd1 \
-        libgssapi-krb5-2 libsasl2-2 libsasl2-modules-gssapi-mit \
+        libgssapi-krb5-2 libsasl2-2 libsasl2-modules-gssapi-mit libcurl4 libpcre2-8-0 libunistring2 \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* \
     && useradd --uid 1000 --create-home appuser \
     && mkdir -p /etc/kafka/secrets /mnt/shared/config /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs \

@@ -144,6 +144,7 @@ Task<Health> Admin::view_health() {
                   .is_broker = first_.facts().is_broker};
     const metadata::Broker* const self = first_.image().broker(first_.facts().id);
     health.is_fenced = self == nullptr || self->fenced || first_.is_withdrawn();
+    health.listeners_without_keys = node_.listeners_without_keys();
     auto counting = view_cluster();
     health.cluster = co_await std::move(counting);
     co_return health;

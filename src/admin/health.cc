@@ -11,6 +11,9 @@ std::vector<std::string> Health::why_not_ready() const {
     if (phase == Phase::stopping) return {"the node is stopping"};
     std::vector<std::string> reasons;
     if (active_controller == kNoBroker) reasons.emplace_back("there is no active controller");
+    for (const std::string& listener : listeners_without_keys) {
+        reasons.push_back(fmt::format("listener {} has no keys of its OAuth issuer yet", listener));
+    }
     if (!is_broker) return reasons;
     if (is_fenced) reasons.emplace_back("the broker is fenced");
     if (cluster.behind > 0) {

@@ -20,6 +20,8 @@ struct Health {
         true;  ///< process.roles: a controller alone has no replicas and cannot be fenced
     bool is_fenced = true;
     ClusterView cluster{};
+    /// Their OAUTHBEARER logins wait for the issuer's keys.
+    std::vector<std::string> listeners_without_keys{};
 
     /// A sentence for each reason; empty: it is ready.
     [[nodiscard]] std::vector<std::string> why_not_ready() const;

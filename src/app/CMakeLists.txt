@@ -9,7 +9,7 @@ ottla_module(app
         group_command.cc group_view.cc inspect_command.cc kafka_acls.cc kafka_configs.cc kafka_consumer_groups.cc kafka_probes.cc kafka_tools.cc
         kafka_topics.cc kafka_user_configs.cc log_floods.cc machine_name.cc mounted_secrets.cc moving.cc offset_csv.cc offset_reset.cc output.cc placement.cc produce_command.cc quorum_command.cc quota_command.cc standard_streams.cc
         start_command.cc storage_command.cc text_file.cc topic_command.cc topic_moves.cc topics.cc txn_command.cc user_command.cc yaml.cc
-        environment.cc setting_warnings.cc
+        environment.cc java_web_options.cc setting_warnings.cc
         core_dumps.cc kafka_delegation_tokens.cc token_command.cc
         inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc inspect/journal.cc
         inspect/metadata.cc inspect/printers.cc inspect/producer_snapshot.cc inspect/report.cc inspect/segment.cc inspect/sums.cc

@@ -7,6 +7,7 @@
 
 #include "app/client_file.h"
 #include "app/core_dumps.h"
+#include "app/java_web_options.h"
 #include "app/mounted_secrets.h"
 #include "app/usage.h"
 #include "base/printable.h"
@@ -78,7 +79,7 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
 int run_session(const SessionOptions& options, Command& command) {
     disable_core_dumps();
     adopt_krb5_conf();
-    io::Backend backend({.shards = 1});
+    io::Backend backend({.shards = 1, .web = java_web_options()});
     return backend.run(run_command(backend, options, command));
 }
 

@@ -11,6 +11,7 @@
 #include "app/console_log.h"
 #include "app/core_dumps.h"
 #include "app/environment.h"
+#include "app/java_web_options.h"
 #include "app/machine_name.h"
 #include "app/mounted_secrets.h"
 #include "app/text_file.h"
@@ -140,6 +141,7 @@ int start_command(Arguments arguments) {
     if (plan.returns_large_blocks) io::return_large_blocks();
     options.receive_block_bytes = plan.receive_bytes;
     options.warn = [&log](const std::string& line) { log->write(LogLevel::warning, line); };
+    options.web = java_web_options();
     io::Backend backend(std::move(options));
     BrokerParts parts{.settings = configured->settings, .shards = {}, .log = *log, .faults = {}};
     parts.memory_limit = allowed;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// ExternalAuth: authentication that needs system libraries and daemons: Kerberos and saslauthd. Their calls block,
-// so src/io runs them on threads of their own (docs/adr/0082). One object serves all shards; the simulator has none.
+// ExternalAuth: authentication that needs system libraries and daemons: Kerberos, saslauthd and OAuth issuers.
+// Their calls block, so src/io runs them on threads of their own (docs/adr/0082). One object serves all shards; the
+// simulator has none.
 //
 // Errors: sasl_authentication_failed when credentials were rejected, any other code when they could not be checked.
 // Details are for the operator, not for an unauthenticated peer.
@@ -10,7 +11,9 @@
 #include <string>
 
 #include "base/kerberos_login.h"
+#include "base/web_request.h"
 #include "ottla/runtime.h"
+#include "ottla/sync.h"
 
 namespace ottla {
 
@@ -48,6 +51,11 @@ public:
     virtual Task<Status> check_password(ShardIndex shard,
                                         PasswordCheck check,
                                         Instant deadline) = 0;
+    /// The body of a response with status 200. It fails at once when `stop`, if given, is notified.
+    virtual Task<Result<std::string>> fetch(ShardIndex shard,
+                                            WebRequest request,
+                                            Instant deadline,
+                                            Event* stop) = 0;
 
 protected:
     ~ExternalAuth() = default;

@@ -457,8 +457,10 @@ constexpr Setting kRows[] = {
     {"sasl.oauthbearer.expected.issuer", string, kUnset, "", kStatic, "Who has to have made them."},
     {"sasl.oauthbearer.jwks.endpoint.refresh.ms", int64, "3600000", "", kStatic,
      "How often the issuer's keys are fetched again."},
-    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", int64, "10000", "", kStatic, {}},
-    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", int64, "100", "", kStatic, {}},
+    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", int64, "10000", "", kStatic,
+     "The longest wait between attempts to fetch the issuer's keys."},
+    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", int64, "100", "", kStatic,
+     "The wait after a failed fetch of the issuer's keys. It doubles with each failure."},
     {"sasl.oauthbearer.jwks.endpoint.url", string, kUnset, "", kStatic,
      "Where the keys are by which the issuer of OAUTHBEARER tokens signs them: file, http or "
      "https."},

@@ -1,48 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/uuid.h"
 
+#include <cstring>
+
+#include "base/base64.h"
+
 namespace ottla {
-namespace {
-
-constexpr std::string_view kAlphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-constexpr size_t kTextSize = 22;
-
-}  // namespace
 
 std::string to_string(const Uuid& uuid) {
-    std::string text;
-    text.reserve(kTextSize);
-    uint32_t bits = 0;
-    unsigned held = 0;
-    for (uint8_t byte : uuid.bytes) {
-        bits = (bits << 8U) | byte;
-        held += 8;
-        while (held >= 6) {
-            held -= 6;
-            text += kAlphabet[(bits >> held) & 63U];
-        }
-    }
-    text += kAlphabet[(bits << (6 - held)) & 63U];
-    return text;
+    return to_url_base64({reinterpret_cast<const char*>(uuid.bytes.data()), uuid.bytes.size()});
 }
 
 std::optional<Uuid> parse_uuid(std::string_view text) {
+    constexpr size_t kTextSize = 22;
     while (text.size() > kTextSize && text.ends_with('=')) text.remove_suffix(1);
     if (text.size() != kTextSize) return std::nullopt;
+    const std::optional<std::string> bytes = from_url_base64(text);
+    if (!bytes) return std::nullopt;
     Uuid uuid;
-    uint32_t bits = 0;
-    unsigned held = 0;
-    size_t filled = 0;
-    for (char c : text) {
-        const size_t value = kAlphabet.find(c);
-        if (value == std::string_view::npos) return std::nullopt;
-        bits = (bits << 6U) | static_cast<uint32_t>(value);
-        held += 6;
-        if (held < 8) continue;
-        held -= 8;
-        uuid.bytes[filled++] = static_cast<uint8_t>(bits >> held);
-    }
+    std::memcpy(uuid.bytes.data(), bytes->data(), uuid.bytes.size());
     return uuid;
 }
 

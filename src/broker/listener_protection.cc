@@ -10,6 +10,7 @@
 #include "base/numbers.h"
 #include "base/protocol_map.h"
 #include "broker/node_facts.h"
+#include "security/bearer_login.h"
 #include "security/jaas.h"
 #include "security/login_config.h"
 #include "security/scram.h"
@@ -117,10 +118,14 @@ Result<BearerRules> bearer_rules(const Settings& settings, std::string_view list
     rules.tokens.is_unsecured =
         rules.keys_url.empty() && text("ottla.oauthbearer.allow.unsecured") == "true";
     if (rules.tokens.is_unsecured) return rules;
-    const bool is_known = rules.keys_url.starts_with("file://") ||
-                          rules.keys_url.starts_with("http://") ||
-                          rules.keys_url.starts_with("https://");
-    if (!is_known) {
+    rules.retry_backoff = interval_of(number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms"));
+    rules.max_retry_backoff =
+        interval_of(number("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms"));
+    // A module that cannot be read is an error only where this node logs in with it.
+    if (const auto module = find_module(settings, listener, security::kBearer); module && *module) {
+        rules.tls_options = security::tls_options_of(**module);
+    }
+    if (security::scheme_of(rules.keys_url) == security::UrlScheme::other) {
         return missing("sasl.oauthbearer.jwks.endpoint.url",
                        "where the issuer's keys are, as file, http or https; tokens that nobody "
                        "signed are taken only with ottla.oauthbearer.allow.unsecured=true");

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "client/web_page.h"
+#include "client/issuer.h"
 #include "security/bearer_login.h"
 
 namespace ottla::client {
@@ -16,40 +16,35 @@ using security::BearerLogin;
 /// While there is a token, a shard asks the issuer no more often.
 constexpr int64_t kRetryMs = 2000;
 
-BearerLogin::Cache& cache_of(BearerLogin& login, const Runtime& runtime) {
-    return login.by_shard.at(runtime.shard().value());
+AccessToken& cached_token(BearerLogin& login, const Runtime& runtime) {
+    return login.token_by_shard.at(runtime.shard().value());
 }
 
-Task<Result<AccessToken>> read_token(FileSystem& files, std::string path) {
-    constexpr uint64_t kMostBytes = 64ULL * 1024;
-    CO_TRY(const auto file, co_await files.open(std::move(path), OpenOptions()));
-    if (file->opened_size() > kMostBytes) co_return fail(ErrorCode::malformed, "it is too long");
-    const BlockRef block = make_block(kMostBytes);
-    CO_TRY(const size_t size, co_await file->read(0, kMostBytes, block));
-    co_return security::parse_token_file(Buffer(block, 0, size).text());
-}
-
-Task<Result<AccessToken>> ask_issuer(Ports ports, BearerLogin& login, Instant deadline) {
-    TlsProfilePtr& tls = cache_of(login, ports.runtime).tls;
-    if (!tls) tls = std::make_shared<const TlsProfile>();
+Task<Result<AccessToken>> fetch_token(Ports ports,
+                                      ExternalAuth* external,
+                                      const BearerLogin& login,
+                                      Instant deadline) {
     const WebForm form{security::token_authorization(login), security::token_form(login)};
-    CO_TRY(const std::string body, co_await fetch_page(ports, login.url, tls, deadline, form));
+    auto asking = ask_issuer(ports, external, {login.url, login.tls_options, form}, deadline);
+    CO_TRY(const std::string body, co_await std::move(asking));
+    if (security::scheme_of(login.url) == security::UrlScheme::file) {
+        co_return security::parse_token_file(body);
+    }
     co_return security::parse_token_response(body, ports.runtime.wall_time());
 }
 
-Task<Result<std::string>> access_token(Ports ports, BearerLogin& login, Instant deadline) {
-    constexpr std::string_view kFile = "file:";
+Task<Result<std::string>> access_token(Ports ports,
+                                       ExternalAuth* external,
+                                       BearerLogin& login,
+                                       Instant deadline) {
     const WallTime now = ports.runtime.wall_time();
     if (login.url.empty()) co_return security::unsecured_token(login, now).text;
-    AccessToken& kept = cache_of(login, ports.runtime).token;
+    AccessToken& kept = cached_token(login, ports.runtime);
     if (now < std::min(kept.refresh_at, kept.expires)) co_return kept.text;
     kept.refresh_at = WallTime{now.value() + kRetryMs};
     // An issuer that hangs leaves time to log in with the old token.
     if (now < kept.expires) deadline = ports.runtime.now() + (deadline - ports.runtime.now()) / 2;
-    auto fetching = login.url.starts_with(kFile)
-                        ? read_token(ports.files, login.url.substr(kFile.size()))
-                        : ask_issuer(ports, login, deadline);
-    const Result<AccessToken> fresh = co_await std::move(fetching);
+    const Result<AccessToken> fresh = co_await fetch_token(ports, external, login, deadline);
     if (fresh) kept = *fresh;
     if (fresh || ports.runtime.wall_time() < kept.expires) co_return kept.text;
     co_return fail(ErrorCode::sasl_authentication_failed,
@@ -66,7 +61,8 @@ Task<Result<std::string>> SaslLogin::begin(std::string host, Instant deadline) {
         co_return std::move(first.token);
     }
     if (identity_.bearer) {
-        CO_TRY(const std::string token, co_await access_token(ports_, *identity_.bearer, deadline));
+        auto fetching = access_token(ports_, identity_.external, *identity_.bearer, deadline);
+        CO_TRY(const std::string token, co_await std::move(fetching));
         mechanism_ = std::make_unique<security::BearerClient>(*identity_.bearer, token);
     } else {
         const uint64_t high = ports_.runtime.random();
@@ -93,7 +89,7 @@ Task<Result<std::optional<std::string>>> SaslLogin::answer(std::string token, In
 
 void SaslLogin::rejected() {
     if (!identity_.bearer) return;
-    WallTime& refresh_at = cache_of(*identity_.bearer, ports_.runtime).token.refresh_at;
+    WallTime& refresh_at = cached_token(*identity_.bearer, ports_.runtime).refresh_at;
     refresh_at = std::min(refresh_at, WallTime{ports_.runtime.wall_time().value() + kRetryMs});
 }
 

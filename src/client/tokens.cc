@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/base64.h"
 #include "protocol/create_delegation_token.h"
 #include "protocol/describe_delegation_token.h"
 #include "protocol/expire_delegation_token.h"
@@ -63,7 +64,7 @@ Status split_all(const std::vector<std::string>& principals, std::vector<Wire>& 
 template <class Wire>
 DelegationToken token_of(const Wire& wire, int64_t issued, int64_t expires, int64_t max_expires) {
     return {.id = wire.token_id,
-            .hmac = security::to_base64(wire.hmac.text()),
+            .hmac = to_base64(wire.hmac.text()),
             .owner = wire.principal_type + ":" + wire.principal_name,
             .requester =
                 wire.token_requester_principal_type + ":" + wire.token_requester_principal_name,
@@ -77,7 +78,7 @@ Task<Result<WallTime>> move_expiry(Client& client,
                                    std::string hmac,
                                    Request request,
                                    Instant deadline) {
-    const auto bytes = security::from_base64(hmac);
+    const auto bytes = from_base64(hmac);
     if (!bytes) co_return fail(ErrorCode::invalid_argument, "the HMAC of a token is base64");
     request.hmac = Buffer::copy_of(*bytes);
     CO_TRY(const auto answer, co_await ask(client, std::move(request), deadline));

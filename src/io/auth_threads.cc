@@ -20,7 +20,8 @@ constexpr std::chrono::seconds kSaslauthdTimeout{10};
 template <class T>
 Task<Result<T>> AuthThreads::Pool::run(IoHome& home,
                                        std::function<Result<T>()> function,
-                                       Instant deadline) {
+                                       Instant deadline,
+                                       Event* stop) {
     std::call_once(started_, [this] {
         queue_.emplace(fmt::format("ottla-{}", service_), ThreadKind::bulk, threads_);
     });
@@ -30,10 +31,13 @@ Task<Result<T>> AuthThreads::Pool::run(IoHome& home,
                        fmt::format("{}: {} logins are waiting already", service_, kMostInFlight));
     }
     BlockingCall<T> call(*queue_, home, std::move(function));
-    Result<T> result = co_await with_deadline(home.loop(), call, deadline);
+    Event never(home.loop());
+    auto timer = home.loop().sleep_until(deadline);
+    auto stopped = (stop != nullptr ? *stop : never).wait();
+    (void)co_await when_any(call, timer, stopped);
     --in_flight_;
-    if (call.failed()) result.error().detail = fmt::format("{}: no answer in time", service_);
-    co_return result;
+    if (!call.failed()) co_return call.result();
+    co_return fail(ErrorCode::request_timed_out, fmt::format("{}: no answer in time", service_));
 }
 
 class AuthThreads::Exchange final : public GssapiExchange {
@@ -71,6 +75,21 @@ std::unique_ptr<GssapiExchange> AuthThreads::initiate(ShardIndex shard,
 Task<Status> AuthThreads::check_password(ShardIndex shard, PasswordCheck check, Instant deadline) {
     auto call = [asked = std::move(check)] { return ask_saslauthd(asked, kSaslauthdTimeout); };
     return passwords_.run<void>(*homes_.at(shard.value()), std::move(call), deadline);
+}
+
+Task<Result<std::string>> AuthThreads::fetch(ShardIndex shard,
+                                             WebRequest request,
+                                             Instant deadline,
+                                             Event* stop) {
+    IoHome& home = *homes_.at(shard.value());
+    const Duration timeout = deadline - home.loop().now();
+    const auto is_abandoned = std::make_shared<std::atomic<bool>>(false);
+    auto call = [this, asked = std::move(request), timeout, is_abandoned] {
+        return http_fetch(asked, web_, timeout, *is_abandoned);
+    };
+    Result<std::string> body = co_await issuers_.run<std::string>(home, call, deadline, stop);
+    *is_abandoned = true;  // Else the process could not end before the timeout.
+    co_return body;
 }
 
 }  // namespace ottla::io

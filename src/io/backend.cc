@@ -117,7 +117,7 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
         loops.push_back(&shards.back()->loop);
         homes.push_back(&shards.back()->home);
     }
-    auth.emplace(std::move(homes));
+    auth.emplace(std::move(homes), options.web);
     acceptors.emplace(*loops.front(), options.warn);
     signals.emplace(*loops.front());
     for (auto& shard : shards) {

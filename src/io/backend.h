@@ -18,6 +18,7 @@
 
 #include "base/external_auth.h"
 #include "base/tls_profile.h"
+#include "io/http_fetch.h"
 #include "ottla/ports.h"
 
 namespace ottla::io {
@@ -30,6 +31,7 @@ struct BackendOptions {
     Duration stop_grace = std::chrono::seconds(10);
     /// Told, on shard 0, what an operator should read.
     std::function<void(const std::string&)> warn;
+    WebDefaults web;
 };
 
 class Signals;

@@ -146,6 +146,9 @@ private:
     // admin::NodeView
     admin::Phase phase() const override { return phase_; }
     BrokerId active_controller() const override { return node_->heard_controller(); }
+    std::vector<std::string> listeners_without_keys() const override {
+        return server_->listeners_without_keys();
+    }
 
     /// What the metadata says about this broker: advertised.listeners, else where it listens. As in Kafka an
     /// empty host is the machine's name.

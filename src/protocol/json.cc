@@ -7,31 +7,13 @@
 
 #include <fmt/format.h>
 
+#include "base/base64.h"
+#include "base/uuid.h"
 #include "protocol/codec.h"
 #include "protocol/field_access.h"
 
 namespace ottla::protocol {
 namespace {
-
-constexpr std::string_view kUrlSafe =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-constexpr std::string_view kPlain =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-void append_base64(std::string& out,
-                   std::span<const std::byte> bytes,
-                   std::string_view letters,
-                   bool padded) {
-    for (size_t i = 0; i < bytes.size(); i += 3) {
-        const size_t count = std::min<size_t>(3, bytes.size() - i);
-        uint32_t group = 0;
-        for (size_t k = 0; k < 3; ++k) {
-            group = group << 8 | (k < count ? std::to_integer<uint32_t>(bytes[i + k]) : 0);
-        }
-        for (size_t k = 0; k <= count; ++k) out += letters[group >> (18 - 6 * k) & 63];
-        if (padded) out.append(3 - count, '=');
-    }
-}
 
 /// Length of the well-formed UTF-8 sequence at the front, or 0.
 size_t sequence_length(std::string_view text) {
@@ -118,13 +100,13 @@ private:
     }
     void value(const Uuid& v) {
         out_ += '"';
-        append_base64(out_, std::as_bytes(std::span(v.bytes)), kUrlSafe, false);
+        out_ += to_string(v);
         out_ += '"';
     }
     void value(const std::string& v) { append_text(out_, v); }
     void value(const Buffer& v) {
         out_ += '"';
-        append_base64(out_, v.span(), kPlain, true);
+        out_ += to_base64(v.text());
         out_ += '"';
     }
     void value(const Chain& v) { value(v.flatten()); }

@@ -1,72 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "raft/quorum_state.h"
 
-#include <charconv>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
+#include "base/json.h"
 #include "base/uuid.h"
 
 namespace ottla::raft {
 namespace {
-
-/// Walks the one flat object of the file. Nested values are only skipped.
-class JsonScanner {
-public:
-    explicit JsonScanner(std::string_view text) : rest_(text) {}
-
-    bool take(char wanted) {
-        skip_blanks();
-        if (rest_.empty() || rest_.front() != wanted) return false;
-        rest_.remove_prefix(1);
-        return true;
-    }
-    std::optional<std::string_view> string() {
-        if (!take('"')) return std::nullopt;
-        const size_t end = rest_.find('"');
-        if (end == std::string_view::npos) return std::nullopt;
-        const std::string_view found = rest_.substr(0, end);
-        rest_.remove_prefix(end + 1);
-        return found;
-    }
-    /// A string's content, or a number, word or nested value as it stands.
-    std::optional<std::string_view> value() {
-        skip_blanks();
-        if (rest_.starts_with('"')) return string();
-        size_t depth = 0;
-        size_t at = 0;
-        for (; at < rest_.size(); ++at) {
-            const char c = rest_[at];
-            if (c == '[' || c == '{') ++depth;
-            if (depth == 0 && (c == ',' || c == '}')) break;
-            if (c == ']' || c == '}') --depth;
-        }
-        if (at == 0 || at == rest_.size()) return std::nullopt;
-        const std::string_view found = rest_.substr(0, at);
-        rest_.remove_prefix(at);
-        return found;
-    }
-    bool at_end() {
-        skip_blanks();
-        return rest_.empty();
-    }
-
-private:
-    void skip_blanks() {
-        while (!rest_.empty() && std::string_view(" \t\r\n").contains(rest_.front())) {
-            rest_.remove_prefix(1);
-        }
-    }
-    std::string_view rest_;
-};
-
-bool read_int(std::string_view text, std::integral auto& value) {
-    while (text.ends_with(' ') || text.ends_with('\n')) text.remove_suffix(1);
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    return error == std::errc{} && end == text.data() + text.size();
-}
 
 struct Fields {
     std::optional<int32_t> leader;
@@ -78,35 +23,23 @@ struct Fields {
     int64_t founded_at = 0;
 };
 
-bool read_field(std::string_view key, std::string_view value, Fields& fields) {
-    int32_t number = 0;
-    if (key == "ottlaCatchingUp") fields.is_catching_up = true;
-    if (key == "ottlaFoundedAt") return read_int(value, fields.founded_at);
-    if (key == "votedDirectoryId") {
-        fields.voted_directory = parse_uuid(value);
-        return fields.voted_directory.has_value();
-    }
-    std::optional<int32_t>* target = key == "leaderId"       ? &fields.leader
-                                     : key == "leaderEpoch"  ? &fields.epoch
-                                     : key == "votedId"      ? &fields.voted
-                                     : key == "data_version" ? &fields.version
-                                                             : nullptr;
-    if (target == nullptr) return true;
-    if (!read_int(value, number)) return false;
-    *target = number;
-    return true;
-}
-
-bool read_object(std::string_view json, Fields& fields) {
-    JsonScanner scanner(json);
-    if (!scanner.take('{')) return false;
-    do {
-        const auto key = scanner.string();
-        if (!key || !scanner.take(':')) return false;
-        const auto value = scanner.value();
-        if (!value || !read_field(*key, *value, fields)) return false;
-    } while (scanner.take(','));
-    return scanner.take('}') && scanner.at_end();
+bool read_object(std::string_view text, Fields& fields) {
+    const Result<Json> json = Json::parse(text);
+    if (!json) return false;
+    const auto int32_at = [&json](std::string_view key) -> std::optional<int32_t> {
+        const std::optional<int64_t> number = json->integer(key);
+        if (!number || !std::in_range<int32_t>(*number)) return std::nullopt;
+        return static_cast<int32_t>(*number);
+    };
+    fields.leader = int32_at("leaderId");
+    fields.epoch = int32_at("leaderEpoch");
+    fields.voted = int32_at("votedId");
+    fields.version = int32_at("data_version");
+    fields.is_catching_up = json->find("ottlaCatchingUp") != nullptr;
+    fields.founded_at = json->integer("ottlaFoundedAt").value_or(0);
+    fields.voted_directory = parse_uuid(json->text("votedDirectoryId").value_or(""));
+    return (fields.voted_directory || json->find("votedDirectoryId") == nullptr) &&
+           (json->integer("ottlaFoundedAt") || json->find("ottlaFoundedAt") == nullptr);
 }
 
 std::string voters_json(const VoterSet& voters) {

@@ -5,8 +5,9 @@
 
 #include <algorithm>
 
-#include "security/crypto.h"
-#include "security/json.h"
+#include "base/base64.h"
+#include "base/java_text.h"
+#include "base/json.h"
 
 namespace ottla::security {
 
@@ -48,8 +49,7 @@ struct Greeting {
 /// Empty unless the scheme is Bearer, in any case and with any number of blanks behind it.
 std::string_view bearer_token(std::string_view credentials) {
     constexpr std::string_view kScheme = "bearer ";
-    const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-    if (!std::ranges::equal(credentials.substr(0, kScheme.size()), kScheme, {}, lower)) return {};
+    if (ascii_lower(credentials.substr(0, kScheme.size())) != kScheme) return {};
     const size_t start = credentials.find_first_not_of(' ', kScheme.size());
     return start == std::string_view::npos ? std::string_view() : credentials.substr(start);
 }
@@ -88,9 +88,9 @@ Result<TokenUser> check_token(std::string_view token,
     // The header is parsed before anything is verified. This leaves room for a certificate chain.
     constexpr size_t kMostHeaderBytes = 16UZ * 1024;
     if (first > kMostHeaderBytes) return refuse("its header is too long");
-    const auto head = from_url_base64(token.substr(0, first));
-    const auto body = from_url_base64(token.substr(first + 1, second - first - 1));
-    const auto signature = from_url_base64(token.substr(second + 1));
+    const auto head = from_any_base64(token.substr(0, first));
+    const auto body = from_any_base64(token.substr(first + 1, second - first - 1));
+    const auto signature = from_any_base64(token.substr(second + 1));
     const auto header = Json::parse(head.value_or(""));
     if (!header || !body || !signature) return refuse("it cannot be read");
     // What has to be understood and is not (RFC 7515, section 4.1.11).
@@ -112,19 +112,21 @@ Result<TokenUser> check_token(std::string_view token,
     if (!made && rules.is_unsecured) made = now;
     if (!until || !made) return refuse("it does not say when it was made and when it ends");
     if (until->value() + skew <= now.value()) return refuse("it has expired");
-    const WallTime from = time_at(*claims, "nbf").value_or(*made);
+    // As in Kafka, a signed token may come from an issuer whose clock is ahead.
+    const WallTime from = time_at(*claims, "nbf").value_or(rules.is_unsecured ? *made : now);
     if (from.value() - skew > now.value()) return refuse("it is not valid yet");
     if (!rules.issuer.empty() && claims->text("iss") != rules.issuer)
         return refuse("another issuer made it");
     if (!is_for(*claims, rules.audiences)) return refuse("it is not for this cluster");
-    const std::string name = claims->text(rules.user_claim).value_or("");
+    std::string name = claims->text(rules.user_claim).value_or("");
+    if (!rules.is_unsecured) name = std::string(java_trim(name));
     if (name.empty()) return refuse("it names nobody");
     return TokenUser{name, *until};
 }
 
 std::optional<WallTime> token_expiry(std::string_view token) {
     token.remove_prefix(token.find('.') + 1);
-    const auto claims = Json::parse(from_url_base64(token.substr(0, token.find('.'))).value_or(""));
+    const auto claims = Json::parse(from_any_base64(token.substr(0, token.find('.'))).value_or(""));
     return claims ? time_at(*claims, "exp") : std::nullopt;
 }
 

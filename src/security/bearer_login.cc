@@ -5,9 +5,10 @@
 
 #include <algorithm>
 
+#include "base/base64.h"
+#include "base/java_text.h"
+#include "base/json.h"
 #include "security/bearer.h"
-#include "security/crypto.h"
-#include "security/json.h"
 
 namespace ottla::security {
 
@@ -35,6 +36,20 @@ Result<AccessToken> checked(std::string_view text) {
 }
 
 }  // namespace
+
+UrlScheme scheme_of(std::string_view url) {
+    const std::string lower = ascii_lower(url);
+    if (lower.starts_with("file:")) return UrlScheme::file;
+    if (lower.starts_with("http://")) return UrlScheme::http;
+    return lower.starts_with("https://") ? UrlScheme::https : UrlScheme::other;
+}
+
+std::string path_of_file_url(std::string_view url) {
+    url.remove_prefix(url.find(':') + 1);
+    if (url.starts_with("//localhost/")) url.remove_prefix(std::string_view("//localhost").size());
+    if (url.starts_with("//")) url.remove_prefix(2);
+    return std::string(url);
+}
 
 std::string token_authorization(const BearerLogin& login) {
     return "Basic " + to_base64(login.client_id + ":" + login.client_secret);

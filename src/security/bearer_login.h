@@ -8,11 +8,12 @@
 
 #include "security/sasl.h"
 
-namespace ottla {
-class TlsProfile;
-}  // namespace ottla
-
 namespace ottla::security {
+
+enum class UrlScheme : uint8_t { file, http, https, other };
+UrlScheme scheme_of(std::string_view url);
+/// Of file:/path or file:///path.
+std::string path_of_file_url(std::string_view url);
 
 struct AccessToken {
     std::string text;
@@ -28,13 +29,10 @@ struct BearerLogin {
     std::string scope;
     std::map<std::string, std::string> unsecured_claims;
     std::map<std::string, std::string> extensions;  ///< KIP-342
+    std::map<std::string, std::string> tls_options;  ///< `ssl.*`, for an https issuer
 
-    /// What is kept between connections. Each shard touches only its own entry.
-    struct Cache {
-        AccessToken token;
-        std::shared_ptr<const TlsProfile> tls;
-    };
-    std::array<Cache, 64> by_shard;
+    /// Kept between connections. Each shard touches only its own entry.
+    std::array<AccessToken, 64> token_by_shard;
 };
 
 /// The value of the Authorization header and the form of a request to the token endpoint.

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,12 +18,5 @@ std::string stretch(Hash hash, std::string_view password, std::string_view salt,
 bool equal_in_constant_time(std::string_view a, std::string_view b);
 /// Of texts whose lengths are a secret too.
 bool same_secret(std::string_view a, std::string_view b);
-
-std::string to_base64(std::string_view bytes);
-/// With padding and nothing else; nothing for what is no base64.
-std::optional<std::string> from_base64(std::string_view text);
-/// The letters that go into addresses, without padding (RFC 4648, section 5).
-std::string to_url_base64(std::string_view bytes);
-std::optional<std::string> from_url_base64(std::string_view text);
 
 }  // namespace ottla::security

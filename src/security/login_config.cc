@@ -70,9 +70,11 @@ Result<std::shared_ptr<BearerLogin>> read_bearer(const JaasModule& module,
     login->scope = text("sasl.oauthbearer.scope").value_or(module.option("scope"));
     login->unsecured_claims = options_behind(module, "unsecuredLoginStringClaim_");
     login->extensions = options_behind(module, "extension_");
-    if (login->url.starts_with("file:") || (login->url.empty() && !login->unsecured_claims.empty()))
+    login->tls_options = tls_options_of(module);
+    const UrlScheme scheme = scheme_of(login->url);
+    if (scheme == UrlScheme::file || (login->url.empty() && !login->unsecured_claims.empty()))
         return login;
-    if (!login->url.starts_with("http://") && !login->url.starts_with("https://")) {
+    if (scheme == UrlScheme::other) {
         return bad("OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, as file, http or https");
     }
     if (login->client_id.empty() || login->client_secret.empty()) {
@@ -84,6 +86,12 @@ Result<std::shared_ptr<BearerLogin>> read_bearer(const JaasModule& module,
 }
 
 }  // namespace
+
+std::map<std::string, std::string> tls_options_of(const JaasModule& module) {
+    std::map<std::string, std::string> options;
+    for (const auto& [name, value] : options_behind(module, "ssl.")) options["ssl." + name] = value;
+    return options;
+}
 
 std::string_view login_module_of(std::string_view mechanism) {
     if (mechanism == kPlain) return "PlainLoginModule";

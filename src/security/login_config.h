@@ -9,6 +9,9 @@
 
 namespace ottla::security {
 
+/// The `ssl.*` options, by which an OAuth issuer is reached over https.
+std::map<std::string, std::string> tls_options_of(const JaasModule& module);
+
 /// The Java class that configures the mechanism, without its package; empty for an unknown mechanism.
 std::string_view login_module_of(std::string_view mechanism);
 

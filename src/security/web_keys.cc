@@ -10,20 +10,15 @@
 
 #include <algorithm>
 
-#include "security/crypto.h"
-#include "security/json.h"
+#include "base/base64.h"
+#include "base/java_text.h"
+#include "base/json.h"
+#include "security/openssl_handles.h"
 
 namespace ottla::security {
 
 namespace {
 
-template <auto Free>
-struct Freed {
-    template <class T>
-    void operator()(T* object) const {
-        Free(object);
-    }
-};
 using PublicKey = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
 using KeyContext = std::unique_ptr<EVP_PKEY_CTX, Freed<EVP_PKEY_CTX_free>>;
 using Number = std::unique_ptr<BIGNUM, Freed<BN_free>>;
@@ -37,10 +32,6 @@ struct Curve {
 };
 constexpr Curve kCurves[] = {
     {"P-256", "ES256", 32}, {"P-384", "ES384", 48}, {"P-521", "ES512", 66}};
-
-const unsigned char* bytes_of(std::string_view text) {
-    return reinterpret_cast<const unsigned char*>(text.data());
-}
 
 Number number_of(std::string_view bytes) {
     return Number(BN_bin2bn(bytes_of(bytes), static_cast<int>(bytes.size()), nullptr));
@@ -58,7 +49,7 @@ PublicKey build(const char* kind, const Builder& builder) {
 }
 
 std::string bytes_at(const Json& key, std::string_view name) {
-    return from_url_base64(key.text(name).value_or("")).value_or("");
+    return from_any_base64(key.text(name).value_or("")).value_or("");
 }
 
 PublicKey rsa_key(const Json& key) {
@@ -72,9 +63,25 @@ PublicKey rsa_key(const Json& key) {
     return build("RSA", builder);
 }
 
-PublicKey elliptic_key(const Json& key, const Curve& curve) {
+/// Some issuers drop leading zeros, or add one as a sign. Kafka reads the number.
+std::string coordinate(const Json& key, std::string_view name, const Curve& curve) {
+    std::string bytes = bytes_at(key, name);
+    bytes.erase(0, bytes.find_first_not_of('\0'));
+    if (bytes.size() < curve.bytes) bytes.insert(0, curve.bytes - bytes.size(), '\0');
+    return bytes;
+}
+
+PublicKey edwards_key(const Json& key, const std::string& curve) {
     const std::string x = bytes_at(key, "x");
-    const std::string y = bytes_at(key, "y");
+    PublicKey made(
+        EVP_PKEY_new_raw_public_key_ex(nullptr, curve.c_str(), nullptr, bytes_of(x), x.size()));
+    ERR_clear_error();
+    return made;
+}
+
+PublicKey elliptic_key(const Json& key, const Curve& curve) {
+    const std::string x = coordinate(key, "x", curve);
+    const std::string y = coordinate(key, "y", curve);
     if (x.size() != curve.bytes || y.size() != curve.bytes) return nullptr;
     const std::string point = '\x04' + x + y;
     const Builder builder(OSSL_PARAM_BLD_new());
@@ -86,6 +93,7 @@ PublicKey elliptic_key(const Json& key, const Curve& curve) {
 }
 
 const EVP_MD* digest_of(std::string_view algorithm) {
+    if (algorithm == "EdDSA") return nullptr;
     if (algorithm.ends_with("256")) return EVP_sha256();
     return algorithm.ends_with("384") ? EVP_sha384() : EVP_sha512();
 }
@@ -107,7 +115,7 @@ std::string wrapped(std::string_view signature) {
 
 struct WebKeys::Key {
     std::string id;
-    std::string algorithm;  // the only one; empty: every one of RSA
+    std::string algorithm;  // the only one; empty: every one of RSA, whatever `alg` says, as in Kafka
     size_t signature_bytes = 0;
     PublicKey key;
 
@@ -115,15 +123,19 @@ struct WebKeys::Key {
         if (json.text("use").value_or("sig") != "sig") return nullptr;
         auto made = std::make_shared<Key>();
         made->id = json.text("kid").value_or("");
-        made->algorithm = json.text("alg").value_or("");
         const std::string kind = json.text("kty").value_or("");
         if (kind == "RSA") {
             made->key = rsa_key(json);
             if (made->key)
                 made->signature_bytes = static_cast<size_t>(EVP_PKEY_get_size(made->key.get()));
         }
-        const auto* const curve =
-            std::ranges::find(kCurves, json.text("crv").value_or(""), &Curve::name);
+        const std::string curve_name = json.text("crv").value_or("");
+        if (kind == "OKP" && (curve_name == "Ed25519" || curve_name == "Ed448")) {
+            made->key = edwards_key(json, curve_name);
+            made->algorithm = "EdDSA";
+            made->signature_bytes = curve_name == "Ed25519" ? 64 : 114;
+        }
+        const auto* const curve = std::ranges::find(kCurves, curve_name, &Curve::name);
         if (kind == "EC" && curve != std::end(kCurves)) {
             made->key = elliptic_key(json, *curve);
             made->algorithm = curve->algorithm;
@@ -159,7 +171,7 @@ struct WebKeys::Key {
 };
 
 Result<WebKeys> WebKeys::parse(std::string_view text) {
-    TRY(const Json json, Json::parse(text));
+    TRY(const Json json, Json::parse(without_byte_order_mark(text)));
     const Json* const keys = json.find("keys");
     if (keys == nullptr) return fail(ErrorCode::malformed, "it has no \"keys\"");
     WebKeys made;
@@ -167,7 +179,9 @@ Result<WebKeys> WebKeys::parse(std::string_view text) {
         if (auto key = Key::make(one)) made.keys_.push_back(std::move(key));
     }
     if (made.keys_.empty())
-        return fail(ErrorCode::invalid_config, "it has no key that could be used here");
+        return fail(ErrorCode::invalid_config,
+                    "it has no signing key of a supported type: RSA with at least 2048 bits, "
+                    "P-256, P-384, P-521, Ed25519 or Ed448");
     return made;
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/base64.h"
 #include "base/external_auth.h"
 #include "base/printable.h"
 #include "base/uuid.h"
@@ -70,7 +71,7 @@ std::optional<security::TokenHolder> Authentication::Users::find_token(
     if (until <= shard_.runtime().wall_time()) return std::nullopt;
     const auto owner = security::split_principal(token.owner);
     if (!owner) return std::nullopt;
-    const std::string password = security::to_base64(controller::token_hmac(master, id));
+    const std::string password = to_base64(controller::token_hmac(master, id));
     const std::string salt =
         security::make_salt(fmt::format("{} {} {}", secret(), security::name_of(mechanism), id));
     return security::TokenHolder{
@@ -132,6 +133,11 @@ std::unique_ptr<security::SaslServer> Authentication::begin(const std::string& m
             shard_.runtime().wall_time());
     }
     return std::make_unique<security::PlainServer>(rules().plain_users);
+}
+
+Task<Status> Authentication::wait_until_ready(std::string mechanism) {
+    if (mechanism != security::kBearer || token_keys_ == nullptr) co_return Status();
+    co_return co_await token_keys_->wait_for_first();
 }
 
 Status Authentication::choose(const std::string& mechanism, bool raw) {

@@ -50,6 +50,8 @@ public:
     [[nodiscard]] const std::string& mechanism() const { return chosen_; }
     [[nodiscard]] const std::string& claimed_user() const { return claimed_user_; }
 
+    /// Before `choose`: until the listener can check credentials of that mechanism.
+    Task<Status> wait_until_ready(std::string mechanism);
     /// unsupported_sasl_mechanism, illegal_sasl_state. `raw`: what follows are tokens without headers.
     Status choose(const std::string& mechanism, bool raw);
 

@@ -142,10 +142,16 @@ Task<Status> ShardServer::stop() {
     stops_.notify_all();
     for (Bound& bound : listeners_) bound.listener->close();
     for (auto& [id, accepted] : connections_) accepted.connection->close();
+    for (auto& [listener, keys] : token_keys_) co_await keys->stop();  // Logins may wait for them.
     co_await inside_.close();
-    for (auto& [listener, keys] : token_keys_) co_await keys->stop();
     listeners_.clear();
     co_return Status();
+}
+
+void ShardServer::add_listeners_without_keys(std::vector<std::string>& names) const {
+    for (const auto& [listener, keys] : token_keys_) {
+        if (!keys->current()) names.push_back(listener);
+    }
 }
 
 Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
@@ -402,6 +408,13 @@ Task<> Server::serve() {
         auto serving = first_.on(ShardIndex{index}, std::move(work));
         (void)co_await std::move(serving);
     }
+}
+
+std::vector<std::string> Server::listeners_without_keys() const {
+    std::vector<std::string> names;
+    shards_.front()->add_listeners_without_keys(names);
+    if (controllers_) controllers_->add_listeners_without_keys(names);
+    return names;
 }
 
 Task<> Server::stop() {

@@ -53,6 +53,7 @@ public:
     Task<Status> serve();
     Task<Status> stop();
     [[nodiscard]] size_t connection_count() const { return connections_.size(); }
+    void add_listeners_without_keys(std::vector<std::string>& names) const;
 
 private:
     using Guests = ConnectionQuota::Guests;
@@ -132,6 +133,8 @@ public:
     Task<> serve();
     Task<> stop();
     [[nodiscard]] const ConnectionQuota& quota() const { return quota_; }
+    /// Those whose OAUTHBEARER logins wait for the issuer's keys, on shard 0.
+    [[nodiscard]] std::vector<std::string> listeners_without_keys() const;
 
 private:
     broker::Shard& first_;

@@ -3,8 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "client/web_page.h"
-#include "storage/segment/atomic_file.h"
+#include "client/issuer.h"
 
 namespace ottla::server {
 
@@ -14,9 +13,12 @@ using namespace std::chrono_literals;
 
 /// However many tokens are refused, an issuer is asked this rarely.
 constexpr Duration kBetweenFetches = 10s;
-constexpr Duration kPatience = 5s;
-constexpr uint64_t kMostBytes = 1024ULL * 1024;
-constexpr std::string_view kFile = "file://";
+/// The same for sasl.oauthbearer.jwks.endpoint.refresh.ms, and for the backoff after a failure.
+constexpr Duration kMinRefresh = 1s;
+constexpr Duration kMinBackoff = 10ms;
+constexpr Duration kFetchTimeout = 20s;
+/// Less than the time that a connection has for its login.
+constexpr Duration kLoginTimeout = 25s;
 
 }  // namespace
 
@@ -24,14 +26,26 @@ TokenKeys::TokenKeys(broker::Shard& shard, std::string listener, const broker::B
     : shard_(shard),
       listener_(std::move(listener)),
       rules_(rules),
-      tls_(std::make_shared<const TlsProfile>()),
       changed_(shard.runtime()),
+      stops_(shard.runtime()),
       inside_(shard.runtime()) {}
 
 Task<> TokenKeys::stop() {
     stopping_ = true;
+    stops_.notify_all();
     changed_.notify_all();
     co_await inside_.close();
+}
+
+Task<Status> TokenKeys::wait_for_first() {
+    const Instant deadline = shard_.runtime().now() + kLoginTimeout;
+    while (!keys_ && !stopping_ && shard_.runtime().now() < deadline) {
+        auto over = shard_.runtime().sleep_until(deadline);
+        auto changed = changed_.wait();
+        (void)co_await when_any(over, changed);
+    }
+    if (keys_) co_return Status();
+    co_return fail(ErrorCode::broker_not_available, "the issuer's keys have not been fetched yet");
 }
 
 void TokenKeys::doubt() {
@@ -41,25 +55,26 @@ void TokenKeys::doubt() {
 
 Task<> TokenKeys::watch() {
     const Gate::Pass pass = inside_.enter();
+    const Duration refresh = std::max(rules_.keys_refresh, kMinRefresh);
+    const Duration first_backoff = std::max(rules_.retry_backoff, kMinBackoff);
+    Duration backoff = first_backoff;
     while (pass && !stopping_) {
         in_doubt_ = false;
-        auto fetching = fetch();
-        const Result<std::string> text = co_await std::move(fetching);
-        auto keys = text ? security::WebKeys::parse(*text) : std::unexpected(text.error());
-        if (keys) {
-            keys_ = std::make_shared<const security::WebKeys>(*std::move(keys));
+        const Status fetched = co_await fetch();
+        if (fetched) {
+            backoff = first_backoff;
+            co_await rest(std::min(refresh, kBetweenFetches), false);
+            co_await rest(refresh - kBetweenFetches, true);
         } else if (!stopping_) {
             shard_.log().write(
                 LogLevel::warning,
-                fmt::format(
-                    "listener {}: no keys for tokens from sasl.oauthbearer.jwks.endpoint.url: {}",
-                    listener_, keys.error().detail));
+                fmt::format("listener {}: no keys for tokens from "
+                            "sasl.oauthbearer.jwks.endpoint.url: {}; {}",
+                            listener_, fetched.error().detail,
+                            keys_ ? "still using the previous ones" : "OAUTHBEARER logins wait"));
+            co_await rest(backoff, false);
+            backoff += std::clamp(rules_.max_retry_backoff - backoff, Duration(), backoff);
         }
-        auto pausing = rest(kBetweenFetches, false);
-        co_await std::move(pausing);
-        if (!keys_) continue;
-        auto waiting = rest(rules_.keys_refresh - kBetweenFetches, true);
-        co_await std::move(waiting);
     }
 }
 
@@ -73,17 +88,17 @@ Task<> TokenKeys::rest(Duration span, bool wakes) {
     }
 }
 
-Task<Result<std::string>> TokenKeys::fetch() {
-    const std::string& url = rules_.keys_url;
-    if (!url.starts_with(kFile)) {
-        const Instant deadline = shard_.runtime().now() + kPatience;
-        auto fetching = client::fetch_page({shard_.runtime(), shard_.files(), shard_.transport()},
-                                           url, tls_, deadline);
-        co_return co_await std::move(fetching);
-    }
-    auto reading = storage::read_file(shard_.files(), url.substr(kFile.size()), kMostBytes);
-    CO_TRY(const Buffer content, co_await std::move(reading));
-    co_return std::string(as_text(content.span()));
+Task<Status> TokenKeys::fetch() {
+    const Ports ports{shard_.runtime(), shard_.files(), shard_.transport()};
+    auto fetching = client::ask_issuer(
+        ports, shard_.facts().external_auth,
+        {.url = rules_.keys_url, .tls_options = rules_.tls_options, .stop = &stops_},
+        shard_.runtime().now() + kFetchTimeout);
+    CO_TRY(const std::string text, co_await std::move(fetching));
+    CO_TRY(security::WebKeys keys, security::WebKeys::parse(text));
+    keys_ = std::make_shared<const security::WebKeys>(std::move(keys));
+    changed_.notify_all();
+    co_return Status();
 }
 
 }  // namespace ottla::server

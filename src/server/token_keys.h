@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // TokenKeys: the keys by which a listener's issuer signs its tokens (sasl.oauthbearer.jwks.endpoint.url), on one shard.
 // Fetched when the shard begins to serve, every so often, and soon after a token came that none of them fits: issuers
-// change their keys. What was fetched last counts until something newer is there. Without any nobody comes in by a token.
+// change their keys. What was fetched last counts until something newer is there. Until the first fetch has succeeded,
+// logins wait: clients take a rejected token for a permanent error.
 #pragma once
 
 #include <memory>
@@ -20,22 +21,24 @@ public:
 
     /// Null: none yet.
     [[nodiscard]] const std::shared_ptr<const security::WebKeys>& current() const { return keys_; }
+    /// Fails if there are still none after a while, or the listener stops.
+    Task<Status> wait_for_first();
     /// A token was refused: the issuer may have new ones.
     void doubt();
 
 private:
     Task<> watch();
-    Task<Result<std::string>> fetch();
+    Task<Status> fetch();
     Task<> rest(Duration span, bool wakes);
 
     broker::Shard& shard_;
     const std::string listener_;
     const broker::BearerRules& rules_;
-    const TlsProfilePtr tls_;
     std::shared_ptr<const security::WebKeys> keys_;
     bool in_doubt_ = false;
     bool stopping_ = false;
     Event changed_;
+    Event stops_;
     Gate inside_;
 };
 

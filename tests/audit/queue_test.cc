@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "audit/sink.h"
-#include "security/json.h"
+#include "base/json.h"
 
 namespace ottla::audit {
 namespace {
@@ -20,8 +20,8 @@ Decision writing(std::string_view topic, ApiKey api = ApiKey::produce) {
             .allowed = true};
 }
 
-security::Json parsed(const std::string& members) {
-    return security::Json::parse("{" + members + "}").value();
+Json parsed(const std::string& members) {
+    return Json::parse("{" + members + "}").value();
 }
 
 class AuditQueue : public testing::Test {

@@ -2,6 +2,7 @@
 // From a stranger to a user at a whole broker, by every mechanism and both versions of the handshake; and what
 // strangers may not do. covers server/authentication, server/handlers/sasl, controller/scram_credentials,
 // covers client/sasl_login
+#include "base/base64.h"
 #include "client/connection.h"
 #include "controller/access_rules.h"
 #include "protocol/alter_user_scram_credentials.h"
@@ -196,7 +197,7 @@ TEST_F(SaslRequestsTest, ASessionEndsWithTheTokenThatItWasOpenedWith) {
     auto raw = client();
     ASSERT_EQ(handshake(*raw, 1, "SCRAM-SHA-256").error_code, 0);
     const auto proof = security::make_sasl_client(
-        {"SCRAM-SHA-256", made.token_id, security::to_base64(made.hmac.text()), true}, "nonce");
+        {"SCRAM-SHA-256", made.token_id, to_base64(made.hmac.text()), true}, "nonce");
     const auto challenge = token(*raw, *proof->step(""));
     const auto entered = token(*raw, *proof->step(challenge.auth_bytes.text()));
     ASSERT_EQ(entered.error_code, 0);

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/base64.h"
 #include "base/uuid.h"
 #include "protocol/create_delegation_token.h"
 #include "protocol/expire_delegation_token.h"
@@ -102,7 +103,7 @@ TEST_F(DelegationTokensTest, OnlyUsersRenewAndWithoutAMasterKeyThereAreNone) {
 /// What Kafka 4.3's DelegationTokenControlManager makes of the same.
 TEST(DelegationToken, ItsSecretIsKafkas) {
     EXPECT_EQ(
-        security::to_base64(token_hmac("master", "token-1")),
+        to_base64(token_hmac("master", "token-1")),
         "bjUN7Sd6uhM+NHzDITVv+DU2F5fipDGCqoZtZPIiD47Q20oe+F8RQQvtLH4SOdYReuKItD7kGzlpFWMbNMRhzw==");
 }
 

@@ -2,6 +2,7 @@
 // What strangers and mounted files say about who somebody is. The first byte chooses the reader: SASL tokens, login
 // configurations, key stores, mapping rules, keys and tokens of issuers, ACLs and their filters.
 // Nothing random is ever let in.
+#include "base/base64.h"
 #include "security/acl.h"
 #include "security/bearer.h"
 #include "security/bearer_login.h"
@@ -71,7 +72,7 @@ void map_kerberos_name(std::string_view lines) {
 /// Unsigned, since mutations never get past a signature.
 void check_claims(std::string_view claims) {
     const std::string token =
-        security::to_url_base64(R"({"alg":"none"})") + "." + security::to_url_base64(claims) + ".";
+        to_url_base64(R"({"alg":"none"})") + "." + to_url_base64(claims) + ".";
     const auto user =
         security::check_token(token, {}, {.audiences = {"a"}, .is_unsecured = true}, kNow);
     CHECK(!user || (user->valid_until > kNow && user->valid_until == security::token_expiry(token)),

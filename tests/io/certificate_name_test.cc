@@ -6,13 +6,14 @@
 
 #include <memory>
 
+#include "base/base64.h"
 #include "security/crypto.h"
 
 namespace ottla::io::test {
 namespace {
 
 std::string name_of(std::string_view encoded) {
-    const std::string der = security::from_base64(encoded).value();
+    const std::string der = from_base64(encoded).value();
     const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
     const std::unique_ptr<X509_NAME, void (*)(X509_NAME*)> name(
         d2i_X509_NAME(nullptr, &bytes, static_cast<long>(der.size())), &X509_NAME_free);

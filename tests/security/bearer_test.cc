@@ -4,8 +4,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/base64.h"
+#include "base/json.h"
 #include "security/crypto.h"
-#include "security/json.h"
 #include "tests/security/tokens.h"
 
 namespace ottla::security {
@@ -54,7 +55,11 @@ TEST(Bearer, ATokenIsForSomebodySomewhereAndForATime) {
     EXPECT_EQ(judged(test::kEs256, kRules, WallTime{1'800'003'629'000}), "alice")
         << "clocks differ";
     EXPECT_EQ(judged(test::kEs256, kRules, WallTime{1'800'003'631'000}), "it has expired");
-    EXPECT_EQ(judged(test::kEs256, kRules, WallTime{1'799'999'969'000}), "it is not valid yet");
+    EXPECT_EQ(judged(test::kEs256, kRules, WallTime{1'799'999'969'000}), "alice")
+        << "only nbf says from when a signed token counts";
+    const std::string early = to_url_base64(R"({"alg":"none"})") + "." +
+                              to_url_base64(R"({"sub":"a","nbf":1900000000,"exp":1900000001})") + ".";
+    EXPECT_EQ(judged(early, {.is_unsecured = true}), "it is not valid yet");
 }
 
 /// The same claims with a header that asks for less.
@@ -105,6 +110,7 @@ TEST(Bearer, AClientIsInOrHearsItTwice) {
     }
 }
 
+// covers base/json
 TEST(Json, IsReadOrRefused) {
     const auto json = Json::parse(
         R"( {"a": [1, -2.5e3, true, null], "b": {"c": "x\u00e9\ud83d\ude00\n"}, "d": ""} )");
@@ -113,6 +119,7 @@ TEST(Json, IsReadOrRefused) {
     EXPECT_EQ(json->find("b")->text("c"), "xé😀\n");
     EXPECT_EQ(json->number("a"), std::nullopt);
     EXPECT_EQ(json->text("d"), "");
+    EXPECT_EQ(Json::parse(R"({"a\":":":","b":9007199254740993})")->integer("b"), 9007199254740993);
     for (const std::string& bad :
          {""s, "{"s, "[1,]"s, "{\"a\":1,\"a\":2}"s, "1 2"s, "\"\\ud83d\""s, "\"\n\""s, "nan"s,
           "+1"s, "inf"s, "{\"a\"}"s, "[\"a"s, std::string(40, '[') + std::string(40, ']')}) {

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/base64.h"
+
 namespace ottla::security {
 namespace {
 
@@ -137,6 +139,7 @@ TEST(Scram, GarbageIsRefusedAtEveryStep) {
     EXPECT_FALSE(client.step("r=other,s=AAAA,i=4096"));
 }
 
+// covers base/base64
 TEST(Crypto, Base64OfTheStandard) {
     const std::pair<std::string_view, std::string_view> cases[] = {
         {"", ""}, {"f", "Zg=="}, {"fo", "Zm8="}, {"foo", "Zm9v"}, {"foobar", "Zm9vYmFy"}};

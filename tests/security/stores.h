@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "security/crypto.h"
+#include "base/base64.h"
 
 namespace ottla::test {
 
@@ -14,7 +14,7 @@ inline constexpr const char* kKeyPassword = "key-pass";
 inline constexpr const char* kTrustPassword = "trust-pass";
 
 /// keytool -storetype JKS; the key has a password of its own.
-inline const std::string kOwnJks = *security::from_base64(
+inline const std::string kOwnJks = *from_base64(
     "/u3+7QAAAAIAAAABAAAAAQAGc2VydmVyAAABooXs2v8AAAB/MH0wDgYKKwYBBAEqAhEBAQUABGvXEOLR2q/xN0cu"
     "YQw4lJf+f4nwVdUeBeTsHf8tw/YNcc4miuuzamH9naepsVhGbPNu75DLK14p0OS+z9r9NabXDTKJfKPH4gg49Ydh"
     "Wu+TJhaE9+XRn8B5KVjCjDaKdT3mb6YbE1x4vkXdjAAAAAEABVguNTA5AAABhzCCAYMwggEooAMCAQICCQDoalUM"
@@ -26,7 +26,7 @@ inline const std::string kOwnJks = *security::from_base64(
     "1oBuAYcqAiEAsQ/450NmEcJ1Q7soNsRn181oaA0tVBUWFdzB+rzRnVkYzQNrPLBdMyval6ZJHuW1esesRg==");
 
 /// keytool -storetype PKCS12.
-inline const std::string kOwnPkcs12 = *security::from_base64(
+inline const std::string kOwnPkcs12 = *from_base64(
     "MIIEMAIBAzCCA9oGCSqGSIb3DQEHAaCCA8sEggPHMIIDwzCCASoGCSqGSIb3DQEHAaCCARsEggEXMIIBEzCCAQ8G"
     "CyqGSIb3DQEMCgECoIG9MIG6MGYGCSqGSIb3DQEFDTBZMDgGCSqGSIb3DQEFDDArBBSDHsdrTMx9A9OKQGTAUs8b"
     "WDIPJAICJxACASAwDAYIKoZIhvcNAgkFADAdBglghkgBZQMEASoEEJTNZmGxtZN3UMPZxClPBWIEUPHK6Vb42bM2"
@@ -46,7 +46,7 @@ inline const std::string kOwnPkcs12 = *security::from_base64(
     "/FozQlW+bMxzi2J64mFcmwICJxA=");
 
 /// keytool -importcert, JKS.
-inline const std::string kTrustedJks = *security::from_base64(
+inline const std::string kTrustedJks = *from_base64(
     "/u3+7QAAAAIAAAABAAAAAgACY2EAAAGihez1qwAFWC41MDkAAAGHMIIBgzCCASigAwIBAgIJAOhqVQywi+o6MAoG"
     "CCqGSM49BAMCMCYxDjAMBgNVBAsTBU90dGxhMRQwEgYDVQQDEwticm9rZXIudGVzdDAgFw0yNjEyMTcyMTMzNDFa"
     "GA8yMTI2MTEyMzIxMzM0MVowJjEOMAwGA1UECxMFT3R0bGExFDASBgNVBAMTC2Jyb2tlci50ZXN0MFkwEwYHKoZI"
@@ -56,7 +56,7 @@ inline const std::string kTrustedJks = *security::from_base64(
     "IQCxD/jnQ2YRwnVDuyg2xGfXzWhoDS1UFRYV3MH6vNGdWXUFyog7kr0lCZZND0oDlHBPn1XI");
 
 /// keytool -importcert, PKCS12.
-inline const std::string kTrustedPkcs12 = *security::from_base64(
+inline const std::string kTrustedPkcs12 = *from_base64(
     "MIIC8gIBAzCCApwGCSqGSIb3DQEHAaCCAo0EggKJMIIChTCCAoEGCSqGSIb3DQEHBqCCAnIwggJuAgEAMIICZwYJ"
     "KoZIhvcNAQcBMGYGCSqGSIb3DQEFDTBZMDgGCSqGSIb3DQEFDDArBBT58G1S1MJcYbjW1nNzO7Guj/DQBAICJxAC"
     "ASAwDAYIKoZIhvcNAgkFADAdBglghkgBZQMEASoEEGkOWFrFLQNs3CwhtqhE/w6AggHw1sZTZsobUSrAMLZLBSU3"
@@ -71,7 +71,7 @@ inline const std::string kTrustedPkcs12 = *security::from_base64(
     "8/G5S6B7BBTdiNK3rMbvXdii/yzW3F2cSjUZawICJxA=");
 
 /// openssl pkcs8 -topk8, then the certificate.
-inline const std::string kOwnPem = *security::from_base64(
+inline const std::string kOwnPem = *from_base64(
     "LS0tLS1CRUdJTiBFTkNSWVBURUQgUFJJVkFURSBLRVktLS0tLQpNSUdyTUZjR0NTcUdTSWIzRFFFRkRUQktNQ2tH"
     "Q1NxR1NJYjNEUUVGRERBY0JBaWg4MncrUzFsWThRSUNDQUF3CkRBWUlLb1pJaHZjTkFna0ZBREFkQmdsZ2hrZ0Ja"
     "UU1FQVNvRUVFTHRrQVRIQk9POG9rb09ubDNHVE04RVVMUU0Ka1FyM3gxRXpTR1Zjb1dwTmt5Q0htQWJYTmh6ZTdv"

@@ -45,8 +45,11 @@ EXTRA = {
 
 # Third-party headers and the only places that may include them (path prefixes).
 THIRD_PARTY = {
-    "boost/": ("src/io/", "tests/io/", "bench/"),
-    "openssl/": ("src/io/", "src/security/", "tests/io/certificate_name_test"),
+    "boost/": ("src/io/", "src/base/json.cc", "tests/io/", "bench/"),
+    "curl/": ("src/io/http_fetch.cc",),
+    "pcre2.h": ("src/security/java_regex.cc",),
+    "unicase.h": ("src/security/java_regex.cc",),
+    "openssl/": ("src/io/", "src/base/base64.cc", "src/security/", "tests/io/certificate_name_test"),
     "sasl/": ("src/io/gssapi_session",),
     "gssapi/": ("src/io/gssapi_session",),
     "spdlog/": ("src/app/console_log",),

@@ -10,6 +10,7 @@
 
 #include "app/inspect/printers.h"
 #include "base/crc32c.h"
+#include "base/json.h"
 #include "base/uuid.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/meta_properties.h"
@@ -77,17 +78,11 @@ std::optional<std::array<std::string_view, N>> words_of(std::string_view line) {
     return words;
 }
 
-/// The number behind "key": in a flat JSON object.
-Cell json_number(std::string_view json, std::string_view key) {
-    const std::string quoted = fmt::format("\"{}\"", key);
-    size_t at = json.find(quoted);
-    if (at == std::string_view::npos) return std::monostate{};
-    at = json.find_first_not_of(" :\t\r\n", at + quoted.size());
-    if (at == std::string_view::npos) return std::monostate{};
-    int64_t value = 0;
-    const auto [stop, error] = std::from_chars(json.data() + at, json.data() + json.size(), value);
-    if (error != std::errc{}) return std::monostate{};
-    return value;
+/// The integer at `key` of a JSON object.
+Cell json_number(std::string_view text, std::string_view key) {
+    const Result<Json> json = Json::parse(text);
+    const std::optional<int64_t> number = json ? json->integer(key) : std::nullopt;
+    return number ? Cell(*number) : Cell(std::monostate{});
 }
 
 /// What the line-wise reading did not see already.

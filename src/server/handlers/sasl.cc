@@ -72,6 +72,8 @@ Task<Answer> serve_sasl_handshake(Context context, Buffer body) {
     if (authentication == nullptr || !authentication->accepts_handshake()) {
         response.error_code = to_wire(ErrorCode::illegal_sasl_state);
     } else {
+        const Status ready = co_await authentication->wait_until_ready(request->mechanism);
+        if (!ready) co_return Answer::closing(closing_reason(ready.error()));
         if (!authentication->is_under_way()) response.mechanisms = authentication->rules().mechanisms;
         const Status chosen = authentication->choose(request->mechanism, context.version() == 0);
         if (!chosen) {

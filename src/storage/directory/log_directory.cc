@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <map>
 #include <set>
 #include <tuple>
 
+#include "base/json.h"
 #include "base/uuid.h"
 #include "storage/directory/recovery.h"
 #include "storage/journal/journal_replay.h"
@@ -30,14 +30,8 @@ std::string clean_shutdown_text(BrokerEpoch epoch) {
 }
 
 BrokerEpoch parse_clean_shutdown(std::string_view text) {
-    constexpr std::string_view kKey = "\"brokerEpoch\"";
-    const size_t at = text.find(kKey);
-    if (at == std::string_view::npos) return BrokerEpoch{-1};
-    text.remove_prefix(at + kKey.size());
-    while (!text.empty() && (text.front() == ' ' || text.front() == ':')) text.remove_prefix(1);
-    int64_t epoch = -1;
-    std::from_chars(text.data(), text.data() + text.size(), epoch);
-    return BrokerEpoch{epoch};
+    const Result<Json> json = Json::parse(text);
+    return BrokerEpoch{json ? json->integer("brokerEpoch").value_or(-1) : -1};
 }
 
 /// The next start tries again.

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// An HTTP request to an OAuth issuer, for its keys or for a token (ExternalAuth::fetch).
+#pragma once
+
+#include <optional>
+#include <string>
+
+namespace ottla {
+
+struct WebForm {
+    std::string authorization;  ///< the value of the Authorization header
+    std::string body;           ///< URL-encoded
+};
+
+struct WebRequest {
+    std::string url;  ///< http or https
+    /// With a form the request is a POST. It follows no redirect, because it carries a secret.
+    std::optional<WebForm> form;
+    /// PEM. Without trusted certificates, those of the process or of the system apply.
+    std::string trusted;
+    std::string client_certificates;
+    std::string client_key;
+};
+
+}  // namespace ottla
