@@ -30,7 +30,7 @@ public:
         const security::StorePasswords passwords{text("ssl.keystore.password"),
                                                  text("ssl.key.password")};
         const std::string chain = text("ssl.keystore.certificate.chain");
-        if (!chain.empty()) {
+        if (!chain.empty() || (!text("ssl.keystore.key").empty() && text(kKeyStore).empty())) {
             return named(
                 "ssl.keystore.key",
                 security::read_own_key(text("ssl.keystore.key") + "\n" + chain, passwords));
@@ -118,6 +118,12 @@ Result<TlsProfilePtr> serving_profile(const Settings& settings,
         return fail(ErrorCode::invalid_config,
                     fmt::format("listener {}: TLS needs a key and a certificate; "
                                 "ssl.keystore.location names the file that has them",
+                                listener));
+    }
+    if (profile->ciphers.empty() && security::is_dsa_key(profile->key)) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("listener {}: its key is a DSA key, which no default cipher suite "
+                                "can use; create an RSA or EC key (keytool -keyalg)",
                                 listener));
     }
     const std::string asked = client_auth(settings, listener, protocol);

@@ -2,37 +2,44 @@
 #include "security/jks.h"
 
 #include <openssl/evp.h>
+#include <openssl/pkcs12.h>
+
+#include <algorithm>
 
 #include "ottla/check.h"
 #include "security/crypto.h"
+#include "security/openssl_handles.h"
 
 namespace ottla::security {
 
 namespace {
 
 constexpr std::string_view kMagic("\xfe\xed\xfe\xed", 4);
+constexpr std::string_view kJceksMagic("\xce\xce\xce\xce", 4);
 constexpr size_t kDigest = 20;
 
 std::unexpected<Error> bad(std::string_view why) {
     return fail(ErrorCode::invalid_config, std::string(why));
 }
 
-std::string sha1(std::string_view data) {
-    std::string result(kDigest, '\0');
+std::string hash_of(const EVP_MD* hash, std::string_view data) {
+    std::string result(static_cast<size_t>(EVP_MD_get_size(hash)), '\0');
     const int done =
         EVP_Digest(data.data(), data.size(), reinterpret_cast<unsigned char*>(result.data()),
-                   nullptr, EVP_sha1(), nullptr);
+                   nullptr, hash, nullptr);
     CHECK(done == 1, "hashing needs nothing that could fail");
     return result;
 }
 
-/// As Java hashes it: two bytes for each letter.
+std::string sha1(std::string_view data) { return hash_of(EVP_sha1(), data); }
+
+/// As Java hashes it: UTF-16, big-endian.
 std::string wide(std::string_view password) {
-    std::string text;
-    for (const char c : password) {
-        text += '\0';
-        text += c;
-    }
+    const std::string terminated(password);
+    int size = 0;
+    unsigned char* const units = OPENSSL_utf82uni(terminated.c_str(), -1, nullptr, &size);
+    std::string text = units == nullptr ? "" : std::string(units, units + size - 2);
+    OPENSSL_free(units);
     return text;
 }
 
@@ -71,9 +78,11 @@ std::string certificate(Fields& fields, bool is_typed) {
 
 }  // namespace
 
-bool is_jks(std::string_view bytes) { return bytes.starts_with(kMagic); }
+bool is_jks(std::string_view bytes) {
+    return bytes.starts_with(kMagic) || bytes.starts_with(kJceksMagic);
+}
 
-Result<JksStore> parse_jks(std::string_view bytes, std::string_view password) {
+Result<StoreEntries> parse_jks(std::string_view bytes, std::string_view password) {
     if (!is_jks(bytes) || bytes.size() < kMagic.size() + kDigest)
         return bad("this is no JKS store");
     const std::string_view content = bytes.substr(0, bytes.size() - kDigest);
@@ -85,17 +94,18 @@ Result<JksStore> parse_jks(std::string_view bytes, std::string_view password) {
     Fields fields(content.substr(kMagic.size()));
     const uint64_t version = fields.number(4);
     if (version != 1 && version != 2) return bad("a JKS store of an unknown version");
-    JksStore store;
+    StoreEntries store;
     for (uint64_t left = fields.number(4); left > 0 && !fields.is_torn(); --left) {
         const uint64_t tag = fields.number(4);
-        fields.text();
+        const std::string alias(fields.text());
         fields.number(8);
         if (tag == 2) {
             store.trusted.push_back(certificate(fields, version == 2));
             continue;
         }
+        if (tag == 3) return bad("it has a secret key entry, which is not supported: delete that");
         if (tag != 1) return bad("a JKS store with an entry of an unknown kind");
-        JksStore::Key key{std::string(fields.take(fields.number(4))), {}};
+        StoreEntries::Key key{alias, std::string(fields.take(fields.number(4))), {}};
         for (uint64_t more = fields.number(4); more > 0 && !fields.is_torn(); --more) {
             key.certificates.push_back(certificate(fields, version == 2));
         }
@@ -117,6 +127,35 @@ std::optional<std::string> unseal_jks_key(std::string_view sealed, std::string_v
     const bool is_right =
         equal_in_constant_time(sha1(secret + key), sealed.substr(sealed.size() - kDigest));
     return is_right ? std::optional(std::move(key)) : std::nullopt;
+}
+
+std::optional<std::string> unseal_jceks_key(std::string_view sealed,
+                                            std::string_view password,
+                                            std::string salt,
+                                            int64_t iterations) {
+    constexpr size_t kHalf = 4;
+    constexpr size_t kKeyBytes = 24;
+    constexpr int64_t kMaxIterations = 5'000'000;  // Java's
+    if (salt.size() != 2 * kHalf || iterations < 1 || iterations > kMaxIterations) return std::nullopt;
+    if (salt.starts_with(salt.substr(kHalf))) std::reverse(salt.begin(), salt.begin() + kHalf);
+    std::string secret;  // the key, then the IV
+    for (std::string half : {salt.substr(0, kHalf), salt.substr(kHalf)}) {
+        for (int64_t i = 0; i < iterations; ++i) half = hash_of(EVP_md5(), half.append(password));
+        secret += half;
+    }
+    const std::unique_ptr<EVP_CIPHER_CTX, Freed<EVP_CIPHER_CTX_free>> cipher(EVP_CIPHER_CTX_new());
+    std::string key(sealed.size() + EVP_MAX_BLOCK_LENGTH, '\0');
+    auto* const out = reinterpret_cast<unsigned char*>(key.data());
+    int size = 0;
+    int last = 0;
+    if (EVP_DecryptInit(cipher.get(), EVP_des_ede3_cbc(), bytes_of(secret),
+                        bytes_of(secret) + kKeyBytes) != 1 ||
+        EVP_DecryptUpdate(cipher.get(), out, &size, bytes_of(sealed),
+                          static_cast<int>(sealed.size())) != 1 ||
+        EVP_DecryptFinal(cipher.get(), out + size, &last) != 1) {
+        return std::nullopt;
+    }
+    return key.substr(0, static_cast<size_t>(size + last));
 }
 
 }  // namespace ottla::security

@@ -1,51 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "security/key_store.h"
 
-#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
-#include <openssl/provider.h>
 #include <openssl/x509v3.h>
 
-#include <memory>
+#include <algorithm>
+#include <array>
 
+#include "base/java_text.h"
 #include "security/jks.h"
+#include "security/openssl_handles.h"
+#include "security/pem.h"
+#include "security/pkcs12.h"
 
 namespace ottla::security {
 
 namespace {
-
-template <auto Free>
-struct Freed {
-    template <class T>
-    void operator()(T* object) const {
-        Free(object);
-    }
-};
-using Bio = std::unique_ptr<BIO, Freed<BIO_free_all>>;
-using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
-using Key = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
-using Pkcs12 = std::unique_ptr<PKCS12, Freed<PKCS12_free>>;
-
-struct FreeBags {
-    void operator()(STACK_OF(PKCS12_SAFEBAG) * bags) const {
-        sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
-    }
-};
-using Bags = std::unique_ptr<STACK_OF(PKCS12_SAFEBAG), FreeBags>;
-struct FreeSafes {
-    void operator()(STACK_OF(PKCS7) * safes) const { sk_PKCS7_pop_free(safes, PKCS7_free); }
-};
-using Safes = std::unique_ptr<STACK_OF(PKCS7), FreeSafes>;
-
-std::unexpected<Error> bad(std::string why) {
-    ERR_clear_error();
-    return fail(ErrorCode::invalid_config, std::move(why));
-}
-
-Bio reader(std::string_view bytes) {
-    return Bio(BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));
-}
 
 struct FreeCertificates {
     void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
@@ -68,201 +39,179 @@ Certificate first_certificate(std::string_view pem) {
     return Certificate(sk_X509_shift(all_certificates(pem).get()));
 }
 
-std::string text_of(BIO& written) {
-    char* data = nullptr;
-    const long size = BIO_get_mem_data(&written, &data);
-    return {data, static_cast<size_t>(size)};
+Result<Certificate> parse_certificate(std::string_view der) {
+    Certificate certificate = from_der<X509, X509_free>(d2i_X509, der);
+    if (!certificate) return bad_store("a certificate in it cannot be read");
+    return certificate;
 }
 
-std::string to_pem(X509& certificate) {
-    const Bio out(BIO_new(BIO_s_mem()));
-    PEM_write_bio_X509(out.get(), &certificate);
-    return text_of(*out);
+std::string pem_of(const X509& certificate) {
+    return to_pem({.label = "CERTIFICATE", .der = to_der(i2d_X509, &certificate)});
 }
 
-std::string to_pem(EVP_PKEY& key) {
-    const Bio out(BIO_new(BIO_s_mem()));
-    PEM_write_bio_PKCS8PrivateKey(out.get(), &key, nullptr, nullptr, 0, nullptr, nullptr);
-    return text_of(*out);
+std::string pem_of(const EVP_PKEY& key) {
+    const std::unique_ptr<PKCS8_PRIV_KEY_INFO, Freed<PKCS8_PRIV_KEY_INFO_free>> info(
+        EVP_PKEY2PKCS8(&key));
+    return to_pem({.label = "PRIVATE KEY",
+                   .der = to_der<PKCS8_PRIV_KEY_INFO>(i2d_PKCS8_PRIV_KEY_INFO, info.get())});
 }
 
-Result<std::string> certificate_to_pem(std::string_view der) {
-    const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
-    const Certificate certificate(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));
-    if (!certificate) return bad("a certificate in it cannot be read");
-    return to_pem(*certificate);
+PrivateKey parse_key(std::string_view der) {
+    return from_der<EVP_PKEY, EVP_PKEY_free>(d2i_AutoPrivateKey, der);
 }
 
-int give_password(char* into, int size, int, void* password) {
-    const auto& text = *static_cast<const std::string*>(password);
-    if (text.size() > static_cast<size_t>(size)) return -1;
-    text.copy(into, text.size());
-    return static_cast<int>(text.size());
-}
-
-// PEM
-
-std::string pem_certificates(std::string_view store) {
-    const Bio in = reader(store);
-    std::string all;
-    while (const Certificate one{PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)}) {
-        all += to_pem(*one);
-    }
-    ERR_clear_error();
-    return all;
-}
-
-Result<OwnKey> own_key_of_pem(std::string_view store, std::string password) {
-    const Key key(PEM_read_bio_PrivateKey(reader(store).get(), nullptr, &give_password, &password));
-    if (!key) return bad("it has no private key that this password opens");
-    return OwnKey{pem_certificates(store), to_pem(*key)};
-}
-
-// PKCS12
-
-struct Pkcs12Content {
-    Key key;
-    std::string own;      // PEM
-    std::string others;   // PEM
-    std::string trusted;  // PEM: of the others those that keytool was told to trust
-};
-
-/// keytool tells what it was told to trust from what merely stands behind a key.
-bool is_trusted(const PKCS12_SAFEBAG& bag) {
-    constexpr std::string_view kMark = "2.16.840.1.113894.746875.1.1";
-    const STACK_OF(X509_ATTRIBUTE)* const attributes = PKCS12_SAFEBAG_get0_attrs(&bag);
-    for (int i = 0; i < sk_X509_ATTRIBUTE_num(attributes); ++i) {
-        char number[64];
-        OBJ_obj2txt(number, sizeof(number),
-                    X509_ATTRIBUTE_get0_object(sk_X509_ATTRIBUTE_value(attributes, i)), 1);
-        if (number == kMark) return true;
-    }
-    return false;
-}
-
-std::string trusted_of(const Bags& bags) {
-    std::string all;
-    for (int i = 0; i < sk_PKCS12_SAFEBAG_num(bags.get()); ++i) {
-        const PKCS12_SAFEBAG& bag = *sk_PKCS12_SAFEBAG_value(bags.get(), i);
-        if (PKCS12_SAFEBAG_get_nid(&bag) != NID_certBag || !is_trusted(bag)) continue;
-        const Certificate one(PKCS12_SAFEBAG_get1_cert(&bag));
-        if (one) all += to_pem(*one);
-    }
-    return all;
-}
-
-std::string trusted_of(PKCS12& container, const std::string& password) {
-    const Safes safes(PKCS12_unpack_authsafes(&container));
-    std::string all;
-    for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) {
-        PKCS7* const safe = sk_PKCS7_value(safes.get(), i);
-        const int kind = OBJ_obj2nid(safe->type);
-        if (kind == NID_pkcs7_data) all += trusted_of(Bags(PKCS12_unpack_p7data(safe)));
-        if (kind == NID_pkcs7_encrypted) {
-            all += trusted_of(Bags(PKCS12_unpack_p7encdata(safe, password.c_str(),
-                                                           static_cast<int>(password.size()))));
-        }
-    }
-    return all;
-}
-
-Pkcs12 parse_pkcs12(std::string_view store) {
-    return Pkcs12(d2i_PKCS12_bio(reader(store).get(), nullptr));
-}
-
-Result<Pkcs12Content> open_pkcs12(std::string_view store, const std::string& password) {
-    Pkcs12 container = parse_pkcs12(store);
-    if (!container) return bad("it is neither PEM nor PKCS12 nor JKS");
-    EVP_PKEY* key = nullptr;
-    X509* own = nullptr;
-    STACK_OF(X509)* others = nullptr;
-    int opened = PKCS12_parse(container.get(), password.c_str(), &key, &own, &others);
-    std::unique_ptr<OSSL_PROVIDER, decltype(&OSSL_PROVIDER_unload)> legacy(nullptr,
-                                                                           OSSL_PROVIDER_unload);
-    if (opened != 1) {
-        // Older keytools use ciphers that OpenSSL keeps apart.
-        legacy.reset(OSSL_PROVIDER_try_load(nullptr, "legacy", /*retain_fallbacks=*/1));
-        opened = PKCS12_parse(container.get(), password.c_str(), &key, &own, &others);
-    }
-    if (opened != 1) return bad("the password of the store is wrong, or the store is damaged");
-    Pkcs12Content content{Key(key), {}, {}, trusted_of(*container, password)};
-    const Certificate owned(own);
-    if (owned) content.own = to_pem(*owned);
-    for (int i = 0; i < sk_X509_num(others); ++i)
-        content.others += to_pem(*sk_X509_value(others, i));
-    sk_X509_pop_free(others, X509_free);
-    ERR_clear_error();
-    return content;
-}
-
-Result<OwnKey> own_key_of_pkcs12(std::string_view store, const std::string& password) {
-    TRY(const Pkcs12Content content, open_pkcs12(store, password));
-    if (!content.key || content.own.empty()) return bad("it has no private key with a certificate");
-    return OwnKey{content.own + content.others, to_pem(*content.key)};
-}
-
-// JKS
-
-Result<OwnKey> own_key_of_jks(std::string_view store, const StorePasswords& passwords) {
-    TRY(const JksStore parsed, parse_jks(store, passwords.store));
-    if (parsed.keys.empty()) return bad("it has no private key");
-    const JksStore::Key& first = parsed.keys.front();
-    const auto* bytes = reinterpret_cast<const unsigned char*>(first.sealed.data());
-    const std::unique_ptr<X509_SIG, Freed<X509_SIG_free>> wrapped(
-        d2i_X509_SIG(nullptr, &bytes, static_cast<long>(first.sealed.size())));
-    if (!wrapped) return bad("its private key cannot be read");
-    const X509_ALGOR* cipher = nullptr;
+/// Null for a wrong password.
+PrivateKey decrypt_key(const X509_SIG& encrypted, const std::string& password) {
+    constexpr std::string_view kJksCipher = "1.3.6.1.4.1.42.2.17.1.1";
+    constexpr std::string_view kJceksCipher = "1.3.6.1.4.1.42.2.19.1";
+    const X509_ALGOR* algorithm = nullptr;
     const ASN1_OCTET_STRING* sealed = nullptr;
-    X509_SIG_get0(wrapped.get(), &cipher, &sealed);
-    const std::string_view content(reinterpret_cast<const char*>(ASN1_STRING_get0_data(sealed)),
-                                   static_cast<size_t>(ASN1_STRING_length(sealed)));
-    const auto plain =
-        unseal_jks_key(content, passwords.key.empty() ? passwords.store : passwords.key);
-    if (!plain) return bad("the password of its private key is wrong");
-    const auto* der = reinterpret_cast<const unsigned char*>(plain->data());
-    const Key key(d2i_AutoPrivateKey(nullptr, &der, static_cast<long>(plain->size())));
-    if (!key) return bad("its private key cannot be read");
-    OwnKey own{{}, to_pem(*key)};
-    for (const std::string& certificate : first.certificates) {
-        TRY(const std::string pem, certificate_to_pem(certificate));
-        own.certificates += pem;
+    X509_SIG_get0(&encrypted, &algorithm, &sealed);
+    std::array<char, 64> cipher{};
+    OBJ_obj2txt(cipher.data(), cipher.size(), algorithm->algorithm, 1);
+    if (cipher.data() == kJksCipher) {
+        return parse_key(unseal_jks_key(view_of(sealed), password).value_or(""));
     }
-    return own;
+    if (cipher.data() == kJceksCipher) {
+        const std::unique_ptr<PBEPARAM, Freed<PBEPARAM_free>> parameters(static_cast<PBEPARAM*>(
+            ASN1_TYPE_unpack_sequence(ASN1_ITEM_rptr(PBEPARAM), algorithm->parameter)));
+        if (!parameters) return nullptr;
+        return parse_key(unseal_jceks_key(view_of(sealed), password,
+                                          std::string(view_of(parameters->salt)),
+                                          ASN1_INTEGER_get(parameters->iter))
+                             .value_or(""));
+    }
+    const auto info = with_legacy_ciphers([&] {
+        std::unique_ptr<PKCS8_PRIV_KEY_INFO, Freed<PKCS8_PRIV_KEY_INFO_free>> opened(
+            PKCS8_decrypt(&encrypted, password.c_str(), static_cast<int>(password.size())));
+        // An empty password has two encodings.
+        if (!opened && password.empty()) opened.reset(PKCS8_decrypt(&encrypted, nullptr, 0));
+        return opened;
+    });
+    return PrivateKey(info ? EVP_PKCS82PKEY(info.get()) : nullptr);
 }
 
-bool is_pem(std::string_view store) { return store.contains("-----BEGIN "); }
+/// `decrypt` gets the key's password, and then the store's.
+template <class Decrypt>
+Result<PrivateKey> with_passwords(const StorePasswords& passwords, Decrypt decrypt) {
+    PrivateKey key = passwords.key.empty() ? nullptr : decrypt(passwords.key);
+    if (!key) key = decrypt(passwords.store);
+    if (key) return key;
+    return bad_store(passwords.key.empty()
+                         ? "its private key is encrypted, and needs its password in ssl.key.password"
+                         : "the password of its private key (ssl.key.password) is wrong");
+}
+
+Result<PrivateKey> open_key(std::string_view der, const StorePasswords& passwords) {
+    if (const auto encrypted = from_der<X509_SIG, X509_SIG_free>(d2i_X509_SIG, der)) {
+        return with_passwords(passwords, [&](const std::string& password) {
+            return decrypt_key(*encrypted, password);
+        });
+    }
+    PrivateKey key = parse_key(der);
+    if (!key) return bad_store("its private key cannot be read");
+    return key;
+}
+
+Result<PrivateKey> open_key(const PemBlock& block, const StorePasswords& passwords) {
+    if (block.cipher.empty()) return open_key(block.der, passwords);
+    const std::string pem = to_pem(block);
+    return with_passwords(passwords, [&pem](std::string password) {
+        return with_legacy_ciphers([&] {
+            return PrivateKey(
+                PEM_read_bio_PrivateKey(reader(pem).get(), nullptr, nullptr, password.data()));
+        });
+    });
+}
+
+/// The key's own certificate comes first, wherever it stood.
+Result<OwnKey> own_key(const EVP_PKEY& key, std::span<const std::string> certificates) {
+    if (certificates.empty()) return bad_store("it has a private key, but no certificate");
+    std::string own;
+    std::string others;
+    for (const std::string& der : certificates) {
+        TRY(const Certificate certificate, parse_certificate(der));
+        const bool is_own = own.empty() && X509_check_private_key(certificate.get(), &key) == 1;
+        (is_own ? own : others) += pem_of(*certificate);
+    }
+    if (own.empty()) return bad_store("none of its certificates belongs to its private key");
+    ERR_clear_error();
+    return OwnKey{own + others, pem_of(key)};
+}
+
+Result<std::vector<std::string>> pem_certificates(std::string_view store) {
+    TRY(std::vector<PemBlock> blocks, pem_blocks(store, "CERTIFICATE"));
+    std::vector<std::string> certificates;
+    for (PemBlock& block : blocks) certificates.push_back(std::move(block.der));
+    return certificates;
+}
+
+Result<OwnKey> own_key_of_pem(std::string_view store, const StorePasswords& passwords) {
+    TRY(const std::vector<PemBlock> keys, pem_blocks(store, "PRIVATE KEY"));
+    if (keys.empty()) return bad_store("it has no PEM block with a private key");
+    TRY(const PrivateKey key, open_key(keys.front(), passwords));
+    TRY(const std::vector<std::string> certificates, pem_certificates(store));
+    return own_key(*key, certificates);
+}
+
+bool is_text_store(std::string_view store) {
+    return is_pem(store) && !is_jks(store) && !is_pkcs12(store);
+}
+
+Result<StoreEntries> parse_binary_store(std::string_view store, const std::string& password) {
+    if (is_jks(store)) return parse_jks(store, password);
+    if (is_pkcs12(store)) return parse_pkcs12(store, password);
+    if (store.empty()) return bad_store("it is empty");
+    if (is_utf16(store)) return bad_store("it is UTF-16 text; save it as UTF-8");
+    return bad_store("it is neither PEM nor PKCS12 nor JKS");
+}
+
+/// Of several keys, Kafka shows a current client an elliptic one if it can. Among equals it takes
+/// the first of a Java hash map of the aliases, which has 16 buckets.
+std::pair<int, uint32_t> rank_of(const StoreEntries::Key& entry) {
+    if (entry.certificates.empty()) return {3, 0};
+    const auto certificate = parse_certificate(entry.certificates.front());
+    const EVP_PKEY* const key = certificate ? X509_get0_pubkey(certificate->get()) : nullptr;
+    const int type = key == nullptr ? EVP_PKEY_NONE : EVP_PKEY_get_base_id(key);
+    uint32_t hash = 0;
+    for (const char c : ascii_lower(entry.alias)) hash = 31 * hash + static_cast<uint8_t>(c);
+    const bool is_elliptic = type == EVP_PKEY_EC || type == EVP_PKEY_ED25519 || type == EVP_PKEY_ED448;
+    return {is_elliptic ? 0 : type == EVP_PKEY_DSA ? 2 : 1, (hash ^ hash >> 16) % 16};
+}
 
 }  // namespace
 
 Result<OwnKey> read_own_key(std::string_view store, const StorePasswords& passwords) {
-    if (is_jks(store)) return own_key_of_jks(store, passwords);
-    if (is_pem(store)) {
-        return own_key_of_pem(store, passwords.key.empty() ? passwords.store : passwords.key);
-    }
-    return own_key_of_pkcs12(store, passwords.store);
+    if (is_text_store(store)) return own_key_of_pem(store, passwords);
+    TRY(const StoreEntries entries, parse_binary_store(store, passwords.store));
+    if (entries.keys.empty()) return bad_store("it has no private key");
+    const StoreEntries::Key& entry = *std::ranges::min_element(entries.keys, {}, rank_of);
+    TRY(const PrivateKey key, open_key(entry.key, passwords));
+    return own_key(*key, entry.certificates);
 }
 
 Result<std::string> read_trusted(std::string_view store, const std::string& password) {
-    std::string all;
-    if (is_jks(store)) {
-        TRY(const JksStore parsed, parse_jks(store, password));
-        std::vector<std::string> certificates = parsed.trusted;
-        for (const JksStore::Key& key : parsed.keys) {
-            if (!key.certificates.empty()) certificates.push_back(key.certificates.front());
-        }
-        for (const std::string& certificate : certificates) {
-            TRY(const std::string pem, certificate_to_pem(certificate));
-            all += pem;
-        }
-    } else if (is_pem(store)) {
-        all = pem_certificates(store);
+    StoreEntries entries;
+    if (is_text_store(store)) {
+        TRY(entries.trusted, pem_certificates(store));
     } else {
-        TRY(const Pkcs12Content content, open_pkcs12(store, password));
-        // A store without a key is there to be trusted, whoever made it.
-        all = content.key ? content.own + content.trusted : content.own + content.others;
+        TRY(entries, parse_binary_store(store, password));
     }
-    if (all.empty()) return bad("it has no certificate");
+    for (const StoreEntries::Key& key : entries.keys) {
+        if (!key.certificates.empty()) entries.trusted.push_back(key.certificates.front());
+    }
+    std::string all;
+    for (const std::string& der : entries.trusted) {
+        TRY(const Certificate certificate, parse_certificate(der));
+        all += pem_of(*certificate);
+    }
+    if (all.empty()) return bad_store("it has no certificate");
     return all;
+}
+
+bool is_dsa_key(std::string_view key) {
+    const PrivateKey parsed(PEM_read_bio_PrivateKey(reader(key).get(), nullptr, nullptr, nullptr));
+    return parsed && EVP_PKEY_get_base_id(parsed.get()) == EVP_PKEY_DSA;
 }
 
 std::optional<WallTime> valid_until(std::string_view certificates) {
@@ -312,7 +261,7 @@ Status check_trusted(std::string_view certificates, std::string_view trusted, Wa
     X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
     X509_STORE_CTX_set_time(check.get(), 0, now.value() / 1000);
     if (X509_verify_cert(check.get()) == 1) return {};
-    return bad(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get())));
+    return bad_store(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get())));
 }
 
 }  // namespace ottla::security

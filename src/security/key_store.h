@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Key stores as operators have them: PEM, PKCS12, and Java's own JKS, told apart by their first bytes, because
-// today's keytool writes PKCS12 into `.jks` files too. What comes out is PEM, for base/tls_profile.h.
+// Key stores as operators have them: PEM, PKCS12, and Java's own JKS and JCEKS, told apart by their content,
+// because today's keytool writes PKCS12 into `.jks` files too. What comes out is PEM, for base/tls_profile.h.
 //
 // JKS (numbers big-endian; text has a length of two bytes):
 //
@@ -32,10 +32,12 @@ struct StorePasswords {
     std::string key;  ///< empty: that of the store
 };
 
-/// The first private key of a store, with its certificates.
+/// The private key of a store, with its certificates. Of several, the one that Kafka would use.
 Result<OwnKey> read_own_key(std::string_view store, const StorePasswords& passwords);
 /// The certificates that a store says to trust, and that of its own key, as Java does; PEM.
 Result<std::string> read_trusted(std::string_view store, const std::string& password);
+/// `key` is OwnKey::key.
+bool is_dsa_key(std::string_view key);
 /// When the first certificate of a PEM runs out; nothing without one.
 std::optional<WallTime> valid_until(std::string_view certificates);
 
