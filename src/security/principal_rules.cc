@@ -6,66 +6,58 @@
 
 #include <algorithm>
 
+#include "base/java_text.h"
+#include "base/numbers.h"
+#include "security/java_regex.h"
+
 namespace ottla::security {
 
 namespace {
 
 constexpr std::string_view kDefault = "DEFAULT";
 constexpr std::string_view kRule = "RULE:";
-constexpr std::string_view kBlanks = " \t\r\n";
+constexpr std::string_view kDigits = "0123456789";
 
-std::unexpected<Error> bad(std::string_view text, std::string_view why) {
-    return fail(ErrorCode::invalid_config,
-                fmt::format("ssl.principal.mapping.rules: '{}': {}", text, why));
+std::unexpected<Error> bad(std::string_view why) {
+    return fail(ErrorCode::invalid_config, std::string(why));
 }
 
-std::string_view trimmed(std::string_view text) {
-    const size_t first = text.find_first_not_of(kBlanks);
-    if (first == std::string_view::npos) return {};
-    return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
+std::unexpected<Error> rejected(std::string why) {
+    return fail(ErrorCode::sasl_authentication_failed, std::move(why));
 }
 
-/// Patterns have commas too: the next rule begins behind one that "RULE:" or "DEFAULT" follows.
+/// The first '/' from `from` on that is not escaped; the size of `text` without one.
+size_t find_slash(std::string_view text, size_t from) {
+    while (from < text.size() && text[from] != '/') from += text[from] == '\\' ? 2U : 1U;
+    return std::min(from, text.size());
+}
+
+/// Patterns and replacements have commas too: a rule ends at the first one behind its second '/'.
 std::string_view take_rule(std::string_view& text) {
-    for (size_t comma = text.find(','); comma != std::string_view::npos;
-         comma = text.find(',', comma + 1)) {
-        const std::string_view next = trimmed(text.substr(comma + 1));
-        if (!next.starts_with(kRule) && !next.starts_with(kDefault)) continue;
-        const std::string_view rule = trimmed(text.substr(0, comma));
-        text = next;
-        return rule;
-    }
-    return trimmed(std::exchange(text, {}));
+    text = java_trim(text);
+    const size_t tail = text.starts_with(kRule) ? find_slash(text, find_slash(text, 0) + 1) : 0;
+    const std::string_view rule = text.substr(0, text.find(',', tail));
+    text.remove_prefix(std::min(rule.size() + 1, text.size()));
+    return java_trim(rule);
 }
 
-/// Up to the next '/' that is not escaped, without the escapes of such.
-std::string take_part(std::string_view& text) {
-    std::string part;
-    size_t at = 0;
-    for (; at < text.size() && text[at] != '/'; ++at) {
-        const bool escapes = text[at] == '\\' && at + 1 < text.size();
-        if (escapes && text[at + 1] != '/') part += text[at];
-        part += text[escapes ? ++at : at];
+/// If the pattern has groups, Kafka reads a reference beyond them as text. It quotes a second such
+/// reference at the wrong place, which then fails here as it does there.
+std::string quote_missing_groups(std::string_view replacement, size_t group_count) {
+    std::string quoted(replacement);
+    for (size_t at = 0; group_count != 0 && at + 1 < replacement.size(); ++at) {
+        const char digit = replacement[at + 1];
+        if (replacement[at] == '$' && kDigits.contains(digit) &&
+            static_cast<size_t>(digit - '0') > group_count) {
+            quoted.insert(at, 1, '\\');
+        }
     }
-    text.remove_prefix(std::min(at + 1, text.size()));
-    return part;
+    return quoted;
 }
 
-/// Java's "$1" is RE2's "\1".
-std::string rewrite_of(std::string_view replacement) {
-    std::string text;
-    for (const char c : replacement) {
-        if (c == '\\') text += '\\';
-        text += c == '$' ? '\\' : c;
-    }
-    return text;
-}
-
-void change_case(std::string& name, bool to_upper) {
-    for (char& c : name) {
-        if (to_upper && c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-        if (!to_upper && c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
+std::string with_case(std::string name, std::string_view letter) {
+    if (letter.empty()) return name;
+    return letter == "L" ? unicode_lower(name) : unicode_upper(name);
 }
 
 /// The realm, then one or two components. Empty for anonymous tickets (RFC 8062), and for names with escapes, which
@@ -83,114 +75,123 @@ std::vector<std::string> kerberos_parts(const std::string& principal) {
 /// Nothing when a '$' names no part.
 std::optional<std::string> expand(std::string_view format, std::span<const std::string> parts) {
     std::string text;
-    for (size_t at = 0; at < format.size(); ++at) {
-        if (format[at] != '$') {
-            text += format[at];
-            continue;
-        }
-        const size_t index =
-            ++at < format.size() ? static_cast<size_t>(format[at] - '0') : parts.size();
-        if (index >= parts.size()) return std::nullopt;
-        text += parts[index];
+    for (size_t dollar = 0; (dollar = format.find('$')) != std::string_view::npos;) {
+        text += format.substr(0, dollar);
+        format.remove_prefix(dollar + 1);
+        const std::string_view digits = format.substr(0, format.find_first_not_of(kDigits));
+        format.remove_prefix(digits.size());
+        const auto index = whole_number<size_t>(digits);
+        if (!index || *index >= parts.size()) return std::nullopt;
+        text += parts[*index];
     }
-    return text;
+    return text.append(format);
 }
 
 }  // namespace
 
-struct PrincipalRules::Pattern {
-    explicit Pattern(const std::string& text) : regex(text, RE2::Quiet) {}
-    RE2 regex;
-};
+struct PrincipalRules::Rule {
+    JavaRegex pattern;
+    JavaRegex::Replacement replacement;
+    std::string letter;  // "L", "U" or empty
 
-Result<PrincipalRules::Rule> PrincipalRules::parse_rule(std::string_view text) {
-    if (text == kDefault) return Rule{};
-    if (!text.starts_with(kRule))
-        return bad(text, "a rule is RULE:pattern/replacement/[LU] or DEFAULT");
-    const size_t slashes = static_cast<size_t>(std::ranges::count(text, '/'));
-    if (slashes < 2)
-        return bad(text, "a rule has a pattern and a replacement, each with '/' behind it");
-    std::string_view rest = text.substr(kRule.size());
-    Rule rule;
-    rule.pattern = std::make_shared<const Pattern>(take_part(rest));
-    rule.replacement = rewrite_of(take_part(rest));
-    const std::string_view letters = trimmed(rest);
-    if (letters == "L") {
-        rule.letters = Letters::small;
-    } else if (letters == "U") {
-        rule.letters = Letters::capital;
-    } else if (!letters.empty()) {
-        return bad(text, "behind the last '/' stands L, U or nothing");
+    /// Null for DEFAULT.
+    static Result<std::shared_ptr<const Rule>> parse(std::string_view text) {
+        if (text == kDefault) return nullptr;
+        if (!text.starts_with(kRule))
+            return bad("a rule is RULE:pattern/replacement/[LU] or DEFAULT");
+        text.remove_prefix(kRule.size());
+        const size_t first = find_slash(text, 0);
+        const size_t second = find_slash(text, first + 1);
+        if (second == text.size()) {
+            return bad("a rule has a pattern and a replacement, each with '/' behind it");
+        }
+        const std::string letter(java_trim(text.substr(second + 1)));
+        if (!letter.empty() && letter != "L" && letter != "U") {
+            return bad("behind the last '/' stands L, U or nothing");
+        }
+        TRY(const JavaRegex regex, JavaRegex::compile(text.substr(0, first)));
+        const std::string_view written = text.substr(first + 1, second - first - 1);
+        TRY(JavaRegex::Replacement pieces,
+            regex.parse_replacement(quote_missing_groups(written, regex.group_count())));
+        return std::make_shared<const Rule>(Rule{regex, std::move(pieces), letter});
     }
-    if (!rule.pattern->regex.ok()) return bad(text, rule.pattern->regex.error());
-    std::string why;
-    if (!rule.pattern->regex.CheckRewriteString(rule.replacement, &why)) return bad(text, why);
-    return rule;
-}
+
+    [[nodiscard]] Result<std::optional<std::string>> apply(const std::string& name) const {
+        TRY(const bool is_covered, pattern.matches(name));
+        if (!is_covered) return std::nullopt;
+        TRY(std::string replaced, pattern.replace(name, replacement, JavaRegex::Scope::all));
+        return with_case(std::move(replaced), letter);
+    }
+};
 
 Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
     PrincipalRules rules;
-    text = trimmed(text);
     while (!text.empty()) {
-        TRY(Rule rule, parse_rule(take_rule(text)));
-        rules.rules_.push_back(std::move(rule));
+        const std::string_view written = take_rule(text);
+        if (written.empty()) continue;
+        auto rule = Rule::parse(written);
+        if (!rule) {
+            return bad(
+                fmt::format("ssl.principal.mapping.rules: '{}': {}", written, rule.error().detail));
+        }
+        rules.rules_.push_back(*std::move(rule));
     }
     return rules;
 }
 
 Result<std::string> PrincipalRules::apply(const std::string& distinguished_name) const {
     if (rules_.empty()) return distinguished_name;
-    for (const Rule& rule : rules_) {
-        if (!rule.pattern) return distinguished_name;
-        if (!RE2::FullMatch(distinguished_name, rule.pattern->regex)) continue;
-        std::string name = distinguished_name;
-        RE2::GlobalReplace(&name, rule.pattern->regex, rule.replacement);
-        if (rule.letters != Letters::kept) change_case(name, rule.letters == Letters::capital);
-        return name;
+    for (const auto& rule : rules_) {
+        if (!rule) return distinguished_name;
+        const auto name = rule->apply(distinguished_name);
+        if (!name) return rejected("ssl.principal.mapping.rules failed: " + name.error().detail);
+        if (*name) return **name;
     }
-    return fail(ErrorCode::sasl_authentication_failed,
-                "no rule of ssl.principal.mapping.rules applies to the client's certificate");
+    return rejected("no rule of ssl.principal.mapping.rules applies to the client's certificate");
 }
 
 struct KerberosRules::Rule {
     size_t components = 0;
     std::string format;
-    std::optional<RE2> filter;
-    std::optional<RE2> from;
-    std::string to;
-    std::string global;   // "g" or empty
-    std::string letters;  // "L", "U" or empty
+    std::optional<JavaRegex> filter;
+    std::optional<JavaRegex> from;
+    JavaRegex::Replacement to;
+    std::string global;  // "g" or empty
+    std::string letter;  // "L", "U" or empty
 
-    /// What is wrong with the text; empty: nothing.
-    std::string read(const std::string& text) {
+    Status read(const std::string& text) {
         static const RE2 kSyntax(
-            R"(RULE:\[(\d):([^\]]*)\](\(.*?\))?(s/([^/]*)/([^/]*)/(g?))?/?([LU]?))");
+            R"((?s)RULE:\[(\d{1,3}):([^\]]*)\](\(.*?\))?(s/([^/]*)/([^/]*)/(g?))?/?([LU]?))");
         std::string pattern;
         std::string substitution;
         std::string searched;
+        std::string replacement;
         if (!RE2::FullMatch(text, kSyntax, &components, &format, &pattern, &substitution, &searched,
-                            &to, &global, &letters)) {
-            return "a rule is RULE:[n:format](pattern)s/from/to/[g][L|U] or DEFAULT";
+                            &replacement, &global, &letter)) {
+            return bad("a rule is RULE:[n:format](pattern)s/from/to/[g][L|U] or DEFAULT");
         }
         if (!expand(format, std::vector<std::string>(components + 1)))
-            return "a '$' of its format names no component";
-        if (!pattern.empty() && !filter.emplace(pattern, RE2::Quiet).ok()) return filter->error();
+            return bad("a '$' of its format names no component");
+        if (!pattern.empty()) {
+            TRY(filter, JavaRegex::compile(pattern.substr(1, pattern.size() - 2)));
+        }
         if (substitution.empty()) return {};
-        if (!from.emplace(searched, RE2::Quiet).ok()) return from->error();
-        to = rewrite_of(to);
-        std::string why;
-        from->CheckRewriteString(to, &why);
-        return why;
+        TRY(from, JavaRegex::compile(searched));
+        TRY(to, from->parse_replacement(replacement));
+        return {};
     }
 
-    [[nodiscard]] std::optional<std::string> apply(std::span<const std::string> parts) const {
+    [[nodiscard]] Result<std::optional<std::string>> apply(
+        std::span<const std::string> parts) const {
         if (parts.size() != components + 1) return std::nullopt;
         std::string name = *expand(format, parts);
-        if (filter && !RE2::FullMatch(name, *filter)) return std::nullopt;
-        if (from && global.empty()) RE2::Replace(&name, *from, to);
-        if (from && !global.empty()) RE2::GlobalReplace(&name, *from, to);
-        if (!letters.empty()) change_case(name, letters == "U");
-        return name;
+        TRY(const bool is_covered, filter ? filter->matches(name) : true);
+        if (!is_covered) return std::nullopt;
+        if (from) {
+            using enum JavaRegex::Scope;
+            TRY(name, from->replace(name, to, global.empty() ? first : all));
+        }
+        return with_case(std::move(name), letter);
     }
 };
 
@@ -198,10 +199,9 @@ Result<KerberosRules> KerberosRules::parse(std::span<const std::string> rules) {
     KerberosRules parsed;
     for (const std::string& text : rules) {
         auto rule = text == kDefault ? nullptr : std::make_shared<Rule>();
-        const std::string why = rule ? rule->read(text) : "";
-        if (!why.empty()) {
-            return fail(ErrorCode::invalid_config,
-                        fmt::format("sasl.kerberos.principal.to.local.rules: '{}': {}", text, why));
+        if (const Status read = rule ? rule->read(text) : Status(); !read) {
+            return bad(fmt::format("sasl.kerberos.principal.to.local.rules: '{}': {}", text,
+                                   read.error().detail));
         }
         parsed.rules_.push_back(std::move(rule));
     }
@@ -213,14 +213,18 @@ Result<std::string> KerberosRules::apply(const std::string& principal,
     const std::vector<std::string> parts = kerberos_parts(principal);
     for (const auto& rule : rules_) {
         if (!rule && !parts.empty() && parts[0] == default_realm) return parts[1];
-        const auto name = rule ? rule->apply(parts) : std::nullopt;
-        if (!name) continue;
-        if (name->empty() || name->find_first_of("/@") != std::string::npos) break;
-        return *name;
+        if (!rule) continue;
+        const auto name = rule->apply(parts);
+        if (!name) {
+            return rejected("sasl.kerberos.principal.to.local.rules failed: " +
+                            name.error().detail);
+        }
+        if (!*name) continue;
+        if ((*name)->empty() || (*name)->find_first_of("/@") != std::string::npos) break;
+        return **name;
     }
-    return fail(ErrorCode::sasl_authentication_failed,
-                fmt::format("sasl.kerberos.principal.to.local.rules gives no simple name for {}",
-                            principal));
+    return rejected(fmt::format(
+        "sasl.kerberos.principal.to.local.rules gives no simple name for {}", principal));
 }
 
 }  // namespace ottla::security

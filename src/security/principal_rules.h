@@ -34,16 +34,8 @@ public:
     [[nodiscard]] Result<std::string> apply(const std::string& distinguished_name) const;
 
 private:
-    enum class Letters : uint8_t { kept, small, capital };
-    struct Pattern;
-    struct Rule {
-        std::shared_ptr<const Pattern> pattern;  ///< null: DEFAULT
-        std::string replacement;
-        Letters letters = Letters::kept;
-    };
-    static Result<Rule> parse_rule(std::string_view text);
-
-    std::vector<Rule> rules_;
+    struct Rule;
+    std::vector<std::shared_ptr<const Rule>> rules_;  // null: DEFAULT
 };
 
 class KerberosRules {

@@ -1,4 +1,6 @@
 ottla_tests(acl_test.cc authorizer_test.cc decision_cache_test.cc bearer_test.cc jaas_test.cc kafka_verdicts_test.cc key_store_test.cc plain_test.cc
-    login_config_test.cc principal_rules_test.cc scram_test.cc)
+    login_config_test.cc principal_rules_test.cc rule_verdicts_test.cc scram_test.cc)
 set_source_files_properties(kafka_verdicts_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES
     COMPILE_DEFINITIONS OTTLA_KAFKA_VERDICTS="${CMAKE_CURRENT_SOURCE_DIR}/kafka_verdicts.txt")
+set_source_files_properties(rule_verdicts_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES
+    COMPILE_DEFINITIONS OTTLA_RULE_VERDICTS="${CMAKE_CURRENT_SOURCE_DIR}/rule_verdicts.txt")

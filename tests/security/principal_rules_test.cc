@@ -38,6 +38,15 @@ TEST(PrincipalRules, WhatCannotBeReadIsNamed) {
     }
 }
 
+TEST(PrincipalRules, WhatIsNotSupportedIsRefusedWithItsCause) {
+    EXPECT_TRUE(principal(R"(RULE:\p{InGreek}/x/)", "").contains("InGreek} is not supported"));
+    EXPECT_TRUE(principal("RULE:.*(?<=a{1,2})/x/", "").contains("lookbehind"));
+}
+
+TEST(PrincipalRules, ARuleThatBacktracksWithoutEndRejectsTheClient) {
+    EXPECT_EQ(principal(R"(RULE:(a+)+\d/x/,DEFAULT)", std::string(60, 'a')), "nobody");
+}
+
 std::string user_of(const std::string& principal, const std::vector<std::string>& rules) {
     const auto parsed = KerberosRules::parse(rules);
     return parsed ? parsed->apply(principal, "HOME.TEST").value_or("(refused)") : "(invalid)";
