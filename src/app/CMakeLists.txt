@@ -6,8 +6,8 @@ else()
 endif()
 ottla_module(app EXCEPTIONS
     UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
-        common/environment.cc common/output.cc common/setting_warnings.cc common/standard_streams.cc
-        common/text_file.cc common/yaml.cc
+        common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
+        common/standard_streams.cc common/text_file.cc common/yaml.cc
     UNIT common/mounted_secrets.cc
     UNIT daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc daemon/start_command.cc
     UNIT cli/acl_command.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc

@@ -274,7 +274,8 @@ constexpr Setting kRows[] = {
      "Broker settings whose configured values DescribeConfigs hides like passwords. Those that "
      "refer to config.providers are added at the start."},
     {"ottla.shards", int32, "0", "0..64", kStatic,
-     "Threads that own partitions and connections; 0 is one for each core, at most 8."},
+     "Threads that own partitions and connections; 0 is one for each core that the CPU affinity and "
+     "the cgroup quota allow, at most 8."},
     {"ottla.votes.without.log", boolean, "false", "", kStatic,
      "A voter of controller.quorum.voters whose metadata log is empty, because its disk was "
      "replaced, votes for no "
@@ -456,8 +457,10 @@ constexpr Setting kRows[] = {
     {"sasl.oauthbearer.expected.issuer", string, kUnset, "", kStatic, "Who has to have made them."},
     {"sasl.oauthbearer.jwks.endpoint.refresh.ms", int64, "3600000", "", kStatic,
      "How often the issuer's keys are fetched again."},
-    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", int64, "10000", "", kStatic, {}},
-    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", int64, "100", "", kStatic, {}},
+    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", int64, "10000", "", kStatic,
+     "The longest wait between attempts to fetch the issuer's keys."},
+    {"sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", int64, "100", "", kStatic,
+     "The wait after a failed fetch of the issuer's keys. It doubles with each failure."},
     {"sasl.oauthbearer.jwks.endpoint.url", string, kUnset, "", kStatic,
      "Where the keys are by which the issuer of OAUTHBEARER tokens signs them: file, http or "
      "https."},

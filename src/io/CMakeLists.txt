@@ -2,9 +2,12 @@ ottla_module(io EXCEPTIONS
     UNIT auth_threads.cc backend.cc block_pool.cc certificate_name.cc io_threads.cc memory_limit.cc name_threads.cc
         net_address.cc page_cache.cc posix_error.cc posix_file.cc receive_buffer.cc runtime_loop.cc saslauthd.cc
         tls.cc
-    UNIT posix_file_system.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
-        tcp_transport.cc write_back.cc
+    UNIT control_group.cc cpu_limit.cc posix_file_system.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc
+        tcp_stream.cc tcp_transport.cc write_back.cc
     UNIT asio_source.cc
     UNIT gssapi_session.cc
-    LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES})
+    UNIT http_fetch.cc
+    LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})
 set_source_files_properties(gssapi_session.cc PROPERTIES COMPILE_OPTIONS "${gssapi_CFLAGS}")
+set_source_files_properties(http_fetch.cc PROPERTIES COMPILE_OPTIONS "${curl_CFLAGS}"
+    COMPILE_DEFINITIONS OTTLA_VERSION="${PROJECT_VERSION}")

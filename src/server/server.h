@@ -51,6 +51,7 @@ public:
     Task<Result<std::vector<BoundListener>>> listen(std::vector<broker::ListenerConfig> wanted);
     Task<Status> serve();
     Task<Status> stop();
+    void add_listeners_without_keys(std::vector<std::string>& names) const;
 
 private:
     using Guests = ConnectionQuota::Guests;
@@ -134,6 +135,8 @@ public:
     Task<> serve();
     Task<> stop();
     [[nodiscard]] const ConnectionQuota& quota() const { return quota_; }
+    /// Those whose OAUTHBEARER logins wait for the issuer's keys, on shard 0.
+    [[nodiscard]] std::vector<std::string> listeners_without_keys() const;
 
 private:
     Frontend& first_;

@@ -54,8 +54,11 @@ EXTRA = {
 
 # Third-party headers and the only places that may include them (path prefixes).
 THIRD_PARTY = {
-    "boost/": ("src/io/", "tests/io/", "bench/"),
-    "openssl/": ("src/io/", "src/security/", "tests/io/certificate_name_test"),
+    "boost/": ("src/io/", "src/base/json.cc", "tests/io/", "bench/"),
+    "curl/": ("src/io/http_fetch.cc",),
+    "pcre2.h": ("src/security/java_regex.cc",),
+    "unicase.h": ("src/security/java_regex.cc",),
+    "openssl/": ("src/io/", "src/base/base64.cc", "src/security/", "tests/io/certificate_name_test"),
     "sasl/": ("src/io/gssapi_session",),
     "gssapi/": ("src/io/gssapi_session",),
     "spdlog/": ("src/app/daemon/console_log",),
@@ -82,6 +85,7 @@ IMPURE = {
 }
 IMPURE["atomic"] = _OUTER + ("include/ottla/buffer.h", "src/base/frame_pool", "src/base/metrics",
                              "include/ottla/metrics.h")
+IMPURE["sys/auxv.h"] = ("src/base/crc32c.cc",)  # It asks which instructions the processor has.
 IMPURE["ctime"] = _OUTER + ("tests/sim/sim_main.cc",)  # It times runs from outside.
 _IMPURE_FOLDERS = ("sys/", "netinet/", "arpa/", "linux/")
 # Tests may look at the real disk (golden files, temporary folders).

@@ -8,6 +8,7 @@
 #include "app/cli/client_file.h"
 #include "app/cli/usage.h"
 #include "app/common/core_dumps.h"
+#include "app/common/java_web_options.h"
 #include "app/common/mounted_secrets.h"
 #include "base/printable.h"
 #include "io/backend.h"
@@ -78,7 +79,7 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
 int run_session(const SessionOptions& options, Command& command) {
     disable_core_dumps();
     adopt_krb5_conf();
-    io::Backend backend({.shards = 1});
+    io::Backend backend({.shards = 1, .web = java_web_options()});
     return backend.run(run_command(backend, options, command));
 }
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include <climits>
 
@@ -11,6 +10,7 @@
 #include "app/common/configuration.h"
 #include "app/common/core_dumps.h"
 #include "app/common/environment.h"
+#include "app/common/java_web_options.h"
 #include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
 #include "app/daemon/console_log.h"
@@ -18,6 +18,7 @@
 #include "config/memory_plan.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
+#include "io/cpu_limit.h"
 #include "io/memory_limit.h"
 #include "ottla/broker.h"
 
@@ -44,7 +45,7 @@ Result<Configured> read_configuration(Arguments& arguments) {
 uint32_t shard_count(const Settings& settings) {
     const int64_t asked = settings.number("ottla.shards");
     if (asked > 0) return static_cast<uint32_t>(asked);
-    const int64_t cores = sysconf(_SC_NPROCESSORS_ONLN);
+    const int64_t cores = io::cpu_limit();
     return static_cast<uint32_t>(std::clamp<int64_t>(cores, 1, kMostShardsByDefault));
 }
 
@@ -140,6 +141,7 @@ int start_command(Arguments arguments) {
     if (plan.returns_large_blocks) io::return_large_blocks();
     options.receive_block_bytes = plan.receive_bytes;
     options.warn = [&log](const std::string& line) { log->write(LogLevel::warning, line); };
+    options.web = java_web_options();
     io::Backend backend(std::move(options));
     BrokerParts parts{.settings = configured->settings, .shards = {}, .log = *log, .faults = {}};
     parts.memory_limit = allowed;

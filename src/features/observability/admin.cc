@@ -154,6 +154,7 @@ Task<Health> Admin::view_health() {
                   .is_broker = node_.is_broker};
     const metadata::Broker* const self = metadata_.image().broker(node_.id);
     health.is_fenced = self == nullptr || self->fenced || monitor_.is_withdrawn();
+    health.listeners_without_keys = node_view_.listeners_without_keys();
     auto counting = view_cluster();
     health.cluster = co_await std::move(counting);
     co_return health;
@@ -194,7 +195,7 @@ Task<std::vector<Admin::Disk>> Admin::view_disks() {
         if (disk.is_offline) continue;
         auto asking = files_.space(disk.log_dir);
         const Result<DiskSpace> space = co_await std::move(asking);
-        if (space) disk.space = *space;
+        if (space && space->size != 0) disk.space = *space;
     }
     co_return disks;
 }
