@@ -177,7 +177,7 @@ struct DirectoryEntry {
 
 struct DiskSpace {
     uint64_t free = 0;  ///< bytes that an ordinary writer can still use
-    uint64_t size = 0;  ///< bytes there are in all
+    uint64_t size = 0;  ///< bytes there are in all; 0 if the file system does not say
 };
 
 /// An exclusive hold on a lock file, as Java's FileChannel.lock takes it (fcntl F_SETLK); ends with it.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One table of every setting: name, type, bounds, default, prose. Parsing, DescribeConfigs, topic
 // validation and docs/CONFIG.md all come from it, so a new setting is one row
-// (src/base/settings_*.cc).
+// (src/base/settings).
 //
 // `Settings` is what a node was told: broker settings as text, checked when they are set, with the
 // source each came from. It is a value; a broker gets a copy. Topic settings are kept with the
@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "ottla/result.h"
+#include "ottla/setting_key.h"
 
 namespace ottla {
 
@@ -107,10 +108,10 @@ public:
     [[nodiscard]] bool is_set(std::string_view name) const { return values_.contains(name); }
 
     /// Typed reads of settings that always have a value.
-    [[nodiscard]] std::string text(std::string_view name) const;
-    [[nodiscard]] int64_t number(std::string_view name) const;
-    [[nodiscard]] bool flag(std::string_view name) const;
-    [[nodiscard]] std::vector<std::string> list(std::string_view name) const;
+    [[nodiscard]] std::string text(TextKey key) const;
+    [[nodiscard]] int64_t number(NumberKey key) const;
+    [[nodiscard]] bool flag(FlagKey key) const;
+    [[nodiscard]] std::vector<std::string> list(ListKey key) const;
 
     /// What a topic setting is without an override: the strongest synonym that is set explicitly,
     /// with hours and minutes turned into milliseconds, else the default. Nothing only for unset
@@ -121,6 +122,9 @@ public:
         std::string_view topic_setting) const;
 
 private:
+    /// `find` without a copy.
+    [[nodiscard]] std::optional<std::string_view> view(std::string_view name) const;
+
     struct Value {
         std::string text;
         Source source;

@@ -6,11 +6,13 @@
 #include <algorithm>
 
 #include "base/java_text.h"
+#include "base/settings/network.h"
+#include "base/settings/process.h"
 
 namespace ottla {
 namespace {
 
-constexpr std::string_view kMap = "listener.security.protocol.map";
+constexpr std::string_view kMap = setting::kListenerSecurityProtocolMap;
 
 bool is_protected(std::string_view protocol) {
     return protocol == "SSL" || protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL";
@@ -27,13 +29,14 @@ std::unexpected<Error> bad_entry(std::string_view entry) {
 
 Result<std::string> default_controller_protocol(const Settings& settings, const std::string& name) {
     std::vector<std::string> names;
-    for (const std::string& listener : settings.list("listeners")) {
+    for (const std::string& listener : settings.list(setting::kListeners)) {
         names.push_back(ascii_upper(listener.substr(0, listener.find("://"))));
     }
     // A controller that does not listen is alone: nothing is served there, and nothing is dialled.
-    const bool is_unused = std::ranges::count(names, name) == 0 &&
-                           std::ranges::count(settings.list("process.roles"), "controller") != 0;
-    std::ranges::copy(settings.list("controller.listener.names"), std::back_inserter(names));
+    const bool is_unused =
+        std::ranges::count(names, name) == 0 &&
+        std::ranges::count(settings.list(setting::kProcessRoles), "controller") != 0;
+    std::ranges::copy(settings.list(setting::kControllerListenerNames), std::back_inserter(names));
     const auto guarded = std::ranges::find_if(names, is_protected);
     if (guarded == names.end() || is_unused) return "PLAINTEXT";
     return fail(ErrorCode::invalid_config,
@@ -67,11 +70,12 @@ Result<std::map<std::string, std::string>> parse_protocol_map(std::string_view t
 
 Result<std::string> listener_protocol(const Settings& settings, std::string_view listener) {
     const std::string name = ascii_upper(listener);
-    TRY(const auto protocols, parse_protocol_map(settings.text(kMap)));
+    TRY(const auto protocols,
+        parse_protocol_map(settings.text(setting::kListenerSecurityProtocolMap)));
     if (const auto found = protocols.find(name); found != protocols.end()) return found->second;
     if (is_protocol(name)) return name;
     if (!settings.is_set(kMap) &&
-        std::ranges::count(settings.list("controller.listener.names"), name) != 0) {
+        std::ranges::count(settings.list(setting::kControllerListenerNames), name) != 0) {
         return default_controller_protocol(settings, name);
     }
     return fail(ErrorCode::invalid_config,

@@ -68,13 +68,13 @@ Status check_offset_reset(std::string_view value) {
 
 Status check_bounds(const Settings& settings, const GroupSetting& setting, std::string_view value) {
     const std::string_view name = setting.row.name;
-    if (!setting.least.empty() && number_of(value) < settings.number(setting.least)) {
+    if (!setting.least.empty() && number_of(value) < settings.number(NumberKey(setting.least))) {
         return bad(fmt::format("{} must be greater than or equal to {}, which is {}", name,
-                               setting.least, settings.text(setting.least)));
+                               setting.least, settings.text(TextKey(setting.least))));
     }
-    if (!setting.most.empty() && number_of(value) > settings.number(setting.most)) {
+    if (!setting.most.empty() && number_of(value) > settings.number(NumberKey(setting.most))) {
         return bad(fmt::format("{} must be less than or equal to {}, which is {}", name,
-                               setting.most, settings.text(setting.most)));
+                               setting.most, settings.text(TextKey(setting.most))));
     }
     return {};
 }
@@ -124,8 +124,9 @@ int64_t group_number(const Settings& settings, const TopicOverrides& own, std::s
         return number_of(group_default(settings, *setting).value_or("0"));
     }
     int64_t value = number_of(plain_value(setting->row, given->second));
-    if (!setting->least.empty()) value = std::max(value, settings.number(setting->least));
-    if (!setting->most.empty()) value = std::min(value, settings.number(setting->most));
+    if (!setting->least.empty())
+        value = std::max(value, settings.number(NumberKey(setting->least)));
+    if (!setting->most.empty()) value = std::min(value, settings.number(NumberKey(setting->most)));
     return value;
 }
 

@@ -11,7 +11,7 @@
 #include "base/java_text.h"
 #include "base/listener_settings.h"
 #include "base/resource_settings.h"
-#include "base/setting_tables.h"
+#include "base/settings/tables.h"
 #include "base/setting_values.h"
 #include "ottla/check.h"
 
@@ -21,8 +21,9 @@ namespace {
 
 std::vector<Setting> all_broker_rows() {
     std::vector<Setting> rows;
-    for (const Setting& row : setting_tables::broker_a()) rows.push_back(row);
-    for (const Setting& row : setting_tables::broker_l()) rows.push_back(row);
+    for (const setting::Subject& subject : setting::kSubjects) {
+        for (const Setting& row : subject.rows()) rows.push_back(row);
+    }
     std::ranges::sort(rows, {}, &Setting::name);
     return rows;
 }
@@ -120,7 +121,7 @@ const std::vector<Setting>& broker_settings() {
     return rows;
 }
 
-std::span<const Setting> topic_settings() { return setting_tables::topic(); }
+std::span<const Setting> topic_settings() { return setting::topic(); }
 
 const Setting* find_broker_setting(std::string_view name) {
     return find_row(broker_settings(), name);
@@ -131,7 +132,7 @@ const Setting* find_topic_setting(std::string_view name) {
 }
 
 std::span<const std::string_view> broker_synonyms(std::string_view topic_setting) {
-    for (const TopicSynonyms& row : setting_tables::synonyms()) {
+    for (const TopicSynonyms& row : setting::synonyms()) {
         if (row.topic_setting == topic_setting) return row.broker_settings;
     }
     return {};
@@ -285,13 +286,16 @@ Status Settings::set(std::string_view name, std::string_view value, Source sourc
     return {};
 }
 
-std::optional<std::string> Settings::find(std::string_view name) const {
+std::optional<std::string_view> Settings::view(std::string_view name) const {
     const auto found = values_.find(name);
     if (found != values_.end()) return found->second.text;
     const Setting* setting = row_of(name);
     CHECK(setting != nullptr, "only settings of the table are read");
-    if (!setting->default_value) return std::nullopt;
-    return std::string(*setting->default_value);
+    return setting->default_value;
+}
+
+std::optional<std::string> Settings::find(std::string_view name) const {
+    return std::optional<std::string>(view(name));
 }
 
 Settings::Source Settings::source(std::string_view name) const {
@@ -299,22 +303,22 @@ Settings::Source Settings::source(std::string_view name) const {
     return found == values_.end() ? Source::default_value : found->second.source;
 }
 
-std::string Settings::text(std::string_view name) const {
-    auto value = find(name);
+std::string Settings::text(TextKey key) const {
+    const auto value = view(key);
     CHECK(value.has_value(), "the setting has a value");
-    return *std::move(value);
+    return std::string(*value);
 }
 
-int64_t Settings::number(std::string_view name) const {
-    const auto value = parse_number<int64_t>(text(name));
-    CHECK(value.has_value(), "checked when it was set");
+int64_t Settings::number(NumberKey key) const {
+    const auto value = parse_number<int64_t>(view(key).value_or(""));
+    CHECK(value.has_value(), "the setting has a value, which was checked when it was set");
     return *value;
 }
 
-bool Settings::flag(std::string_view name) const { return text(name) == "true"; }
+bool Settings::flag(FlagKey key) const { return view(key) == "true"; }
 
-std::vector<std::string> Settings::list(std::string_view name) const {
-    return split_list(find(name).value_or(""));
+std::vector<std::string> Settings::list(ListKey key) const {
+    return split_list(view(key).value_or(""));
 }
 
 std::optional<std::string_view> Settings::topic_default_source(
@@ -329,7 +333,7 @@ std::optional<std::string> Settings::topic_default(std::string_view topic_settin
     const Setting* setting = find_topic_setting(topic_setting);
     CHECK(setting != nullptr, "only settings of the table are read");
     if (const auto synonym = topic_default_source(topic_setting)) {
-        const std::string value = text(*synonym);
+        const std::string value = text(TextKey(*synonym));
         const int64_t unit = milliseconds_per_unit(*synonym);
         if (unit == 1) return value;
         const int64_t count = parse_number<int64_t>(value).value_or(0);
@@ -378,75 +382,6 @@ Status check_topic_overrides(const Settings& settings, const TopicOverrides& ove
                 fmt::format("conflict topic config setting min.compaction.lag.ms ({}) > "
                             "max.compaction.lag.ms ({})",
                             least, most));
-}
-
-namespace {
-
-std::string shown_default(const Setting& row) {
-    if (!row.default_value) return "unset";
-    return row.default_value->empty() ? "empty" : fmt::format("`{}`", *row.default_value);
-}
-
-template <class Rows>
-void describe_rows(const Rows& rows, std::string& out) {
-    std::string honoured;
-    std::string later;
-    std::string moot;
-    for (const Setting& row : rows) {
-        if (!row.moot.empty()) {
-            moot += fmt::format("| `{}` | {} |\n", row.name, row.moot);
-            continue;
-        }
-        if (!row.honoured()) {
-            later += fmt::format("{}`{}`", later.empty() ? "" : ", ", row.name);
-            continue;
-        }
-        std::string bounds(row.bounds);
-        for (size_t at = 0; (at = bounds.find('|', at)) != std::string::npos; at += 4) {
-            bounds.replace(at, 1, " or ");
-        }
-        honoured += fmt::format("| `{}` | {} | {} | {} |\n", row.name, shown_default(row), bounds,
-                                row.prose);
-    }
-    if (!honoured.empty()) {
-        out +=
-            "| setting | default | allowed | what it does |\n|---|---|---|---|\n" + honoured + "\n";
-    }
-    if (!moot.empty()) {
-        out += "| accepted, reported, needed for nothing | why |\n|---|---|\n" + moot + "\n";
-    }
-    out += fmt::format("Accepted and reported with Kafka's defaults, but without effect yet: {}.\n",
-                       later);
-}
-
-}  // namespace
-
-std::string settings_document() {
-    std::string out =
-        "# Settings\n\n"
-        "Generated by `ottla config document` from the one table in `src/base/settings_*.cc`; a "
-        "test "
-        "holds this page against it.\nNames and defaults are Kafka's. A file (YAML or "
-        "`server.properties`) is read first, then `KAFKA_*` variables,\nthen `--override "
-        "key=value`; the "
-        "later one wins.\n\n## Broker\n\n";
-    describe_rows(broker_settings(), out);
-    out +=
-        "\nOf these, a dynamic change of `cordoned.log.dirs` is refused unless it is empty.\n"
-        "`replica.alter.log.dirs.io.max.bytes.per.second` is accepted because "
-        "`kafka-reassign-partitions` sets it, but moves between directories are not throttled.\n"
-        "`max.connections` and `max.connection.creation.rate` hold for the whole broker: with "
-        "`listener.name.NAME.` in front they are ignored with a warning at the start, and refused "
-        "as a dynamic change.\n";
-    out += "\n## Topic\n\n";
-    describe_rows(topic_settings(), out);
-    out += "\n## Group\n\n";
-    std::vector<Setting> of_groups;
-    for (const GroupSetting& setting : group_settings()) of_groups.push_back(setting.row);
-    describe_rows(of_groups, out);
-    out += "\n## Client metrics\n\n";
-    describe_rows(client_metrics_settings(), out);
-    return out;
 }
 
 }  // namespace ottla

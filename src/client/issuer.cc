@@ -68,10 +68,10 @@ Task<Status> add_key_store(FileSystem& files, Options options, WebRequest& reque
 
 }  // namespace
 
-Task<Result<std::string>> ask_issuer(Ports ports,
-                                     ExternalAuth* external,
-                                     IssuerRequest request,
-                                     Instant deadline) {
+Task<Result<std::string>> call_issuer(Ports ports,
+                                      ExternalAuth* external,
+                                      IssuerRequest request,
+                                      Instant deadline) {
     const security::UrlScheme scheme = security::scheme_of(request.url);
     if (scheme == security::UrlScheme::file) {
         co_return co_await read_file(ports.files, security::path_of_file_url(request.url));

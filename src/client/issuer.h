@@ -23,9 +23,9 @@ struct IssuerRequest {
 };
 
 /// The body of the response. `external` is null in a process that has no HTTP client.
-Task<Result<std::string>> ask_issuer(Ports ports,
-                                     ExternalAuth* external,
-                                     IssuerRequest request,
-                                     Instant deadline);
+Task<Result<std::string>> call_issuer(Ports ports,
+                                      ExternalAuth* external,
+                                      IssuerRequest request,
+                                      Instant deadline);
 
 }  // namespace ottla::client

@@ -25,7 +25,7 @@ Task<Result<AccessToken>> fetch_token(Ports ports,
                                       const BearerLogin& login,
                                       Instant deadline) {
     const WebForm form{security::token_authorization(login), security::token_form(login)};
-    auto asking = ask_issuer(ports, external, {login.url, login.tls_options, form}, deadline);
+    auto asking = call_issuer(ports, external, {login.url, login.tls_options, form}, deadline);
     CO_TRY(const std::string body, co_await std::move(asking));
     if (security::scheme_of(login.url) == security::UrlScheme::file) {
         co_return security::parse_token_file(body);

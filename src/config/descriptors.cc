@@ -3,6 +3,10 @@
 
 #include <algorithm>
 
+#include "base/settings/logs.h"
+#include "base/settings/network.h"
+#include "base/settings/process.h"
+
 namespace ottla::broker {
 namespace {
 
@@ -26,10 +30,10 @@ constexpr int64_t kFewestProvisional = 4;
 
 Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
     Descriptors shares;
-    const int64_t all = settings.number("ottla.open.files");
+    const int64_t all = settings.number(setting::kOttlaOpenFiles);
     if (all <= 0) return shares;
-    const bool old_name = !settings.is_set("log.dirs") && settings.is_set("log.dir");
-    const auto directories = settings.list(old_name ? "log.dir" : "log.dirs").size();
+    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
+    const auto directories = settings.list(old_name ? setting::kLogDir : setting::kLogDirs).size();
     const auto journals = static_cast<int64_t>(std::max<size_t>(directories, 1)) * int64_t{shards};
     const int64_t left = all - kReserve - kForEachJournal * journals;
     const int64_t for_segments =
@@ -42,9 +46,9 @@ Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
                                            static_cast<int64_t>(shares.provisional));
     shares.provisional = static_cast<size_t>(provisional);
     // Each shard holds up to a backlog of accepted connections for each listener.
-    const int64_t queued = std::min(
-        settings.number("socket.listen.backlog.size") * std::ssize(settings.list("listeners")),
-        std::max<int64_t>(left / 16 / shards, 0));
+    const int64_t queued = std::min(settings.number(setting::kSocketListenBacklogSize) *
+                                        std::ssize(settings.list(setting::kListeners)),
+                                    std::max<int64_t>(left / 16 / shards, 0));
     const int64_t uncounted =
         shares.controller_connections + (provisional + queued + kOutgoing) * shards;
     const int64_t connections = left - segments * journals;

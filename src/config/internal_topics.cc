@@ -3,6 +3,9 @@
 
 #include <algorithm>
 
+#include "base/settings/groups.h"
+#include "base/settings/quorum.h"
+#include "base/settings/transactions.h"
 #include "config/internal_topic_names.h"
 
 namespace ottla::broker {
@@ -14,16 +17,17 @@ using Topic = protocol::CreateTopicsRequest::CreatableTopic;
 /// Of an internal topic, in a cluster of so many brokers.
 int16_t replicas(std::string_view name, const Settings& settings, size_t brokers) {
     const int64_t wanted = name == kGroupTopic
-                               ? settings.number("offsets.topic.replication.factor")
-                               : settings.number("transaction.state.log.replication.factor");
+                               ? settings.number(setting::kOffsetsTopicReplicationFactor)
+                               : settings.number(setting::kTransactionStateLogReplicationFactor);
     return static_cast<int16_t>(std::clamp<int64_t>(static_cast<int64_t>(brokers), 1, wanted));
 }
 
 void shape_offsets(Topic& topic, const Settings& settings, const metadata::MetadataImage& image) {
-    topic.num_partitions = static_cast<int32_t>(settings.number("offsets.topic.num.partitions"));
+    topic.num_partitions =
+        static_cast<int32_t>(settings.number(setting::kOffsetsTopicNumPartitions));
     topic.replication_factor = replicas(kGroupTopic, settings, image.brokers.size());
     topic.configs = {{"cleanup.policy", "compact"},
-                     {"segment.bytes", settings.text("offsets.topic.segment.bytes")},
+                     {"segment.bytes", settings.text(setting::kOffsetsTopicSegmentBytes)},
                      {"compression.type", "producer"}};
 }
 
@@ -31,11 +35,11 @@ void shape_transactions(Topic& topic,
                         const Settings& settings,
                         const metadata::MetadataImage& image) {
     topic.num_partitions =
-        static_cast<int32_t>(settings.number("transaction.state.log.num.partitions"));
+        static_cast<int32_t>(settings.number(setting::kTransactionStateLogNumPartitions));
     topic.replication_factor = replicas(kTransactionTopic, settings, image.brokers.size());
     topic.configs = {{"cleanup.policy", "compact"},
-                     {"segment.bytes", settings.text("transaction.state.log.segment.bytes")},
-                     {"min.insync.replicas", settings.text("transaction.state.log.min.isr")},
+                     {"segment.bytes", settings.text(setting::kTransactionStateLogSegmentBytes)},
+                     {"min.insync.replicas", settings.text(setting::kTransactionStateLogMinIsr)},
                      {"unclean.leader.election.enable", "false"},
                      {"compression.type", "uncompressed"}};
 }
@@ -58,8 +62,8 @@ bool expects_more_brokers(const std::string& name,
                           const Settings& settings,
                           const metadata::MetadataImage& image) {
     if (name != kGroupTopic && name != kTransactionTopic) return false;
-    size_t voters = settings.list("controller.quorum.voters").size();
-    if (voters == 0) voters = settings.list("controller.quorum.bootstrap.servers").size();
+    size_t voters = settings.list(setting::kControllerQuorumVoters).size();
+    if (voters == 0) voters = settings.list(setting::kControllerQuorumBootstrapServers).size();
     return replicas(name, settings, image.brokers.size()) < replicas(name, settings, voters);
 }
 

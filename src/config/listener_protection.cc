@@ -9,6 +9,8 @@
 #include "base/listener_settings.h"
 #include "base/numbers.h"
 #include "base/protocol_map.h"
+#include "base/settings/oauth.h"
+#include "base/settings/sasl.h"
 #include "config/node_facts.h"
 #include "security/bearer_login.h"
 #include "security/jaas.h"
@@ -48,7 +50,7 @@ std::string lower(std::string_view text) {
 Result<std::optional<JaasModule>> mounted_module(const Settings& settings,
                                                  std::string_view listener,
                                                  std::string_view mechanism) {
-    const std::string text = settings.find("ottla.jaas.config").value_or("");
+    const std::string text = settings.find(setting::kOttlaJaasConfig).value_or("");
     if (text.empty()) return std::nullopt;
     TRY(const security::JaasFile file, security::parse_jaas_file(text));
     for (const std::string& context :
@@ -67,7 +69,7 @@ Result<std::optional<JaasModule>> find_module(const Settings& settings,
     const std::string name =
         fmt::format("listener.name.{}.{}.{}", lower(listener), lower(mechanism), kLogin);
     if (!settings.is_set(name)) return mounted_module(settings, listener, mechanism);
-    auto module = security::parse_jaas_entry(settings.text(name));
+    auto module = security::parse_jaas_entry(settings.text(TextKey(name)));
     if (!module) return bad(fmt::format("{}: {}", name, module.error().detail));
     if (!module->is(login_module_of(mechanism))) {
         return bad(fmt::format("{}: {} goes with {}, not with {}", name, mechanism,
@@ -106,21 +108,22 @@ Result<BearerRules> bearer_rules(const Settings& settings, std::string_view list
         return bad(fmt::format("listener {}: OAUTHBEARER needs {}: {}", listener, name, why));
     };
     BearerRules rules;
-    rules.keys_url = text("sasl.oauthbearer.jwks.endpoint.url");
-    rules.tokens.audiences = split_list(text("sasl.oauthbearer.expected.audience"));
-    rules.tokens.issuer = text("sasl.oauthbearer.expected.issuer");
-    rules.tokens.user_claim = text("sasl.oauthbearer.sub.claim.name");
+    rules.keys_url = text(setting::kSaslOauthbearerJwksEndpointUrl);
+    rules.tokens.audiences = split_list(text(setting::kSaslOauthbearerExpectedAudience));
+    rules.tokens.issuer = text(setting::kSaslOauthbearerExpectedIssuer);
+    rules.tokens.user_claim = text(setting::kSaslOauthbearerSubClaimName);
     const auto number = [&text](std::string_view name) {
         return whole_number<int64_t>(text(name)).value_or(0);
     };
-    rules.tokens.clock_skew = std::chrono::seconds(number("sasl.oauthbearer.clock.skew.seconds"));
-    rules.keys_refresh = interval_of(number("sasl.oauthbearer.jwks.endpoint.refresh.ms"));
+    rules.tokens.clock_skew =
+        std::chrono::seconds(number(setting::kSaslOauthbearerClockSkewSeconds));
+    rules.keys_refresh = interval_of(number(setting::kSaslOauthbearerJwksEndpointRefreshMs));
     rules.tokens.is_unsecured =
-        rules.keys_url.empty() && text("ottla.oauthbearer.allow.unsecured") == "true";
+        rules.keys_url.empty() && text(setting::kOttlaOauthbearerAllowUnsecured) == "true";
     if (rules.tokens.is_unsecured) return rules;
-    rules.retry_backoff = interval_of(number("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms"));
+    rules.retry_backoff = interval_of(number(setting::kSaslOauthbearerJwksEndpointRetryBackoffMs));
     rules.max_retry_backoff =
-        interval_of(number("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms"));
+        interval_of(number(setting::kSaslOauthbearerJwksEndpointRetryBackoffMaxMs));
     // A module that cannot be read is an error only where this node logs in with it.
     if (const auto module = find_module(settings, listener, security::kBearer); module && *module) {
         rules.tls_options = security::tls_options_of(**module);
@@ -131,11 +134,12 @@ Result<BearerRules> bearer_rules(const Settings& settings, std::string_view list
                        "signed are taken only with ottla.oauthbearer.allow.unsecured=true");
     }
     if (rules.tokens.audiences.empty() &&
-        text("sasl.oauthbearer.allow.unverified.audience") != "true") {
+        text(setting::kSaslOauthbearerAllowUnverifiedAudience) != "true") {
         return missing("sasl.oauthbearer.expected.audience",
                        "else tokens for other services would do");
     }
-    if (rules.tokens.issuer.empty() && text("sasl.oauthbearer.allow.unverified.issuer") != "true") {
+    if (rules.tokens.issuer.empty() &&
+        text(setting::kSaslOauthbearerAllowUnverifiedIssuer) != "true") {
         return missing("sasl.oauthbearer.expected.issuer", "the `iss` of its tokens");
     }
     return rules;
@@ -161,8 +165,9 @@ Result<SaslRules> sasl_rules(const Settings& settings, std::string_view listener
         return bad(fmt::format("listener {}: sasl.enabled.mechanisms is empty", listener));
     }
     rules.failure_delay =
-        std::chrono::milliseconds(settings.number("connection.failed.authentication.delay.ms"));
-    rules.max_token_bytes = static_cast<size_t>(settings.number("sasl.server.max.receive.size"));
+        std::chrono::milliseconds(settings.number(setting::kConnectionFailedAuthenticationDelayMs));
+    rules.max_token_bytes =
+        static_cast<size_t>(settings.number(setting::kSaslServerMaxReceiveSize));
     for (const std::string& mechanism : rules.mechanisms) {
         if (mechanism == security::kPlain) {
             TRY_STATUS(add_plain_users(settings, listener, rules));

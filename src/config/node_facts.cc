@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/settings/network.h"
+
 namespace ottla::broker {
 
 namespace {
@@ -36,7 +38,7 @@ Result<ListenerConfig> parse_one(std::string_view text) {
 }
 
 bool is_of_controllers(const Settings& settings, const ListenerConfig& listener) {
-    const auto controllers = settings.list("controller.listener.names");
+    const auto controllers = settings.list(setting::kControllerListenerNames);
     return std::ranges::find(controllers, listener.name) != controllers.end();
 }
 
@@ -63,7 +65,7 @@ Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text) {
 }
 
 Result<std::vector<ListenerConfig>> client_listeners(const Settings& settings) {
-    TRY(auto listeners, parse_listeners(settings.text("listeners")));
+    TRY(auto listeners, parse_listeners(settings.text(setting::kListeners)));
     std::erase_if(listeners, [&settings](const ListenerConfig& listener) {
         return is_of_controllers(settings, listener);
     });
@@ -74,7 +76,7 @@ Result<std::vector<ListenerConfig>> client_listeners(const Settings& settings) {
 }
 
 Result<std::vector<ListenerConfig>> controller_listeners(const Settings& settings) {
-    TRY(auto listeners, parse_listeners(settings.text("listeners")));
+    TRY(auto listeners, parse_listeners(settings.text(setting::kListeners)));
     std::erase_if(listeners, [&settings](const ListenerConfig& listener) {
         return !is_of_controllers(settings, listener);
     });
@@ -84,7 +86,8 @@ Result<std::vector<ListenerConfig>> controller_listeners(const Settings& setting
 Result<std::vector<ListenerConfig>> controller_endpoints(const Settings& settings,
                                                          const std::string& host_name) {
     TRY(auto endpoints, controller_listeners(settings));
-    TRY(const auto advertised, parse_listeners(settings.find("advertised.listeners").value_or("")));
+    TRY(const auto advertised,
+        parse_listeners(settings.find(setting::kAdvertisedListeners).value_or("")));
     for (ListenerConfig& one : endpoints) {
         const auto told = std::ranges::find(advertised, one.name, &ListenerConfig::name);
         if (told != advertised.end()) one = *told;
@@ -95,8 +98,9 @@ Result<std::vector<ListenerConfig>> controller_endpoints(const Settings& setting
 }
 
 Result<std::vector<ListenerConfig>> advertised_listeners(const Settings& settings) {
-    TRY(const auto bound, parse_listeners(settings.text("listeners")));
-    TRY(auto advertised, parse_listeners(settings.find("advertised.listeners").value_or("")));
+    TRY(const auto bound, parse_listeners(settings.text(setting::kListeners)));
+    TRY(auto advertised,
+        parse_listeners(settings.find(setting::kAdvertisedListeners).value_or("")));
     for (const ListenerConfig& one : advertised) {
         if (std::ranges::find(bound, one.name, &ListenerConfig::name) == bound.end()) {
             return fail(ErrorCode::invalid_config,
@@ -117,11 +121,12 @@ Result<std::vector<ListenerConfig>> advertised_listeners(const Settings& setting
 
 PeerListeners peer_listeners(const Settings& settings) {
     PeerListeners peers;
-    const auto controllers = settings.list("controller.listener.names");
+    const auto controllers = settings.list(setting::kControllerListenerNames);
     if (!controllers.empty()) peers.controller = controllers.front();
     // Without a name it is the listener that is called like the protocol.
-    peers.broker = listener_name(settings.find("inter.broker.listener.name")
-                                     .value_or(settings.text("security.inter.broker.protocol")));
+    peers.broker =
+        listener_name(settings.find(setting::kInterBrokerListenerName)
+                          .value_or(settings.text(setting::kSecurityInterBrokerProtocol)));
     return peers;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/interval.h"
+#include "base/settings/network.h"
 #include "client/connection.h"
 #include "config/node_facts.h"
 
@@ -11,8 +12,8 @@ namespace ottla::broker {
 inline client::ConnectionOptions peer_options(const PeerIdentity& identity,
                                               const Settings& settings) {
     const client::SetupTimeout setup{
-        .first = interval_of(settings.number("socket.connection.setup.timeout.ms")),
-        .max = interval_of(settings.number("socket.connection.setup.timeout.max.ms"))};
+        .first = interval_of(settings.number(setting::kSocketConnectionSetupTimeoutMs)),
+        .max = interval_of(settings.number(setting::kSocketConnectionSetupTimeoutMaxMs))};
     return {.tls = identity.tls, .sasl = identity.sasl, .setup = setup};
 }
 

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "base/interval.h"
+#include "base/settings/logs.h"
 #include "config/descriptors.h"
 
 namespace ottla::broker {
@@ -25,23 +26,24 @@ uint64_t bytes_per_second(const std::string& text) {
 storage::StorageSettings storage_settings(const Settings& settings, const NodeFacts& facts) {
     storage::StorageSettings storage;
     storage.faults = facts.faults;
-    storage.cleaner_enabled = settings.flag("log.cleaner.enable");
-    storage.cleaner_backoff = interval_of(settings.number("log.cleaner.backoff.ms"));
-    storage.cleaner_map_bytes = static_cast<size_t>(std::max<int64_t>(
-                                    settings.number("log.cleaner.dedupe.buffer.size"), 1 << 20)) /
-                                facts.shard_count;
+    storage.cleaner_enabled = settings.flag(setting::kLogCleanerEnable);
+    storage.cleaner_backoff = interval_of(settings.number(setting::kLogCleanerBackoffMs));
+    storage.cleaner_map_bytes =
+        static_cast<size_t>(
+            std::max<int64_t>(settings.number(setting::kLogCleanerDedupeBufferSize), 1 << 20)) /
+        facts.shard_count;
     storage.cleaner_io_bytes = static_cast<size_t>(
-        std::max<int64_t>(settings.number("log.cleaner.io.buffer.size"), 64 * 1024));
-    const uint64_t rate = bytes_per_second(settings.text("log.cleaner.io.max.bytes.per.second"));
+        std::max<int64_t>(settings.number(setting::kLogCleanerIoBufferSize), 64 * 1024));
+    const uint64_t rate = bytes_per_second(settings.text(setting::kLogCleanerIoMaxBytesPerSecond));
     const bool limited = rate != std::numeric_limits<uint64_t>::max();
     storage.cleaner_bytes_per_second = limited ? rate / facts.shard_count + 1 : rate;
     storage.retention_check_interval =
-        interval_of(settings.number("log.retention.check.interval.ms"));
-    const auto scrub = static_cast<uint64_t>(settings.number("ottla.scrub.bytes.per.second"));
+        interval_of(settings.number(setting::kLogRetentionCheckIntervalMs));
+    const auto scrub = static_cast<uint64_t>(settings.number(setting::kOttlaScrubBytesPerSecond));
     storage.scrub_bytes_per_second = scrub == 0 ? 0 : scrub / facts.shard_count + 1;
-    storage.scrub_interval = interval_of(settings.number("ottla.scrub.interval.ms"));
+    storage.scrub_interval = interval_of(settings.number(setting::kOttlaScrubIntervalMs));
     storage.shards = facts.shard_count;
-    const int64_t reserve = settings.number("ottla.disk.reserve.bytes");
+    const int64_t reserve = settings.number(setting::kOttlaDiskReserveBytes);
     if (reserve >= 0) storage.disk_reserve_bytes = static_cast<uint64_t>(reserve);
     storage.open_files = share_descriptors(settings, facts.shard_count).segments;
     storage.index_cache_bytes = facts.memory.index_cache_bytes;

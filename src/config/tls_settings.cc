@@ -6,6 +6,8 @@
 #include <set>
 
 #include "base/listener_settings.h"
+#include "base/settings/network.h"
+#include "base/settings/tls.h"
 #include "config/node_facts.h"
 #include "security/key_store.h"
 
@@ -27,26 +29,28 @@ public:
 
     /// Without any: both are empty.
     [[nodiscard]] Result<security::OwnKey> own_key() const {
-        const security::StorePasswords passwords{text("ssl.keystore.password"),
-                                                 text("ssl.key.password")};
-        const std::string chain = text("ssl.keystore.certificate.chain");
-        if (!chain.empty() || (!text("ssl.keystore.key").empty() && text(kKeyStore).empty())) {
+        const security::StorePasswords passwords{text(setting::kSslKeystorePassword),
+                                                 text(setting::kSslKeyPassword)};
+        const std::string chain = text(setting::kSslKeystoreCertificateChain);
+        if (!chain.empty() ||
+            (!text(setting::kSslKeystoreKey).empty() && text(kKeyStore).empty())) {
             return named(
                 "ssl.keystore.key",
-                security::read_own_key(text("ssl.keystore.key") + "\n" + chain, passwords));
+                security::read_own_key(text(setting::kSslKeystoreKey) + "\n" + chain, passwords));
         }
         if (text(kKeyStore).empty()) return security::OwnKey{};
         TRY(const std::string store, content(kKeyStore));
         return named(kKeyStore, security::read_own_key(store, passwords));
     }
     [[nodiscard]] Result<std::string> trusted() const {
-        const std::string inline_pem = text("ssl.truststore.certificates");
+        const std::string inline_pem = text(setting::kSslTruststoreCertificates);
         if (!inline_pem.empty()) {
             return named("ssl.truststore.certificates", security::read_trusted(inline_pem, ""));
         }
         if (text(kTrustStore).empty()) return std::string();
         TRY(const std::string store, content(kTrustStore));
-        return named(kTrustStore, security::read_trusted(store, text("ssl.truststore.password")));
+        return named(kTrustStore,
+                     security::read_trusted(store, text(setting::kSslTruststorePassword)));
     }
 
 private:
@@ -77,8 +81,8 @@ Result<std::shared_ptr<TlsProfile>> common_profile(const Stores& stores) {
     profile->certificates = std::move(own.certificates);
     profile->key = std::move(own.key);
     TRY(profile->trusted, stores.trusted());
-    profile->protocols = split_list(stores.text("ssl.enabled.protocols"));
-    profile->ciphers = split_list(stores.text("ssl.cipher.suites"));
+    profile->protocols = split_list(stores.text(setting::kSslEnabledProtocols));
+    profile->ciphers = split_list(stores.text(setting::kSslCipherSuites));
     return profile;
 }
 
@@ -95,7 +99,7 @@ std::string client_auth(const Settings& settings,
 
 std::vector<std::string> key_files(const Settings& settings) {
     std::set<std::string> names;
-    const auto listeners = parse_listeners(settings.text("listeners"));
+    const auto listeners = parse_listeners(settings.text(setting::kListeners));
     if (!listeners) return {};
     std::vector<std::string> all = {peer_listeners(settings).broker,
                                     peer_listeners(settings).controller};
@@ -137,7 +141,7 @@ Result<TlsProfilePtr> connecting_profile(const Settings& settings,
                                          const KeyFiles& files) {
     const Stores stores(settings, listener, files);
     TRY(const auto profile, common_profile(stores));
-    profile->checks_host = !stores.text("ssl.endpoint.identification.algorithm").empty();
+    profile->checks_host = !stores.text(setting::kSslEndpointIdentificationAlgorithm).empty();
     return profile;
 }
 

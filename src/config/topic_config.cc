@@ -6,12 +6,16 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/settings/logs.h"
+#include "base/settings/transactions.h"
+
 namespace ottla::broker {
 
 namespace {
 
 storage::Durability durability(const Settings& settings, const TopicOverrides& overrides) {
-    const bool relaxed = settings.text("ottla.durability") == "relaxed" || is_relaxed(overrides);
+    const bool relaxed =
+        settings.text(setting::kOttlaDurability) == "relaxed" || is_relaxed(overrides);
     return relaxed ? storage::Durability::relaxed : storage::Durability::strict;
 }
 
@@ -70,7 +74,7 @@ replication::PartitionConfig partition_config(const Settings& settings,
     config.log.segment_jitter_ms = number("segment.jitter.ms");
     config.log.segment_index_bytes = number("segment.index.bytes");
     config.log.index_interval_bytes = number("index.interval.bytes");
-    config.log.producer_id_expiration_ms = settings.number("producer.id.expiration.ms");
+    config.log.producer_id_expiration_ms = settings.number(setting::kProducerIdExpirationMs);
     config.log.durability = durability(settings, overrides);
     config.log.preallocate = topic_flag(settings, overrides, "preallocate");
     add_cleanup(config.log, settings, overrides);

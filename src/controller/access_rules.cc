@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "controller/access_rules.h"
 
+#include "base/settings/access.h"
 #include "base/uuid.h"
 #include "protocol/metadata_records.h"
 
@@ -41,10 +42,10 @@ security::Acl acl_of(const protocol::AccessControlEntryRecord& record) {
 }
 
 AccessRules::AccessRules(const Settings& configured) {
-    if (configured.text("authorizer.class.name").empty()) return;
+    if (configured.text(setting::kAuthorizerClassName).empty()) return;
     authorizer_.emplace(security::Authorizer::Policy{
-        .super_users = security::super_users(configured.text("super.users")),
-        .allow_without_rules = configured.flag("allow.everyone.if.no.acl.found"),
+        .super_users = security::super_users(configured.text(setting::kSuperUsers)),
+        .allow_without_rules = configured.flag(setting::kAllowEveryoneIfNoAclFound),
         .ranges = Ranges::unread});
     if (!authorizer_->policy().allow_without_rules) return;
     // That no rule is known says nothing before they were read: the first image replaces these.

@@ -5,6 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/process.h"
+#include "base/settings/quorum.h"
+#include "base/settings/replication.h"
 #include "base/uuid.h"
 #include "controller/broker_records.h"
 #include "controller/controller.h"
@@ -46,9 +49,9 @@ bool has_directories_of(const metadata::Broker& old, const BrokerRegistrationReq
 Controller::Controller(std::string cluster_id, const Settings& settings, TestFaults faults)
     : cluster_id_(std::move(cluster_id)),
       faults_(faults),
-      effective_(settings, BrokerId{static_cast<int32_t>(settings.number("node.id"))}),
-      sessions_(std::chrono::milliseconds(settings.number("broker.session.timeout.ms")),
-                settings.is_set("broker.session.timeout.ms")) {}
+      effective_(settings, BrokerId{static_cast<int32_t>(settings.number(setting::kNodeId))}),
+      sessions_(std::chrono::milliseconds(settings.number(setting::kBrokerSessionTimeoutMs)),
+                settings.is_set(setting::kBrokerSessionTimeoutMs)) {}
 
 std::vector<protocol::MetadataRecord> Controller::activate(
     std::vector<protocol::MetadataRecord> features) const {
@@ -74,11 +77,12 @@ std::vector<protocol::MetadataRecord> Controller::activate(
 }
 
 ElectionView Controller::view() const {
-    return {.image = image_,
-            .min_insync_replicas = static_cast<int32_t>(settings().number("min.insync.replicas")),
-            .unclean_elections = settings().flag("unclean.leader.election.enable"),
-            .sessions = &sessions_,
-            .faults = faults_};
+    return {
+        .image = image_,
+        .min_insync_replicas = static_cast<int32_t>(settings().number(setting::kMinInsyncReplicas)),
+        .unclean_elections = settings().flag(setting::kUncleanLeaderElectionEnable),
+        .sessions = &sessions_,
+        .faults = faults_};
 }
 
 ElectionView Controller::view_of_leaving(BrokerId broker) const {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/settings/sasl.h"
 #include "base/uuid.h"
 #include "controller/refusal.h"
 #include "protocol/create_delegation_token.h"
@@ -60,11 +61,12 @@ Decision<protocol::CreateDelegationTokenResponse> decide(
         owner.empty() ? at.asker : request.owner_principal_type.value_or("User") + ":" + owner;
     token.renewers = *std::move(renewers);
     token.issue_timestamp = at.now.value();
-    const int64_t longest = at.settings.number("delegation.token.max.lifetime.ms");
+    const int64_t longest = at.settings.number(setting::kDelegationTokenMaxLifetimeMs);
     const int64_t wanted = request.max_lifetime_ms > 0 ? request.max_lifetime_ms : longest;
     token.max_timestamp = later(at.now, std::min(longest, wanted));
-    token.expiration_timestamp = std::min(
-        token.max_timestamp, later(at.now, at.settings.number("delegation.token.expiry.time.ms")));
+    token.expiration_timestamp =
+        std::min(token.max_timestamp,
+                 later(at.now, at.settings.number(setting::kDelegationTokenExpiryTimeMs)));
     token.token_id = to_string(at.fresh);
 
     Decision<protocol::CreateDelegationTokenResponse> decision;
@@ -112,7 +114,7 @@ Decision<typename Request::Response> move_end(const Request& request,
 
 Decision<protocol::RenewDelegationTokenResponse> decide(const RenewDelegationTokenRequest& request,
                                                         const Circumstances& at) {
-    const int64_t usual = at.settings.number("delegation.token.expiry.time.ms");
+    const int64_t usual = at.settings.number(setting::kDelegationTokenExpiryTimeMs);
     const int64_t span =
         request.renew_period_ms <= 0 ? usual : std::min(usual, request.renew_period_ms);
     return move_end(request, find(request.hmac, at), span, at);
@@ -158,7 +160,7 @@ Result<EncodedDecision> answer(const ControllerAsk& ask, const Circumstances& at
 }  // namespace
 
 std::string token_master(const Settings& settings) {
-    return settings.find("delegation.token.secret.key").value_or("");
+    return settings.find(setting::kDelegationTokenSecretKey).value_or("");
 }
 
 std::string token_hmac(std::string_view master, std::string_view id) {

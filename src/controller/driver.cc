@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/interval.h"
+#include "base/settings/quorum.h"
+#include "base/settings/quotas.h"
+#include "base/settings/sasl.h"
 #include "base/uuid.h"
 #include "controller/broker_news.h"
 #include "controller/delegation_tokens.h"
@@ -28,8 +31,9 @@ constexpr size_t kRecordsInTurn = 1000;
 constexpr Duration kCatchUpRound = std::chrono::seconds(1);
 
 RateWindows quota_windows(const Settings& settings) {
-    return {.count = settings.number("controller.quota.window.num"),
-            .span = std::chrono::seconds(settings.number("controller.quota.window.size.seconds"))};
+    return {
+        .count = settings.number(setting::kControllerQuotaWindowNum),
+        .span = std::chrono::seconds(settings.number(setting::kControllerQuotaWindowSizeSeconds))};
 }
 
 std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk& ask) {
@@ -192,11 +196,11 @@ Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {
 /// by these records. Nothing in Ottla needs them, and they cost every node a sync, so without such a broker they are
 /// written only if the operator asks for them.
 std::optional<Duration> ControllerDriver::max_idle_interval() const {
-    const int64_t interval = options_.settings.number("metadata.max.idle.interval.ms");
+    const int64_t interval = options_.settings.number(setting::kMetadataMaxIdleIntervalMs);
     const auto needs_them = [this](const auto& one) {
         return !one.second->fenced && controller_.sessions().is_undeclared(*one.second);
     };
-    const bool is_wanted = options_.settings.is_set("metadata.max.idle.interval.ms") ||
+    const bool is_wanted = options_.settings.is_set(setting::kMetadataMaxIdleIntervalMs) ||
                            std::ranges::any_of(controller_.image().brokers, needs_them);
     if (interval == 0 || !is_wanted) return std::nullopt;
     return interval_of(interval);
@@ -234,7 +238,7 @@ bool ControllerDriver::note_heartbeat(const ControllerAsk& ask) {
 /// Of a new cluster, before the transaction that founds it ends.
 Status ControllerDriver::add_first_users(std::vector<protocol::MetadataRecord>& records) {
     TRY(const std::vector<FirstUser> users,
-        parse_first_users(options_.settings.find("ottla.first.users").value_or("")));
+        parse_first_users(options_.settings.find(setting::kOttlaFirstUsers).value_or("")));
     for (const FirstUser& user : users) {
         std::vector<protocol::MetadataRecord> credentials = credentials_of(user, next_id());
         records.insert(records.end() - 1, credentials.begin(), credentials.end());

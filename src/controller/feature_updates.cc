@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/replication.h"
 #include "metadata/features.h"
 
 namespace ottla::controller {
@@ -163,7 +164,7 @@ std::vector<protocol::MetadataRecord> agree_on_min_insync(const metadata::Metada
     constexpr auto kBroker = static_cast<int8_t>(ResourceType::broker);
     if (image.config_value(ResourceType::broker, "", kMinInSync) == nullptr) {
         records.emplace_back(protocol::ConfigRecord{kBroker, "", std::string(kMinInSync),
-                                                    settings.text("min.insync.replicas")});
+                                                    settings.text(setting::kMinInsyncReplicas)});
     }
     for (const auto& [resource, values] : image.configs) {
         const bool of_one = resource.type == ResourceType::broker && !resource.name.empty();

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/requests.h"
 #include "controller/controller.h"
 #include "controller/placement.h"
 #include "controller/topic_names.h"
@@ -149,10 +150,10 @@ Status Controller::add_placed(const NewTopic& topic, const Uuid& id, Records& re
                     "Number of partitions must be larger than 0, or -1 for the default");
     }
     const int64_t partitions = topic.num_partitions == kUseDefault
-                                   ? settings().number("num.partitions")
+                                   ? settings().number(setting::kNumPartitions)
                                    : topic.num_partitions;
     const int64_t replicas = topic.replication_factor == kUseDefault
-                                 ? settings().number("default.replication.factor")
+                                 ? settings().number(setting::kDefaultReplicationFactor)
                                  : topic.replication_factor;
     if (partitions > static_cast<int64_t>(kMaxRecordsPerRequest)) {
         return fail(
@@ -233,7 +234,7 @@ Controller::TopicResult Controller::describe_new_topic(const NewTopic& topic,
 Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsRequest& request) const {
     std::vector<DeleteTopicsRequest::DeleteTopicState> wanted = request.topics;
     for (const std::string& name : request.topic_names) wanted.push_back({name, {}});
-    const bool enabled = settings().flag("delete.topic.enable");
+    const bool enabled = settings().flag(setting::kDeleteTopicEnable);
 
     Decision<DeleteTopicsResponse> decision;
     // A topic that is named more than once, in whichever way, is not deleted and has one answer.

@@ -6,6 +6,9 @@
 #include <string_view>
 
 #include "base/interval.h"
+#include "base/settings/groups.h"
+#include "base/settings/replication.h"
+#include "base/settings/transactions.h"
 #include "controller/placement.h"
 
 namespace ottla::controller {
@@ -15,16 +18,16 @@ using Records = std::vector<protocol::MetadataRecord>;
 
 struct InternalTopic {
     std::string_view name;
-    std::string_view replication_factor;
+    NumberKey replication_factor;
 };
 constexpr InternalTopic kInternalTopics[] = {
-    {"__consumer_offsets", "offsets.topic.replication.factor"},
-    {"__transaction_state", "transaction.state.log.replication.factor"},
+    {"__consumer_offsets", setting::kOffsetsTopicReplicationFactor},
+    {"__transaction_state", setting::kTransactionStateLogReplicationFactor},
 };
 
 Duration balance_interval(const Settings& settings) {
     return interval_of<std::chrono::seconds>(
-        settings.number("leader.imbalance.check.interval.seconds"));
+        settings.number(setting::kLeaderImbalanceCheckIntervalSeconds));
 }
 
 bool has_choice(const Controller& controller) { return controller.image().brokers.size() > 1; }
@@ -137,7 +140,7 @@ Records Upkeep::next(const Controller& controller, Instant now) {
         return {};
     }
     Records records =
-        balance_leaders(view, controller.settings().flag("auto.leader.rebalance.enable"));
+        balance_leaders(view, controller.settings().flag(setting::kAutoLeaderRebalanceEnable));
     // A full batch may have left some.
     if (records.size() < kMaxRecordsPerRequest) balanced_ = now;
     return records;

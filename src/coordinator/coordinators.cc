@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/groups.h"
 #include "config/node_facts.h"
 #include "ottla/check.h"
 #include "ottla/log.h"
@@ -64,7 +65,7 @@ void Coordinators::start(PartitionKey key, LeaderEpoch epoch) {
     terms.name = fmt::format("{}-{}", name_, key.index.value());
     terms.epoch = epoch;
     terms.commit_timeout =
-        std::chrono::milliseconds(services_.node.settings.number("offsets.commit.timeout.ms"));
+        std::chrono::milliseconds(services_.node.settings.number(setting::kOffsetsCommitTimeoutMs));
     terms.faults = services_.node.faults;
     auto one = std::make_unique<One>(services_, key, make_machine(), std::move(terms));
     one->state.start();

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "audit/file_sink.h"
+#include "base/settings/access.h"
 #include "config/node_facts.h"
 #include "config/topic_config.h"
 #include "controller/topic_names.h"
@@ -33,9 +34,9 @@ Task<std::vector<std::string>> take_events(server::Frontend& shard, bool is_last
 }  // namespace
 
 Status check_audit_settings(const Settings& settings) {
-    const std::string topic = settings.text("ottla.audit.topic");
+    const std::string topic = settings.text(setting::kOttlaAuditTopic);
     if (topic.empty()) return {};
-    if (!settings.text("ottla.audit.file").empty()) {
+    if (!settings.text(setting::kOttlaAuditFile).empty()) {
         return fail(ErrorCode::invalid_config,
                     "ottla.audit.file and ottla.audit.topic are both set: choose one");
     }
@@ -47,15 +48,16 @@ Status check_audit_settings(const Settings& settings) {
 AuditLog::AuditLog(server::Frontend& first, broker::Produce& produce)
     : first_(first),
       produce_(produce),
-      key_(first_.services().node.settings.find("ottla.audit.key").value_or("")),
+      key_(first_.services().node.settings.find(setting::kOttlaAuditKey).value_or("")),
       stops_(first_.runtime()),
       inside_(first_.runtime()) {
     const Settings& settings = first_.services().node.settings;
-    if (settings.text("ottla.audit.file").empty() && settings.text("ottla.audit.topic").empty())
+    if (settings.text(setting::kOttlaAuditFile).empty() &&
+        settings.text(setting::kOttlaAuditTopic).empty())
         return;
     const audit::QueueLimits limits{
-        .bytes = static_cast<size_t>(settings.number("ottla.audit.queue.bytes")),
-        .window_ms = settings.number("ottla.audit.sample.ms")};
+        .bytes = static_cast<size_t>(settings.number(setting::kOttlaAuditQueueBytes)),
+        .window_ms = settings.number(setting::kOttlaAuditSampleMs)};
     for (uint32_t index = 0; index < first.router().count(); ++index) {
         server::Frontend& shard = first.instance_on(ShardIndex{index});
         Counter& dropped = shard.services().metrics.counter(
@@ -70,16 +72,16 @@ Task<Status> AuditLog::start(std::string directory) {
     if (queues_.empty()) co_return Status();
     const Settings& settings = first_.services().node.settings;
     std::unique_ptr<audit::Sink> sink;
-    if (const std::string topic = settings.text("ottla.audit.topic"); !topic.empty()) {
+    if (const std::string topic = settings.text(setting::kOttlaAuditTopic); !topic.empty()) {
         destination_ = "topic " + topic;
         sink = std::make_unique<AuditTopic>(first_.services(), produce_, topic,
                                             directory + "/.ottla-audit-outbox");
     } else {
-        destination_ = settings.text("ottla.audit.file");
+        destination_ = settings.text(setting::kOttlaAuditFile);
         audit::FileOptions options{
             .path = destination_,
-            .rotate_bytes = static_cast<uint64_t>(settings.number("ottla.audit.file.bytes")),
-            .kept = static_cast<size_t>(settings.number("ottla.audit.file.count"))};
+            .rotate_bytes = static_cast<uint64_t>(settings.number(setting::kOttlaAuditFileBytes)),
+            .kept = static_cast<size_t>(settings.number(setting::kOttlaAuditFileCount))};
         sink = std::make_unique<audit::FileSink>(first_.services().ports.files, std::move(options));
     }
     const Result<audit::Resumed> resumed = co_await sink->open();

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 
+#include "base/settings/process.h"
+#include "base/settings/remote_storage.h"
 #include "config/storage_settings.h"
 #include "features/observability/admin.h"
 #include "node/certificates.h"
@@ -22,7 +24,7 @@ namespace ottla {
 namespace {
 
 Status check_tiering(const Settings& settings) {
-    if (!settings.flag("remote.log.storage.system.enable")) return {};
+    if (!settings.flag(setting::kRemoteLogStorageSystemEnable)) return {};
     return fail(
         ErrorCode::invalid_config,
         "remote.log.storage.system.enable: there is no tiered storage; what lies there would "
@@ -31,18 +33,20 @@ Status check_tiering(const Settings& settings) {
 
 /// `broker.id` is the older name of `node.id`: whoever reads either finds this node's id.
 Result<BrokerId> unite_ids(Settings& settings) {
-    const bool has_old = settings.is_set("broker.id");
-    const bool has_new = settings.is_set("node.id");
-    if (has_old && has_new && settings.number("broker.id") != settings.number("node.id")) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("broker.id={} is not node.id={}: one node has one id",
-                                settings.number("broker.id"), settings.number("node.id")));
+    const bool has_old = settings.is_set(setting::kBrokerId);
+    const bool has_new = settings.is_set(setting::kNodeId);
+    if (has_old && has_new &&
+        settings.number(setting::kBrokerId) != settings.number(setting::kNodeId)) {
+        return fail(
+            ErrorCode::invalid_config,
+            fmt::format("broker.id={} is not node.id={}: one node has one id",
+                        settings.number(setting::kBrokerId), settings.number(setting::kNodeId)));
     }
-    const char* const known = has_old && !has_new ? "broker.id" : "node.id";
+    const NumberKey known = has_old && !has_new ? setting::kBrokerId : setting::kNodeId;
     const std::string id = settings.text(known);
     TRY_STATUS(settings.set("broker.id", id, Settings::Source::file));
     if (has_old) TRY_STATUS(settings.set("node.id", id, Settings::Source::file));
-    return BrokerId{static_cast<int32_t>(settings.number("broker.id"))};
+    return BrokerId{static_cast<int32_t>(settings.number(setting::kBrokerId))};
 }
 
 Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
@@ -52,7 +56,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     facts.shard_count = static_cast<uint32_t>(parts.shards.size());
     facts.faults = parts.faults;
     facts.witness = parts.witness;
-    facts.memory = broker::plan_memory(facts.settings.number("ottla.memory.bytes"),
+    facts.memory = broker::plan_memory(facts.settings.number(setting::kOttlaMemoryBytes),
                                        parts.memory_limit, facts.shard_count);
     TRY_STATUS(check_tiering(facts.settings));
     TRY_STATUS(node::check_audit_settings(facts.settings));

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/listener_settings.h"
+#include "base/settings/tls.h"
 #include "ottla/log.h"
 #include "ottla/metrics.h"
 #include "security/key_store.h"
@@ -101,11 +102,11 @@ Status Certificates::check_change(const Place& place, const TlsProfile& next) co
         return refuse("a key store or trust store cannot be added or removed at run time");
     }
     if (next.key.empty()) return {};
-    if (!settings_.flag("ssl.allow.dn.changes") &&
+    if (!settings_.flag(setting::kSslAllowDnChanges) &&
         !security::have_same_subject(old.certificates, next.certificates)) {
         return refuse("the new certificate has another subject (see ssl.allow.dn.changes)");
     }
-    if (!settings_.flag("ssl.allow.san.changes") &&
+    if (!settings_.flag(setting::kSslAllowSanChanges) &&
         !std::ranges::includes(security::alternative_names(next.certificates),
                                security::alternative_names(old.certificates))) {
         return refuse(

@@ -7,6 +7,9 @@
 #include <algorithm>
 
 #include "base/protocol_map.h"
+#include "base/settings/access.h"
+#include "base/settings/network.h"
+#include "base/settings/quorum.h"
 #include "base/tls_profile.h"
 #include "security/authorizer.h"
 
@@ -86,8 +89,8 @@ private:
         if (has_peers_) return refuse(std::move(problem));
         const bool can_be_joined = std::ranges::any_of(
             node_.controller_listeners, [](const auto& one) { return !is_loopback(one.host); });
-        if (can_be_joined || settings_.is_set("inter.broker.listener.name") ||
-            settings_.is_set("security.inter.broker.protocol")) {
+        if (can_be_joined || settings_.is_set(setting::kInterBrokerListenerName) ||
+            settings_.is_set(setting::kSecurityInterBrokerProtocol)) {
             warnings_.push_back(std::move(problem));
         }
         return {};
@@ -95,11 +98,11 @@ private:
 
     /// Kafka takes only one of the two settings. Here the name of the listener decides.
     Status check_inter_broker_protocol() {
-        if (!settings_.is_set("inter.broker.listener.name") ||
-            !settings_.is_set("security.inter.broker.protocol")) {
+        if (!settings_.is_set(setting::kInterBrokerListenerName) ||
+            !settings_.is_set(setting::kSecurityInterBrokerProtocol)) {
             return {};
         }
-        const std::string wanted = settings_.text("security.inter.broker.protocol");
+        const std::string wanted = settings_.text(setting::kSecurityInterBrokerProtocol);
         TRY(const std::string actual, listener_protocol(settings_, peers_.broker));
         std::string problem = fmt::format(
             "security.inter.broker.protocol={} is ignored beside inter.broker.listener.name={}, "
@@ -115,7 +118,7 @@ private:
     [[nodiscard]] Status check_mechanism(const std::string& listener,
                                          std::string_view setting) const {
         const std::vector<std::string>& enabled = protection(listener).sasl.mechanisms;
-        const std::string mechanism = settings_.text(setting);
+        const std::string mechanism = settings_.text(TextKey(setting));
         if (!protection(listener).has_sasl() || std::ranges::count(enabled, mechanism) != 0) {
             return {};
         }
@@ -130,7 +133,7 @@ private:
         const ListenerConfig& bound = *find(node_.controller_listeners, peers_.controller);
         if (!is_loopback(bound.host)) return;
         const std::string own_prefix = fmt::format("{}@", node_.id.value());
-        for (const std::string& voter : settings_.list("controller.quorum.voters")) {
+        for (const std::string& voter : settings_.list(setting::kControllerQuorumVoters)) {
             if (!voter.starts_with(own_prefix)) continue;
             const auto address = broker::parse_listeners("V://" + voter.substr(own_prefix.size()));
             if (!address || is_loopback(address->front().host)) continue;
@@ -141,16 +144,17 @@ private:
     }
 
     Status warn_of_unusual_listeners() {
-        TRY(const Listeners configured, broker::parse_listeners(settings_.text("listeners")));
+        TRY(const Listeners configured,
+            broker::parse_listeners(settings_.text(setting::kListeners)));
         TRY(const auto mapped,
-            parse_protocol_map(settings_.text("listener.security.protocol.map")));
+            parse_protocol_map(settings_.text(setting::kListenerSecurityProtocolMap)));
         for (const ListenerConfig& one : configured) {
             if (!find(node_.listeners, one.name) && !find(node_.controller_listeners, one.name)) {
-                if (!settings_.is_set("listeners")) continue;
+                if (!settings_.is_set(setting::kListeners)) continue;
                 warnings_.push_back(
                     fmt::format("listener {} is not served, because process.roles has no {}",
                                 one.name, node_.is_broker ? "controller" : "broker"));
-            } else if (settings_.is_set("listener.security.protocol.map") &&
+            } else if (settings_.is_set(setting::kListenerSecurityProtocolMap) &&
                        !mapped.contains(one.name)) {
                 warnings_.push_back(fmt::format(
                     "listener {0} is not in listener.security.protocol.map, so its protocol is {0}",
@@ -194,7 +198,7 @@ private:
 
 /// What to do so that controllers are super users; empty if they may be already.
 std::string missing_super_users(const broker::NodeFacts& node, const ListenerProtection& listener) {
-    const auto super_users = security::super_users(node.settings.text("super.users"));
+    const auto super_users = security::super_users(node.settings.text(setting::kSuperUsers));
     if (is_anonymous(listener)) {
         if (super_users.contains("User:ANONYMOUS")) return "";
         return "they are User:ANONYMOUS there; protect it with SASL or client certificates, and "
@@ -214,7 +218,7 @@ std::string missing_super_users(const broker::NodeFacts& node, const ListenerPro
 
 Status check_controllers_are_admitted(const broker::NodeFacts& node, bool has_acl, Logger& log) {
     const std::string listener = broker::peer_listeners(node.settings).controller;
-    if (node.settings.text("authorizer.class.name").empty() ||
+    if (node.settings.text(setting::kAuthorizerClassName).empty() ||
         find(node.controller_listeners, listener) == nullptr) {
         return {};
     }

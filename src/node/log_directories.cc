@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include "base/printable.h"
+#include "base/settings/logs.h"
+#include "base/settings/quorum.h"
 #include "metadata/delta.h"
 #include "storage/directory/interrupted_moves.h"
 #include "storage/segment/atomic_file.h"
@@ -14,9 +16,10 @@ namespace {
 
 /// log.dirs, or log.dir, with the directory of the metadata log in front.
 std::vector<std::string> paths_of(const Settings& settings) {
-    const bool old_name = !settings.is_set("log.dirs") && settings.is_set("log.dir");
-    std::vector<std::string> paths = settings.list(old_name ? "log.dir" : "log.dirs");
-    if (const auto metadata = settings.find("metadata.log.dir"); metadata && !metadata->empty()) {
+    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
+    std::vector<std::string> paths = settings.list(old_name ? setting::kLogDir : setting::kLogDirs);
+    if (const auto metadata = settings.find(setting::kMetadataLogDir);
+        metadata && !metadata->empty()) {
         std::erase(paths, *metadata);
         paths.insert(paths.begin(), *metadata);
     }
@@ -113,7 +116,7 @@ bool LogDirectories::are_new() const {
 
 Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
     constexpr size_t kMaxBytes = 1024;
-    auto id = facts_.settings.find("cluster.id");
+    auto id = facts_.settings.find(setting::kClusterId);
     if (!id || id->empty()) return std::nullopt;
     // Kafka takes any text, not only the base64 of a UUID.
     if (id->size() <= kMaxBytes && printable(*id) == *id) return id;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "base/settings/quorum.h"
 #include "controller/heartbeat_timing.h"
 #include "protocol/api_versions.h"
 
@@ -58,12 +59,13 @@ std::string awaited_after(const Result<protocol::BrokerRegistrationResponse>& an
 MembershipOptions membership_options(BrokerId self,
                                      const Settings& settings,
                                      client::ConnectionOptions connection) {
-    const Duration session = interval_of(settings.number("broker.session.timeout.ms"));
-    return {.self = self,
-            .heartbeat = interval_of(settings.number("broker.heartbeat.interval.ms")),
-            .session_timeout = settings.is_set("broker.session.timeout.ms") ? session : Duration{},
-            .socket_timeout = interval_of(settings.number("controller.socket.timeout.ms")),
-            .connection = std::move(connection)};
+    const Duration session = interval_of(settings.number(setting::kBrokerSessionTimeoutMs));
+    return {
+        .self = self,
+        .heartbeat = interval_of(settings.number(setting::kBrokerHeartbeatIntervalMs)),
+        .session_timeout = settings.is_set(setting::kBrokerSessionTimeoutMs) ? session : Duration{},
+        .socket_timeout = interval_of(settings.number(setting::kControllerSocketTimeoutMs)),
+        .connection = std::move(connection)};
 }
 
 Membership::Membership(Ports ports,

@@ -5,6 +5,9 @@
 #include <fmt/ranges.h>
 
 #include "base/interval.h"
+#include "base/settings/logs.h"
+#include "base/settings/quorum.h"
+#include "base/settings/requests.h"
 #include "base/uuid.h"
 #include "config/peer_options.h"
 #include "config/topic_config.h"
@@ -87,7 +90,7 @@ Node::Node(broker::NodeFacts& facts,
                facts.id,
                *this,
                peers_,
-               interval_of(facts.settings.number("controller.socket.timeout.ms"))),
+               interval_of(facts.settings.number(setting::kControllerSocketTimeoutMs))),
       patience_(ports_.runtime, log_),
       membership_(ports_,
                   membership_options(facts.id, facts.settings, options_for(facts)),
@@ -113,7 +116,7 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     const std::vector<std::string> paths = directories_->paths();
     auto checking = check_no_tiered_logs(ports_.files, paths, quorum_->found().tiered_topics());
     CO_TRY_STATUS(co_await std::move(checking));
-    const auto given_up = facts_.settings.list("ottla.lost.directories");
+    const auto given_up = facts_.settings.list(setting::kOttlaLostDirectories);
     std::vector<Uuid> expected = quorum_->found().log_dirs_of(facts_.id);
     std::erase_if(expected, [&given_up](const Uuid& id) {
         return std::ranges::find(given_up, to_string(id)) != given_up.end();
@@ -144,7 +147,7 @@ Task<Status> Node::open(storage::StorageSettings storage) {
 Task<Status> Node::format_directories() {
     CO_TRY(std::optional<std::string> cluster, directories_->wanted_cluster_id());
     if (directories_->are_new() && setup_.beginning == raft::Beginning::alone &&
-        !facts_.settings.flag("ottla.allow.new.cluster")) {
+        !facts_.settings.flag(setting::kOttlaAllowNewCluster)) {
         co_await directories_->leave_as_found();
         co_return fail(
             ErrorCode::invalid_config,
@@ -391,7 +394,7 @@ Status Node::check_not_replaced(const metadata::MetadataImage& image) const {
 
 Task<Status> Node::note_durability(metadata::ImagePtr image) {
     const auto is_relaxed = [](const auto& config) { return broker::is_relaxed(*config.second); };
-    const bool any = facts_.settings.text("ottla.durability") == "relaxed" ||
+    const bool any = facts_.settings.text(setting::kOttlaDurability) == "relaxed" ||
                      std::ranges::any_of(image->configs, is_relaxed);
     if (!any) co_return Status();
     co_return co_await incarnation_.note_relaxed();
@@ -457,7 +460,7 @@ Instant Node::metadata_valid_until() {
 }
 
 Task<Result<Buffer>> Node::ask(controller::ControllerAsk ask) {
-    const Duration timeout = interval_of(facts_.settings.number("request.timeout.ms"));
+    const Duration timeout = interval_of(facts_.settings.number(setting::kRequestTimeoutMs));
     if (ask.is_single_attempt) {
         const Instant deadline = ports_.runtime.now() + std::min(timeout, kAttemptTimeout);
         co_return co_await channel_.ask(std::move(ask), deadline);

@@ -2,6 +2,7 @@
 // How a node notices that one of its disks does not answer, and gives way meanwhile (ADR 100).
 #include <fmt/format.h>
 
+#include "base/settings/logs.h"
 #include "node/disk_watch.h"
 #include "node/node.h"
 
@@ -57,7 +58,7 @@ Task<> Node::set_withdrawn(bool is) {
 
 Task<> Node::watch_disks() {
     const Gate::Pass pass = background_.enter();
-    const std::chrono::milliseconds limit(facts_.settings.number("ottla.disk.timeout.ms"));
+    const std::chrono::milliseconds limit(facts_.settings.number(setting::kOttlaDiskTimeoutMs));
     if (!pass || limit == 0ms) co_return;
     while (!leaving_ && quorum_->image()->brokers.size() < 2) co_await applied_.wait();
     DiskWatch watch(limit);

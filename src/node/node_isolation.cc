@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a node notices that it hears the metadata quorum no more.
 #include "base/interval.h"
+#include "base/settings/quorum.h"
+#include "base/settings/replication.h"
 #include "node/node.h"
 #include "replication/isolation.h"
 
@@ -12,10 +14,10 @@ constexpr Duration kTurn = std::chrono::milliseconds(100);
 /// How long neither the quorum nor a follower may be heard, on a network without delay. It has to be longer than a
 /// follower's long poll, and than the other nodes wait before they replace this broker.
 Duration base_silence(const Settings& settings) {
-    const Duration poll = interval_of(settings.number("replica.fetch.wait.max.ms"));
+    const Duration poll = interval_of(settings.number(setting::kReplicaFetchWaitMaxMs));
     const Duration silence = std::max(replication::Isolation::kSilence, poll + kTurn);
-    if (!settings.is_set("broker.session.timeout.ms")) return silence;
-    return std::max(silence, interval_of(settings.number("broker.session.timeout.ms")));
+    if (!settings.is_set(setting::kBrokerSessionTimeoutMs)) return silence;
+    return std::max(silence, interval_of(settings.number(setting::kBrokerSessionTimeoutMs)));
 }
 
 Task<Status> set_quorum_heard(broker::Shard& shard, bool is_heard, Duration limit) {

@@ -2,6 +2,7 @@
 // How a node stops: leadership is handed over, who waits is let go, and what it has is closed cleanly.
 #include <fmt/format.h>
 
+#include "base/settings/replication.h"
 #include "node/node.h"
 
 namespace ottla::node {
@@ -29,7 +30,7 @@ Task<Result<Checkpoints>> close_store(broker::Shard& shard,
 }  // namespace
 
 Task<> Node::hand_over() {
-    const bool wanted = facts_.settings.flag("controlled.shutdown.enable");
+    const bool wanted = facts_.settings.flag(setting::kControlledShutdownEnable);
     if (wanted) co_await membership_.hand_over(kHandOverLimit);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a controller tells a broker whose process has ended from one whose connection broke (ADR 97).
+#include "base/settings/network.h"
 #include "client/connector.h"
 #include "node/node.h"
 
@@ -38,7 +39,7 @@ void Node::heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected
     if (leaving_) return;
     quorum_->broker_disconnected(broker, epoch, connected);
     // A mere controller that was not told which listener is for nodes might try one that it can never reach.
-    if (!facts_.is_broker && !facts_.settings.is_set("inter.broker.listener.name")) return;
+    if (!facts_.is_broker && !facts_.settings.is_set(setting::kInterBrokerListenerName)) return;
     const metadata::Broker* const known = quorum_->image()->broker(broker);
     if (known == nullptr || known->epoch != epoch || known->fenced) return;
     if (const metadata::ListenerEndpoint* const at = known->endpoint(peer_listeners_.broker)) {

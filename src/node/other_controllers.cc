@@ -6,11 +6,14 @@
 #include <algorithm>
 #include <set>
 
+#include "base/settings/network.h"
+#include "base/settings/quorum.h"
+
 namespace ottla::node {
 
 namespace {
 
-constexpr std::string_view kServers = "controller.quorum.bootstrap.servers";
+constexpr std::string_view kServers = setting::kControllerQuorumBootstrapServers;
 /// Where Kafka's configurations have it.
 constexpr uint16_t kUsualPort = 9093;
 
@@ -42,7 +45,7 @@ Result<OwnAddresses> own_addresses(const Settings& settings, std::string_view ho
     OwnAddresses own;
     own.machine = in_lower_case(host_name);
     own.hosts = {"localhost", "127.0.0.1", "::1", "0.0.0.0", "::", own.machine};
-    const auto controllers = settings.list("controller.listener.names");
+    const auto controllers = settings.list(setting::kControllerListenerNames);
     for (const char* setting : {"listeners", "advertised.listeners"}) {
         TRY(const auto listeners, broker::parse_listeners(settings.find(setting).value_or("")));
         for (const broker::ListenerConfig& one : listeners) {
@@ -62,7 +65,7 @@ Result<std::vector<broker::ListenerConfig>> other_controllers(const Settings& se
                                                               std::string_view host_name) {
     TRY(const OwnAddresses own, own_addresses(settings, host_name));
     std::vector<broker::ListenerConfig> others;
-    for (const std::string& entry : settings.list(kServers)) {
+    for (const std::string& entry : settings.list(setting::kControllerQuorumBootstrapServers)) {
         const auto server =
             broker::parse_listeners(entry.contains("://") ? entry : "CONTROLLER://" + entry);
         if (!server) {

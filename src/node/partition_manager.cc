@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/settings/logs.h"
+#include "base/settings/quorum.h"
 #include "base/uuid.h"
 #include "config/topic_config.h"
 #include "metadata/directory_ids.h"
@@ -40,9 +42,9 @@ const metadata::Partition* partition_in(const metadata::MetadataImage& image,
 
 /// Apache Kafka looks for no topics there.
 bool is_only_for_metadata(const Settings& settings, const std::string& path) {
-    if (settings.find("metadata.log.dir") != path) return false;
-    return std::ranges::count(settings.list("log.dirs"), path) == 0 &&
-           std::ranges::count(settings.list("log.dir"), path) == 0;
+    if (settings.find(setting::kMetadataLogDir) != path) return false;
+    return std::ranges::count(settings.list(setting::kLogDirs), path) == 0 &&
+           std::ranges::count(settings.list(setting::kLogDir), path) == 0;
 }
 
 }  // namespace
@@ -76,7 +78,7 @@ bool PartitionManager::is_lost(const TopicPartition& name, const Uuid& directory
 }
 
 Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) const {
-    const std::vector<std::string> given_up = facts_.settings.list("ottla.lost.directories");
+    const std::vector<std::string> given_up = facts_.settings.list(setting::kOttlaLostDirectories);
     std::map<Uuid, std::vector<TopicPartition>> lost;
     for (const auto& [name, topic] : image.topics) {
         for (const auto& [index, partition] : topic->partitions) {
@@ -133,7 +135,7 @@ Task<Status> PartitionManager::load(metadata::ImagePtr image) {
     CO_TRY_STATUS(refuse_tiered_logs(*image));
     take_settings(*image);
     take_brokers(*image);
-    if (effective_->settings().text("ottla.durability") == "relaxed") {
+    if (effective_->settings().text(setting::kOttlaDurability) == "relaxed") {
         log_.write(
             LogLevel::warning,
             "ottla.durability=relaxed: records are acknowledged before they are synced, and a "

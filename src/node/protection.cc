@@ -8,6 +8,10 @@
 
 #include "base/external_auth.h"
 #include "base/listener_settings.h"
+#include "base/settings/access.h"
+#include "base/settings/network.h"
+#include "base/settings/quorum.h"
+#include "base/settings/sasl.h"
 #include "controller/access_rules.h"
 #include "controller/scram_credentials.h"
 #include "ottla/log.h"
@@ -22,9 +26,9 @@ namespace {
 Status check_policies(const Settings& settings) {
     for (const auto& [name, policy] :
          {std::pair{"create.topic.policy.class.name",
-                    settings.find("create.topic.policy.class.name")},
+                    settings.find(setting::kCreateTopicPolicyClassName)},
           std::pair{"alter.config.policy.class.name",
-                    settings.find("alter.config.policy.class.name")}}) {
+                    settings.find(setting::kAlterConfigPolicyClassName)}}) {
         if (!policy || policy->empty()) continue;
         return fail(
             ErrorCode::invalid_config,
@@ -79,7 +83,7 @@ Status check_plugins(const Settings& settings) {
              {kPrincipalBuilder, kJwtValidator, kCallbackHandler, kEngineFactory}) {
             const std::string name = prefix + std::string(setting);
             if (!settings.is_set(name)) continue;
-            const std::string plugin = settings.text(name);
+            const std::string plugin = settings.text(TextKey(name));
             if (plugin.empty() || is_stock_class(plugin)) continue;
             return fail(
                 ErrorCode::invalid_config,
@@ -95,7 +99,7 @@ Status check_plugins(const Settings& settings) {
 
 std::vector<std::string> listeners_in_use(const Settings& settings) {
     std::vector<std::string> names;
-    if (const auto served = broker::parse_listeners(settings.text("listeners"))) {
+    if (const auto served = broker::parse_listeners(settings.text(setting::kListeners))) {
         for (const broker::ListenerConfig& listener : *served) names.push_back(listener.name);
     }
     const broker::PeerListeners peers = broker::peer_listeners(settings);
@@ -108,7 +112,7 @@ std::vector<std::string> listeners_in_use(const Settings& settings) {
 Status check_protection(const Settings& settings,
                         std::span<const broker::ListenerConfig> listeners) {
     TRY_STATUS(check_plugins(settings));
-    const std::string authorizer = settings.text("authorizer.class.name");
+    const std::string authorizer = settings.text(setting::kAuthorizerClassName);
     if (!authorizer.empty() && authorizer != controller::kStandardAuthorizer) {
         return fail(
             ErrorCode::invalid_config,
@@ -124,8 +128,9 @@ Status check_protection(const Settings& settings,
 
 Status check_own_protection(const Settings& settings) {
     TRY_STATUS(check_policies(settings));
-    TRY_STATUS(controller::parse_first_users(settings.find("ottla.first.users").value_or("")));
-    for (const std::string& user : security::super_users(settings.text("super.users"))) {
+    TRY_STATUS(
+        controller::parse_first_users(settings.find(setting::kOttlaFirstUsers).value_or("")));
+    for (const std::string& user : security::super_users(settings.text(setting::kSuperUsers))) {
         if (user.contains(':')) continue;
         return fail(
             ErrorCode::invalid_config,
@@ -159,8 +164,8 @@ constexpr std::string_view kToBrokers = "sasl.mechanism.inter.broker.protocol";
 constexpr std::string_view kToControllers = "sasl.mechanism.controller.protocol";
 
 bool is_alone(const Settings& settings) {
-    return settings.list("controller.quorum.voters").size() < 2 &&
-           settings.list("controller.quorum.bootstrap.servers").size() < 2;
+    return settings.list(setting::kControllerQuorumVoters).size() < 2 &&
+           settings.list(setting::kControllerQuorumBootstrapServers).size() < 2;
 }
 
 /// What this node shows at such a listener of others. Alone it needs no name: nobody would hear it.
@@ -176,8 +181,8 @@ Result<broker::PeerIdentity> identity_at(const broker::NodeFacts& facts,
         TRY(identity.tls, broker::connecting_profile(facts.settings, listener, files));
     }
     if (!reached.has_sasl()) return identity;
-    auto own =
-        broker::own_identity(facts.settings, listener, facts.settings.text(mechanism_setting));
+    auto own = broker::own_identity(facts.settings, listener,
+                                    facts.settings.text(TextKey(mechanism_setting)));
     if (own) {
         identity.sasl = *std::move(own);
         return identity;
@@ -204,7 +209,7 @@ Status check_electors(const broker::NodeFacts& facts) {
 
 Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files) {
     const Settings& settings = facts.settings;
-    TRY(const auto listeners, broker::parse_listeners(settings.text("listeners")));
+    TRY(const auto listeners, broker::parse_listeners(settings.text(setting::kListeners)));
     for (const broker::ListenerConfig& listener : listeners) {
         TRY(broker::ListenerProtection protection, broker::protection_of(settings, listener.name));
         if (protection.has_tls()) {
@@ -266,7 +271,7 @@ bool tunes_protection(std::string_view name) {
 }
 
 std::vector<std::string> tuned_protection(const Settings& settings) {
-    const bool has_authorizer = !settings.text("authorizer.class.name").empty();
+    const bool has_authorizer = !settings.text(setting::kAuthorizerClassName).empty();
     bool has_tls = false;
     bool has_sasl = false;
     for (const std::string& listener : listeners_in_use(settings)) {

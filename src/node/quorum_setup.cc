@@ -6,13 +6,15 @@
 #include <algorithm>
 
 #include "base/numbers.h"
+#include "base/settings/process.h"
+#include "base/settings/quorum.h"
 #include "node/other_controllers.h"
 
 namespace ottla::node {
 
 namespace {
 
-constexpr std::string_view kVoters = "controller.quorum.voters";
+constexpr std::string_view kVoters = setting::kControllerQuorumVoters;
 
 std::unexpected<Error> refuse(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
@@ -38,7 +40,7 @@ Result<raft::Voter> parse_voter(const std::string& entry, const std::string& lis
 Result<raft::VoterSet> parse_voters(const Settings& settings) {
     const std::string controllers = broker::peer_listeners(settings).controller;
     raft::VoterSet set;
-    for (const std::string& entry : settings.list(kVoters)) {
+    for (const std::string& entry : settings.list(setting::kControllerQuorumVoters)) {
         TRY(raft::Voter voter,
             parse_voter(entry, controllers.empty() ? "CONTROLLER" : controllers));
         const auto same_id = [&voter](const raft::Voter& other) {
@@ -61,7 +63,7 @@ Status check_voters(const broker::NodeFacts& facts, const raft::VoterSet& set) {
         return refuse(fmt::format(
             "{} is {}, which is not this node ({}), but process.roles has controller; a "
             "node that joins them to serve clients has process.roles=broker",
-            kVoters, facts.settings.text(kVoters), self));
+            kVoters, facts.settings.text(setting::kControllerQuorumVoters), self));
     }
     if (!facts.is_controller && votes) {
         return refuse(fmt::format("{} names this node ({}), but process.roles has no controller",
@@ -95,7 +97,7 @@ Result<QuorumSetup> with_voters(const broker::NodeFacts& facts) {
 }  // namespace
 
 Result<QuorumSetup> read_quorum_setup(const broker::NodeFacts& facts) {
-    if (!facts.settings.list(kVoters).empty()) return with_voters(facts);
+    if (!facts.settings.list(setting::kControllerQuorumVoters).empty()) return with_voters(facts);
     QuorumSetup setup;
     TRY(const auto others, other_controllers(facts.settings, facts.host_name));
     for (const broker::ListenerConfig& one : others) setup.others.push_back({one.host, one.port});
@@ -113,12 +115,13 @@ Result<QuorumSetup> read_quorum_setup(const broker::NodeFacts& facts) {
 raft::QuorumTimeouts quorum_timeouts(const Settings& settings) {
     using std::chrono::milliseconds;
     raft::QuorumTimeouts timeouts;
-    timeouts.election = milliseconds(settings.number("controller.quorum.election.timeout.ms"));
-    timeouts.fetch = milliseconds(settings.number("controller.quorum.fetch.timeout.ms"));
+    timeouts.election = milliseconds(settings.number(setting::kControllerQuorumElectionTimeoutMs));
+    timeouts.fetch = milliseconds(settings.number(setting::kControllerQuorumFetchTimeoutMs));
     timeouts.election_backoff_max =
-        milliseconds(settings.number("controller.quorum.election.backoff.max.ms"));
-    timeouts.request = milliseconds(settings.number("controller.quorum.request.timeout.ms"));
-    timeouts.retry_backoff = milliseconds(settings.number("controller.quorum.retry.backoff.ms"));
+        milliseconds(settings.number(setting::kControllerQuorumElectionBackoffMaxMs));
+    timeouts.request = milliseconds(settings.number(setting::kControllerQuorumRequestTimeoutMs));
+    timeouts.retry_backoff =
+        milliseconds(settings.number(setting::kControllerQuorumRetryBackoffMs));
     return timeouts;
 }
 
@@ -130,8 +133,8 @@ controller::ControllerOptions quorum_options(const broker::NodeFacts& facts,
     options.cluster_id = facts.cluster_id;
     options.settings = settings;
     options.snapshots = {
-        .bytes = settings.number("metadata.log.max.record.bytes.between.snapshots"),
-        .interval = milliseconds(settings.number("metadata.log.max.snapshot.interval.ms"))};
+        .bytes = settings.number(setting::kMetadataLogMaxRecordBytesBetweenSnapshots),
+        .interval = milliseconds(settings.number(setting::kMetadataLogMaxSnapshotIntervalMs))};
     raft::RaftOptions& raft = options.raft;
     raft.cluster_id = facts.cluster_id;
     raft.static_voters = setup.static_voters;
@@ -139,18 +142,18 @@ controller::ControllerOptions quorum_options(const broker::NodeFacts& facts,
     raft.may_vote = facts.is_controller;
     raft.timeouts = quorum_timeouts(settings);
     raft.faults = facts.faults;
-    raft.joins_by_itself = settings.flag("controller.quorum.auto.join.enable");
-    raft.votes_without_log = settings.flag("ottla.votes.without.log");
-    raft.may_found = settings.flag("ottla.allow.new.cluster");
-    raft.limits.segment_bytes = settings.number("metadata.log.segment.bytes");
-    raft.limits.segment_ms = settings.number("metadata.log.segment.ms");
-    raft.retention = {settings.number("metadata.max.retention.bytes"),
-                      settings.number("metadata.max.retention.ms")};
+    raft.joins_by_itself = settings.flag(setting::kControllerQuorumAutoJoinEnable);
+    raft.votes_without_log = settings.flag(setting::kOttlaVotesWithoutLog);
+    raft.may_found = settings.flag(setting::kOttlaAllowNewCluster);
+    raft.limits.segment_bytes = settings.number(setting::kMetadataLogSegmentBytes);
+    raft.limits.segment_ms = settings.number(setting::kMetadataLogSegmentMs);
+    raft.retention = {settings.number(setting::kMetadataMaxRetentionBytes),
+                      settings.number(setting::kMetadataMaxRetentionMs)};
     return options;
 }
 
 Status read_roles(broker::NodeFacts& facts) {
-    const auto roles = facts.settings.list("process.roles");
+    const auto roles = facts.settings.list(setting::kProcessRoles);
     const auto has = [&roles](std::string_view role) {
         return std::ranges::find(roles, role) != roles.end();
     };

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/process.h"
 #include "metadata/features.h"
 #include "node/log_directories.h"
 
@@ -53,7 +54,7 @@ protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts&
                                      listener.endpoint.port, protocol});
     }
     add_features(request, image);
-    request.rack = facts.settings.find("broker.rack");
+    request.rack = facts.settings.find(setting::kBrokerRack);
     return request;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/listener_settings.h"
+#include "base/settings/oauth.h"
 #include "security/bearer_login.h"
 #include "security/scram.h"
 
@@ -62,12 +63,12 @@ Result<std::shared_ptr<BearerLogin>> read_bearer(const JaasModule& module,
         return mechanism_text(settings, listener, kBearer, name);
     };
     auto login = std::make_shared<BearerLogin>();
-    login->url = text("sasl.oauthbearer.token.endpoint.url").value_or("");
-    login->client_id =
-        text("sasl.oauthbearer.client.credentials.client.id").value_or(module.option("clientId"));
-    login->client_secret = text("sasl.oauthbearer.client.credentials.client.secret")
+    login->url = text(setting::kSaslOauthbearerTokenEndpointUrl).value_or("");
+    login->client_id = text(setting::kSaslOauthbearerClientCredentialsClientId)
+                           .value_or(module.option("clientId"));
+    login->client_secret = text(setting::kSaslOauthbearerClientCredentialsClientSecret)
                                .value_or(module.option("clientSecret"));
-    login->scope = text("sasl.oauthbearer.scope").value_or(module.option("scope"));
+    login->scope = text(setting::kSaslOauthbearerScope).value_or(module.option("scope"));
     login->unsecured_claims = options_behind(module, "unsecuredLoginStringClaim_");
     login->extensions = options_behind(module, "extension_");
     login->tls_options = tls_options_of(module);

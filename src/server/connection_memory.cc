@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "base/settings/network.h"
+#include "base/settings/requests.h"
 #include "config/node_facts.h"
 
 namespace ottla::broker {
@@ -22,13 +24,13 @@ size_t max_unreplicated_bytes(const MemoryPlan& memory) {
 }
 
 ConnectionMemory::Sizes ConnectionMemory::sizes_of(const NodeFacts& node) {
-    const int64_t configured = node.settings.number("queued.max.request.bytes");
+    const int64_t configured = node.settings.number(setting::kQueuedMaxRequestBytes);
     const auto requests = static_cast<size_t>(configured > 0 ? configured / node.shard_count
                                                              : node.memory.request_bytes);
     const size_t produce =
         configured > 0 ? requests / 2 : std::min(requests / 2, max_unreplicated_bytes(node.memory));
     const size_t clients = node.memory.client_bytes;
-    const int64_t idle = node.settings.number("connections.max.idle.ms");
+    const int64_t idle = node.settings.number(setting::kConnectionsMaxIdleMs);
     return {.produce_requests = std::max<size_t>(produce, 1),
             .other_requests = std::max<size_t>(requests / 8, 1),
             .arriving_produce = clients / 4,

@@ -5,6 +5,9 @@
 
 #include <algorithm>
 
+#include "base/settings/network.h"
+#include "base/settings/quotas.h"
+
 namespace ottla::server {
 
 namespace {
@@ -32,8 +35,8 @@ ConnectionQuota::ConnectionQuota(Runtime& runtime,
       limits_(limits),
       out_of_descriptors_(out_of_descriptors),
       possible_(possible),
-      windows_{.count = settings.number("quota.window.num"),
-               .span = std::chrono::seconds(settings.number("quota.window.size.seconds"))},
+      windows_{.count = settings.number(setting::kQuotaWindowNum),
+               .span = std::chrono::seconds(settings.number(setting::kQuotaWindowSizeSeconds))},
       creations_(kMostAddresses),
       changed_(runtime),
       pace_changed_(runtime) {
@@ -41,11 +44,11 @@ ConnectionQuota::ConnectionQuota(Runtime& runtime,
 }
 
 void ConnectionQuota::configure(const Settings& settings) {
-    most_ = std::min(settings.number("max.connections"), possible_);
-    most_per_address_ = settings.number("max.connections.per.ip");
-    overrides_ = address_limits(settings.text("max.connections.per.ip.overrides"))
+    most_ = std::min(settings.number(setting::kMaxConnections), possible_);
+    most_per_address_ = settings.number(setting::kMaxConnectionsPerIp);
+    overrides_ = address_limits(settings.text(setting::kMaxConnectionsPerIpOverrides))
                      .value_or(std::map<std::string, int64_t>());
-    const Duration pace = pace_of(settings.number("max.connection.creation.rate"));
+    const Duration pace = pace_of(settings.number(setting::kMaxConnectionCreationRate));
     // Who waits for a turn that was given at another pace asks for a new one.
     if (std::exchange(pace_, pace) != pace) {
         turn_ = {};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/frontend.h"
 
+#include "base/settings/quotas.h"
 #include "config/node_facts.h"
 #include "server/client_quotas.h"
 #include "server/connection_apis.h"
@@ -11,8 +12,8 @@ namespace ottla::server {
 namespace {
 
 RateWindows quota_windows(const Settings& settings) {
-    return {.count = settings.number("quota.window.num"),
-            .span = std::chrono::seconds(settings.number("quota.window.size.seconds"))};
+    return {.count = settings.number(setting::kQuotaWindowNum),
+            .span = std::chrono::seconds(settings.number(setting::kQuotaWindowSizeSeconds))};
 }
 
 }  // namespace

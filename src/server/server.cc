@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "base/settings/network.h"
+#include "base/settings/requests.h"
 #include "config/descriptors.h"
 #include "metadata/quota_rules.h"
 
@@ -54,9 +56,9 @@ ConnectionLimits limits_of(const broker::NodeFacts& facts) {
     const Settings& settings = facts.settings;
     ConnectionLimits limits;
     limits.fill_bytes = facts.memory.receive_bytes;
-    limits.max_frame_bytes = static_cast<size_t>(settings.number("socket.request.max.bytes"));
-    limits.in_flight = static_cast<size_t>(settings.number("queued.max.requests"));
-    const int64_t idle = settings.number("connections.max.idle.ms");
+    limits.max_frame_bytes = static_cast<size_t>(settings.number(setting::kSocketRequestMaxBytes));
+    limits.in_flight = static_cast<size_t>(settings.number(setting::kQueuedMaxRequests));
+    const int64_t idle = settings.number(setting::kConnectionsMaxIdleMs);
     // A negative value switches it off, as in Kafka.
     limits.max_idle = idle < 0 ? kLongestInterval : interval_of(idle);
     return limits;
@@ -91,7 +93,7 @@ ShardServer::ShardServer(Frontend& frontend,
 
 Task<Result<std::vector<BoundListener>>> ShardServer::listen(
     std::vector<broker::ListenerConfig> wanted) {
-    const auto backlog = static_cast<int>(node_.settings.number("socket.listen.backlog.size"));
+    const auto backlog = static_cast<int>(node_.settings.number(setting::kSocketListenBacklogSize));
     std::vector<BoundListener> bound;
     for (const broker::ListenerConfig& one : wanted) {
         const Endpoint endpoint{one.host, one.port};
@@ -261,7 +263,7 @@ void ShardServer::make_room() {
 size_t ShardServer::most_unauthenticated(std::string_view listener) const {
     const broker::NodeFacts& facts = node_;
     const int64_t places =
-        std::min(metadata_.settings().number("max.connections"), descriptors_.connections);
+        std::min(metadata_.settings().number(setting::kMaxConnections), descriptors_.connections);
     const int64_t share = places / 2 / facts.shard_count / std::ssize(listeners_);
     // With very few, silent connections would keep a broker in the backlog for minutes.
     const size_t least = expects_brokers(listener) ? descriptors_.provisional : 1;

@@ -97,7 +97,7 @@ Task<> TokenKeys::rest(Duration span, bool wakes) {
 
 Task<Status> TokenKeys::fetch() {
     const Ports ports{runtime_, files_, transport_};
-    auto fetching = client::ask_issuer(
+    auto fetching = client::call_issuer(
         ports, external_auth_,
         {.url = rules_.keys_url, .tls_options = rules_.tls_options, .stop = &stops_},
         runtime_.now() + kFetchTimeout);

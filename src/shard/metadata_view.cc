@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/metadata_view.h"
 
+#include "base/settings/transactions.h"
 #include "config/node_facts.h"
 
 namespace ottla::broker {
@@ -20,8 +21,9 @@ void MetadataView::apply(metadata::ImagePtr image, metadata::EffectiveSettingsPt
     image_ = std::move(image);
     if (effective != effective_) {
         effective_ = std::move(effective);
-        verifies_transactions_ = settings().flag("transaction.partition.verification.enable") &&
-                                 !node_.faults.admit_unasked;
+        verifies_transactions_ =
+            settings().flag(setting::kTransactionPartitionVerificationEnable) &&
+            !node_.faults.admit_unasked;
         for (SettingsWatcher* watcher : watchers_) watcher->settings_changed(settings());
     }
     access_.follow(*image_);

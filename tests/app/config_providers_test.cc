@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "app/common/config_providers.h"
+#include "base/settings/requests.h"
 
 #include <gtest/gtest.h>
 
@@ -56,7 +57,7 @@ TEST(ConfigProviders, AConfigurationIsReadThroughThem) {
         "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider"};
     const auto configured = configure(sources);
     ASSERT_TRUE(configured) << configured.error().detail;
-    EXPECT_EQ(configured->settings.number("num.partitions"), 7);
+    EXPECT_EQ(configured->settings.number(setting::kNumPartitions), 7);
     EXPECT_TRUE(configured->warnings.empty());
 }
 

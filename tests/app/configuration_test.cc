@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "app/common/environment.h"
+#include "base/settings/process.h"
+#include "base/settings/requests.h"
 
 namespace ottla::app {
 namespace {
@@ -66,9 +68,9 @@ TEST(Yaml, MergeKeysEncodingsAndLineEndsAreRead) {
                    .file_text = "base: &base {node.id: 2, num.partitions: 2}\rnum.partitions: 3\r"
                                 "<<: *base\rbroker:\r  rack: gr\xFCn\r"});
     ASSERT_TRUE(configured) << configured.error().detail;
-    EXPECT_EQ(configured->settings.number("node.id"), 2);
-    EXPECT_EQ(configured->settings.number("num.partitions"), 3);
-    EXPECT_EQ(configured->settings.text("broker.rack"), "grün");
+    EXPECT_EQ(configured->settings.number(setting::kNodeId), 2);
+    EXPECT_EQ(configured->settings.number(setting::kNumPartitions), 3);
+    EXPECT_EQ(configured->settings.text(setting::kBrokerRack), "grün");
 }
 
 TEST(Environment, NamesAreTheOfficialImagesAndJvmVariablesAreLeftOut) {
@@ -111,8 +113,8 @@ TEST(Configure, OnlyTheValueThatWinsIsValidatedAndResolved) {
          .environment = {{"KAFKA_NUM_PARTITIONS", "many"}},
          .overrides = {"num.partitions=3"}});
     ASSERT_TRUE(configured) << configured.error().detail;
-    EXPECT_EQ(configured->settings.number("node.id"), 4);
-    EXPECT_EQ(configured->settings.number("num.partitions"), 3);
+    EXPECT_EQ(configured->settings.number(setting::kNodeId), 4);
+    EXPECT_EQ(configured->settings.number(setting::kNumPartitions), 3);
 }
 
 TEST(Configure, AnInvisibleCharacterCannotSwitchProtectionOff) {
@@ -140,8 +142,8 @@ TEST(Configure, LaterSourcesWinAndUnknownKeysNameTheNearest) {
                                  .environment = {{"KAFKA_NUM_PARTITIONS", "2"}},
                                  .overrides = {"num.partitions=3"}});
     ASSERT_TRUE(configured) << configured.error().detail;
-    EXPECT_EQ(configured->settings.number("num.partitions"), 3);
-    EXPECT_EQ(configured->settings.number("node.id"), 5);
+    EXPECT_EQ(configured->settings.number(setting::kNumPartitions), 3);
+    EXPECT_EQ(configured->settings.number(setting::kNodeId), 5);
     ASSERT_EQ(configured->warnings.size(), 1U);
     EXPECT_EQ(configured->warnings[0],
               "server.properties: unknown setting log.segment.byte, ignored (did you mean "

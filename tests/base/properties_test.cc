@@ -41,7 +41,8 @@ TEST(Properties, AnErrorNamesItsCauseButNoValue) {
 
 std::string stored(std::string_view name, std::string_view value) {
     Settings settings;
-    return settings.set(name, value, Settings::Source::file) ? settings.text(name) : "refused";
+    return settings.set(name, value, Settings::Source::file) ? settings.text(TextKey(name))
+                                                             : "refused";
 }
 
 TEST(SettingValues, KafkasSpellingsAreAccepted) {

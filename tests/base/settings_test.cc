@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/settings/requests.h"
 #include "ottla/settings.h"
 
 #include <gtest/gtest.h>
@@ -52,7 +53,7 @@ TEST(Settings, AValueOutsideTypeOrBoundsIsRefusedInOneClearSentence) {
 TEST(Settings, ValuesAreReadAsKafkaReadsThem) {
     Settings settings;
     ASSERT_TRUE(settings.set("auto.create.topics.enable", " False ", Source::file));
-    EXPECT_FALSE(settings.flag("auto.create.topics.enable"));
+    EXPECT_FALSE(settings.flag(setting::kAutoCreateTopicsEnable));
     EXPECT_EQ(topic_number(settings, {{"retention.ms", " 5000 "}}, "retention.ms"), 5000);
     EXPECT_TRUE(topic_flag(settings, {{"preallocate", "TRUE"}}, "preallocate"));
     // A default in its place would delete what a topic of Kafka's keeps.
@@ -103,7 +104,7 @@ TEST(Settings, TheCommandLineWinsOverTheEnvironmentAndThatOverTheFile) {
     ASSERT_TRUE(settings.set("num.partitions", "3", Source::command_line));
     ASSERT_TRUE(settings.set("num.partitions", "2", Source::environment));
     ASSERT_TRUE(settings.set("num.partitions", "1", Source::file));
-    EXPECT_EQ(settings.number("num.partitions"), 3);
+    EXPECT_EQ(settings.number(setting::kNumPartitions), 3);
 }
 
 TEST(Settings, ATopicSettingFallsBackThroughSynonymsToTheDefault) {

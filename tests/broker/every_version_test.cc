@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/settings/logs.h"
 #include "protocol/alter_replica_log_dirs.h"
 #include "protocol/api_versions.h"
 #include "protocol/delete_records.h"
@@ -340,7 +341,7 @@ void EveryVersionTest::describe_configs(int16_t version) {
     const auto& broker = response.results[1];
     ASSERT_EQ(broker.configs.size(), 2U);
     EXPECT_EQ(broker.configs[1].documentation.value_or("").empty(), version < 3);
-    EXPECT_EQ(broker.configs[0].value, settings_.text("log.dirs"));
+    EXPECT_EQ(broker.configs[0].value, settings_.text(setting::kLogDirs));
     EXPECT_EQ(broker.configs[0].config_source, 4);
     EXPECT_TRUE(broker.configs[0].read_only);
     EXPECT_EQ(response.results[2].error_code, 3);
@@ -362,7 +363,7 @@ void EveryVersionTest::describe_cluster(int16_t version) {
 }
 
 void EveryVersionTest::alter_replica_log_dirs(int16_t version) {
-    const std::string own = settings_.text("log.dirs");
+    const std::string own = settings_.text(setting::kLogDirs);
     protocol::AlterReplicaLogDirsRequest request;
     request.dirs.push_back({own, {{"t", {0, 9}}, {"nobody", {0}}}});
     request.dirs.push_back({"/elsewhere", {{"t", {1}}}});
@@ -387,7 +388,7 @@ void EveryVersionTest::describe_log_dirs(int16_t version) {
     ASSERT_EQ(response.results.size(), 1U);
     const auto& own = response.results[0];
     EXPECT_EQ(own.error_code, 0);
-    EXPECT_EQ(own.log_dir, settings_.text("log.dirs"));
+    EXPECT_EQ(own.log_dir, settings_.text(setting::kLogDirs));
     EXPECT_EQ(own.total_bytes > 0, version >= 4);
     EXPECT_EQ(own.usable_bytes > 0, version >= 4);
     EXPECT_FALSE(own.is_cordoned);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/controller/cluster_model.h"
 
+#include "base/settings/quorum.h"
+
 namespace ottla::controller::test {
 namespace {
 
@@ -30,7 +32,7 @@ Uuid directory_of(int32_t id, const ClusterModel::Node& node) {
 ClusterModel::ClusterModel(const Settings& settings, bool eligible_replicas)
     : controller("cluster", settings),
       settings_(settings),
-      heartbeat_(std::chrono::milliseconds(settings.number("broker.heartbeat.interval.ms"))) {
+      heartbeat_(std::chrono::milliseconds(settings.number(setting::kBrokerHeartbeatIntervalMs))) {
     apply(controller.activate(levels(eligible_replicas)));
 }
 

@@ -147,7 +147,7 @@ TEST_F(ConfigsTest, RefusesRequestsThatContradictThemselves) {
 
 TEST_F(ConfigsTest, BrokersChangeWhatMayChangeWhileTheyRun) {
     EXPECT_EQ(set(ResourceType::broker, "", "message.max.bytes", "2000"), ErrorCode::none);
-    EXPECT_EQ(controller.settings().number("message.max.bytes"), 2000)
+    EXPECT_EQ(controller.settings().number(NumberKey("message.max.bytes")), 2000)
         << "the controller itself obeys it";
     EXPECT_EQ(set(ResourceType::broker, "1", "message.max.bytes", "3000"), ErrorCode::none);
     EXPECT_EQ(set(ResourceType::broker, "1", "leader.replication.throttled.rate", "1000"),

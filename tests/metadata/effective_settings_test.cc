@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/settings/network.h"
 #include "metadata/effective_settings.h"
 
 #include <gtest/gtest.h>
@@ -64,7 +65,7 @@ TEST_F(EffectiveSettingsTest, WhatKafkaWouldNotChangeWhileABrokerRunsIsIgnored) 
     change("3", {{"listeners", "A://:1"}, {"ssl.protocol", "TLSv1.3"}});
     ASSERT_EQ(effective_.ignored().size(), 1U);
     EXPECT_NE(effective_.ignored()[0].find("listeners"), std::string::npos);
-    EXPECT_EQ(effective_.settings().text("listeners"), "PLAINTEXT://:9092");
+    EXPECT_EQ(effective_.settings().text(setting::kListeners), "PLAINTEXT://:9092");
 }
 
 TEST_F(EffectiveSettingsTest, WhatChangesNothingHereIsNamedOnce) {

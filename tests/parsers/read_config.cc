@@ -9,6 +9,7 @@
 #include "base/numbers.h"
 #include "base/properties.h"
 #include "base/protocol_map.h"
+#include "base/settings/network.h"
 #include "ottla/settings.h"
 #include "security/jaas.h"
 
@@ -37,7 +38,7 @@ Result<Fields> read_setting(const std::string& name, const std::string& value, b
     }
     Settings settings;
     TRY_STATUS(settings.set(name, value, Settings::Source::file));
-    return Fields{settings.text(name)};
+    return Fields{settings.text(TextKey(name))};
 }
 
 Result<Fields> read_protocols(const KeyValues& values) {
@@ -46,7 +47,7 @@ Result<Fields> read_protocols(const KeyValues& values) {
         TRY_STATUS(settings.set(key, value, Settings::Source::file));
     }
     Fields protocols;
-    for (const std::string& listener : settings.list("listeners")) {
+    for (const std::string& listener : settings.list(setting::kListeners)) {
         TRY(std::string name, listener_protocol(settings, listener.substr(0, listener.find(':'))));
         protocols.push_back(std::move(name));
     }

@@ -1,2 +1,3 @@
-ottla_tests(batch_test.cc control_test.cc golden_test.cc)
+ottla_tests(batch_test.cc control_test.cc)
 ottla_tests(codec_test.cc records_test.cc validate_test.cc)
+ottla_tests(golden_test.cc)

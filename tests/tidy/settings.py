@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A setting is said to have an effect exactly if some code reads it: the tables in src/base/settings_*.cc
+"""A setting is said to have an effect exactly if some code reads it: the tables in src/base/settings
 against the names in the rest of src/. A broker setting is read, too, where a topic setting is that takes
 its default from it."""
 
@@ -8,7 +8,10 @@ import re
 from source import rule
 
 _NAME = r'"([a-z][a-z0-9]*(?:\.[a-z0-9]+)*)"'
-_ROW = re.compile(r"\{\s*" + _NAME + r",\s*(?:boolean|string|int16|int32|int64|float64|list|class_name|password)\b")
+_KEY = re.compile(r"constexpr (\w+)Key (k\w+)\{\s*" + _NAME)
+_KEY_TYPES = {"boolean": "Flag", "int16": "Number", "int32": "Number", "int64": "Number", "list": "List"}
+_ROW = re.compile(r"\{\s*(?:" + _NAME + r"|(k\w+)),"
+                  r"\s*(boolean|string|int16|int32|int64|float64|list|class_name|password)\b")
 _SYNONYMS = re.compile(r"\{\s*" + _NAME + r",\s*\{((?:\s*\"[a-z0-9.]+\",?)+)\}\s*\}")
 # A typed read, a constant that one is made with, or a pair of one list or the other.
 _READ = re.compile(r"(?:\b(?:number|text|flag|find|list|is_set|level|topic_number|topic_text|topic_flag"
@@ -50,23 +53,29 @@ def _rows(source):
         prose = len(fields) > 5 and '"' in fields[5]
         moot = len(fields) > 6 and '"' in fields[6]
         line = source.text.count("\n", 0, match.start()) + 1
-        yield match.group(1), prose, moot, line
+        yield match.group(1) or match.group(2), match.group(3), prose, moot, line
 
 
 @rule("settings")
 def settings_have_the_effect_they_claim(tree):
-    tables = [s for s in tree.cpp("src") if re.fullmatch(r"src/base/settings_\w+\.cc", s.path)]
+    tables = [s for s in tree.cpp("src") if re.fullmatch(r"src/base/settings/\w+\.cc", s.path)]
     reads, of_topics, behind = set(), set(), {}
+    keys = {key: (kind, name) for s in tree.cpp("src") for kind, key, name in _KEY.findall(s.text)}
     for source in tree.cpp("src"):
         if not source.path.startswith("src/base/settings"):
             reads |= set(_READ.findall(source.text))
+            reads |= {keys[key][1] for key in re.findall(r"\bsetting::(k\w+)", source.code) if key in keys}
             of_topics |= set(_READ_OF_TOPIC.findall(source.text))
     for source in tables:
         for topic_setting, names in _SYNONYMS.findall(source.text):
             for name in re.findall(_NAME, names):
                 behind.setdefault(name, set()).add(topic_setting)
     for source in tables:
-        for name, prose, moot, line in _rows(source):
+        for name, value_type, prose, moot, line in _rows(source):
+            if name in keys:
+                kind, name = keys[name]
+                if kind != _KEY_TYPES.get(value_type, "Text"):
+                    yield source.path, line, f"{name} has the type {value_type}, and a {kind}Key"
             read = name in reads or name in of_topics or not reads.isdisjoint(behind.get(name, ()))
             if read and not prose:
                 yield source.path, line, f"{name} is read: say in a sentence what it does"

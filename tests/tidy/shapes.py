@@ -278,7 +278,7 @@ def file_name(tree):
 @rule("duplicate")
 def duplicates(tree):
     """The same dozen lines in two places are one function that nobody has named yet."""
-    noise = re.compile(r"[{}();,\s]*|#.*|(public|private|protected):|(case\b|default:).*|using .*;")
+    noise = re.compile(r"[{}();,\s]*|#.*|(public|private|protected):|(case\b|default:).*|using .*;|.* override;")
     seen = collections.defaultdict(list)
     for source in tree.cpp("src", "include"):
         # Strings count: rows of a table differ in nothing else.

@@ -68,8 +68,11 @@ def _namespaces(source):
 
 @functools.cache
 def _used_names(source):
-    pattern = _TYPE_OR_CONSTANT if source.suffix == ".h" else f"{_TYPE_OR_CONSTANT}|{_CALL}"
-    return set(re.findall(pattern, source.code))
+    """In a header, most calls are of members, which no private name can hide."""
+    names = set(re.findall(_TYPE_OR_CONSTANT, source.code))
+    if source.suffix == ".h":
+        return names | {_declared_name(statement) for statement, _ in _statements(source)}
+    return names | set(re.findall(_CALL, source.code))
 
 
 @functools.cache

@@ -12,6 +12,8 @@
 #include "app/common/setting_warnings.h"
 #include "base/java_text.h"
 #include "base/listener_settings.h"
+#include "base/settings/access.h"
+#include "base/settings/process.h"
 #include "node/protection.h"
 
 namespace ottla::app {
@@ -79,7 +81,7 @@ public:
     /// In addition to those that the operator has named.
     Status mark_sensitive(std::set<std::string> keys) {
         if (keys.empty()) return {};
-        constexpr std::string_view kSensitive = "ottla.sensitive.settings";
+        constexpr ListKey kSensitive = setting::kOttlaSensitiveSettings;
         Settings& settings = configured_.settings;
         for (std::string& key : settings.list(kSensitive)) keys.insert(std::move(key));
         return settings.set(kSensitive, fmt::to_string(fmt::join(keys, ",")),
@@ -87,7 +89,7 @@ public:
     }
     /// Kafka 4 passes over what is left of ZooKeeper's time in a configuration that names its roles.
     Status check_quorum() const {
-        if (zookeeper_in_.empty() || configured_.settings.is_set("process.roles")) return {};
+        if (zookeeper_in_.empty() || configured_.settings.is_set(setting::kProcessRoles)) return {};
         return fail(
             ErrorCode::invalid_config,
             fmt::format(

@@ -15,6 +15,8 @@
 #include "app/common/text_file.h"
 #include "app/daemon/console_log.h"
 #include "app/daemon/machine_name.h"
+#include "base/settings/process.h"
+#include "base/settings/quorum.h"
 #include "config/memory_plan.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
@@ -43,7 +45,7 @@ Result<Configured> read_configuration(Arguments& arguments) {
 }
 
 uint32_t shard_count(const Settings& settings) {
-    const int64_t asked = settings.number("ottla.shards");
+    const int64_t asked = settings.number(setting::kOttlaShards);
     if (asked > 0) return static_cast<uint32_t>(asked);
     const int64_t cores = io::cpu_limit();
     return static_cast<uint32_t>(std::clamp<int64_t>(cores, 1, kMostShardsByDefault));
@@ -54,7 +56,7 @@ uint32_t shard_count(const Settings& settings) {
 Status limit_open_files(Settings& settings) {
     rlimit limit{};
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return {};
-    const auto asked = static_cast<rlim_t>(settings.number("ottla.open.files"));
+    const auto asked = static_cast<rlim_t>(settings.number(setting::kOttlaOpenFiles));
     limit.rlim_cur = asked > 0 ? std::min(asked, limit.rlim_max) : limit.rlim_max;
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0 && getrlimit(RLIMIT_NOFILE, &limit) != 0) return {};
     const auto most = std::min<rlim_t>(limit.rlim_cur, INT32_MAX);
@@ -126,7 +128,7 @@ int start_command(Arguments arguments) {
     if (!when_ready) return complain(when_ready.error());
     auto configured = read_configuration(arguments);
     if (!configured) return complain(configured.error());
-    if (!configured->settings.flag("ottla.core.dumps")) disable_core_dumps();
+    if (!configured->settings.flag(setting::kOttlaCoreDumps)) disable_core_dumps();
     adopt_krb5_conf();
     const std::unique_ptr<Logger> log = make_console_log();
     for (const std::string& warning : configured->warnings) log->write(LogLevel::warning, warning);
@@ -136,7 +138,7 @@ int start_command(Arguments arguments) {
     const uint32_t shards = shard_count(configured->settings);
     io::BackendOptions options{.shards = shards};
     const uint64_t allowed = io::memory_limit();
-    const int64_t asked = configured->settings.number("ottla.memory.bytes");
+    const int64_t asked = configured->settings.number(setting::kOttlaMemoryBytes);
     const broker::MemoryPlan plan = broker::plan_memory(asked, allowed, shards);
     if (plan.returns_large_blocks) io::return_large_blocks();
     options.receive_block_bytes = plan.receive_bytes;
@@ -146,7 +148,7 @@ int start_command(Arguments arguments) {
     BrokerParts parts{.settings = configured->settings, .shards = {}, .log = *log, .faults = {}};
     parts.memory_limit = allowed;
     parts.host_name =
-        machine_name(configured->settings.list("controller.quorum.bootstrap.servers"));
+        machine_name(configured->settings.list(setting::kControllerQuorumBootstrapServers));
     for (const std::string& name : broker::key_files(parts.settings)) {
         auto content = read_text_file(name);
         if (content) parts.key_files.emplace(name, *std::move(content));

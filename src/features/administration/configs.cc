@@ -8,6 +8,7 @@
 
 #include "base/listener_settings.h"
 #include "base/resource_settings.h"
+#include "base/settings/access.h"
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
 #include "features/administration/loggers.h"
@@ -67,7 +68,7 @@ std::vector<std::string_view> fallbacks(std::string_view name) {
 
 /// Nothing where it may hold a secret although it is no password: a URL from config.providers.
 std::optional<std::string> shown_value(const Settings& configured, std::string_view name) {
-    const std::vector<std::string> hidden = configured.list("ottla.sensitive.settings");
+    const std::vector<std::string> hidden = configured.list(setting::kOttlaSensitiveSettings);
     if (std::ranges::find(hidden, name) != hidden.end()) return std::nullopt;
     return configured.find(name);
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/settings/requests.h"
 #include "config/topic_config.h"
 #include "controller/placement.h"
 #include "features/administration/apis.h"
@@ -134,7 +135,7 @@ Task<DescribeTopicPartitionsResponse> handle_describe_topic_partitions(
     if (from_partition < 0 || lost_its_place) co_return refuse_all(request);
 
     const int64_t most =
-        std::min<int64_t>(context.settings().number("max.request.partition.size.limit"),
+        std::min<int64_t>(context.settings().number(setting::kMaxRequestPartitionSizeLimit),
                           request.response_partition_limit);
     Page page(context, static_cast<size_t>(std::max<int64_t>(most, 1)));
     const auto first_of = [&](std::string_view name) { return name == from ? from_partition : 0; };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/settings/requests.h"
 #include "config/topic_config.h"
 #include "controller/placement.h"
 #include "features/administration/administration.h"
@@ -87,7 +88,7 @@ TopicAnswer describe(const Context& context, const metadata::Topic& topic, bool 
 
 bool allows_creation(const Context& context, const MetadataRequest& request) {
     return (context.version() < 4 || request.allow_auto_topic_creation) &&
-           context.node().settings.flag("auto.create.topics.enable");
+           context.node().settings.flag(setting::kAutoCreateTopicsEnable);
 }
 
 /// Starts the creation of the topic, if that is allowed.

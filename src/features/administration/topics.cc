@@ -3,6 +3,7 @@
 // node has applied it.
 #include <fmt/format.h>
 
+#include "base/settings/requests.h"
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
 #include "server/common.h"
@@ -81,7 +82,7 @@ Task<protocol::CreateTopicsResponse> handle_create_topics(Context context,
 
 Task<protocol::DeleteTopicsResponse> handle_delete_topics(Context context,
                                                           protocol::DeleteTopicsRequest request) {
-    if (!context.node().settings.flag("delete.topic.enable")) {
+    if (!context.node().settings.flag(setting::kDeleteTopicEnable)) {
         const ErrorCode code =
             context.version() < 3 ? ErrorCode::invalid_request : ErrorCode::topic_deletion_disabled;
         co_return controller::refuse(request, {code, "delete.topic.enable is false"});

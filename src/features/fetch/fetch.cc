@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/fetch/fetch.h"
 
+#include "base/settings/replication.h"
+#include "base/settings/requests.h"
 #include "features/fetch/apis.h"
 #include "features/followers/replica_status.h"
 #include "server/connection_memory.h"
@@ -14,7 +16,7 @@ constexpr size_t kSessionsPart = 8;
 
 FetchSessions::Limits session_limits(const NodeFacts& node) {
     const auto slots =
-        static_cast<size_t>(node.settings.number("max.incremental.fetch.session.cache.slots"));
+        static_cast<size_t>(node.settings.number(setting::kMaxIncrementalFetchSessionCacheSlots));
     const size_t share = std::max<size_t>(slots / node.shard_count, 1);
     return {.sessions = std::min(slots, share), .bytes = node.memory.client_bytes / kSessionsPart};
 }
@@ -24,8 +26,9 @@ FetchSessions::Limits session_limits(const NodeFacts& node) {
 Fetch::Fetch(const Services& services, server::Frontend& frontend, ReplicaStatus& replicas)
     : Feature(services),
       partitions_(services.partitions),
-      max_response_bytes_(static_cast<size_t>(services.node.settings.number("fetch.max.bytes"))),
-      is_rack_aware_(services.node.settings.find("replica.selector.class")
+      max_response_bytes_(
+          static_cast<size_t>(services.node.settings.number(setting::kFetchMaxBytes))),
+      is_rack_aware_(services.node.settings.find(setting::kReplicaSelectorClass)
                          .value_or("")
                          .ends_with("RackAwareReplicaSelector")),
       reader_(services, replicas),

@@ -5,6 +5,7 @@
 #include <limits>
 #include <set>
 
+#include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "server/response_memory.h"
 #include "shard/limit_log.h"
@@ -36,7 +37,8 @@ FollowerFetchSession::FollowerFetchSession(const Services& services,
       limits_(services.limits),
       reader_(reader),
       memory_(memory),
-      sends_high_watermark_at_once_(services.node.settings.is_set("replica.selector.class")) {}
+      sends_high_watermark_at_once_(services.node.settings.is_set(setting::kReplicaSelectorClass)) {
+}
 
 void FollowerFetchSession::put(Entry& entry, LinkList<Place>& list) {
     entry.place.unlink();

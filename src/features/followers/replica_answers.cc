@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "features/followers/replica_fetcher.h"
 #include "features/followers/replicas.h"
@@ -74,7 +75,8 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     // A repair truncated the log while the request was under way: the answer would leave a gap.
     if (asked->from > partition->log().log_end()) return moved(key);
     const Settings& settings = metadata_.settings();
-    const Duration longest = std::chrono::milliseconds(settings.number("replica.fetch.backoff.ms"));
+    const Duration longest =
+        std::chrono::milliseconds(settings.number(setting::kReplicaFetchBackoffMs));
     switch (static_cast<ErrorCode>(data.error_code)) {
         case ErrorCode::none: break;
         case ErrorCode::offset_out_of_range:
@@ -116,7 +118,7 @@ void ReplicaFetcher::take_records(const PartitionKey& key,
     if (!taken && taken.error().code != ErrorCode::would_block) {
         complain(key, fmt::format("what broker {} sent for {} cannot be kept: {}", leader_.value(),
                                   partition.log().path(), taken.error().detail));
-        const int64_t longest = metadata_.settings().number("replica.fetch.backoff.ms");
+        const int64_t longest = metadata_.settings().number(setting::kReplicaFetchBackoffMs);
         return rest(key, std::chrono::milliseconds(longest));
     }
     followed_[key].rest = {};
@@ -203,7 +205,7 @@ Task<Result<std::map<PartitionKey, Offset>>> ReplicaFetcher::list_offsets(
             {key.index.value(), partition->leadership().epoch.value(), timestamp});
     }
     const Duration patience =
-        std::chrono::milliseconds(metadata_.settings().number("replica.socket.timeout.ms"));
+        std::chrono::milliseconds(metadata_.settings().number(setting::kReplicaSocketTimeoutMs));
     client::Connection* const connection = connections_.active();
     if (connection == nullptr) co_return fail(ErrorCode::cancelled, "the connection has ended");
     auto asking = connection->call(std::move(request), runtime_.now() + patience);
@@ -267,7 +269,7 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
         entry.current_leader_epoch = one.epoch.value();
         entry.fetch_offset = one.start.value();
         entry.partition_max_bytes =
-            static_cast<int32_t>(metadata_.settings().number("replica.fetch.max.bytes"));
+            static_cast<int32_t>(metadata_.settings().number(setting::kReplicaFetchMaxBytes));
         topic.partitions.push_back(entry);
     }
     auto asking = ask(std::move(request));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "config/peer_options.h"
 #include "features/followers/replicas.h"
@@ -32,7 +33,7 @@ constexpr Duration kRepeatInterval = 2s;
 constexpr Duration kFirstPause = 20ms;
 constexpr int16_t kFirstWithIds = 13;
 
-Duration milliseconds(const Settings& settings, std::string_view name) {
+Duration milliseconds(const Settings& settings, NumberKey name) {
     return std::chrono::milliseconds(std::max<int64_t>(settings.number(name), 0));
 }
 
@@ -244,8 +245,9 @@ FetchRequest ReplicaFetcher::make_request(Duration wait) const {
     request.replica_state.replica_id = request.replica_id;
     request.replica_state.replica_epoch = self == nullptr ? -1 : self->epoch.value();
     request.max_wait_ms = static_cast<int32_t>(wait / 1ms);
-    request.min_bytes = static_cast<int32_t>(settings.number("replica.fetch.min.bytes"));
-    request.max_bytes = static_cast<int32_t>(settings.number("replica.fetch.response.max.bytes"));
+    request.min_bytes = static_cast<int32_t>(settings.number(setting::kReplicaFetchMinBytes));
+    request.max_bytes =
+        static_cast<int32_t>(settings.number(setting::kReplicaFetchResponseMaxBytes));
     return request;
 }
 
@@ -254,7 +256,7 @@ Task<std::optional<ReplicaFetcher::Answer>> ReplicaFetcher::ask(FetchRequest req
     Runtime& runtime = runtime_;
     const Duration wait = std::chrono::milliseconds(request.max_wait_ms);
     const Instant poll_end = runtime.now() + wait;
-    const Duration timeout = milliseconds(metadata_.settings(), "replica.socket.timeout.ms");
+    const Duration timeout = milliseconds(metadata_.settings(), setting::kReplicaSocketTimeoutMs);
     const auto call = connections_.fetch(std::move(request), poll_end + timeout);
     Instant abandon_at = kNever;
     while (!call->response) {
@@ -299,13 +301,13 @@ Task<Status> ReplicaFetcher::fetch_once() {
     const Instant now = runtime_.now();
     Duration wait{};
     if (pending_.empty() && !session_.is_repeating()) {
-        wait = milliseconds(settings, "replica.fetch.wait.max.ms");
+        wait = milliseconds(settings, setting::kReplicaFetchWaitMaxMs);
     }
     if (connections_.expects_spare()) wait = std::min(wait, kShortPoll);
     if (!resting_.empty()) wait = std::min(wait, next_end_of_rest() - now);
     FetchRequest request = make_request(wait);
     const int32_t most = request.max_bytes;
-    session_.ask(request, static_cast<int32_t>(settings.number("replica.fetch.max.bytes")));
+    session_.ask(request, static_cast<int32_t>(settings.number(setting::kReplicaFetchMaxBytes)));
     auto asking = ask(std::move(request));
     std::optional<Answer> answer = co_await std::move(asking);
     if (!answer) co_return Status();

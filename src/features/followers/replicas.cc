@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "features/followers/replica_fetcher.h"
 #include "metadata/directory_ids.h"
@@ -87,7 +88,7 @@ void Replicas::take_brokers(const metadata::MetadataImage& image) {
 void Replicas::on_metadata(const metadata::MetadataImage& image) {
     const Settings& settings = metadata_.settings();
     replication::ReplicaTerms& terms = partitions_.surroundings().terms;
-    terms.max_lag = interval_of(settings.number("replica.lag.time.max.ms"));
+    terms.max_lag = interval_of(settings.number(setting::kReplicaLagTimeMaxMs));
     rates_.follow(settings, router().count());
     const bool others = !brokers_.is_same(image.brokers);
     if (others || !topics_.is_same(image.topics)) {

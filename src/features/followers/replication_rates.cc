@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/followers/replication_rates.h"
 
+#include "base/settings/replication.h"
+
 namespace ottla::broker {
 
 void ReplicationRates::follow(const Settings& settings, uint32_t shards) {
     windows_ = {
-        .count = settings.number("replication.quota.window.num"),
-        .span = std::chrono::seconds(settings.number("replication.quota.window.size.seconds"))};
-    const auto share = [&](std::string_view name) {
+        .count = settings.number(setting::kReplicationQuotaWindowNum),
+        .span = std::chrono::seconds(settings.number(setting::kReplicationQuotaWindowSizeSeconds))};
+    const auto share = [&](NumberKey name) {
         return static_cast<double>(settings.number(name)) / shards;
     };
-    of(ReplicationSide::leader).limit = share("leader.replication.throttled.rate");
-    of(ReplicationSide::follower).limit = share("follower.replication.throttled.rate");
+    of(ReplicationSide::leader).limit = share(setting::kLeaderReplicationThrottledRate);
+    of(ReplicationSide::follower).limit = share(setting::kFollowerReplicationThrottledRate);
 }
 
 Duration ReplicationRates::pause(ReplicationSide side, Instant now) {

@@ -2,6 +2,7 @@
 #include "features/groups/group_coordinators.h"
 
 #include "base/setting_values.h"
+#include "base/settings/groups.h"
 #include "config/internal_topic_names.h"
 #include "features/groups/handlers/apis.h"
 #include "ottla/check.h"
@@ -19,38 +20,38 @@ coordinator::MigrationPolicy migration_policy(std::string policy) {
 }
 
 coordinator::ConsumerGroupSettings consumer_settings(const Settings& settings) {
-    const auto number = [&settings](std::string_view name) { return settings.number(name); };
-    std::vector<std::string> assignors = settings.list("group.consumer.assignors");
+    const auto number = [&settings](NumberKey name) { return settings.number(name); };
+    std::vector<std::string> assignors = settings.list(setting::kGroupConsumerAssignors);
     for (std::string& name : assignors) name = canonical_word("group.consumer.assignors", name);
     if (assignors.empty()) assignors = {"uniform"};
-    return {.session_timeout = {number("group.consumer.session.timeout.ms"),
-                                number("group.consumer.min.session.timeout.ms"),
-                                number("group.consumer.max.session.timeout.ms")},
-            .heartbeat_interval = {number("group.consumer.heartbeat.interval.ms"),
-                                   number("group.consumer.min.heartbeat.interval.ms"),
-                                   number("group.consumer.max.heartbeat.interval.ms")},
-            .assignment_interval = {number("group.consumer.assignment.interval.ms"),
-                                    number("group.consumer.min.assignment.interval.ms"),
-                                    number("group.consumer.max.assignment.interval.ms")},
-            .max_size = static_cast<size_t>(number("group.consumer.max.size")),
+    return {.session_timeout = {number(setting::kGroupConsumerSessionTimeoutMs),
+                                number(setting::kGroupConsumerMinSessionTimeoutMs),
+                                number(setting::kGroupConsumerMaxSessionTimeoutMs)},
+            .heartbeat_interval = {number(setting::kGroupConsumerHeartbeatIntervalMs),
+                                   number(setting::kGroupConsumerMinHeartbeatIntervalMs),
+                                   number(setting::kGroupConsumerMaxHeartbeatIntervalMs)},
+            .assignment_interval = {number(setting::kGroupConsumerAssignmentIntervalMs),
+                                    number(setting::kGroupConsumerMinAssignmentIntervalMs),
+                                    number(setting::kGroupConsumerMaxAssignmentIntervalMs)},
+            .max_size = static_cast<size_t>(number(setting::kGroupConsumerMaxSize)),
             .assignors = std::move(assignors),
-            .migration = migration_policy(settings.text("group.consumer.migration.policy"))};
+            .migration = migration_policy(settings.text(setting::kGroupConsumerMigrationPolicy))};
 }
 
 }  // namespace
 
 coordinator::GroupSettings group_settings(const Settings& settings) {
-    const auto number = [&settings](std::string_view name) {
+    const auto number = [&settings](NumberKey name) {
         return static_cast<int32_t>(settings.number(name));
     };
-    return {.min_session_timeout_ms = number("group.min.session.timeout.ms"),
-            .max_session_timeout_ms = number("group.max.session.timeout.ms"),
-            .initial_rebalance_delay_ms = number("group.initial.rebalance.delay.ms"),
-            .max_size = static_cast<size_t>(settings.number("group.max.size")),
+    return {.min_session_timeout_ms = number(setting::kGroupMinSessionTimeoutMs),
+            .max_session_timeout_ms = number(setting::kGroupMaxSessionTimeoutMs),
+            .initial_rebalance_delay_ms = number(setting::kGroupInitialRebalanceDelayMs),
+            .max_size = static_cast<size_t>(settings.number(setting::kGroupMaxSize)),
             .offset_metadata_max_bytes =
-                static_cast<size_t>(settings.number("offset.metadata.max.bytes")),
-            .offsets_retention_ms = settings.number("offsets.retention.minutes") * 60'000,
-            .offsets_check_interval_ms = settings.number("offsets.retention.check.interval.ms"),
+                static_cast<size_t>(settings.number(setting::kOffsetMetadataMaxBytes)),
+            .offsets_retention_ms = settings.number(setting::kOffsetsRetentionMinutes) * 60'000,
+            .offsets_check_interval_ms = settings.number(setting::kOffsetsRetentionCheckIntervalMs),
             .consumer = consumer_settings(settings)};
 }
 

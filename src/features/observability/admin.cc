@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "base/settings/network.h"
 #include "config/node_facts.h"
 #include "ottla/log.h"
 #include "shard/metadata_view.h"
@@ -16,7 +17,7 @@ namespace ottla::admin {
 
 namespace {
 
-constexpr std::string_view kSetting = "admin.listener";
+constexpr std::string_view kSetting = setting::kAdminListener;
 /// Some hundred microseconds.
 constexpr int64_t kPartitionsInTurn = 4096;
 
@@ -96,7 +97,7 @@ Admin::Admin(const broker::Services& services, ShardMonitor& monitor, const Node
 
 Status Admin::listen() {
     const Settings& settings = node_.settings;
-    const std::string text = settings.text(kSetting);
+    const std::string text = settings.text(setting::kAdminListener);
     if (text.empty()) return {};
     const auto parsed = broker::parse_listeners("ADMIN://" + text);
     if (!parsed || parsed->size() != 1) {

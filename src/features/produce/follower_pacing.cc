@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "server/connection_memory.h"
 #include "shard/limit_log.h"
@@ -19,7 +20,7 @@ constexpr size_t kMinPruneAt = 64;
 
 /// Far below the lag at which a follower leaves the ISR: what was taken until then has yet to be copied.
 Duration max_delay_of(const Settings& settings) {
-    const Duration max_lag = interval_of(settings.number("replica.lag.time.max.ms"));
+    const Duration max_lag = interval_of(settings.number(setting::kReplicaLagTimeMaxMs));
     return std::min<Duration>(1s, max_lag / 16);
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/settings/transactions.h"
 #include "config/internal_topic_names.h"
 #include "features/transactions/handlers/apis.h"
 
@@ -61,12 +62,13 @@ std::unique_ptr<coordinator::Machine> TransactionCoordinators::make_machine() {
 void TransactionCoordinators::read_settings(const metadata::MetadataImage& image) {
     const Settings& settings = metadata_.settings();
     settings_.version = image.feature("transaction.version");
-    settings_.expiration_ms = settings.number("transactional.id.expiration.ms");
+    settings_.expiration_ms = settings.number(setting::kTransactionalIdExpirationMs);
     settings_.expiration_interval_ms =
-        settings.number("transaction.remove.expired.transaction.cleanup.interval.ms");
-    limits_.max_timeout_ms = static_cast<int32_t>(settings.number("transaction.max.timeout.ms"));
+        settings.number(setting::kTransactionRemoveExpiredTransactionCleanupIntervalMs);
+    limits_.max_timeout_ms =
+        static_cast<int32_t>(settings.number(setting::kTransactionMaxTimeoutMs));
     limits_.patience =
-        std::chrono::milliseconds(settings.number("add.partitions.to.txn.retry.backoff.max.ms"));
+        std::chrono::milliseconds(settings.number(setting::kAddPartitionsToTxnRetryBackoffMaxMs));
 }
 
 void TransactionCoordinators::on_metadata(const metadata::MetadataImage& image) {

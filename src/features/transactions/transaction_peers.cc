@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/requests.h"
 #include "config/node_facts.h"
 #include "config/peer_options.h"
 #include "protocol/add_partitions_to_txn.h"
@@ -119,7 +120,7 @@ Task<Result<typename Request::Response>> TransactionPeers::call(client::Connecti
         co_return fail(ErrorCode::broker_not_available,
                        fmt::format("broker {} has no listener {}", broker.value(), listener));
     }
-    const Duration timeout = interval_of(node_.settings.number("request.timeout.ms"));
+    const Duration timeout = interval_of(node_.settings.number(setting::kRequestTimeoutMs));
     const std::pair peer(broker, Endpoint{at->host, at->port});
     ++in_flight_[peer];
     if (!std::exchange(is_watching_, true)) runtime_.spawn(abort_calls_to_fenced_brokers());

@@ -4,6 +4,7 @@
 // Apache Kafka: clients then choose the classic protocol.
 #include <algorithm>
 
+#include "base/settings/groups.h"
 #include "controller/refusal.h"
 #include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
@@ -23,7 +24,7 @@ namespace {
 using DescribedGroup = ConsumerGroupDescribeResponse::DescribedGroup;
 
 bool serves_consumer_protocol(const GroupContext& context) {
-    const auto served = context.settings().list("group.coordinator.rebalance.protocols");
+    const auto served = context.settings().list(setting::kGroupCoordinatorRebalanceProtocols);
     return context.image().feature("group.version") >= 1 &&
            std::ranges::find(served, "consumer") != served.end();
 }

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topic settings. Names, types, bounds and defaults are Kafka 4.4's;
 // a row with prose is honoured here, one without is accepted and reported but changes nothing yet.
-#include "base/setting_tables.h"
+#include "base/settings/tables.h"
 
-namespace ottla::setting_tables {
-
-using enum SettingType;
+namespace ottla::setting {
 
 namespace {
 constexpr Setting kRows[] = {
@@ -121,4 +119,4 @@ const TopicSynonyms kSynonyms[] = {
 std::span<const Setting> topic() { return kRows; }
 std::span<const TopicSynonyms> synonyms() { return kSynonyms; }
 
-}  // namespace ottla::setting_tables
+}  // namespace ottla::setting

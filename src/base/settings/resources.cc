@@ -2,13 +2,13 @@
 // Settings of groups and of client metrics subscriptions. Names, types, bounds and defaults are Kafka 4.4's;
 // a row with prose is honoured here, one without is accepted and reported but changes nothing yet.
 #include "base/resource_settings.h"
-#include "base/setting_tables.h"
+#include "base/settings/tables.h"
 
 namespace ottla {
 
 using enum SettingType;
-using setting_tables::kDynamic;
-using setting_tables::kUnset;
+using setting::kDynamic;
+using setting::kUnset;
 
 namespace {
 constexpr GroupSetting kGroups[] = {

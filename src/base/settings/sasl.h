@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// The keys of the broker settings in sasl.cc that code reads.
+// pure
+#pragma once
+
+#include "ottla/setting_key.h"
+
+namespace ottla::setting {
+
+inline constexpr NumberKey kConnectionFailedAuthenticationDelayMs{
+    "connection.failed.authentication.delay.ms"};
+inline constexpr NumberKey kDelegationTokenExpiryTimeMs{"delegation.token.expiry.time.ms"};
+inline constexpr NumberKey kDelegationTokenMaxLifetimeMs{"delegation.token.max.lifetime.ms"};
+inline constexpr TextKey kDelegationTokenSecretKey{"delegation.token.secret.key"};
+inline constexpr TextKey kOttlaFirstUsers{"ottla.first.users"};
+inline constexpr TextKey kOttlaJaasConfig{"ottla.jaas.config"};
+inline constexpr NumberKey kSaslServerMaxReceiveSize{"sasl.server.max.receive.size"};
+
+}  // namespace ottla::setting

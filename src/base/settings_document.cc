@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// docs/CONFIG.md, from the tables.
+#include <fmt/format.h>
+
+#include "base/resource_settings.h"
+#include "base/settings/tables.h"
+
+namespace ottla {
+
+namespace {
+
+constexpr std::string_view kIntroduction = R"(# Settings
+
+Names and defaults are Kafka's, except for `ottla.*` and `admin.listener`. Ottla reads a file (`server.properties` or
+YAML), then `KAFKA_*` environment variables, then `--override key=value`; the last value wins.
+
+- **Needs a restart**: "no" means that `ottla config` or `kafka-configs` can change it on a running broker, and
+  "no, per broker" that this works for one broker at a time only.
+- **No effect**: the setting is accepted and reported with Kafka's default, so existing files keep working, but it changes
+  nothing. "not needed" comes with the reason; "not implemented" is a feature of Kafka that Ottla lacks.
+
+Three limits of dynamic changes:
+
+- A change of `cordoned.log.dirs` is refused unless the value is empty.
+- `replica.alter.log.dirs.io.max.bytes.per.second` is accepted because `kafka-reassign-partitions` sets it, but moves
+  between directories are not throttled.
+- `max.connections` and `max.connection.creation.rate` apply to the whole broker. With the prefix `listener.name.NAME.`
+  they are ignored with a warning at the start, and refused as a dynamic change.
+
+`ottla config document` generates this page from `src/base/settings`.
+)";
+
+std::string shown_default(const Setting& row) {
+    if (!row.default_value) return "unset";
+    return row.default_value->empty() ? "empty" : fmt::format("`{}`", *row.default_value);
+}
+
+std::string shown_bounds(const Setting& row) {
+    std::string bounds;
+    for (const char letter : row.bounds) bounds += letter == '|' ? " or " : std::string(1, letter);
+    return bounds;
+}
+
+std::string_view shown_restart(Update update) {
+    if (update == Update::read_only) return "yes";
+    return update == Update::per_broker ? "no, per broker" : "no";
+}
+
+/// Settings of topics, groups and subscriptions never need a restart.
+void add_table(std::string_view heading,
+               std::span<const Setting> rows,
+               bool is_of_broker,
+               std::string& page) {
+    page += fmt::format(
+        "\n{}\n\n| setting | default | allowed | needs a restart | no effect | description "
+        "|\n|---|---|---|---|---|---|\n",
+        heading);
+    for (const Setting& row : rows) {
+        const std::string_view no_effect = row.moot.empty() ? "not implemented" : "not needed";
+        page += fmt::format("| `{}` | {} | {} | {} | {} | {} |\n", row.name, shown_default(row),
+                            shown_bounds(row), is_of_broker ? shown_restart(row.update) : "no",
+                            row.honoured() ? "" : no_effect, row.honoured() ? row.prose : row.moot);
+    }
+}
+
+}  // namespace
+
+std::string settings_document() {
+    std::string page = fmt::format("{}\n## Broker\n", kIntroduction);
+    for (const setting::Subject& subject : setting::kSubjects) {
+        add_table(fmt::format("### {}", subject.title), subject.rows(), true, page);
+    }
+    add_table("## Topic", topic_settings(), false, page);
+    std::vector<Setting> of_groups;
+    for (const GroupSetting& one : group_settings()) of_groups.push_back(one.row);
+    add_table("## Group", of_groups, false, page);
+    add_table("## Client metrics", client_metrics_settings(), false, page);
+    return page;
+}
+
+}  // namespace ottla
