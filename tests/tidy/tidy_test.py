@@ -87,7 +87,8 @@ BAD = {
             "std::uniform_int_distribution<int> d(0, 9);", "std::thread worker;", "std::mutex lock;",
             "std::atomic<int> count;", "thread_local int here;", 'auto h = getenv("HOME");', "::fsync(fd);",
             "pwrite(fd, p, n, 0);", "using namespace std;", "std::function<void()> f;", 'printf("x");',
-            "std::cout << 1;", "assert(x);", "friend class LogTest;", "std::map<Node*, int> order;",
+            "std::cout << 1;", "assert(x);", "v.shrink_to_fit();",
+            "friend class LogTest;", "std::map<Node*, int> order;",
             "std::set<const Node*> order;", "struct LogManager {};", "throw 1;", "try { f(); } catch (...) {}",
             "time(nullptr);", "std::shuffle(a, b, g);")
     ] + [{"tests/sim/x.cc": unit("auto t = std::chrono::system_clock::now();\n")}],

@@ -50,6 +50,7 @@ BANNED = [
      "name the thing, not that it is a thing"),
     (r"\bcatch\s*\(", ("src/io/", "src/app/", "src/base/log", "tests/", "bench/"),
      "only third parties throw; catch them where they are called"),
+    (r"\bshrink_to_fit\b", (), "it does nothing without exceptions: use base/capacity.h"),
     (r"\bthrow\b", ("src/io/", "bench/"), "errors are values: return Error"),
 ]
 _BANNED = [(re.compile(pattern), allowed, instead) for pattern, allowed, instead in BANNED]

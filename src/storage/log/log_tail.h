@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/capacity.h"
 #include "ottla/buffer.h"
 #include "ottla/types.h"
 #include "storage/journal/journal_memory.h"
@@ -49,7 +50,7 @@ public:
         ++first_;
         if (head_ == batches_.size()) {
             batches_.clear();
-            if (batches_.capacity() > kKeptCapacity) batches_.shrink_to_fit();
+            if (batches_.capacity() > kKeptCapacity) free_unused_capacity(batches_);
             head_ = 0;
         } else if (head_ >= kKeptCapacity && head_ > batches_.size() / 2) {
             batches_.erase(batches_.begin(), batches_.begin() + static_cast<ptrdiff_t>(head_));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/capacity.h"
 #include "base/endian.h"
 #include "ottla/check.h"
 
@@ -71,7 +72,7 @@ Status OffsetIndex::load(std::span<const std::byte> bytes, uint64_t log_bytes) {
         }
         found.push_back({relative, position});
     }
-    found.shrink_to_fit();
+    free_unused_capacity(found);
     entries_ = std::move(found);
     return {};
 }

@@ -13,6 +13,7 @@
 #include <span>
 #include <vector>
 
+#include "base/capacity.h"
 #include "ottla/buffer.h"
 #include "ottla/result.h"
 #include "ottla/types.h"
@@ -40,7 +41,7 @@ public:
     /// Gives the memory back: `= {}` would keep it.
     void clear() { entries_ = std::vector<Packed>(); }
     /// Gives back what it took to grow; memory_bytes is then what it holds.
-    void trim() { entries_.shrink_to_fit(); }
+    void trim() { free_unused_capacity(entries_); }
     /// Entries that there is room for. Not for decisions: allocators and builds differ in it.
     [[nodiscard]] size_t room() const { return entries_.capacity(); }
 

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <limits>
 
+#include "base/capacity.h"
 #include "base/crc32c.h"
 #include "base/endian.h"
 
@@ -130,7 +131,7 @@ void HeadSummer::note(const BatchView& batch) {
 
 std::vector<HeadChunk> HeadSummer::finish() {
     if (position_ > begin_) chunks_.push_back({static_cast<uint32_t>(position_), crc_});
-    chunks_.shrink_to_fit();
+    free_unused_capacity(chunks_);
     return std::move(chunks_);
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/capacity.h"
 #include "base/endian.h"
 #include "ottla/check.h"
 
@@ -76,7 +77,7 @@ Status TimeIndex::load(std::span<const std::byte> bytes) {
         }
         found.push_back({timestamp, relative});
     }
-    found.shrink_to_fit();
+    free_unused_capacity(found);
     entries_ = std::move(found);
     return {};
 }
