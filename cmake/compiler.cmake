@@ -27,6 +27,10 @@ option(OTTLA_INLINE_LESS "Inlines only what is tiny: builds that are compiled mo
 if(OTTLA_INLINE_LESS AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
     target_compile_options(ottla_flags INTERFACE "SHELL:-mllvm -inline-threshold=20")
 endif()
+# For code that no record passes through, in optimized builds.
+if(CMAKE_CXX_FLAGS MATCHES "-O[23]" AND CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND NOT OTTLA_INLINE_LESS)
+    set(OTTLA_COLD_FLAGS -O1 -mllvm=-inline-threshold=20)
+endif()
 if(OTTLA_WERROR)
     target_compile_options(ottla_flags INTERFACE -Werror)
 endif()

@@ -89,8 +89,6 @@ function(ottla_units target)
     endforeach()
 endfunction()
 
-set_property(GLOBAL PROPERTY OTTLA_MODULES "")
-
 # ottla_module(name [EXCEPTIONS] [COLD] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...]); include paths are src/ and include/.
 #   EXCEPTIONS  it uses a library that throws. Our own code does not, and compiles faster without them
 #   COLD        no record passes through it: it is optimized less
@@ -108,15 +106,22 @@ function(ottla_module name)
         ottla_use_precompiled(ottla_${name} ottla_pch)
     endif()
     add_dependencies(ottla_${name} ottla_generated)
-    if(NOT name MATCHES "^app")
+    if(ARG_COLD)
+        target_compile_options(ottla_${name} PRIVATE ${OTTLA_COLD_FLAGS})
+    endif()
+    # The linker keeps the first copy of an inline function, which should be a fully optimized one.
+    if(NOT ARG_COLD)
         set_property(GLOBAL APPEND PROPERTY OTTLA_MODULES ottla_${name})
+    elseif(NOT name STREQUAL "app")
+        set_property(GLOBAL APPEND PROPERTY OTTLA_COLD_MODULES ottla_${name})
     endif()
 endfunction()
 
 # Links every module of src/ (except app's main) into an executable.
 function(ottla_link_all target)
     get_property(modules GLOBAL PROPERTY OTTLA_MODULES)
-    target_link_libraries(${target} PRIVATE ${modules} Threads::Threads)
+    get_property(cold_modules GLOBAL PROPERTY OTTLA_COLD_MODULES)
+    target_link_libraries(${target} PRIVATE ${modules} ${cold_modules} Threads::Threads)
 endfunction()
 
 # ottla_application(name SOURCES main.cc ... [LINK libs...]): an executable of src/app with every module in

@@ -4,7 +4,7 @@ if(TARGET yaml-cpp::yaml-cpp)
 else()
     set(OTTLA_YAML yaml-cpp)
 endif()
-ottla_module(app EXCEPTIONS
+ottla_module(app EXCEPTIONS COLD
     UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
         common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
         common/standard_streams.cc common/text_file.cc common/yaml.cc

@@ -11,7 +11,8 @@ namespace ottla {
 template <class T>
 void free_unused_capacity(std::vector<T>& items) {
     if (items.capacity() == items.size()) return;
-    items = std::vector<T>(std::make_move_iterator(items.begin()), std::make_move_iterator(items.end()));
+    items = std::vector<T>(std::make_move_iterator(items.begin()),
+                           std::make_move_iterator(items.end()));
 }
 
 }  // namespace ottla

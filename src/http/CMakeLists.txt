@@ -1,2 +1,2 @@
-ottla_module(http
+ottla_module(http COLD
     UNIT http.cc http_server.cc)

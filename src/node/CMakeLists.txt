@@ -1,4 +1,4 @@
-ottla_module(node
+ottla_module(node COLD
     UNIT audit_log.cc audit_topic.cc broker.cc certificates.cc cluster_search.cc incarnation_files.cc
         log_directories.cc membership.cc name_turns.cc node.cc
     UNIT node_disks.cc node_leaving.cc node_probe.cc other_controllers.cc partition_manager.cc protection.cc

@@ -25,3 +25,4 @@ add_dependencies(ottla_generated ottla_protocol_generated)
 ottla_module(protocol
     UNIT api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc well_formed.cc wire.cc)
 target_sources(ottla_protocol PRIVATE ${units})
+set_source_files_properties(${units} PROPERTIES COMPILE_OPTIONS "${OTTLA_COLD_FLAGS}")

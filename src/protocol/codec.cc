@@ -233,7 +233,7 @@ private:
             case Shape::optional: return optional(field, at, lengths);
             case Shape::array: {
                 const size_t count = in_.array_size(lengths);
-                if (field.kind == Kind::structure) field.ops->clear(at);
+                if (field.kind == Kind::structure) field.ops->resize(at, 0);
                 return elements(field, at, count, lengths);
             }
             case Shape::optional_array: return optional_array(field, at, lengths);
@@ -316,9 +316,12 @@ private:
                 return in_.fail("an array has more elements than the bytes left can hold");
             }
             if (!charge(count * layout.size)) return;
-            field.ops->reserve(vector, std::min(count, kMaxInitialReserve));
-            for (size_t i = 0; i < count && in_.ok(); ++i) {
-                structure(layout, field.ops->append(vector));
+            // It grows with what has been read, not with what the count claims.
+            for (size_t done = 0; done < count && in_.ok();) {
+                const size_t size = std::min(count, std::max(kMaxInitialReserve, 2 * done));
+                std::byte* const first = field.ops->resize(vector, size);
+                for (; done < size && in_.ok(); ++done)
+                    structure(layout, first + done * layout.size);
             }
             return;
         }

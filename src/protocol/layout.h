@@ -51,9 +51,9 @@ struct StructureOps {
         const std::byte* first;
         size_t count;
     };
-    void (*reserve)(void* vector, size_t count);
-    void (*clear)(void* vector);
-    void* (*append)(void* vector);
+    /// Returns the first element. It is the only operation that changes a vector, because each one is compiled
+    /// for some 400 structures.
+    std::byte* (*resize)(void* vector, size_t count);
     Elements (*elements)(const void* vector);
     void* (*open)(void* optional);  // engages it anew
     void (*reset)(void* optional);
@@ -90,11 +90,11 @@ struct Layout {
 template <class S>
 struct ArrayOps {
     using Vector = std::vector<S>;
-    static void reserve(void* vector, size_t count) {
-        static_cast<Vector*>(vector)->reserve(count);
+    static std::byte* resize(void* vector, size_t count) {
+        auto& all = *static_cast<Vector*>(vector);
+        all.resize(count);
+        return reinterpret_cast<std::byte*>(all.data());
     }
-    static void clear(void* vector) { static_cast<Vector*>(vector)->clear(); }
-    static void* append(void* vector) { return &static_cast<Vector*>(vector)->emplace_back(); }
     static StructureOps::Elements elements(const void* vector) {
         const auto& all = *static_cast<const Vector*>(vector);
         return {reinterpret_cast<const std::byte*>(all.data()), all.size()};
@@ -113,25 +113,14 @@ struct OptionalOps {
 };
 
 template <class S>
-inline constexpr StructureOps kArray{ArrayOps<S>::reserve,
-                                     ArrayOps<S>::clear,
-                                     ArrayOps<S>::append,
-                                     ArrayOps<S>::elements,
-                                     nullptr,
-                                     nullptr,
+inline constexpr StructureOps kArray{ArrayOps<S>::resize, ArrayOps<S>::elements, nullptr, nullptr,
                                      nullptr};
 template <class S>
-inline constexpr StructureOps kOptionalArray{ArrayOps<S>::reserve,
-                                             ArrayOps<S>::clear,
-                                             ArrayOps<S>::append,
-                                             ArrayOps<S>::elements,
-                                             OptionalOps<std::vector<S>>::open,
-                                             OptionalOps<std::vector<S>>::reset,
-                                             OptionalOps<std::vector<S>>::peek};
+inline constexpr StructureOps kOptionalArray{
+    ArrayOps<S>::resize, ArrayOps<S>::elements, OptionalOps<std::vector<S>>::open,
+    OptionalOps<std::vector<S>>::reset, OptionalOps<std::vector<S>>::peek};
 template <class S>
 inline constexpr StructureOps kOptional{nullptr,
-                                        nullptr,
-                                        nullptr,
                                         nullptr,
                                         OptionalOps<S>::open,
                                         OptionalOps<S>::reset,

@@ -29,6 +29,21 @@ struct MessageRow {
     void (*destroy)(void* message);
 };
 
+/// The generated tables instantiate it, beside the other code that constructs and destroys an M.
+template <class M>
+struct MessageOps {
+    static void* create();
+    static void destroy(void* message);
+};
+template <class M>
+void* MessageOps<M>::create() {
+    return new M;
+}
+template <class M>
+void MessageOps<M>::destroy(void* message) {
+    delete static_cast<M*>(message);
+}
+
 template <class M>
 constexpr MessageRow message_row(std::string_view name,
                                  MessageKind kind,
@@ -41,8 +56,8 @@ constexpr MessageRow message_row(std::string_view name,
             min_version,
             max_version,
             &M::layout,
-            []() -> void* { return new M; },
-            [](void* message) { delete static_cast<M*>(message); }};
+            MessageOps<M>::create,
+            MessageOps<M>::destroy};
 }
 
 /// In the order of the schema files.

@@ -41,8 +41,9 @@ private:
         if (field.shape == Shape::single || field.shape == Shape::optional) {
             return structure(*field.structure, at);
         }
-        structure(*field.structure, field.ops->append(at));
-        structure(*field.structure, field.ops->append(at));
+        std::byte* const first = field.ops->resize(at, 2);
+        structure(*field.structure, first);
+        structure(*field.structure, first + field.structure->size);
     }
 
     template <class T>

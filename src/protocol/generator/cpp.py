@@ -179,7 +179,7 @@ def emit_layout(message, name, owner, fields, label, out):
 
 
 def tables(messages, stems):
-    out = [BANNER, "#include <cstddef>\n", '#include "protocol/layout.h"']
+    out = [BANNER, "#include <cstddef>\n", '#include "protocol/layout.h"', '#include "protocol/message.h"']
     out += [f'#include "protocol/{stem}.h"' for stem in stems]
     out.append("\n// Every standard library in use gives these structures a fixed layout.")
     out.append('#pragma GCC diagnostic ignored "-Winvalid-offsetof"\n')
@@ -192,6 +192,7 @@ def tables(messages, stems):
         out.append("")
     out.append("}  // namespace\n")
     out += [f"const Layout& {message.name}::layout() {{ return k{message.name}; }}" for message in messages]
+    out += [f"template struct MessageOps<{message.name}>;" for message in messages]
     out.append("\n}  // namespace ottla::protocol")
     return "\n".join(out) + "\n"
 
@@ -209,7 +210,9 @@ def api_key(schema):
 def registry(schema, stems):
     out = [BANNER, '#include "protocol/api_table.h"', '#include "protocol/message.h"']
     out += [f'#include "protocol/{stem}.h"' for stem in stems]
-    out.append("\nnamespace ottla::protocol {\nnamespace {\n")
+    out.append("\nnamespace ottla::protocol {\n")
+    out += [f"extern template struct MessageOps<{message.name}>;" for message in schema.messages]
+    out.append("\nnamespace {\n")
     out.append("constexpr ApiRow kApis[] = {")
     for api in schema.apis:
         stable = min(api.versions[1], api.unstable - 1)
