@@ -9,8 +9,8 @@ ottla_link_all(ottla_bench)
 add_executable(ottla_load load/main.cc load/load.cc load/loops.cc load/sequences.cc load/latency.cc load/first.cc
     load/transactions.cc)
 target_include_directories(ottla_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(ottla_load PRIVATE ottla_app)
 ottla_link_all(ottla_load)
+target_link_libraries(ottla_load PRIVATE ottla_app ottla_app_commands)
 
 add_executable(ottla_io_bench io.cc)
 ottla_link_all(ottla_io_bench)

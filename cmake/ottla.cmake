@@ -52,7 +52,9 @@ endfunction()
 # The compiler accepts a precompiled header only under the options that it was made with.
 ottla_precompiled(ottla_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 ottla_precompiled(ottla_exceptions_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
+ottla_precompiled(ottla_unoptimized_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 target_compile_options(ottla_pch PRIVATE -fno-exceptions)
+target_compile_options(ottla_unoptimized_pch PRIVATE -O0)
 
 # ottla_unit_sources(target file...): adds files of the current folder to a target as one translation unit. Most of
 # a file's compile time goes into templates that its neighbors instantiate too, and a unit does that once. The files
@@ -89,39 +91,46 @@ function(ottla_units target)
     endforeach()
 endfunction()
 
-# ottla_module(name [EXCEPTIONS] [COLD] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...]); include paths are src/ and include/.
-#   EXCEPTIONS  it uses a library that throws. Our own code does not, and compiles faster without them
-#   COLD        no record passes through it: it is optimized less
+# ottla_module(name [EXCEPTIONS] [COLD | UNOPTIMIZED] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
+#   EXCEPTIONS   it uses a library that throws. Our own code does not, and compiles faster without them
+#   COLD         no record passes through it: it is optimized less
+#   UNOPTIMIZED  only commands run it, and they wait for the network; it has exceptions
 function(ottla_module name)
-    cmake_parse_arguments(ARG "EXCEPTIONS;COLD" "" "LINK" ${ARGN})
+    cmake_parse_arguments(ARG "EXCEPTIONS;COLD;UNOPTIMIZED" "" "LINK" ${ARGN})
     add_library(ottla_${name} OBJECT)
     ottla_units(ottla_${name} ${ARG_UNPARSED_ARGUMENTS})
     target_include_directories(ottla_${name} PUBLIC ${CMAKE_SOURCE_DIR}/include ${CMAKE_SOURCE_DIR}/src
         ${CMAKE_BINARY_DIR}/generated)
     target_link_libraries(ottla_${name} PUBLIC ottla_flags fmt::fmt ${ARG_LINK})
-    if(ARG_EXCEPTIONS)
+    add_dependencies(ottla_${name} ottla_generated)
+    set(kind HOT)
+    if(ARG_COLD)
+        set(kind COLD)
+        target_compile_options(ottla_${name} PRIVATE ${OTTLA_COLD_FLAGS})
+    endif()
+    if(ARG_UNOPTIMIZED)
+        set(kind UNOPTIMIZED)
+        target_compile_options(ottla_${name} PRIVATE -O0)
+        ottla_use_precompiled(ottla_${name} ottla_unoptimized_pch)
+    elseif(ARG_EXCEPTIONS)
         ottla_use_precompiled(ottla_${name} ottla_exceptions_pch)
     else()
         target_compile_options(ottla_${name} PRIVATE -fno-exceptions)
         ottla_use_precompiled(ottla_${name} ottla_pch)
     endif()
-    add_dependencies(ottla_${name} ottla_generated)
-    if(ARG_COLD)
-        target_compile_options(ottla_${name} PRIVATE ${OTTLA_COLD_FLAGS})
-    endif()
-    # The linker keeps the first copy of an inline function, which should be a fully optimized one.
-    if(NOT ARG_COLD)
-        set_property(GLOBAL APPEND PROPERTY OTTLA_MODULES ottla_${name})
-    elseif(NOT name STREQUAL "app")
-        set_property(GLOBAL APPEND PROPERTY OTTLA_COLD_MODULES ottla_${name})
+    if(NOT name MATCHES "^app")
+        set_property(GLOBAL APPEND PROPERTY OTTLA_${kind}_MODULES ottla_${name})
     endif()
 endfunction()
 
-# Links every module of src/ (except app's main) into an executable.
+# Links every module of src/, except those of app/, into an executable. The linker keeps the first copy of an inline
+# function, so the most optimized modules come first.
 function(ottla_link_all target)
-    get_property(modules GLOBAL PROPERTY OTTLA_MODULES)
-    get_property(cold_modules GLOBAL PROPERTY OTTLA_COLD_MODULES)
-    target_link_libraries(${target} PRIVATE ${modules} ${cold_modules} Threads::Threads)
+    foreach(kind HOT COLD UNOPTIMIZED)
+        get_property(modules GLOBAL PROPERTY OTTLA_${kind}_MODULES)
+        target_link_libraries(${target} PRIVATE ${modules})
+    endforeach()
+    target_link_libraries(${target} PRIVATE Threads::Threads)
 endfunction()
 
 # ottla_application(name SOURCES main.cc ... [LINK libs...]): an executable of src/app with every module in

@@ -151,7 +151,7 @@ private:
     void (*on_done_)(Op&) = nullptr;
     void* context_ = nullptr;
     OpOwner* owner_ = nullptr;
-    Error error_{ErrorCode::none, {}};
+    Error error_{ErrorCode::none};
     Phase phase_ = Phase::idle;
 };
 

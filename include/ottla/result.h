@@ -176,7 +176,17 @@ std::string_view name_of(ErrorCode code);
 /// io_error and no_space -> kafka_storage_error, anything else inner -> unknown_server_error.
 int16_t wire_code(ErrorCode code);
 
+/// Its members are out of line: inlined into every TRY, they were a large part of the program.
 struct [[nodiscard]] Error {
+    Error() noexcept = default;
+    explicit Error(ErrorCode error_code) noexcept : code(error_code) {}
+    Error(ErrorCode error_code, std::string text) noexcept;
+    Error(const Error& other);
+    Error(Error&& other) noexcept;
+    Error& operator=(const Error& other);
+    Error& operator=(Error&& other) noexcept;
+    ~Error();
+
     ErrorCode code = ErrorCode::unknown_server_error;
     std::string detail;
     bool operator==(const Error&) const = default;
@@ -186,9 +196,7 @@ template <class T>
 using Result = std::expected<T, Error>;
 using Status = Result<void>;
 
-inline std::unexpected<Error> fail(ErrorCode code, std::string detail = {}) {
-    return std::unexpected<Error>(Error{code, std::move(detail)});
-}
+[[gnu::cold]] std::unexpected<Error> fail(ErrorCode code, std::string detail = {});
 
 }  // namespace ottla
 

@@ -1,4 +1,4 @@
-# The commands are a module, so that tests link them; main.cc alone makes the program.
+# The commands are modules, so that tests link them; main.cc alone makes the program.
 if(TARGET yaml-cpp::yaml-cpp)
     set(OTTLA_YAML yaml-cpp::yaml-cpp)
 else()
@@ -10,25 +10,27 @@ ottla_module(app EXCEPTIONS COLD
         common/standard_streams.cc common/text_file.cc common/yaml.cc
     UNIT common/mounted_secrets.cc
     UNIT daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc daemon/start_command.cc
-    UNIT cli/acl_command.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc
-        cli/cluster_checks.cc cli/cluster_command.cc cli/config_changes.cc cli/config_command.cc cli/date_time.cc
-        cli/inspect_command.cc cli/placement.cc cli/quota_command.cc
-    UNIT cli/acl_words.cc cli/consume_command.cc cli/group_view.cc cli/offset_reset.cc cli/produce_command.cc
-        cli/storage_command.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topics.cc
-        cli/txn_command.cc cli/user_command.cc
-    UNIT cli/group_command.cc cli/moving.cc cli/quorum_command.cc
-    UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
-        kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc
-        kafka_tools/offset_csv.cc
-    UNIT kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc
+    UNIT cli/cluster_checks.cc cli/placement.cc
+    UNIT cli/consume_command.cc cli/produce_command.cc
     UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/metadata.cc inspect/printers.cc inspect/report.cc inspect/source.cc inspect/sums.cc
     UNIT inspect/journal.cc inspect/segment.cc
     UNIT inspect/producer_snapshot.cc inspect/text_files.cc
     LINK ${OTTLA_YAML} spdlog::spdlog)
+ottla_module(app_commands UNOPTIMIZED
+    UNIT cli/acl_command.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc
+        cli/cluster_command.cc cli/config_changes.cc cli/config_command.cc cli/date_time.cc cli/group_command.cc
+        cli/inspect_command.cc cli/quota_command.cc
+    UNIT cli/acl_words.cc cli/group_view.cc cli/offset_reset.cc cli/storage_command.cc cli/token_command.cc
+        cli/topic_command.cc cli/topic_moves.cc cli/topics.cc cli/txn_command.cc cli/user_command.cc
+    UNIT cli/moving.cc cli/quorum_command.cc
+    UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
+        kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc
+        kafka_tools/offset_csv.cc
+    UNIT kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc)
 
 ottla_application(ottla SOURCES main.cc)
-target_link_libraries(ottla PRIVATE ottla_app)
+target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands)
 target_compile_definitions(ottla PRIVATE OTTLA_VERSION="${PROJECT_VERSION}")
 # The names under which it is Kafka's own tools.
 foreach(tool kafka-acls kafka-delegation-tokens kafka-topics kafka-configs kafka-consumer-groups kafka-broker-api-versions kafka-cluster)

@@ -3,6 +3,18 @@
 
 namespace ottla {
 
+Error::Error(ErrorCode error_code, std::string text) noexcept
+    : code(error_code), detail(std::move(text)) {}
+Error::Error(const Error& other) = default;
+Error::Error(Error&& other) noexcept = default;
+Error& Error::operator=(const Error& other) = default;
+Error& Error::operator=(Error&& other) noexcept = default;
+Error::~Error() = default;
+
+std::unexpected<Error> fail(ErrorCode code, std::string detail) {
+    return std::unexpected<Error>(std::in_place, code, std::move(detail));
+}
+
 std::string_view name_of(ErrorCode code) {
     switch (code) {
         case ErrorCode::unknown_server_error: return "UNKNOWN_SERVER_ERROR";

@@ -1,5 +1,6 @@
 ottla_module(client
-    UNIT access.cc administration.cc classic_protocol.cc client.cc connection.cc connections.cc connector.cc
-        consumer.cc producer.cc
-    UNIT configs.cc group_member.cc groups.cc issuer.cc quotas.cc sasl_login.cc tokens.cc transactions.cc
-    UNIT offsets.cc)
+    UNIT client.cc connection.cc connections.cc connector.cc consumer.cc producer.cc sasl_login.cc
+    UNIT issuer.cc)
+ottla_module(client_admin UNOPTIMIZED
+    UNIT access.cc administration.cc classic_protocol.cc offsets.cc
+    UNIT configs.cc group_member.cc groups.cc quotas.cc tokens.cc transactions.cc)

@@ -1,4 +1,4 @@
-ottla_module(raft
+ottla_module(raft COLD
     UNIT ballot.cc contacts.cc description.cc driver.cc driver_links.cc followers.cc founding.cc metadata_log.cc
         metadata_snapshots.cc quorum_history.cc quorum_state.cc raft.cc recent_batches.cc
     UNIT format.cc metadata_retention.cc raft_election.cc raft_following.cc raft_leading.cc raft_voters.cc
