@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A parsed JSON value (RFC 8259). Boost.JSON parses; this class keeps its large headers in one file.
 // Input that could be read in two ways is refused: a key that is repeated in one object, or text
-// after the end. So is nesting beyond 32 levels. pure
+// after the end. So is nesting beyond 128 levels. pure
 #pragma once
 
 #include <cstdint>

@@ -74,7 +74,7 @@ Result<int> open_listening(const SocketAddress& address, int backlog, const std:
 Result<int> open_listening(const Endpoint& endpoint, int backlog) {
     TRY(const auto addresses, resolve(endpoint));
     const std::string name = to_string(endpoint);
-    if (to_endpoint(addresses.front()).host == "0.0.0.0") {
+    if (to_endpoint(addresses.front()).host == "0.0.0.0" && !endpoint.host.contains(':')) {
         // Java binds this address as "::", so Kafka accepts IPv6 on it too.
         TRY(const auto both, parse_literal({"::", endpoint.port}));
         if (auto dual_stack = open_listening(both, backlog, name)) return dual_stack;

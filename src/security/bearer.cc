@@ -24,8 +24,8 @@ std::unexpected<Error> refuse(std::string_view why) {
 std::optional<WallTime> time_at(const Json& claims, std::string_view name) {
     constexpr double kLatest = 1e12;
     const auto seconds = claims.number(name);
-    if (!seconds || *seconds < 0 || *seconds > kLatest) return std::nullopt;
-    return WallTime{static_cast<int64_t>(*seconds * 1000)};
+    if (!seconds || *seconds < 0) return std::nullopt;
+    return WallTime{static_cast<int64_t>(std::min(*seconds, kLatest) * 1000)};
 }
 
 bool is_for(const Json& claims, const std::vector<std::string>& audiences) {

@@ -38,6 +38,12 @@ std::string with_line_breaks(std::string_view text) {
     return result;
 }
 
+/// Whether the marker at `at` follows a comment character, as in "# -----BEGIN".
+bool is_commented_out(std::string_view text, size_t at) {
+    const size_t before = text.substr(0, at).find_last_not_of("- \t");
+    return before != kNotFound && std::string_view("#;").contains(text[before]);
+}
+
 /// Takes the label and the dashes behind it.
 std::string take_label(std::string_view& text) {
     std::string_view words = text.substr(0, text.find('-'));
@@ -77,7 +83,9 @@ Result<std::vector<PemBlock>> pem_blocks(std::string_view text, std::string_view
     std::string_view rest = lines;
     std::vector<PemBlock> blocks;
     for (size_t begin = 0; (begin = rest.find(kBegin)) != kNotFound;) {
+        const bool is_comment = is_commented_out(lines, lines.size() - rest.size() + begin);
         rest.remove_prefix(begin + kBegin.size());
+        if (is_comment) continue;
         PemBlock block{.label = take_label(rest)};
         if (!block.label.ends_with(kind)) continue;
         const auto damaged = [&](std::string_view why) {

@@ -26,11 +26,16 @@ bool Context::may(security::Operation operation,
     }
     // Only nodes need CLUSTER_ACTION, and a cluster whose nodes refuse each other does not work.
     if (!allowed && operation == security::Operation::cluster_action && audited == Audited::always) {
+        // As a super user, ANONYMOUS would be anyone who reaches the port.
+        const std::string_view remedy = session.principal == "ANONYMOUS"
+                                            ? "make the listener require SASL or a client "
+                                              "certificate (ssl.client.auth=required)"
+                                            : "add its principal to super.users";
         log(LogLevel::warning,
             fmt::format("refused a {} request of {} from {} on listener {}: a node needs "
-                        "CLUSTER_ACTION on the cluster; add its principal to super.users",
+                        "CLUSTER_ACTION on the cluster; {}",
                         protocol::find_api(header.request_api_key)->name, quoted(session.identity),
-                        session.peer.host, session.listener));
+                        session.peer.host, session.listener, remedy));
     }
     return allowed;
 }

@@ -97,8 +97,14 @@ Task<Result<std::vector<BoundListener>>> ShardServer::listen(
     std::vector<BoundListener> bound;
     for (const broker::ListenerConfig& one : wanted) {
         const Endpoint endpoint{one.host, one.port};
+        // 0.0.0.0 takes IPv6 too. Its IPv4-mapped form leaves that to another listener on the same port (KIP-797).
+        const bool shares_port =
+            one.port != 0 &&
+            std::ranges::count(wanted, one.port, &broker::ListenerConfig::port) > 1;
+        const Endpoint local{shares_port && one.host == "0.0.0.0" ? "::ffff:0.0.0.0" : one.host,
+                             one.port};
         auto listener =
-            frontend_.services().ports.transport.listen(endpoint, backlog, tls_of(one.name));
+            frontend_.services().ports.transport.listen(local, backlog, tls_of(one.name));
         if (!listener) {
             co_return fail(listener.error().code,
                            fmt::format("cannot listen on {}: {}", to_string(endpoint),

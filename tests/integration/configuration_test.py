@@ -115,9 +115,15 @@ class Protection(unittest.TestCase):
         for node in (
             Node(AUTHORIZER, f"listeners={listeners}", encoding="utf-8-sig"),
             Node("node.id=1", variables=bitnami),
+            Node(AUTHORIZER, f"listeners={listeners}", variables={"KAFKA_CFG_AUTHORIZER_CLASS_NAME": ""}),
         ):
             with node:
                 self.assertIn(b"uthoriz", cli(node, "topic", "create", "t", check=False).stderr)
+
+    def test_an_empty_variable_that_removes_a_value_of_the_file_is_named(self):
+        empty = {"KAFKA_AUTHORIZER_CLASS_NAME": ""}
+        with Node(AUTHORIZER, "listeners=PLAINTEXT://127.0.0.1:{port}", variables=empty) as node:
+            self.assertIn("KAFKA_AUTHORIZER_CLASS_NAME is empty, and removes", node.warnings())
 
 
 class Files(unittest.TestCase):
@@ -165,7 +171,7 @@ class Files(unittest.TestCase):
             "sasl:",
             "  enabled.mechanisms: [SCRAM-SHA-512]",
             AUTHORIZER.replace("=", ": "),
-            "super.users: [User:u, User:v]",
+            "super.users: [User:u, User:CN=a,O=b, User:v]",
             "ottla.first.users: [u:one, v:two]",
             name="broker.YAML",
         ) as node:

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Raw bytes that no proper client sends, against the real binary."""
 import os
+import pathlib
 import signal
 import socket
+import ssl
 import struct
 import time
 import unittest
@@ -150,6 +152,33 @@ class AnyAddress(unittest.TestCase):
                 wire = Wire(broker.port, host=host)
                 self.addCleanup(wire.close)
                 self.assertEqual(list(wire.partitions("both")), [0])
+        broker = Broker()
+        broker.overrides += [f"listeners=V4://0.0.0.0:{broker.port},V6://[::1]:{broker.port}",
+                             "listener.security.protocol.map=V4:PLAINTEXT,V6:PLAINTEXT"]
+        with broker:
+            for host in ("127.0.0.1", "::1"):
+                socket.create_connection((host, broker.port)).close()
+
+    def test_responses_follow_a_half_close_of_tls_without_close_notify(self):
+        broker = Broker()
+        store = os.path.join(broker.directory, "broker.pem")
+        made = run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", "/CN=localhost", "-keyout", "-"])
+        pathlib.Path(store).write_bytes(made.stdout)
+        broker.overrides += [f"listeners=SSL://127.0.0.1:{broker.port}", "ssl.keystore.type=PEM",
+                             f"ssl.keystore.location={store}"]
+        context = ssl.create_default_context(cafile=store)
+        with broker, context.wrap_socket(socket.create_connection(("127.0.0.1", broker.port), timeout=20),
+                                         server_hostname="localhost") as client:
+            # Metadata v1 for a new topic, whose creation outlasts the close.
+            for number in range(5):
+                body = struct.pack(">hhihih2s", 3, 1, number, 0, 1, 2, b"t%d" % number)
+                client.sendall(struct.pack(">i", len(body)) + body)
+            socket.socket.shutdown(client, socket.SHUT_WR)
+            with client.makefile("rb") as responses:
+                for number in range(5):
+                    frame = responses.read(struct.unpack(">i", responses.read(4))[0])
+                    self.assertEqual(struct.unpack_from(">i", frame)[0], number)
 
 
 if __name__ == "__main__":

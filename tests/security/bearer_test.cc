@@ -111,6 +111,22 @@ TEST(Bearer, AClientIsInOrHearsItTwice) {
 }
 
 // covers base/json
+TEST(Json, TakesWhatKafkasParserTakes) {
+    const auto json =
+        Json::parse("{\"cut\":\"Al\\ud83d\",\t\"tab\":\"a\tb\",\"not\":\"\\\\ud83d\"}");
+    ASSERT_TRUE(json) << json.error().detail;
+    EXPECT_EQ(json->text("cut"), "Al\uFFFD");
+    EXPECT_EQ(json->text("tab"), "a\tb");
+    EXPECT_EQ(json->text("not"), "\\ud83d");
+    EXPECT_TRUE(Json::parse(std::string(40, '[') + std::string(40, ']')));
+}
+
+TEST(Bearer, AnExpiryInMillisecondsIsFarInTheFuture) {
+    const std::string token = to_url_base64(R"({"alg":"none"})") + "." +
+                              to_url_base64(R"({"sub":"a","exp":1800000000000})") + ".";
+    EXPECT_EQ(judged(token, {.is_unsecured = true}), "a");
+}
+
 TEST(Json, IsReadOrRefused) {
     const auto json = Json::parse(
         R"( {"a": [1, -2.5e3, true, null], "b": {"c": "x\u00e9\ud83d\ude00\n"}, "d": ""} )");
@@ -121,8 +137,8 @@ TEST(Json, IsReadOrRefused) {
     EXPECT_EQ(json->text("d"), "");
     EXPECT_EQ(Json::parse(R"({"a\":":":","b":9007199254740993})")->integer("b"), 9007199254740993);
     for (const std::string& bad :
-         {""s, "{"s, "[1,]"s, "{\"a\":1,\"a\":2}"s, "1 2"s, "\"\\ud83d\""s, "\"\n\""s, "nan"s,
-          "+1"s, "inf"s, "{\"a\"}"s, "[\"a"s, std::string(40, '[') + std::string(40, ']')}) {
+         {""s, "{"s, "[1,]"s, "{\"a\":1,\"a\":2}"s, "1 2"s, "nan"s, "+1"s, "inf"s, "{\"a\"}"s,
+          "[\"a"s, std::string(200, '[') + std::string(200, ']')}) {
         EXPECT_FALSE(Json::parse(bad)) << bad;
     }
 }

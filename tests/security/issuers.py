@@ -153,7 +153,8 @@ def check_routes(checks, certificates, signer, folder):
               KAFKA_OPTS=f"-Djavax.net.ssl.trustStore={certificates['trust.jks']}")
         # Nothing listens there, so only the proxy can respond.
         closed = f"http://127.0.0.1:{harness.free_port()}/keys"
-        works("http_proxy is used", closed, http_proxy=site.url, no_proxy="")
+        works("http_proxy is used", "http://issuer.invalid/keys", http_proxy=site.url, no_proxy="")
+        works("ALL_PROXY is bypassed for loopback", f"{site.url}/keys", ALL_PROXY=closed, no_proxy="")
         proxy = "-Dhttp.proxyHost=127.0.0.1 -Dhttp.proxyPort="
         works("Java's proxy is used", closed, KAFKA_OPTS=f"{proxy}{site.port} -Dhttp.nonProxyHosts=")
         works("Java's proxy is bypassed for loopback", f"{site.url}/keys", KAFKA_OPTS=f"{proxy}{harness.free_port()}")

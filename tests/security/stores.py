@@ -107,6 +107,8 @@ def pem_cases():
     }.items():
         yield f"PEM file: {label}", keys(written("case.pem", content), "PEM")
     marked = openssl("x509", "-in", "stranger.crt", "-trustout", "-addtrust", "clientAuth")
+    retired = "".join(f"# {line}\n" for line in text("stranger.crt").splitlines())
+    yield "PEM with a commented-out certificate", keys(written("case.pem", retired + whole), "PEM")
     yield "PEM bundle", trusts(written("case.pem", "# comment\n" + marked + "\n" + text("middle.crt")), "PEM")
 
 

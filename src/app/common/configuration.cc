@@ -199,11 +199,12 @@ Result<std::pair<std::string, std::string>> parse_override(std::string_view text
 
 Result<Configured> configure(const Sources& sources) {
     Entries entries;
+    KeyValues of_file;
     if (!sources.file_name.empty()) {
-        TRY(const KeyValues values, read_file_text(sources));
-        entries.add(values, Settings::Source::file, sources.file_name);
+        TRY(of_file, read_file_text(sources));
+        entries.add(of_file, Settings::Source::file, sources.file_name);
     }
-    TRY(EnvironmentSettings environment, from_environment(sources.environment));
+    TRY(EnvironmentSettings environment, from_environment(sources.environment, of_file));
     entries.add(environment.values, Settings::Source::environment, "environment");
     entries.add(sources.mounted, Settings::Source::environment, "mounted files");
     for (const std::string& text : sources.overrides) {

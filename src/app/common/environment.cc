@@ -100,11 +100,19 @@ std::map<std::string, Variable> choose(const std::map<std::string, std::string>&
 
 }  // namespace
 
-Result<EnvironmentSettings> from_environment(
-    const std::map<std::string, std::string>& environment) {
+Result<EnvironmentSettings> from_environment(const std::map<std::string, std::string>& environment,
+                                             const KeyValues& of_file) {
     EnvironmentSettings settings;
     const std::map<std::string, Variable> chosen = choose(environment, settings.warnings);
     for (const auto& [key, variable] : chosen) {
+        // Compose makes an empty variable of an unset ${NAME}, and that must not silently remove protection.
+        if (variable.value.empty() && !trimmed_property(of_file, key).empty()) {
+            const bool is_ignored = variable.form == Form::bitnami;
+            settings.warnings.push_back(fmt::format(
+                "environment: {} is empty, and {} the value of {} in the configuration file",
+                variable.name, is_ignored ? "is ignored in favor of" : "removes", key));
+            if (is_ignored) continue;
+        }
         const bool is_literal = key.starts_with("ottla.") || key == "cluster.id";
         auto value = is_literal ? std::string(variable.value) : unescape_property(variable.value);
         if (!value) {

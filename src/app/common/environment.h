@@ -24,8 +24,9 @@ struct EnvironmentSettings {
     std::vector<std::string> warnings;
 };
 
-/// invalid_config names a variable with a malformed escape.
-Result<EnvironmentSettings> from_environment(const std::map<std::string, std::string>& environment);
+/// `of_file`: the settings that the variables override. invalid_config names a variable with a malformed escape.
+Result<EnvironmentSettings> from_environment(const std::map<std::string, std::string>& environment,
+                                             const KeyValues& of_file = {});
 
 /// The variables of this process.
 std::map<std::string, std::string> environment_variables();

@@ -97,7 +97,13 @@ private:
                 TRY(const std::string value, scalar(entry.second, key));
                 item += ":" + value;
             }
-            items.push_back(std::move(item));
+            // YAML cuts [User:CN=a,O=b] at the comma; a part without a principal type continues the name.
+            if (key == "super.users" && !items.empty() && !item.contains(':') &&
+                item.contains('=')) {
+                items.back() += "," + item;
+            } else {
+                items.push_back(std::move(item));
+            }
         }
         const std::string_view separator = separator_of(key);
         if (items.size() > 1 && separator.empty()) {
