@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the command lines of a commands.txt against a cluster, and describes their JSON output."""
+
+import base64
+import json
+import re
+import shlex
+import socket
+import subprocess
+
+import archive
+import workload
+from contents import password
+from deployment import OTTLA, eventually, expect
+from harness import free_port
+
+USAGE_ERROR = 2
+JSON_TYPES = {str: "string", int: "number", float: "number", bool: "boolean", list: "array", dict: "object"}
+KAFKA_TOOLS = ["topics", "configs", "acls", "consumer-groups", "delegation-tokens", "broker-api-versions", "cluster"]
+FILES = {
+    "lines": "k1:one\nk2:two\n",
+    "password": "a-password\n",
+    "audit.key": "audit-key",
+    "empty.properties": "",
+    "server.properties": "num.partitions=2\n",
+    "topic.properties": "retention.bytes=1000000\n",
+    "offsets.csv": "orders,0,1\n",
+    "message": "request 18 0 \nrequest 3 1 ffffffff\n",
+    "00000000000000000000.log": "This is not a segment, though it is longer than the header of a record batch.\n",
+    "alice.properties": "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
+    "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required "
+    f'username="alice" password="{password("alice")}";\n',
+}
+
+
+def parse(lines):
+    """[(exit code, command, JSON fields)]. The fields are the indented lines after a command."""
+    entries = []
+    for text in lines:
+        if text.startswith(" "):
+            entries[-1][2].add(text.strip())
+        else:
+            code, command = text.split(" ", 1)
+            entries.append((int(code), command, set()))
+    return entries
+
+
+def json_fields(output):
+    """The path and type of every value, in one document or in one per line. Output that is not JSON has none."""
+
+    def walk(value, path):
+        yield f"{path or '.'} {JSON_TYPES.get(type(value), 'null')}"
+        if isinstance(value, dict):
+            for name, inner in value.items():
+                yield from walk(inner, f"{path}.{name}")
+        elif isinstance(value, list):
+            for inner in value:
+                yield from walk(inner, f"{path}[]")
+
+    found, rest = set(), output.strip()
+    while rest:
+        try:
+            value, end = json.JSONDecoder().raw_decode(rest)
+        except json.JSONDecodeError:
+            return set()
+        found.update(walk(value, ""))
+        rest = rest[end:].lstrip()
+    return found
+
+
+def missing_fields(released, current):
+    """A value that was null may have any type."""
+    paths = {field.rpartition(" ")[0] for field in current}
+    return sorted(field for field in released - current if field.removesuffix(" null") not in paths)
+
+
+def verb_of(command):
+    words = command.split()
+    return words[1] if words[0] == "ottla" and len(words) > 1 else words[0]
+
+
+class Shell:
+    """Commands run in `directory`, where stopped/ and killed/ are the release's one-node archives."""
+
+    def __init__(self, cluster, directory, release):
+        self.cluster, self.directory = cluster, directory
+        for name, text in FILES.items():
+            (directory / name).write_text(text)
+        for how in ("stopped", "killed"):
+            archive.unpack(release / f"one-node-{how}.tar.xz", directory / how)
+        closed = cluster.enter_context(socket.socket())  # Bound but not listening: it refuses connections.
+        closed.bind((cluster.host, 0))
+        ports = cluster.nodes[0].ports | {"closed": closed.getsockname()[1], "free": free_port()}
+        self.values = {name: f"{cluster.host}:{port}" for name, port in ports.items()}
+        for node in cluster.nodes:
+            self.values[f"controller-{node.number}"] = f"{cluster.host}:{node.ports.get('CONTROLLER')}"
+        self.values["server"] = f"--bootstrap-server {self.values['PLAINTEXT']}"
+        sasl = self.values.get("SASL_PLAINTEXT", self.values["closed"])
+        self.values["alice"] = f"--bootstrap-server {sasl} --command-config alice.properties"
+        metadata = cluster.call("Metadata", 12, {"topics": [{"name": "orders"}]})
+        topic_id = metadata["topics"][0]["topic_id"].bytes
+        self.values["topic-id"] = base64.urlsafe_b64encode(topic_id).decode().rstrip("=")
+        if len(cluster.nodes) > 1:
+            self.leave_hanging_transaction()
+
+    def leave_hanging_transaction(self):
+        workload.create_topic(self.cluster, "hanging")
+        options = {"producer": (4711, 0, 0), "attributes": workload.TRANSACTIONAL, "transactional_id": "nobody"}
+        workload.produce(self.cluster, "hanging", 0, [(None, b"hangs")], **options)
+
+    def expand(self, command):
+        """Fills in {placeholders}; a word that starts with stopped/ or killed/ is a glob."""
+        words = []
+        for word in shlex.split(re.sub(r"\{([\w-]+)\}", lambda match: self.values.get(match[1], "none"), command)):
+            matches = sorted(self.directory.glob(word)) if word.startswith(("stopped/", "killed/")) else []
+            words += [str(path.relative_to(self.directory)) for path in matches] or [word]
+        return words
+
+    def run(self, command):
+        """(exit code, JSON fields, error output). The program's name selects one of Kafka's tools."""
+        command, _, source = command.partition(" < ")
+        words = self.expand(command)
+        if words[0] == "node":
+            return self.control_node(*words[1:])
+        if "--when-ready" in words:
+            return self.run_node(words)
+        stdin = (self.directory / source).read_bytes() if source else b""
+        done = subprocess.run(words, executable=OTTLA, input=stdin, capture_output=True, cwd=self.directory, timeout=60)
+        is_json = "--output json" in command and done.returncode != USAGE_ERROR
+        if is_json and done.returncode == 0 and words[1:3] == ["token", "create"]:
+            token = json.loads(done.stdout)[0]
+            self.values |= {"token": token["id"], "hmac": token["hmac"]}
+        return done.returncode, json_fields(done.stdout.decode()) if is_json else set(), done.stderr.decode()
+
+    def control_node(self, action, number):
+        """`node stop|start|reassign-to N` prepares the commands after it. A single node needs none of them."""
+        if len(self.cluster.nodes) == 1:
+            return USAGE_ERROR, set(), ""
+        self.cluster.disconnect()
+        if action == "reassign-to":
+            topics = [{"name": "a", "partitions": [{"partition_index": 0, "replicas": [1, int(number)]}]}]
+            self.cluster.call("AlterPartitionReassignments", 0, {"topics": topics})
+        else:
+            getattr(self.cluster.nodes[int(number) - 1], action)()
+        return 0, set(), ""
+
+    def check(self, code, command, fields):
+        """A command that should succeed is repeated: the change before it may not have reached every node yet."""
+
+        def attempt():
+            actual, current, errors = self.run(command)
+            message = f"exit code {actual}, not {code}: {errors}"
+            assert actual == code or (code, actual) == (0, 1), message
+            expect(actual == code, message)
+            expect(not missing_fields(fields, current), f"missing JSON fields: {missing_fields(fields, current)}")
+
+        eventually(attempt, timeout=10)
+
+    def run_node(self, words):
+        """Stops the node once it logs the text of --when-ready."""
+        text, log = words[words.index("--when-ready") + 1], self.directory / "node.log"
+        with log.open("w") as output:
+            node = subprocess.Popen(words, executable=OTTLA, stdout=output, stderr=output, cwd=self.directory)
+        try:
+            eventually(lambda: expect(node.poll() is not None or text in log.read_text(), f"{text} is not logged"))
+            node.terminate()
+            return node.wait(60), set(), log.read_text()
+        finally:
+            node.kill()
+
+
+def documented_flags():
+    """(verb, flag) for everything in the help of $OTTLA."""
+
+    def help_of(*words):
+        return subprocess.run([*words, "--help"], executable=OTTLA, capture_output=True, text=True).stdout
+
+    texts = {verb: help_of("ottla", verb) for verb in re.findall(r"(?m)^  ([a-z]+) ", help_of("ottla"))}
+    texts |= {f"kafka-{tool}": help_of(f"kafka-{tool}") for tool in KAFKA_TOOLS}
+    for verb, text in texts.items():
+        if verb.startswith("kafka-") and not text.startswith(f"usage: {verb}"):
+            continue
+        yield from ((verb, flag) for flag in ["-", *re.findall(r"--[a-z][a-z-]*", text)])
+
+
+def accepted_flags(entries):
+    """(verb, flag) of the command lines that are no usage error; the flag "-" stands for the verb itself."""
+    found = set()
+    for code, command, _ in entries:
+        spelled = command.replace("{alice}", "{server} --command-config").replace("{server}", "--bootstrap-server")
+        if code != USAGE_ERROR and not command.startswith("node "):
+            found |= {(verb_of(command), flag) for flag in ["-", *re.findall(r"(?<= )--[a-z][a-z-]*", spelled)]}
+    return found

@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One or three nodes of the binary in $OTTLA, and a client that finds leaders and coordinators among them."""
+
+import contextlib
+import pathlib
+import signal
+import sys
+import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+from harness import OTTLA, START_LIMIT_SECONDS, Broker, free_port  # noqa: E402
+from messages import Connection, error_codes  # noqa: E402
+
+HOST = "127.0.0.1"
+TIMEOUT_SECONDS = 30
+INT32_MAX = 2**31 - 1
+CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
+# Unknown topic, leader or coordinator not there yet, too few replicas, concurrent transactions, offset not available.
+RETRIABLE = {3, 5, 6, 14, 15, 16, 19, 51, 78, 100}
+GROUP, TRANSACTION = 0, 1
+# The archives get older every day, so nothing in them may expire.
+SETTINGS = [
+    "ottla.shards=2",
+    "log.retention.ms=-1",
+    "log.cleaner.backoff.ms=50",
+    f"offsets.retention.minutes={INT32_MAX}",
+    f"transaction.max.timeout.ms={INT32_MAX}",
+    f"transactional.id.expiration.ms={INT32_MAX}",
+    "offsets.topic.num.partitions=3",
+    "transaction.state.log.num.partitions=3",
+    "group.initial.rebalance.delay.ms=0",
+    "auto.create.topics.enable=false",
+]
+PROTOCOL_MAP = (
+    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT"
+)
+SECURITY = [
+    "controller.listener.names=CONTROLLER",
+    PROTOCOL_MAP,
+    "inter.broker.listener.name=PLAINTEXT",
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users=User:ANONYMOUS",
+    "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512",
+    f"cluster.id={CLUSTER_ID}",
+]
+
+
+class NotYet(AssertionError):
+    """A condition that may still come true."""
+
+
+def eventually(attempt, timeout=TIMEOUT_SECONDS):
+    """Calls `attempt` until it no longer raises NotYet."""
+    deadline = time.monotonic() + timeout
+    while True:
+        try:
+            return attempt()
+        except NotYet:
+            if time.monotonic() > deadline:
+                raise
+        time.sleep(0.05)
+
+
+def expect(condition, message):
+    if not condition:
+        raise NotYet(message)
+
+
+class Node(Broker):
+    def __init__(self, number, directory, ports):
+        super().__init__(directory=str(directory))
+        self.number, self.ports, self.port = number, ports, ports["PLAINTEXT"]
+
+    def command(self):
+        pairs = [f"node.id={self.number}", f"log.dirs=node-{self.number}", *self.overrides]
+        return [OTTLA, "start", *(word for pair in pairs for word in ("--override", pair))]
+
+
+class Deployment(contextlib.ExitStack):
+    """Node N keeps its data in `directory`/node-N. With `basic` it has one PLAINTEXT listener and no security.
+    With `dynamic`, node 1 is the only voter at first."""
+
+    def __init__(self, directory, count, *settings, basic=False, tls=False, dynamic=False, host=HOST, replicas=None):
+        super().__init__()
+        self.host, self.replicas, self.connections = host, replicas or count, {}
+        listeners = ["PLAINTEXT"] if basic else ["PLAINTEXT", "SASL_PLAINTEXT", "CONTROLLER"] + ["SSL"] * tls
+        ports = iter(range(free_port(following=5 * count), 65536))
+        self.nodes = [
+            Node(number, directory, {name: next(ports) for name in [*listeners, "http"]})
+            for number in range(1, count + 1)
+        ]
+        voters = ",".join(f"{node.number}@{host}:{node.ports.get('CONTROLLER')}" for node in self.nodes)
+        bootstrap = f"controller.quorum.bootstrap.servers={host}:{self.nodes[0].ports.get('CONTROLLER')}"
+        for node in self.nodes:
+            node.overrides = [
+                "listeners=" + ",".join(f"{name}://{host}:{node.ports[name]}" for name in listeners),
+                f"admin.listener={host}:{node.ports['http']}",
+                f"offsets.topic.replication.factor={self.replicas}",
+                f"transaction.state.log.replication.factor={self.replicas}",
+                *SETTINGS,
+                *([] if basic else SECURITY),
+                *([f"controller.quorum.voters={voters}"] if count > 1 and not dynamic else []),
+                *([bootstrap] if dynamic and node.number > 1 else []),
+                *(setting.replace("{node}", str(node.number)) for setting in settings),
+            ]
+
+    def __enter__(self):
+        for node in self.nodes:
+            self.push(node.__exit__)
+        self.callback(self.disconnect)
+        with contextlib.ExitStack() as on_failure:
+            on_failure.push(self.__exit__)
+            self.start()
+            on_failure.pop_all()
+        return self
+
+    def start(self):
+        for node, (ready, ended) in [(node, node.spawn()) for node in self.nodes]:
+            started = ready.wait(START_LIMIT_SECONDS) and not ended.is_set()
+            assert started, f"node {node.number} did not start:\n" + "".join(node.lines[-10:])
+
+    def stop(self):
+        self.disconnect()
+        for node in self.nodes:
+            node.stop()
+
+    def kill(self):
+        """All at the same moment: no node sees another one die."""
+        for node in self.nodes:
+            node.process.send_signal(signal.SIGSTOP)
+        for node in self.nodes:
+            node.kill()
+        self.disconnect()
+
+    def disconnect(self):
+        while self.connections:
+            self.connections.popitem()[1].close()
+
+    def connect(self, number, listener="PLAINTEXT"):
+        return Connection(self.nodes[number - 1].ports[listener], host=self.host)
+
+    def connection(self, number):
+        if number not in self.connections:
+            self.connections[number] = self.connect(number)
+        return self.connections[number]
+
+    def call(self, api, version, fields, node=1, allowed=()):
+        """A response without errors. `node` is a node id, or a function that is called for one before each attempt."""
+
+        def attempt():
+            response = self.connection(node() if callable(node) else node).call(api, version, fields)
+            errors = error_codes(response) - {0, *allowed}
+            assert errors <= RETRIABLE, f"{api} {fields} failed: {response}"
+            expect(not errors, f"{api} {fields} failed: {response}")
+            return response
+
+        return eventually(attempt)
+
+    def leader(self, topic, partition):
+        def find():
+            rows = self.call("Metadata", 12, {"topics": [{"name": topic}]})["topics"][0]["partitions"]
+            leader = next(row["leader_id"] for row in rows if row["partition_index"] == partition)
+            expect(leader > 0, f"{topic}-{partition} has no leader")
+            return leader
+
+        return find
+
+    def coordinator(self, key, kind=GROUP):
+        return lambda: self.call("FindCoordinator", 1, {"key": key, "key_type": kind})["node_id"]

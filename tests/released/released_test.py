@@ -1,0 +1,218 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Holds the binary in $OTTLA against what each release stored and offered. `-k NAME` selects a release or a test."""
+
+import contextlib
+import io
+import pathlib
+import subprocess
+import tempfile
+import time
+import unittest
+
+import archive
+import commands
+import contents
+import interfaces
+import workload
+from deployment import OTTLA, PROTOCOL_MAP, Deployment, eventually, expect
+
+RELEASES = sorted(path.parent for path in archive.HERE.glob("*/api-versions.txt"))
+RENAMED_FIELD = ".reign string"  # See KnownBreaks.
+
+
+def rows(lines, kind):
+    return [words[1:] for words in map(str.split, lines) if words[0] == kind]
+
+
+def after_transaction(lines, name, committed):
+    """The contents once the open transaction `name` has ended. Its topic and its group have the same name."""
+    result = {contents.line("offset", name, "orders", 0, 7, "at-7")} if committed else set()
+    for words in map(str.split, lines):
+        kind = words[0] if words[1] == name else None
+        if kind == "transaction":
+            words[2] = "CompleteCommit" if committed else "CompleteAbort"
+        elif kind == "partition":
+            words[5] = words[6] = str(int(words[6]) + 1)  # The marker takes an offset.
+        elif kind == "record" and words[4] == "open":
+            words[4] = "committed" if committed else "aborted"
+        if kind != "open-transaction":
+            result.add(" ".join(words))
+    return result
+
+
+def after_timeouts(lines):
+    for name, _, _, deadline in rows(lines, "open-transaction"):
+        if deadline != "-" and int(deadline) <= time.time() * 1000:
+            lines = after_transaction(lines, name, committed=False)
+    return set(lines)
+
+
+def after_append(lines, topic, value):
+    """The contents after `workload.produce` of one record to partition 0, and that record's offset."""
+    old = next(row for row in rows(lines, "partition") if row[:2] == [topic, "0"])
+    end = int(old[-1])
+    record = contents.line("record", topic, 0, end, "committed", workload.TIMESTAMP, None, value, "h=0", -1)
+    partition = contents.line("partition", *old[:-2], end + 1, end + 1)
+    return lines - {contents.line("partition", *old)} | {record, partition}, end
+
+
+class Release:
+    """One subclass for each folder is made below."""
+
+    folder = None
+
+    @classmethod
+    def lines(cls, name):
+        return archive.read_list(cls.folder / f"{name}.txt")
+
+    @classmethod
+    def apis(cls):
+        return {text.split()[1] for text in cls.lines("api-versions")}
+
+
+class Data(Release):
+    def expect_contents(self, cluster, expected):
+        def compare():
+            wanted, found = after_timeouts(expected), set(contents.read(cluster, self.apis()))
+            report = [f"missing: {text}" for text in wanted - found] + [f"extra: {text}" for text in found - wanted]
+            expect(not report, "\n".join(sorted(report)))
+            return wanted
+
+        return eventually(compare)
+
+    def check_archive(self, name):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        count = archive.unpack(self.folder / f"{name}.tar.xz", directory)
+        if name.endswith("killed"):
+            self.assertTrue(archive.is_only_in_journals(directory, workload.LAST_VALUE), "there is nothing to replay")
+        with Deployment(directory, count, basic="SaslHandshake" not in self.apis()) as cluster:
+            expected = self.expect_contents(cluster, self.lines(name))
+            expected = self.expect_contents(cluster, self.continue_work(cluster, expected))
+            cluster.kill()
+            cluster.start()
+            self.expect_contents(cluster, expected)
+
+    def continue_work(self, cluster, expected):
+        """The release's clients carry on. Returns the new contents."""
+        records = rows(expected, "record")
+        self.assertGreater(workload.new_producer_id(cluster), max(int(row[-1]) for row in records))
+        retried = next(row for row in records if row[0] == "idempotent")
+        self.assertEqual(workload.produce_idempotent(cluster, int(retried[-1])), int(retried[2]))
+        for name, producer_id, epoch, _ in rows(expected, "open-transaction"):
+            if name == "open":  # The other one may time out at any moment.
+                workload.end_transaction(cluster, name, int(producer_id), int(epoch), committed=True)
+                expected = after_transaction(expected, name, committed=True)
+        for topic in ("orders", "last"):
+            expected, offset = after_append(expected, topic, b"afterwards")
+            self.assertEqual(workload.produce(cluster, topic, 0, [(None, b"afterwards")]), offset)
+        if "OffsetCommit" in self.apis():
+            workload.commit(cluster, "simple", 9)
+            expected = expected - {"offset simple orders 0 4 at-4"} | {"offset simple orders 0 9 at-9"}
+        return expected
+
+
+class Interfaces(Release):
+    @classmethod
+    def setUpClass(cls):
+        cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.cluster = cls.enterClassContext(interfaces.busy_cluster(cls.directory, cls.apis()))
+
+    def test_api_versions(self):
+        current = {tuple(words[:2]): words[2:] for words in map(str.split, interfaces.api_versions(self.cluster))}
+        for listener, api, low, high in map(str.split, self.lines("api-versions")):
+            with self.subTest(listener=listener, api=api):
+                self.assertTrue((listener, api) in current, "it is not offered")
+                self.assertLessEqual(int(current[listener, api][0]), int(low))
+                self.assertGreaterEqual(int(current[listener, api][1]), int(high))
+
+    def test_routes(self):
+        for text in self.lines("routes"):
+            self.assertEqual(interfaces.route(self.cluster, *text.split()[:2]), text)
+
+    def test_metrics(self):
+        def compare():
+            missing = set(self.lines("metrics")) - interfaces.metrics(self.cluster)
+            expect(not missing, f"missing metrics: {sorted(missing)}")
+
+        eventually(compare, timeout=10)
+
+    def test_settings_and_their_defaults(self):
+        released = [text.split(" ", 2) for text in self.lines("settings")]
+        current = interfaces.settings(self.cluster, {scope for scope, _, _ in released})
+        for scope, name, default in released:
+            with self.subTest(scope=scope, name=name):
+                self.assertTrue((scope, name) in current, "it is unknown")
+                if default != "-":
+                    self.assertEqual(current[scope, name], default)
+
+    def test_settings_can_be_set(self):
+        released = [words for text in self.lines("settings") if (words := text.split(" ", 2))[2] != "-"]
+        pairs = [f"{name}={default}" for scope, name, default in released if scope == "broker"]
+        with tempfile.TemporaryDirectory() as directory:
+            cluster = Deployment(directory, 1, basic=True)
+            cluster.nodes[0].overrides[:0] = [
+                pair for pair in pairs if not pair.startswith(("node.id=", "broker.id=", "log.dir"))
+            ]
+            with cluster:
+                for scope in {scope for scope, _, _ in released} - {"broker"}:
+                    configs = [{"name": name, "value": default} for of, name, default in released if of == scope]
+                    kind, name = interfaces.RESOURCES[scope]
+                    if scope == "topic":
+                        workload.create_topic(cluster, name)
+                    resource = {"resource_type": kind, "resource_name": name, "configs": configs}
+                    cluster.call("IncrementalAlterConfigs", 1, {"resources": [resource]})
+
+    def test_flags_have_command_lines(self):
+        accepted = commands.accepted_flags(commands.parse(self.lines("commands")))
+        self.assertEqual({tuple(text.split()) for text in self.lines("flags")} - accepted, set())
+
+
+class Commands(Release):
+    def test_exit_codes_and_json_fields(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        cluster = self.enterContext(interfaces.busy_cluster(directory, self.apis()))
+        shell = commands.Shell(cluster, directory, self.folder)
+        for code, command, fields in commands.parse(self.lines("commands")):
+            with self.subTest(command):
+                shell.check(code, command, fields - {RENAMED_FIELD})
+
+
+class KnownBreaks(unittest.TestCase):
+    """What a release did and this build does not. Fixing one fails its test until the decorator is removed."""
+
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    @unittest.expectedFailure
+    def test_inspect_sums_has_the_field_reign(self):
+        """58797e5 has it; since 78792b5 it is called `generation`."""
+        archive.unpack(archive.HERE / "58797e5/one-node-stopped.tar.xz", self.directory)
+        output = subprocess.check_output([OTTLA, "inspect", self.directory / "node-1/.ottla-sums", "--output", "json"])
+        self.assertIn(RENAMED_FIELD, commands.json_fields(output.decode()))
+
+    @unittest.expectedFailure
+    def test_a_controller_listener_beside_sasl_is_plaintext_by_default(self):
+        """78792b5 starts without listener.security.protocol.map; this build refuses, as Kafka does."""
+        cluster = Deployment(self.directory, 1)
+        cluster.nodes[0].overrides.remove(PROTOCOL_MAP)
+        with contextlib.redirect_stdout(io.StringIO()):
+            self.enterContext(cluster)
+
+
+def add_test_cases(folder):
+    def archive_test(name):
+        return lambda self: self.check_archive(name)
+
+    names = [path.stem for path in folder.glob("*-node*.txt")]
+    archive_tests = {f"test_{name.replace('-', '_')}": archive_test(name) for name in names}
+    for base, tests in [(Data, archive_tests), (Interfaces, {}), (Commands, {})]:
+        name = f"{base.__name__}_{folder.name.replace('.', '_')}"
+        globals()[name] = type(name, (base, unittest.TestCase), {"folder": folder, **tests})
+
+
+assert RELEASES, "no release is recorded"
+for release in RELEASES:
+    add_test_cases(release)
+
+if __name__ == "__main__":
+    unittest.main()

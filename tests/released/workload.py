@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the recorder writes into a cluster. It leaves out what the release has no API for."""
+
+import hashlib
+import struct
+
+import contents
+from deployment import INT32_MAX, TRANSACTION, eventually, expect
+from messages import Codec
+from record_codecs import gzip
+from wire import record, seal
+
+# In the year 2100, so that neither records nor producer state ever get old.
+TIMESTAMP = 4_102_444_800_000
+HOUR = 3_600_000
+GZIP, TRANSACTIONAL = 0x01, 0x10
+TOPIC_CONFIG = {"retention.ms": "-1", "segment.ms": str(HOUR), "message.timestamp.after.max.ms": str(2**62)}
+COMPACTED = {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01", "delete.retention.ms": str(2**50)}
+LAST_VALUE = b"written-last"
+MEMBER_ID_REQUIRED = 79
+
+
+def create_topic(cluster, name, partitions=1, **config):
+    configs = [{"name": key, "value": value} for key, value in (TOPIC_CONFIG | config).items()]
+    topic = {"name": name, "num_partitions": partitions, "replication_factor": cluster.replicas, "configs": configs}
+    # INVALID_REPLICATION_FACTOR: a broker has not registered yet.
+    request = {"topics": [topic], "timeout_ms": 30_000}
+    eventually(
+        lambda: expect(not cluster.call("CreateTopics", 7, request, allowed=[38])["topics"][0]["error_code"], name)
+    )
+
+
+def produce(cluster, topic, partition, pairs, hour=0, producer=(-1, -1, -1), attributes=0, transactional_id=None):
+    """Writes (key, value) pairs as one batch, and returns its offset. A batch two hours later starts a new segment."""
+    payload = b"".join(record(delta, value, key, [(b"h", b"%d" % delta)]) for delta, (key, value) in enumerate(pairs))
+    payload = gzip(payload) if attributes & GZIP else payload
+    batch = seal(len(pairs), payload, TIMESTAMP + hour * HOUR, producer, attributes)
+    data = [{"name": topic, "partition_data": [{"index": partition, "records": batch}]}]
+    request = {"transactional_id": transactional_id, "acks": -1, "timeout_ms": 30_000, "topic_data": data}
+    response = cluster.call("Produce", 9, request, cluster.leader(topic, partition))
+    return response["responses"][0]["partition_responses"][0]["base_offset"]
+
+
+def produce_idempotent(cluster, producer_id):
+    """Always the same batch: a second call is a retry."""
+    return produce(cluster, "idempotent", 0, [(b"once", b"only")], producer=(producer_id, 0, 0))
+
+
+def new_producer_id(cluster):
+    return cluster.call("InitProducerId", 4, {"transactional_id": None})["producer_id"]
+
+
+def offsets(offset, topic="orders"):
+    rows = [{"partition_index": 0, "committed_offset": offset, "committed_metadata": f"at-{offset}"}]
+    return [{"name": topic, "partitions": rows}]
+
+
+def commit(cluster, group, offset, member="", generation=-1):
+    request = {"group_id": group, "member_id": member, "generation_id_or_member_epoch": generation}
+    cluster.call("OffsetCommit", 9, request | {"topics": offsets(offset)}, cluster.coordinator(group))
+
+
+def end_transaction(cluster, name, producer_id, epoch, committed):
+    request = {"transactional_id": name, "producer_id": producer_id, "producer_epoch": epoch, "committed": committed}
+    cluster.call("EndTxn", 3, request, cluster.coordinator(name, TRANSACTION))
+
+
+class Workload:
+    def __init__(self, cluster, apis):
+        self.cluster, self.apis = cluster, apis
+        self.acknowledged = {}  # (topic, partition, offset): (visibility, key, value)
+
+    def write(self, topic, partition, pairs, visibility="committed", **options):
+        base = produce(self.cluster, topic, partition, pairs, **options)
+        for offset, pair in enumerate(pairs, base):
+            self.acknowledged[topic, partition, offset] = (visibility, *pair)
+
+    def run(self):
+        self.plain_topics()
+        self.compacted_topic()
+        steps = {
+            "IncrementalAlterConfigs": self.configs,
+            "JoinGroup": self.classic_group,
+            "ConsumerGroupHeartbeat": self.consumer_group,
+            "AlterUserScramCredentials": self.users,
+            "CreateAcls": self.acls,
+            "AlterClientQuotas": self.quotas,
+            "EndTxn": self.transactions,
+        }
+        for api, step in steps.items():
+            if api in self.apis:
+                step()
+        return self
+
+    def plain_topics(self):
+        for name, partitions in {"orders": 3, "idempotent": 1, "last": 1, "deleted": 1}.items():
+            create_topic(self.cluster, name, partitions)
+        for partition in range(3):
+            for batch in range(4):
+                pairs = [(b"k%d" % n if n else None, b"order-%d-%d-%d" % (partition, batch, n)) for n in range(3)]
+                self.write("orders", partition, pairs, hour=2 * batch, attributes=GZIP * (batch % 2))
+        # The new log start is inside the second segment, and inside a batch.
+        request = {"topics": [{"name": "orders", "partitions": [{"partition_index": 1, "offset": 4}]}]}
+        self.cluster.call("DeleteRecords", 2, request | {"timeout_ms": 30_000}, self.cluster.leader("orders", 1))
+        for offset in range(4):
+            del self.acknowledged["orders", 1, offset]
+        offset = produce_idempotent(self.cluster, new_producer_id(self.cluster))
+        self.acknowledged["idempotent", 0, offset] = ("committed", b"once", b"only")
+        create_topic(self.cluster, "indexed", **{"index.interval.bytes": "1"})
+        for number in range(3):
+            self.write("indexed", 0, [(None, b"entry-%d" % number)])
+        produce(self.cluster, "deleted", 0, [(None, b"gone")])
+        self.cluster.call("DeleteTopics", 5, {"topic_names": ["deleted"], "timeout_ms": 30_000})
+
+    def compacted_topic(self):
+        """Once the first batch is compacted, every key occurs once, so later cleanings change nothing."""
+        create_topic(self.cluster, "compacted", **COMPACTED)
+        self.write("compacted", 0, [(b"a", b"superseded"), (b"b", b"kept"), (b"c", b"superseded")])
+        self.write("compacted", 0, [(b"a", b"new"), (b"c", None)], hour=2)
+        self.write("compacted", 0, [(b"d", b"active")], hour=4)
+        del self.acknowledged["compacted", 0, 0], self.acknowledged["compacted", 0, 2]
+
+    def configs(self):
+        changes = [(2, "orders", "max.message.bytes", "500000"), (4, "", "log.cleaner.min.cleanable.ratio", "0.4")]
+        changes += [(4, "1", "message.max.bytes", "900000"), (32, "consumer", "consumer.session.timeout.ms", "60000")]
+        for kind, name, key, value in changes:
+            resource = {"resource_type": kind, "resource_name": name, "configs": [{"name": key, "value": value}]}
+            self.cluster.call("IncrementalAlterConfigs", 1, {"resources": [resource]})
+
+    def classic_group(self):
+        node = self.cluster.coordinator("classic")
+        subscription = struct.pack(">h", 0) + Codec("ConsumerProtocolSubscription", 0).encode({"topics": ["orders"]})
+        join = {"group_id": "classic", "session_timeout_ms": 1_800_000, "rebalance_timeout_ms": 60_000}
+        join |= {"protocol_type": "consumer", "protocols": [{"name": "range", "metadata": subscription}]}
+        member = self.cluster.call("JoinGroup", 5, join, node, allowed=[MEMBER_ID_REQUIRED])["member_id"]
+        generation = self.cluster.call("JoinGroup", 5, join | {"member_id": member}, node)["generation_id"]
+        assigned = {"assigned_partitions": [{"topic": "orders", "partitions": [0, 1, 2]}]}
+        assignment = struct.pack(">h", 0) + Codec("ConsumerProtocolAssignment", 0).encode(assigned)
+        sync = {"group_id": "classic", "generation_id": generation, "member_id": member}
+        self.cluster.call(
+            "SyncGroup", 3, sync | {"assignments": [{"member_id": member, "assignment": assignment}]}, node
+        )
+        commit(self.cluster, "classic", 2, member, generation)
+        commit(self.cluster, "classic", 5, member, generation)
+        commit(self.cluster, "simple", 3)
+
+    def consumer_group(self):
+        request = {"group_id": "consumer", "member_id": "member-1", "rebalance_timeout_ms": 60_000}
+        request |= {"subscribed_topic_names": ["orders"], "topic_partitions": [], "member_epoch": 0}
+
+        def heartbeat():
+            response = self.cluster.call("ConsumerGroupHeartbeat", 1, request, self.cluster.coordinator("consumer"))
+            request["member_epoch"] = response["member_epoch"]
+            request["topic_partitions"] = (response["assignment"] or {}).get("topic_partitions", [])
+            expect(request["topic_partitions"], "the member has no assignment")
+
+        eventually(heartbeat)
+        self.cluster.call("ConsumerGroupHeartbeat", 1, request, self.cluster.coordinator("consumer"))
+        commit(self.cluster, "consumer", 8, "member-1", request["member_epoch"])
+
+    def users(self):
+        for user, (number, digest) in contents.USERS.items():
+            salt = f"salt-of-{user}".encode()
+            salted = hashlib.pbkdf2_hmac(digest, contents.password(user).encode(), salt, 4096)
+            row = {"name": user, "mechanism": number, "iterations": 4096, "salt": salt, "salted_password": salted}
+            self.cluster.call("AlterUserScramCredentials", 0, {"upsertions": [row]})
+
+    def acls(self):
+        topic, group, literal, prefixed, everything, read, deny, allow = 2, 3, 3, 4, 2, 3, 2, 3
+        names = ("principal", "permission_type", "operation", "resource_type", "resource_pattern_type", "resource_name")
+        rows = [
+            ("User:alice", allow, everything, topic, literal, "*"),
+            ("User:alice", deny, read, topic, literal, "compacted"),
+            ("User:bob", allow, read, topic, prefixed, "comp"),
+            ("User:bob", allow, read, group, literal, "classic"),
+        ]
+        creations = [dict(zip(names, row, strict=True), host="*") for row in rows]
+        self.cluster.call("CreateAcls", 2, {"creations": creations})
+
+    def quotas(self):
+        for entity, key, value in [
+            ({"user": "alice"}, "producer_byte_rate", 5e6),
+            ({"user": "bob", "client-id": None}, "consumer_byte_rate", 7e6),
+            ({"ip": "127.0.0.9"}, "connection_creation_rate", 50),
+        ]:
+            parts = [{"entity_type": kind, "entity_name": name} for kind, name in entity.items()]
+            entry = {"entity": parts, "ops": [{"key": key, "value": value}]}
+            self.cluster.call("AlterClientQuotas", 1, {"entries": [entry]})
+
+    def transactions(self):
+        """A transaction that stays open has a topic and a group of its own name."""
+        for topic in ("payments", "open", "expiring"):
+            create_topic(self.cluster, topic)
+        aborted = self.transaction("aborted", "payments", "aborted", 60_000)
+        committed = self.transaction("committed", "payments", "committed", 60_000)
+        end_transaction(self.cluster, "aborted", *aborted, committed=False)
+        end_transaction(self.cluster, "committed", *committed, committed=True)
+        self.write("payments", 0, [(None, b"after-the-markers")], hour=2)
+        for name, timeout in {"open": INT32_MAX, "expiring": 6_000}.items():
+            self.write(name, 0, [(None, b"before")])
+            self.transaction(name, name, "open", timeout)
+
+    def transaction(self, name, topic, visibility, timeout):
+        call, node = self.cluster.call, self.cluster.coordinator(name, TRANSACTION)
+        response = call("InitProducerId", 4, {"transactional_id": name, "transaction_timeout_ms": timeout}, node)
+        producer = response["producer_id"], response["producer_epoch"]
+        identity = {"transactional_id": name, "producer_id": producer[0], "producer_epoch": producer[1]}
+        add = identity | {"topics": [{"name": topic, "partitions": [0]}]}
+        call("AddPartitionsToTxn", 3, {f"v3_and_below_{key}": value for key, value in add.items()}, node)
+        pairs = [(None, f"{name}-{number}".encode()) for number in range(2)]
+        self.write(
+            topic, 0, pairs, visibility, producer=(*producer, 0), attributes=TRANSACTIONAL, transactional_id=name
+        )
+        call("AddOffsetsToTxn", 3, identity | {"group_id": name}, node)
+        pending = identity | {"group_id": name, "topics": offsets(7)}
+        call("TxnOffsetCommit", 3, pending, self.cluster.coordinator(name))
+        return producer
+
+    def write_last(self):
+        """What a kill right afterwards leaves in the journal alone."""
+        if "OffsetCommit" in self.apis:
+            commit(self.cluster, "simple", 4)
+        self.write("last", 0, [(b"k%d" % number, LAST_VALUE) for number in range(3)])
+
+    def check(self, lines):
+        """The records in `lines` are exactly the acknowledged ones."""
+        found = {tuple(words[1:5] + words[6:8]) for words in map(str.split, lines) if words[0] == "record"}
+        written = {tuple(map(contents.word, (*place, *rest))) for place, rest in self.acknowledged.items()}
+        expect(found == written, f"read and written records differ in {sorted(found ^ written)}")
