@@ -132,26 +132,33 @@ def dynamic_config_lines(cluster):
         yield from config_lines(cluster, kind, name)
 
 
+def member_lines(cluster, name, kind):
+    coordinator = cluster.coordinator(name)
+    if kind == "consumer":
+        group = cluster.call("ConsumerGroupDescribe", 0, {"group_ids": [name]}, coordinator)["groups"][0]
+        for member in group["members"]:
+            rows = member["assignment"]["topic_partitions"]
+            assigned = [f"{row['topic_name']}-{index}" for row in rows for index in sorted(row["partitions"])]
+            yield line("member", name, member["member_id"], assigned)
+    else:
+        for member in cluster.call("DescribeGroups", 5, {"groups": [name]}, coordinator)["groups"][0]["members"]:
+            yield line("member", name, member["member_id"], member["member_assignment"].hex())
+
+
+def offset_lines(cluster, name):
+    response = cluster.call("OffsetFetch", 7, {"group_id": name, "topics": None}, cluster.coordinator(name))
+    for topic in response["topics"]:
+        for row in topic["partitions"]:
+            yield line("offset", name, topic["name"], row["partition_index"], row["committed_offset"], row["metadata"])
+
+
 def group_lines(cluster):
+    """A group without members and offsets is left out: it may be removed at any time."""
     for node in cluster.nodes:
         for group in cluster.call("ListGroups", 5, {}, node.number)["groups"]:
-            name, coordinator = group["group_id"], cluster.coordinator(group["group_id"])
-            yield line("group", name, group["group_type"].lower(), group["group_state"])
-            if group["group_type"].lower() == "consumer":
-                response = cluster.call("ConsumerGroupDescribe", 0, {"group_ids": [name]}, coordinator)
-                for member in response["groups"][0]["members"]:
-                    rows = member["assignment"]["topic_partitions"]
-                    assigned = [f"{row['topic_name']}-{index}" for row in rows for index in sorted(row["partitions"])]
-                    yield line("member", name, member["member_id"], assigned)
-            else:
-                for member in cluster.call("DescribeGroups", 5, {"groups": [name]}, coordinator)["groups"][0][
-                    "members"
-                ]:
-                    yield line("member", name, member["member_id"], member["member_assignment"].hex())
-            for topic in cluster.call("OffsetFetch", 7, {"group_id": name, "topics": None}, coordinator)["topics"]:
-                for row in topic["partitions"]:
-                    place = topic["name"], row["partition_index"]
-                    yield line("offset", name, *place, row["committed_offset"], row["metadata"])
+            name, kind = group["group_id"], group["group_type"].lower()
+            if details := [*member_lines(cluster, name, kind), *offset_lines(cluster, name)]:
+                yield from [line("group", name, kind, group["group_state"]), *details]
 
 
 def transaction_lines(cluster):

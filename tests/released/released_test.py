@@ -26,7 +26,7 @@ def rows(lines, kind):
 
 def after_transaction(lines, name, committed):
     """The contents once the open transaction `name` has ended. Its topic and its group have the same name."""
-    result = {contents.line("offset", name, "orders", 0, 7, "at-7")} if committed else set()
+    result = {f"group {name} classic Empty", f"offset {name} orders 0 7 at-7"} if committed else set()
     for words in map(str.split, lines):
         kind = words[0] if words[1] == name else None
         if kind == "transaction":
