@@ -66,6 +66,8 @@ std::string TransactionStory::run(const StoryCommand& command) {
         restart();
     } else if (command.name == "after") {
         pass(std::stoll(command.words.at(0)));
+    } else if (command.name == "reject-next-write") {
+        rejects_next_write_ = true;
     } else if (command.name == "hold") {
         holds_ = true;
     } else if (command.name == "committed" || command.name == "failed") {
@@ -237,6 +239,10 @@ void TransactionStory::perform(Effects effects) {
 }
 
 void TransactionStory::keep(Write write) {
+    if (std::exchange(rejects_next_write_, false)) {
+        say("write rejected");
+        return fail_write(write, ErrorCode::not_enough_replicas);
+    }
     for (const StateRecord& record : write.records) {
         say("write " + in_words(record));
         const RecordPlace place{Offset{static_cast<int64_t>(log_.size())}};

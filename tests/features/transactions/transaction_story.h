@@ -60,6 +60,7 @@ private:
     std::vector<Entry> log_;
     std::vector<Write> held_;
     bool holds_ = false;
+    bool rejects_next_write_ = false;
     std::map<std::string, ProducerIdentity> producers_;
     std::map<Ticket, Asked> asked_;
     std::vector<Asked> again_;

@@ -171,8 +171,9 @@ void Transactions::abort_overdue(const std::string& id, Turn turn) {
     Decision decision;
     decision.next = abort_by_coordinator(*open, settings_.version, turn.moment.wall);
     write(id, std::move(decision), std::nullopt, turn);
-    // In case that this is not written.
-    deadlines_.set({id, {}}, turn.moment.now + milliseconds(std::max(open->timeout_ms, 1000)));
+    // The log may reject the write. Kafka tries again every 10 seconds.
+    const int32_t retry_ms = std::clamp(open->timeout_ms, 1'000, 10'000);
+    deadlines_.set({id, {}}, turn.moment.now + milliseconds(retry_ms));
 }
 
 void Transactions::forget_unused(Turn turn) {
