@@ -1,10 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Holds the binary in $OTTLA against what each release stored and offered. `-k NAME` selects a release or a test."""
 
-import contextlib
-import io
 import pathlib
-import subprocess
 import tempfile
 import time
 import unittest
@@ -14,10 +11,9 @@ import commands
 import contents
 import interfaces
 import workload
-from deployment import OTTLA, PROTOCOL_MAP, Deployment, eventually, expect
+from deployment import Deployment, eventually, expect
 
 RELEASES = sorted(path.parent for path in archive.HERE.glob("*/api-versions.txt"))
-RENAMED_FIELD = ".reign string"  # See KnownBreaks.
 
 
 def rows(lines, kind):
@@ -174,29 +170,7 @@ class Commands(Release):
         shell = commands.Shell(cluster, directory, self.folder)
         for code, command, fields in commands.parse(self.lines("commands")):
             with self.subTest(command):
-                shell.check(code, command, fields - {RENAMED_FIELD})
-
-
-class KnownBreaks(unittest.TestCase):
-    """What a release did and this build does not. Fixing one fails its test until the decorator is removed."""
-
-    def setUp(self):
-        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
-    @unittest.expectedFailure
-    def test_inspect_sums_has_the_field_reign(self):
-        """58797e5 has it; since 78792b5 it is called `generation`."""
-        archive.unpack(archive.HERE / "58797e5/one-node-stopped.tar.xz", self.directory)
-        output = subprocess.check_output([OTTLA, "inspect", self.directory / "node-1/.ottla-sums", "--output", "json"])
-        self.assertIn(RENAMED_FIELD, commands.json_fields(output.decode()))
-
-    @unittest.expectedFailure
-    def test_a_controller_listener_beside_sasl_is_plaintext_by_default(self):
-        """78792b5 starts without listener.security.protocol.map; this build refuses, as Kafka does."""
-        cluster = Deployment(self.directory, 1)
-        cluster.nodes[0].overrides.remove(PROTOCOL_MAP)
-        with contextlib.redirect_stdout(io.StringIO()):
-            self.enterContext(cluster)
+                shell.check(code, command, fields)
 
 
 def add_test_cases(folder):

@@ -13,12 +13,16 @@
 namespace ottla::app {
 namespace {
 
+/// A released name of the JSON field `generation`.
+constexpr Column kGenerationAlias{"reign", 0, true};
 constexpr std::array kSegmentColumns = {
     Column{"what", 9}, Column{"position", 10},         Column{"bytes", 10},
-    Column{"crc", 10}, Column{"generation", 22, true}, Column{"gaps", 0, true}};
-constexpr std::array kDirectoryColumns = {Column{"name", 34}, Column{"bytes", 10},
-                                          Column{"crc", 10}, Column{"generation", 22, true},
-                                          Column{"stopped", 24, true}};
+    Column{"crc", 10}, Column{"generation", 22, true}, Column{"gaps", 0, true},
+    kGenerationAlias};
+constexpr std::array kDirectoryColumns = {
+    Column{"name", 34},          Column{"bytes", 10},
+    Column{"crc", 10},           Column{"generation", 22, true},
+    Column{"stopped", 24, true}, kGenerationAlias};
 constexpr uint64_t kMostBytes = 16ULL * 1024 * 1024;
 
 void print_directory(std::string_view text, Report& report) {
@@ -26,14 +30,15 @@ void print_directory(std::string_view text, Report& report) {
     const auto sums = storage::parse_directory_sums(text);
     if (!sums) return report.damage(0, sums.error().detail);
     const Cell stopped = sums->stopped ? time_cell(sums->stopped->value()) : nothing();
+    const std::string generation = to_string(sums->generation_id);
     if (const auto& end = sums->metadata; end) {
         const std::string name = storage::offset_file_name(end->segment, storage::kLogSuffix);
         report.row({fmt::format("{}-0/{}", storage::kMetadataTopic, name), number_cell(end->bytes),
-                    nothing(), to_string(sums->generation_id), stopped});
+                    nothing(), generation, stopped, generation});
     }
     for (const auto& [name, sum] : sums->files) {
-        report.row({name, number_cell(sum.size), crc_cell(sum.crc), to_string(sums->generation_id),
-                    stopped});
+        report.row(
+            {name, number_cell(sum.size), crc_cell(sum.crc), generation, stopped, generation});
     }
 }
 
@@ -41,9 +46,10 @@ void print_segment_sums(std::span<const std::byte> bytes, Report& report) {
     report.begin(kSegmentColumns);
     const auto sums = storage::parse_sums(bytes);
     if (!sums) return report.damage(0, sums.error().detail);
+    const std::string generation = to_string(sums->generation_id);
     const auto row = [&](std::string what, uint64_t position, uint64_t size, uint32_t crc) {
         report.row({std::move(what), number_cell(position), number_cell(size), crc_cell(crc),
-                    to_string(sums->generation_id), std::string(sums->has_gaps ? "yes" : "no")});
+                    generation, std::string(sums->has_gaps ? "yes" : "no"), generation});
     };
     row("index", 0, sums->offsets.size, sums->offsets.crc);
     row("timeindex", 0, sums->times.size, sums->times.crc);
