@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The controller listener of a broker that is alone: what other nodes and administrators' tools find there.
-// covers server/handlers/controllers, server/controller_office, server/dispatch.
+// covers features/administration/controllers, server/controller_office, server/dispatch.
 #include "protocol/api_versions.h"
 #include "protocol/broker_heartbeat.h"
 #include "protocol/describe_cluster.h"

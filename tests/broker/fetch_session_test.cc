@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A consumer with a fetch session (KIP-227) at a whole broker: what travels, what waits, and what wakes it.
-// covers server/handlers/standing_poll server/handlers/shard_watches
+// covers features/fetch/standing_poll features/fetch/shard_watches
 #include "protocol/delete_records.h"
 #include "protocol/delete_topics.h"
 #include "tests/broker/broker_world.h"

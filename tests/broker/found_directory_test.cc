@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Directories as somebody else left them: which are refused, and that a refused start changes
-// nothing. Covers controller/found_metadata, raft/metadata_log, broker/node.
+// nothing. Covers controller/found_metadata, raft/metadata_log, node/node.
 #include "metadata/delta.h"
 #include "protocol/list_offsets.h"
 #include "raft/snapshot.h"

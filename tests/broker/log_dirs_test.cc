@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Moves between the directories of a whole broker, as a client asks for them and sees them.
-// covers broker/requested_moves, server/handlers/log_dirs, controller/directories
+// covers shard/requested_moves, features/administration/log_dirs, controller/directories
 #include "protocol/alter_replica_log_dirs.h"
 #include "protocol/describe_log_dirs.h"
 #include "tests/broker/broker_world.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Brokers under more load than their budgets hold: replication and other clients go on.
-// covers broker/follower_pacing
+// covers features/produce/follower_pacing
 #include "protocol/api_versions.h"
 #include "protocol/find_coordinator.h"
 #include "protocol/join_group.h"

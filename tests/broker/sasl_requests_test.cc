@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // From a stranger to a user at a whole broker, by every mechanism and both versions of the handshake; and what
-// strangers may not do. covers server/authentication, server/handlers/sasl, controller/scram_credentials,
+// strangers may not do. covers server/authentication, server/sasl, controller/scram_credentials,
 // covers client/sasl_login
 #include "base/base64.h"
 #include "client/connection.h"

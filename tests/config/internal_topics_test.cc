@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How many replicas the coordinators' topics get in a cluster that is not complete.
-// covers broker/internal_topics
+// covers config/internal_topics
 #include "config/internal_topics.h"
 
 #include "protocol/find_coordinator.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// covers broker/tls_settings, base/listener_settings
+// covers config/tls_settings, base/listener_settings
 #include "config/listener_protection.h"
 
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The whole broker on a simulated machine: what it promises its clients, over raw frames. It
-// covers node/node, node/log_directories, node/partition_manager, broker/partition_calls,
-// covers replication/partition, server/server, server/broker, raft/driver, controller/topics and
-// covers server/handlers/produce, server/handlers/fetch, server/handlers/list_offsets.
+// covers node/node, node/log_directories, node/partition_manager,
+// covers replication/partition, server/server, node/broker, raft/driver, controller/topics and
+// covers features/produce/produce, features/fetch/fetch, features/fetch/list_offsets.
 #include "ottla/broker.h"
 
 #include "protocol/api_versions.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whole nodes on a network that is not loopback, in simulated time: long round trips, resets, slow controllers, slow
-// DNS, and the settings that name timeouts. It covers base/round_trip, client/connector, broker/fetch_connections,
+// DNS, and the settings that name timeouts.
+// It covers base/round_trip, client/connector, features/followers/fetch_connections,
 // broker/peer_options and controller/heartbeat_timing.
 #include "tests/node/cluster_world.h"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Leaders and coordinators that know less than the controller: a request is late, the metadata is stuck, or the process
-// was paused. It covers broker/isr_proposer, broker/acknowledgements, broker/directory_assignment,
+// was paused.
+// It covers features/followers/isr_proposer, features/produce/acknowledgements, features/followers/directory_assignment,
 // replication/partition_metadata and raft/quorum_contact.
 #include "protocol/add_partitions_to_txn.h"
 #include "protocol/incremental_alter_configs.h"

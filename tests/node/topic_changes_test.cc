@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A whole broker whose files come behind its metadata: disks that are slow, and a kill in between.
-// covers node/partition_manager, node/partition_work, broker/hosted_partitions
+// covers node/partition_manager, node/partition_work, shard/partition_table
 #include <fmt/format.h>
 
 #include "protocol/delete_topics.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// covers broker/client_bytes broker/fair_queue broker/limit_log broker/receive_memory broker/request_pool
+// covers server/client_bytes server/fair_queue shard/limit_log server/receive_memory server/request_pool
 #include "server/connection_memory.h"
 
 #include <gtest/gtest.h>

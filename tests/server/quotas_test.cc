@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Quotas as a client meets them: what it is told, what it gets, and what it pays for. A pause that was told is also
-// the answer's, and connection_test shows that the connection keeps to it. covers server/handlers/charge
+// the answer's, and connection_test shows that the connection keeps to it. covers server/charge
 #include "features/fetch/apis.h"
 #include "features/produce/apis.h"
 #include "protocol/fetch.h"

@@ -19,9 +19,12 @@
 // A story that ends otherwise is written down as it went, in the folder for temporary files: read the
 // difference, and copy it if it is what should happen.
 //
-// Covers coordinator/consumer_change, coordinator/consumer_group, coordinator/consumer_groups,
-// covers coordinator/consumer_groups_rules, coordinator/reconciliation, coordinator/groups_admin, coordinator/groups_join, coordinator/groups_members,
-// covers coordinator/groups_offsets, coordinator/groups_rebalance.
+// It covers features/groups/consumer/consumer_change, features/groups/consumer/consumer_group,
+// covers features/groups/consumer/consumer_groups, features/groups/consumer/consumer_groups_rules,
+// covers features/groups/consumer/reconciliation, features/groups/groups_admin,
+// covers features/groups/classic/classic_groups_join, features/groups/offsets/groups_offsets,
+// covers features/groups/classic/classic_groups_members and
+// covers features/groups/classic/classic_groups_rebalance.
 #include <gtest/gtest.h>
 
 #include "tests/coordinator/stories.h"

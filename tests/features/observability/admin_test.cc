@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A whole node, asked over HTTP. It covers admin/shard_view, admin/group_lag and server/traffic.
+// A whole node, asked over HTTP.
+// It covers features/observability/shard_view, features/observability/group_lag and server/traffic.
 #include "features/observability/admin.h"
 
 #include "protocol/find_coordinator.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transactions over several brokers, with a scripted one on the other side. Covers broker/transaction_peers.
+// Transactions over several brokers, with a scripted one on the other side.
+// Covers features/transactions/transaction_peers.
 #include "features/transactions/transaction_peers.h"
 
 #include <gtest/gtest.h>

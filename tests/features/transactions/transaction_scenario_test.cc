@@ -11,13 +11,14 @@
 //   describe ID ...          list [state= producer= older=]
 //   after MILLISECONDS       time passes, and what is due happens
 //   hold / committed / failed    what is written from now on waits for that
+//   reject-next-write        it does not reach the log
 //   restart                  another coordinator loads the log
 //   set [version= patience= expiration=]
 //
 // A story that ends otherwise is written down as it went (group_scenario_test.cc).
 //
-// Covers coordinator/transaction, coordinator/transaction_rules, coordinator/transactions,
-// covers coordinator/transactions_admin.
+// It covers features/transactions/state/transaction, features/transactions/state/transaction_rules,
+// covers features/transactions/state/transactions, features/transactions/state/transactions_admin.
 #include <gtest/gtest.h>
 
 #include "tests/coordinator/stories.h"
