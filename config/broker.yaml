@@ -3,11 +3,11 @@
 # is "log: {dirs: ./data}". Every setting is in docs/CONFIG.md. A KAFKA_* variable of the environment wins over this
 # file, and --override key=value over both.
 
-# Who this node is. The number stays with the data.
+# Unique for each node. It is stored in the log directories.
 node.id: 1
 
-# Where clients connect, and what they are told to connect to: unset it is the address that they dialled, which is
-# right until there is a proxy or a port mapping in between; with TLS, or with other nodes, it is this machine's name.
+# Without advertised.listeners, a single node without TLS advertises the address that the client connected to, and
+# other nodes advertise their host name. Set it if clients connect through a proxy or a port mapping.
 listeners: PLAINTEXT://:9092
 # advertised.listeners: PLAINTEXT://broker.example.org:9092
 
@@ -15,20 +15,20 @@ log:
   # One directory for each disk.
   dirs:
     - ./ottla-data
-  # Old records go, by age or by size; -1 keeps them.
+  # Retention by age and by size; -1 means no limit.
   retention:
     hours: 168
     bytes: -1
 
-# Topics, unless one says otherwise.
+# Topic defaults.
 num.partitions: 1
 auto.create.topics.enable: true
 message.max.bytes: 1048588
 
-# How long a new group waits for more members before it begins: 0 for tests and single consumers.
+# How long a new group waits for more members before its first rebalance; use 0 for tests and single consumers.
 group.initial.rebalance.delay.ms: 3000
 
 # ottla:
-#   durability: power       # "relaxed" acknowledges what was written and not yet synced
-#   shards: 0               # threads that serve; 0: by the machine
-#   memory.bytes: 0         # for buffers; 0: by what the machine or its container has
+#   durability: power       # "relaxed" acknowledges records before they are synced to disk
+#   shards: 0               # number of threads; 0: automatic
+#   memory.bytes: 0         # buffer memory; 0: derived from the machine's or container's limit

@@ -3,7 +3,7 @@
 #   docker build -t ottla -f docker/Dockerfile .        from the root of the source
 #   docker run -p 9092:9092 ottla                       one node; docker/compose.yaml runs three
 #
-# A program that lies at docker/ottla is taken as it is (it has to come from the same Debian); without one the source is
+# If docker/ottla exists, that binary is used (it must be built on the same Debian release). Otherwise the source is
 # compiled, which takes some minutes.
 
 FROM debian:bookworm-slim AS program
@@ -41,6 +41,6 @@ WORKDIR /home/appuser
 ENV PATH=/opt/kafka/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 VOLUME /etc/kafka/secrets /var/lib/kafka/data /mnt/shared/config
 EXPOSE 9092
-# Often, because others wait for it; it costs a millisecond.
+# A short interval, because dependent containers wait for this check; it costs a millisecond.
 HEALTHCHECK --interval=1s --timeout=5s --start-period=60s --retries=10 CMD ["ottla-ready"]
 CMD ["/etc/kafka/docker/run"]

@@ -1,4 +1,4 @@
-# Three nodes of one cluster: any two of them go on without the third.
+# Three nodes of one cluster: it keeps working if any one of them fails.
 #
 #   docker compose -f docker/compose.yaml up -d         clients on this machine: localhost:9092,localhost:9093,localhost:9094
 #   docker compose -f docker/compose.yaml exec ottla-1 ottla cluster health
@@ -16,7 +16,7 @@ x-node: &node
     context: ..
     dockerfile: docker/Dockerfile
   restart: unless-stopped
-  # Others take over what the node leads, and its logs are closed.
+  # Time for a controlled shutdown: moving leaderships and closing the logs.
   stop_grace_period: 30s
   healthcheck:
     test: ["CMD", "ottla-ready"]

@@ -10,39 +10,41 @@ namespace {
 
 constexpr Setting kAccessRows[] = {
     {kAllowEveryoneIfNoAclFound, boolean, "false", "", kStatic,
-     "With an authorizer: what no access rule covers is open to everybody."},
+     "Whether the authorizer allows everyone to access a resource that has no ACL."},
     {kAlterConfigPolicyClassName, class_name, kUnset, "", kStatic,
-     "Refused when set: Java classes cannot run here."},
+     "Not supported, because Java plugins cannot be loaded: the node does not start if this is "
+     "set."},
     {kAuthorizerClassName, string, "", "", kStatic,
-     "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces access rules; empty: "
-     "everybody may do "
-     "everything."},
+     "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces ACLs; empty disables "
+     "authorization."},
     {kCreateTopicPolicyClassName, class_name, kUnset, "", kStatic,
-     "Refused when set: Java classes cannot run here."},
+     "Not supported, because Java plugins cannot be loaded: the node does not start if this is "
+     "set."},
     {"early.start.listeners", list, kUnset, "", kStatic, {}},
     {kOttlaAuditFile, string, "", "", kStatic,
      "Write the audit log to this file (docs/AUDIT.md); its directory must exist."},
     {kOttlaAuditFileBytes, int64, "67108864", "1024..", kStatic,
      "The size at which the audit file is rotated."},
-    {kOttlaAuditFileCount, int32, "16", "1..", kStatic, "Rotated audit files that are kept."},
+    {kOttlaAuditFileCount, int32, "16", "1..", kStatic,
+     "The number of rotated audit files to keep."},
     {kOttlaAuditKey, password, kUnset, "", kStatic,
-     "Makes the hashes of the audit log HMACs: nobody without the key can forge a line."},
+     "The key for the audit log's hashes, which are then HMACs: lines cannot be forged without "
+     "it."},
     {kOttlaAuditQueueBytes, int32, "4194304", "1024..16777216", kStatic,
-     "Audit events that may wait on each shard; more are dropped and counted."},
+     "The size of each shard's audit event queue. Events that do not fit are dropped and counted."},
     {kOttlaAuditSampleMs, int64, "60000", "0..", kStatic,
-     "Equal decisions about data calls within this time are one audit line and a count. 0: a "
-     "line "
-     "for each."},
+     "Identical authorization decisions for data requests within this interval are logged as one "
+     "audit line and a count; 0 logs each one."},
     {kOttlaAuditTopic, string, "", "", kStatic,
      "Write the audit log to this topic instead of a file; it is created if it is missing."},
     {kOttlaSensitiveSettings, list, "", "", kStatic,
-     "Broker settings whose configured values DescribeConfigs hides like passwords. Those that "
-     "refer to config.providers are added at the start."},
+     "Broker settings whose values DescribeConfigs hides like passwords. Settings that refer to "
+     "config.providers are added at startup."},
     {"principal.builder.class", class_name,
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder", "", kPerBroker,
-     "Refused unless it names Kafka's own class: Java classes cannot run here."},
+     "Only Kafka's built-in class is accepted, because Java plugins cannot be loaded."},
     {kSuperUsers, string, "", "", kStatic,
-     "With an authorizer: who may do everything, User:alice;User:bob."},
+     "Principals that the authorizer allows to do everything, such as User:alice;User:bob."},
 };
 
 }  // namespace

@@ -10,13 +10,15 @@ namespace {
 
 constexpr Setting kOauthRows[] = {
     {kOttlaOauthbearerAllowUnsecured, boolean, "false", "", kStatic,
-     "An OAUTHBEARER listener without sasl.oauthbearer.jwks.endpoint.url takes unsigned "
-     "tokens: "
-     "anybody can be any user. For development. Also with listener.name.NAME. in front."},
+     "Whether an OAUTHBEARER listener without sasl.oauthbearer.jwks.endpoint.url accepts unsigned "
+     "tokens, so that any client can authenticate as any user. For development only. Can be "
+     "prefixed with listener.name.NAME."},
     {kSaslOauthbearerAllowUnverifiedAudience, boolean, "false", "", kStatic,
-     "Takes tokens that were made for anybody."},
+     "Whether tokens for any audience are accepted if sasl.oauthbearer.expected.audience is not "
+     "set."},
     {kSaslOauthbearerAllowUnverifiedIssuer, boolean, "false", "", kStatic,
-     "Takes tokens whoever says to have made them, as long as the keys fit."},
+     "Whether tokens with any `iss` claim are accepted if sasl.oauthbearer.expected.issuer is not "
+     "set. The signature is still verified."},
     {"sasl.oauthbearer.assertion.algorithm", string, "RS256", "", kStatic, {}},
     {"sasl.oauthbearer.assertion.claim.aud", string, kUnset, "", kStatic, {}},
     {"sasl.oauthbearer.assertion.claim.exp.seconds", int32, "300", "0..86400", kStatic, {}},
@@ -29,23 +31,24 @@ constexpr Setting kOauthRows[] = {
     {"sasl.oauthbearer.assertion.private.key.passphrase", password, kUnset, "", kStatic, {}},
     {"sasl.oauthbearer.assertion.template.file", string, kUnset, "", kStatic, {}},
     {kSaslOauthbearerClientCredentialsClientId, string, kUnset, "", kStatic,
-     "This node's name at the token endpoint; else clientId of its login module."},
+     "This node's client id at the token endpoint; defaults to clientId of its login module."},
     {kSaslOauthbearerClientCredentialsClientSecret, password, kUnset, "", kStatic,
-     "This node's secret at the token endpoint; else clientSecret of its login module."},
+     "This node's client secret at the token endpoint; defaults to clientSecret of its login "
+     "module."},
     {kSaslOauthbearerClockSkewSeconds, int32, "30", "", kStatic,
-     "How far the clocks of issuer and broker may be apart."},
+     "The allowed clock difference between the token issuer and the broker."},
     {kSaslOauthbearerExpectedAudience, list, "", "", kStatic,
-     "For whom tokens have to be made: one of these."},
-    {kSaslOauthbearerExpectedIssuer, string, kUnset, "", kStatic, "Who has to have made them."},
+     "The accepted audiences: the `aud` claim of a token must contain one of them."},
+    {kSaslOauthbearerExpectedIssuer, string, kUnset, "", kStatic,
+     "The value that the `iss` claim of a token must have."},
     {kSaslOauthbearerJwksEndpointRefreshMs, int64, "3600000", "", kStatic,
-     "How often the issuer's keys are fetched again."},
+     "How often the issuer's keys are refreshed."},
     {kSaslOauthbearerJwksEndpointRetryBackoffMaxMs, int64, "10000", "", kStatic,
-     "The longest wait between attempts to fetch the issuer's keys."},
+     "The maximum backoff between attempts to fetch the issuer's keys."},
     {kSaslOauthbearerJwksEndpointRetryBackoffMs, int64, "100", "", kStatic,
-     "The wait after a failed fetch of the issuer's keys. It doubles with each failure."},
+     "The backoff after a failed fetch of the issuer's keys. It doubles with each failure."},
     {kSaslOauthbearerJwksEndpointUrl, string, kUnset, "", kStatic,
-     "Where the keys are by which the issuer of OAUTHBEARER tokens signs them: file, http or "
-     "https."},
+     "The file, http or https URL of the key set (JWKS) that verifies OAUTHBEARER tokens."},
     {"sasl.oauthbearer.jwt.retriever.class",
      class_name,
      "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
@@ -54,16 +57,15 @@ constexpr Setting kOauthRows[] = {
      {}},
     {"sasl.oauthbearer.jwt.validator.class", class_name,
      "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator", "", kStatic,
-     "Refused unless it names Kafka's own class: Java classes cannot run here."},
+     "Only Kafka's built-in class is accepted, because Java plugins cannot be loaded."},
     {kSaslOauthbearerScope, string, kUnset, "", kStatic,
-     "The scope that this node asks the token endpoint for."},
+     "The scope that this node requests from the token endpoint."},
     {"sasl.oauthbearer.scope.claim.name", string, "scope", "", kStatic, {}},
     {kSaslOauthbearerSubClaimName, string, "sub", "", kStatic,
-     "Where in a token the user's name stands."},
+     "The token claim that contains the user name."},
     {kSaslOauthbearerTokenEndpointUrl, string, kUnset, "", kStatic,
-     "Where this node gets the token that it shows to other nodes: an issuer by http or https, "
-     "or "
-     "a file."},
+     "Where this node gets the token with which it authenticates to other nodes: an http or https "
+     "token endpoint, or a file URL."},
 };
 
 }  // namespace

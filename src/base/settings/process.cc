@@ -15,52 +15,47 @@ constexpr Setting kProcessRows[] = {
      "1..",
      kDynamic,
      {},
-     "ottla.shards says how many threads there are."},
+     "The number of threads is set by ottla.shards."},
     {kBrokerId, int32, "-1", "", kStatic, "The older name of node.id."},
-    {kBrokerRack, string, kUnset, "", kStatic, "Rack of this node, as metadata tells it."},
+    {kBrokerRack, string, kUnset, "", kStatic, "The rack of this node, as reported in metadata."},
     {"config.providers", list, "", "", kStatic,
-     "Names of sources to which values like ${env:NAME} refer; config.providers.NAME.class "
-     "says "
-     "what each is."},
+     "The names of the config providers that values such as ${env:NAME} refer to; "
+     "config.providers.NAME.class sets the type of each."},
     {"kafka.metrics.polling.interval.secs", int32, "10", "1..", kStatic, {}},
     {"kafka.metrics.reporters", list, "", "", kStatic, {}},
     {"metric.reporters", list, "org.apache.kafka.common.metrics.JmxReporter", "", kDynamic, {}},
     {"metrics.num.samples", int32, "2", "1..", kStatic, {}},
     {"metrics.recording.level", string, "INFO", "", kStatic, {}},
     {"metrics.sample.window.ms", int64, "30000", "1..", kStatic, {}},
-    {kNodeId, int32, "1", "0..", kStatic, "Id of this node."},
+    {kNodeId, int32, "1", "0..", kStatic, "The id of this node, unique in the cluster."},
     {"num.io.threads",
      int32,
      "8",
      "1..",
      kDynamic,
      {},
-     "ottla.shards says how many threads there are."},
+     "The number of threads is set by ottla.shards."},
     {"num.network.threads",
      int32,
      "3",
      "1..",
      kDynamic,
      {},
-     "ottla.shards says how many threads there are."},
+     "The number of threads is set by ottla.shards."},
     {kOttlaCoreDumps, boolean, "false", "", kStatic,
-     "Lets a crash leave a core file, with the passwords, keys and records that were in "
-     "memory."},
+     "Whether a crash may write a core dump, which contains the passwords, keys and records that "
+     "were in memory."},
     {kOttlaMemoryBytes, int64, "0", "0..", kStatic,
-     "Memory for buffers: hot tail, requests and answers take a quarter each, indexes of "
-     "closed "
-     "segments "
-     "1/32; 0 takes half of what the "
-     "machine or its control group allows, but no more than is of use."},
+     "The memory for buffers: a quarter each for recently written records, requests and responses, "
+     "and 1/32 for the indexes of closed segments. 0 uses half of the machine's or cgroup's "
+     "memory, up to the amount that is useful."},
     {kOttlaOpenFiles, int32, "0", "0..", kStatic,
-     "Files and connections that the process may have open; 0 is its hard limit (ulimit -Hn). "
-     "Segment files get 256 and half of what exceeds 4096, and the least recently used are "
-     "closed; "
-     "a limit of 4096 serves more than 3000 connections."},
+     "The maximum number of open files and connections; 0 uses the hard limit (ulimit -Hn). "
+     "Segment files get 256 plus half of what exceeds 4096, and the least recently used are "
+     "closed. A limit of 4096 allows more than 3000 connections."},
     {kOttlaShards, int32, "0", "0..64", kStatic,
-     "Threads that own partitions and connections; 0 is one for each core that the CPU "
-     "affinity and "
-     "the cgroup quota allow, at most 8."},
+     "The number of threads that own partitions and connections; 0 means one per core that the CPU "
+     "affinity and the cgroup quota allow, at most 8."},
     {kProcessRoles, list, "broker,controller", "broker|controller", kStatic,
      "broker (serves clients), controller (may lead the metadata quorum) or both."},
     {"telemetry.max.bytes", int32, "1048576", "1..", kStatic, {}},

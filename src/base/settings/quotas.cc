@@ -11,11 +11,14 @@ namespace {
 constexpr Setting kQuotasRows[] = {
     {"client.quota.callback.class", class_name, kUnset, "", kStatic, {}},
     {kControllerQuotaWindowNum, int32, "11", "1..", kStatic,
-     "Windows' worth of partitions that a client with a quota on changes may save up."},
-    {kControllerQuotaWindowSizeSeconds, int32, "1", "1..", kStatic, "Length of such a window."},
+     "The number of windows of unused controller_mutation_rate quota that a client may accumulate "
+     "for a burst."},
+    {kControllerQuotaWindowSizeSeconds, int32, "1", "1..", kStatic,
+     "The length of one quota window."},
     {kQuotaWindowNum, int32, "11", "1..", kStatic,
-     "Windows over which the rates of client quotas are taken, the present one included."},
-    {kQuotaWindowSizeSeconds, int32, "1", "1..", kStatic, "Length of such a window."},
+     "The number of windows over which client quota rates are measured, including the current "
+     "one."},
+    {kQuotaWindowSizeSeconds, int32, "1", "1..", kStatic, "The length of one quota window."},
 };
 
 }  // namespace

@@ -54,7 +54,7 @@ constexpr Setting kRemoteStorageRows[] = {
     {"remote.log.storage.manager.class.path", string, kUnset, "", kStatic, {}},
     {"remote.log.storage.manager.impl.prefix", string, "rsm.config.", "", kStatic, {}},
     {kRemoteLogStorageSystemEnable, boolean, "false", "", kStatic,
-     "Refused when true: there is no tiered storage."},
+     "Must be false: tiered storage is not supported."},
 };
 
 }  // namespace

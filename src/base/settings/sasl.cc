@@ -10,64 +10,58 @@ namespace {
 
 constexpr Setting kSaslRows[] = {
     {kConnectionFailedAuthenticationDelayMs, int32, "100", "0..", kStatic,
-     "How long a wrong credential waits for its answer, so that guessing takes time."},
+     "The delay before the response to a failed authentication, which slows down password "
+     "guessing."},
     {"connections.max.reauth.ms", int64, "0", "", kStatic,
-     "After so long a client of a SASL listener proves itself again, on the same connection; "
-     "0: "
-     "never. "
-     "Also with listener.name.NAME.MECHANISM. in front."},
+     "The time after which a SASL client must re-authenticate on its connection; 0 means never. "
+     "Can be prefixed with listener.name.NAME.MECHANISM."},
     {"delegation.token.expiry.check.interval.ms",
      int64,
      "3600000",
      "1..",
      kStatic,
      {},
-     "What has run out is removed when the next token is made, renewed or ended."},
+     "Expired tokens are removed when the next token is created, renewed or expired."},
     {kDelegationTokenExpiryTimeMs, int64, "86400000", "1..", kStatic,
-     "How long a delegation token is good unless it is renewed."},
+     "How long a delegation token is valid unless it is renewed."},
     {kDelegationTokenMaxLifetimeMs, int64, "604800000", "1..", kStatic,
-     "How long it is good however often it is renewed."},
+     "The maximum lifetime of a delegation token, including renewals."},
     {kDelegationTokenSecretKey, password, kUnset, "", kStatic,
-     "Of what the secrets of delegation tokens are made, the same on every node; unset: there "
-     "are "
-     "none."},
+     "The secret from which delegation token HMACs are derived, identical on every node. If unset, "
+     "delegation tokens are disabled."},
     {kOttlaFirstUsers, password, kUnset, "", kStatic,
-     "NAME:PASSWORD;NAME:PASSWORD: users that a new cluster begins with, for SCRAM-SHA-256 and "
-     "-512. An existing "
-     "cluster keeps those that it has."},
+     "SCRAM-SHA-256 and SCRAM-SHA-512 users to create in a new cluster, as "
+     "NAME:PASSWORD;NAME:PASSWORD. An existing cluster keeps its users."},
     {kOttlaJaasConfig, password, kUnset, "", kStatic,
-     "A login configuration of Java, KafkaServer { ... }; as the file that "
-     "java.security.auth.login.config names "
-     "in KAFKA_OPTS has it."},
+     "A JAAS configuration, KafkaServer { ... };, in the format of the file that "
+     "java.security.auth.login.config names in KAFKA_OPTS."},
     {"ottla.saslauthd.socket", string, kUnset, "", kStatic,
-     "The socket of a saslauthd (/run/saslauthd/mux) that checks PLAIN users who are not in "
-     "the "
-     "login module, against LDAP for instance. Also with listener.name.NAME. in front."},
+     "The socket of a saslauthd (/run/saslauthd/mux) that authenticates PLAIN users who are not in "
+     "the login module, for example against LDAP. Can be prefixed with listener.name.NAME."},
     {"sasl.client.callback.handler.class", class_name, kUnset, "", kStatic, {}},
     {"sasl.enabled.mechanisms", list, "GSSAPI", "", kPerBroker,
-     "What SASL listeners offer: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI."},
+     "The mechanisms enabled on SASL listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, "
+     "GSSAPI."},
     {"sasl.jaas.config", password, kUnset, "", kPerBroker,
-     "With listener.name.NAME.MECHANISM. in front, as Kafka reads it: the users of PLAIN, and "
-     "this "
-     "node's "
-     "own credentials."},
+     "The JAAS login module with the PLAIN users and this node's own credentials. As in Kafka, it "
+     "must be prefixed with listener.name.NAME.MECHANISM."},
     {"sasl.kerberos.kinit.cmd",
      string,
      "/usr/bin/kinit",
      "",
      kPerBroker,
      {},
-     "Tickets come from the keytab without another program."},
+     "Tickets are obtained from the keytab without running kinit."},
     {"sasl.kerberos.min.time.before.relogin",
      int64,
      "60000",
      "",
      kPerBroker,
      {},
-     "A login gets a new ticket when half the lifetime of the old one is over."},
+     "A login gets a new ticket after half the lifetime of the current one."},
     {"sasl.kerberos.principal.to.local.rules", list, "DEFAULT", "", kPerBroker,
-     "How a Kerberos principal becomes a user: RULE:... or DEFAULT; the "
-     "first that applies."},
+     "The rules that map a Kerberos principal to a user name, RULE:... or DEFAULT. The first "
+     "matching rule applies."},
     {"sasl.kerberos.service.name", string, kUnset, "", kPerBroker,
      "The first component of the brokers' Kerberos principals, usually kafka."},
     {"sasl.kerberos.ticket.renew.jitter",
@@ -76,14 +70,14 @@ constexpr Setting kSaslRows[] = {
      "",
      kPerBroker,
      {},
-     "A login gets a new ticket when half the lifetime of the old one is over."},
+     "A login gets a new ticket after half the lifetime of the current one."},
     {"sasl.kerberos.ticket.renew.window.factor",
      float64,
      "0.8",
      "",
      kPerBroker,
      {},
-     "A login gets a new ticket when half the lifetime of the old one is over."},
+     "A login gets a new ticket after half the lifetime of the current one."},
     {"sasl.login.callback.handler.class", class_name, kUnset, "", kStatic, {}},
     {"sasl.login.class", class_name, kUnset, "", kStatic, {}},
     {"sasl.login.connect.timeout.ms", int32, kUnset, "", kStatic, {}},
@@ -95,13 +89,13 @@ constexpr Setting kSaslRows[] = {
     {"sasl.login.retry.backoff.max.ms", int64, "10000", "", kStatic, {}},
     {"sasl.login.retry.backoff.ms", int64, "100", "", kStatic, {}},
     {"sasl.mechanism.controller.protocol", string, "GSSAPI", "", kStatic,
-     "How this node proves who it is to controllers."},
+     "The SASL mechanism with which this node authenticates to controllers."},
     {"sasl.mechanism.inter.broker.protocol", string, "GSSAPI", "", kPerBroker,
-     "How this node proves who it is to other brokers."},
+     "The SASL mechanism with which this node authenticates to other brokers."},
     {"sasl.server.callback.handler.class", class_name, kUnset, "", kStatic,
-     "Refused unless it names Kafka's own class: Java classes cannot run here."},
+     "Only Kafka's built-in class is accepted, because Java plugins cannot be loaded."},
     {kSaslServerMaxReceiveSize, int32, "524288", "", kStatic,
-     "Largest SASL token that a stranger may send."},
+     "The maximum size of a SASL token from an unauthenticated client."},
 };
 
 }  // namespace

@@ -58,7 +58,7 @@ constexpr Setting kShareGroupsRows[] = {
      "",
      kStatic,
      {},
-     "What waits takes no place that would have to be swept."},
+     "There is no purgatory to purge: completed requests are removed immediately."},
 };
 
 }  // namespace

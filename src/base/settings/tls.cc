@@ -11,67 +11,61 @@ namespace {
 constexpr Setting kTlsRows[] = {
     {"security.providers", string, kUnset, "", kStatic, {}},
     {kSslAllowDnChanges, boolean, "false", "", kStatic,
-     "May kafka-configs give a listener a certificate with another subject?"},
+     "Whether a dynamic key store update may change the subject of a listener's certificate."},
     {kSslAllowSanChanges, boolean, "false", "", kStatic,
-     "May kafka-configs give a listener a certificate that lacks alternative names of the old "
-     "one?"},
+     "Whether a dynamic key store update may remove subject alternative names from a listener's "
+     "certificate."},
     {kSslCipherSuites, list, "", "", kPerBroker,
-     "The ciphers that may be used, by the names of the standards; empty: what OpenSSL holds "
-     "for "
-     "safe."},
+     "The enabled cipher suites, by their standard (IANA) names; empty uses OpenSSL's secure "
+     "defaults."},
     {"ssl.client.auth", string, "none", "required|requested|none", kPerBroker,
-     "Whether clients of SSL listeners are asked for a certificate, and may have none. For "
-     "SASL_SSL only "
-     "with listener.name.NAME. in front."},
+     "Whether SSL listeners request or require a client certificate. For a SASL_SSL listener it "
+     "must be prefixed with listener.name.NAME."},
     {kSslEnabledProtocols, list, "TLSv1.2,TLSv1.3", "", kPerBroker,
-     "TLSv1.2, TLSv1.3 or both; older ones are not spoken."},
+     "TLSv1.2, TLSv1.3 or both; older versions are not supported."},
     {kSslEndpointIdentificationAlgorithm, string, "https", "", kPerBroker,
-     "https: a node that this one connects to shows a certificate for the name that was "
-     "dialled; "
-     "empty: "
-     "any that is trusted will do."},
+     "https verifies that the certificate of another node matches the host name used to connect to "
+     "it; empty accepts any trusted certificate."},
     {"ssl.engine.factory.class", class_name, kUnset, "", kPerBroker,
-     "Refused unless it names Kafka's own class: Java classes cannot run here."},
+     "Only Kafka's built-in class is accepted, because Java plugins cannot be loaded."},
     {kSslKeyPassword, password, kUnset, "", kPerBroker,
-     "Of the private key, where it is another one than that of its store."},
+     "The password of the private key, if it differs from the key store password."},
     {"ssl.keymanager.algorithm", string, "SunX509", "", kPerBroker, {}},
     {kSslKeystoreCertificateChain, password, kUnset, "", kPerBroker,
-     "Certificates as PEM in the setting itself, instead of ssl.keystore.location."},
+     "The certificate chain in PEM format, as an alternative to ssl.keystore.location."},
     {kSslKeystoreKey, password, kUnset, "", kPerBroker,
-     "The private key as PEM, beside ssl.keystore.certificate.chain."},
+     "The private key in PEM format, used with ssl.keystore.certificate.chain."},
     {"ssl.keystore.location", string, kUnset, "", kPerBroker,
-     "File with this node's key and certificates: JKS, PKCS12 or PEM, told apart by its "
-     "content."},
-    {kSslKeystorePassword, password, kUnset, "", kPerBroker, "Of the key store."},
+     "The file with this node's private key and certificates. Its format (JKS, PKCS12 or PEM) is "
+     "detected from the content."},
+    {kSslKeystorePassword, password, kUnset, "", kPerBroker, "The password of the key store."},
     {"ssl.keystore.type",
      string,
      "JKS",
      "",
      kPerBroker,
      {},
-     "Stores are told apart by what is in them."},
+     "The store format is detected from the content."},
     {"ssl.principal.mapping.rules", string, "DEFAULT", "", kStatic,
-     "From the name in a client's certificate to its principal: RULE:pattern/replacement/[LU], "
-     "DEFAULT."},
+     "The rules that map the subject of a client certificate to a principal: "
+     "RULE:pattern/replacement/[LU] or DEFAULT."},
     {"ssl.protocol", string, "TLSv1.3", "", kPerBroker, {}},
     {"ssl.provider", string, kUnset, "", kPerBroker, {}},
     {"ssl.secure.random.implementation", string, kUnset, "", kPerBroker, {}},
     {"ssl.trustmanager.algorithm", string, "PKIX", "", kPerBroker, {}},
     {kSslTruststoreCertificates, password, kUnset, "", kPerBroker,
-     "Trusted certificates as PEM in the setting itself, instead of ssl.truststore.location."},
+     "The trusted certificates in PEM format, as an alternative to ssl.truststore.location."},
     {"ssl.truststore.location", string, kUnset, "", kPerBroker,
-     "File with the certificates that may vouch for others: JKS, PKCS12 or PEM; unset: whom "
-     "the "
-     "system "
-     "trusts."},
-    {kSslTruststorePassword, password, kUnset, "", kPerBroker, "Of the trust store."},
+     "The file with the trusted certificates (JKS, PKCS12 or PEM); if unset, the system trust "
+     "store is used."},
+    {kSslTruststorePassword, password, kUnset, "", kPerBroker, "The password of the trust store."},
     {"ssl.truststore.type",
      string,
      "JKS",
      "",
      kPerBroker,
      {},
-     "Stores are told apart by what is in them."},
+     "The store format is detected from the content."},
 };
 
 }  // namespace
