@@ -205,7 +205,7 @@ public:
     auto await_resume() -> decltype(std::declval<O&>().result()) {
         // An op that completed beside the timer keeps what it won (a Budget's units, a read's bytes).
         const bool cut_short = any_.await_resume() == 1 && op_.error().code == ErrorCode::cancelled;
-        if (cut_short) return fail(ErrorCode::request_timed_out, "deadline passed");
+        if (cut_short) return fail(ErrorCode::request_timed_out, "the operation timed out");
         return op_.result();
     }
 

@@ -27,23 +27,28 @@ constexpr std::array kVerbs = {
          "create|list|describe|alter|delete, reassign|balance|elect-leaders", kTopicUsage},
     Verb{"group", group_command, "list|describe|rebalances|reset-offsets|delete", kGroupUsage},
     Verb{"txn", txn_command, "list|describe|find-hanging|abort: transactions", kTxnUsage},
-    Verb{"produce", produce_command, "TOPIC: records from lines of standard input", kProduceUsage},
+    Verb{"produce", produce_command, "TOPIC: produce one record per line of standard input",
+                                     kProduceUsage},
     Verb{"consume", consume_command, "TOPIC [--group GROUP] [--from-beginning] [--max-messages N]",
          kConsumeUsage},
-    Verb{"cluster", cluster_command, "health: what is missing, if anything", kClusterUsage},
+    Verb{"cluster", cluster_command, "health: check the quorum, brokers, leaders and replicas",
+                                     kClusterUsage},
     Verb{"broker", broker_command, "list|drain|unregister", kBrokerUsage},
-    Verb{"quorum", quorum_command, "describe|add-voter|remove-voter: the controllers",
+    Verb{"quorum", quorum_command, "describe|add-voter|remove-voter: the metadata quorum",
          kQuorumUsage},
-    Verb{"storage", storage_command, "close DIR...: end an unclean stop offline", kStorageUsage},
-    Verb{"inspect", inspect_command, "[KIND] FILE|FOLDER...: what a file of a log directory holds",
+    Verb{"storage", storage_command,
+         "close DIR...: recover log directories offline after an unclean shutdown", kStorageUsage},
+    Verb{"inspect", inspect_command,
+         "[KIND] FILE|FOLDER...: dump and verify the files of a log directory",
          kInspectUsage},
-    Verb{"audit", audit_command, "verify [FILE]: is the audit log as it was written", kAuditUsage},
-    Verb{"quota", quota_command, "list|set|remove: of users, client ids and addresses",
+    Verb{"audit", audit_command, "verify [FILE]: verify the hash chain of an audit log",
+                                 kAuditUsage},
+    Verb{"quota", quota_command, "list|set|remove: quotas of users, client ids and IP addresses",
          kQuotaUsage},
-    Verb{"acl", acl_command, "list|allow|deny|remove|check: who may do what", kAclUsage},
-    Verb{"user", user_command, "list|set|remove: names and passwords for SCRAM", kUserUsage},
+    Verb{"acl", acl_command, "list|allow|deny|remove|check: ACLs", kAclUsage},
+    Verb{"user", user_command, "list|set|remove: SCRAM credentials", kUserUsage},
     Verb{"token", token_command, "create|list|renew|expire: delegation tokens", kTokenUsage},
-    Verb{"config", config_command, "describe|alter|document: what is set, what can be",
+    Verb{"config", config_command, "describe|alter|document: broker, topic and group configuration",
          kConfigUsage},
 };
 
@@ -53,11 +58,12 @@ std::string overview() {
     std::string text = "usage: ottla VERB ...\n\n";
     for (const Verb& verb : kVerbs) text += fmt::format("  {:<8} {}\n", verb.name, verb.prose);
     return text +
-           "\nVerbs that talk to a broker take --bootstrap-server HOST:PORT (localhost:9092), "
-           "--command-config FILE,\n--output table|json and --timeout-ms N. `ottla VERB --help` "
-           "says how a verb is "
-           "called; "
-           "`ottla version`.\n";
+           "\n"
+           "Commands that connect to a broker accept --bootstrap-server HOST:PORT (default "
+           "localhost:9092),\n"
+           "--command-config FILE, --output table|json and --timeout-ms N.\n"
+           "`ottla VERB --help` shows the usage of a command; `ottla version` prints the "
+           "version.\n";
 }
 
 int print_version() {
@@ -96,7 +102,7 @@ int run(std::vector<std::string> words) {
         return 0;
     }
     if (name == "version" || name == "--version") return print_version();
-    if (!name.empty()) print_error(fmt::format("ottla: {} is no verb\n", quoted(name)));
+    if (!name.empty()) print_error(fmt::format("ottla: unknown command {}\n", quoted(name)));
     print_error(overview());
     return 2;
 }

@@ -96,7 +96,7 @@ std::string seal(Link& head, std::string_view members, std::string_view key) {
 
 Status Verifier::check(std::string_view line) {
     const std::optional<Link> link = link_of(line);
-    if (!link) return fail(ErrorCode::malformed, "not a line of an audit log");
+    if (!link) return fail(ErrorCode::malformed, "not an audit log line");
     Progress& chain = nodes_[link->node];
     Status order;
     if (is_duplicate(chain, *link)) {
@@ -110,7 +110,8 @@ Status Verifier::check(std::string_view line) {
         if (chain.recent_hashes.size() > kRecentLines) chain.recent_hashes.pop_front();
     }
     if (hash_of(line.substr(0, line.size() - kUnhashedBytes), options_.key) != link->hash) {
-        return broken(*link, "the line was changed, or written with another key");
+        return broken(*link, "hash mismatch: the line was modified, or written with a different "
+                             "key");
     }
     options_.expected.erase(link->hash);
     return order;
@@ -119,21 +120,22 @@ Status Verifier::check(std::string_view line) {
 Status Verifier::check_order(const Progress& chain, const Link& link) const {
     if (chain.recent_hashes.empty()) {
         if (link.sequence == 1 || options_.partial) return {};
-        return broken(link, "all lines before it are missing (use --partial if they have expired)");
+        return broken(link, "all earlier lines are missing (use --partial if they have expired)");
     }
     if (link.sequence != chain.last + 1) {
         return broken(
-            link, fmt::format("it follows seq {}: lines are missing or out of order", chain.last));
+            link, fmt::format("the previous line has seq {}: lines are missing or out of order",
+                              chain.last));
     }
     if (link.previous == chain.recent_hashes.back()) return {};
-    return broken(link, "the line before it was replaced");
+    return broken(link, "the previous line was replaced");
 }
 
 Status Verifier::finish() const {
-    if (nodes_.empty()) return fail(ErrorCode::malformed, "there are no audit lines");
+    if (nodes_.empty()) return fail(ErrorCode::malformed, "the input contains no audit log lines");
     if (options_.expected.empty()) return {};
     return fail(ErrorCode::malformed,
-                fmt::format("no line has the hash {}: the log was cut off or rewritten",
+                fmt::format("no line has the hash {}: the log was truncated or rewritten",
                             *options_.expected.begin()));
 }
 

@@ -60,7 +60,7 @@ Task<Result<Resumed>> FileSink::open() {
         CO_TRY(resumed.head, co_await head_of_rotated());
     } else {
         co_return fail(ErrorCode::invalid_config,
-                       "the file holds something else than an audit log");
+                       "the file exists and is not an audit log");
     }
     CO_TRY_STATUS(co_await file_->truncate(size_));
     CO_TRY_STATUS(co_await file_->sync());
@@ -105,7 +105,7 @@ Task<Status> FileSink::check_in_place() {
     if (!found && found.error().code != ErrorCode::not_found)
         co_return std::unexpected(found.error());
     file_.reset();
-    co_return fail(ErrorCode::not_found, "somebody has removed or shortened the file");
+    co_return fail(ErrorCode::not_found, "the file was removed or truncated by another process");
 }
 
 Task<Status> FileSink::rotate() {

@@ -187,7 +187,7 @@ Dialer::Connected Dialer::confirm(const std::string& name,
     if (!has(entry.addresses, address)) {
         stream->close();
         return fail(ErrorCode::connection_reset,
-                    fmt::format("its address is no longer {}", address));
+                    fmt::format("the host name no longer resolves to {}", address));
     }
     if (entry.is_fresh(runtime_.now())) return stream;
     auto unconfirmed = std::make_unique<UnconfirmedStream>(*this, name, address, std::move(stream));
@@ -199,11 +199,12 @@ Error Dialer::failure_of(const Race& race) {
     if (is_shut_down_) return {ErrorCode::cancelled, "the process is stopping"};
     const bool is_refused = race.error && race.error->code == ErrorCode::connection_refused;
     if (!race.error || (is_refused && race.running > 0)) {
-        return {ErrorCode::request_timed_out, "deadline passed"};
+        return {ErrorCode::request_timed_out, "the operation timed out"};
     }
     if (is_refused && cache_.get(race.endpoint.host, runtime_.now()).has_expired(runtime_.now())) {
         return {ErrorCode::connection_reset,
-                fmt::format("the DNS lookup is slow or fails, and at the last known address: {}",
+                fmt::format("the DNS lookup is slow or failing, and the last known address failed: "
+                            "{}",
                             race.error->detail)};
     }
     return *race.error;

@@ -66,7 +66,7 @@ std::string_view without_byte_order_mark(std::string_view bytes) {
 Result<std::string> decode_text_file(std::string_view bytes) {
     if (is_utf16(bytes)) {
         return fail(ErrorCode::invalid_config,
-                    "the text is UTF-16, which Kafka does not read either; save it as UTF-8");
+                    "the file is encoded as UTF-16, which is not supported; save it as UTF-8");
     }
     bytes = without_byte_order_mark(bytes);
     if (is_utf8(bytes)) return std::string(bytes);

@@ -66,7 +66,7 @@ Result<Json> Json::parse(std::string_view text) {
     JsonBuilder builder;
     Json json = builder.build(value);
     if (builder.members != written_members(text)) {
-        return fail(ErrorCode::malformed, "invalid JSON: an object has a key twice");
+        return fail(ErrorCode::malformed, "invalid JSON: an object has a duplicate key");
     }
     return json;
 }

@@ -41,7 +41,7 @@ Result<std::string> default_controller_protocol(const Settings& settings, const 
     if (guarded == names.end() || is_unused) return "PLAINTEXT";
     return fail(ErrorCode::invalid_config,
                 fmt::format("listener {0} has no security protocol, and PLAINTEXT is not assumed "
-                            "beside the listener {1}; set {2}={1}:{1},{0}:PROTOCOL",
+                            "because listener {1} is secured; set {2}={1}:{1},{0}:PROTOCOL",
                             name, *guarded, kMap));
 }
 
@@ -62,8 +62,9 @@ Result<std::map<std::string, std::string>> parse_protocol_map(std::string_view t
         const auto at = protocols.try_emplace(ascii_upper(name), protocol).first;
         if (at->second == protocol) continue;
         // In Kafka the order of a hash table decides.
-        return fail(ErrorCode::invalid_config, fmt::format("{}: listener {} is both {} and {}",
-                                                           kMap, at->first, at->second, protocol));
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("{}: listener {} is mapped to both {} and {}", kMap, at->first,
+                                at->second, protocol));
     }
     return protocols;
 }
@@ -79,8 +80,8 @@ Result<std::string> listener_protocol(const Settings& settings, std::string_view
         return default_controller_protocol(settings, name);
     }
     return fail(ErrorCode::invalid_config,
-                fmt::format("listener {0}: {0} is no security protocol; {1} says which one it has "
-                            "(a controller's belongs in controller.listener.names)",
+                fmt::format("listener {0} has no security protocol: add it to {1}, or to "
+                            "controller.listener.names if it is a controller listener",
                             name, kMap));
 }
 

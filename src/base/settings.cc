@@ -84,9 +84,9 @@ bool has_type(SettingType type, std::string_view value) {
 std::string_view name_of_type(SettingType type) {
     switch (type) {
         case SettingType::boolean: return "true or false";
-        case SettingType::int16: return "a 16-bit number";
-        case SettingType::int32: return "a 32-bit number";
-        case SettingType::int64: return "a 64-bit number";
+        case SettingType::int16: return "a 16-bit integer";
+        case SettingType::int32: return "a 32-bit integer";
+        case SettingType::int64: return "a 64-bit integer";
         case SettingType::float64: return "a number";
         default: return "text";
     }
@@ -209,8 +209,7 @@ Status check_topic_setting(std::string_view name, std::string_view value) {
     if (setting->type == SettingType::list) TRY_STATUS(check_topic_list(*setting, value));
     if (name == "remote.storage.enable" && plain_value(*setting, value) == "true") {
         return fail(ErrorCode::invalid_config,
-                    "remote.storage.enable=true: this broker has no tiered storage; topics keep "
-                    "their records in log.dirs");
+                    "remote.storage.enable=true: tiered storage is not supported in this version");
     }
     return {};
 }

@@ -51,7 +51,7 @@ Task<Result<std::vector<Acl>>> Acls::list(security::AclFilter filter, Instant de
     protocol::DescribeAclsRequest request;
     fill(request, filter);
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
-    CO_TRY_STATUS(check_access("access rules", answer.error_code, answer.error_message));
+    CO_TRY_STATUS(check_access("ACL request failed", answer.error_code, answer.error_message));
     std::vector<Acl> rules;
     for (const auto& resource : answer.resources) {
         for (const auto& entry : resource.acls) rules.push_back(acl_of(resource, entry));
@@ -88,7 +88,7 @@ Task<Result<std::vector<Acl>>> Acls::remove(std::vector<security::AclFilter> fil
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     std::vector<Acl> removed;
     for (const auto& result : answer.filter_results) {
-        CO_TRY_STATUS(check_access("access rules", result.error_code, result.error_message));
+        CO_TRY_STATUS(check_access("ACL request failed", result.error_code, result.error_message));
         for (const auto& one : result.matching_acls) removed.push_back(acl_of(one, one));
     }
     co_return removed;

@@ -57,7 +57,8 @@ Task<Result<Connection*>> Client::any(Instant deadline) {
         ++turn_;
     }
     last.detail =
-        fmt::format("no broker of {} answers: {}", to_string(bootstrap_.front()), last.detail);
+        fmt::format("cannot reach any bootstrap server (first: {}): {}",
+                    to_string(bootstrap_.front()), last.detail);
     co_return std::unexpected(last);
 }
 
@@ -65,7 +66,7 @@ Task<Result<Connection*>> Client::broker(BrokerId id, Instant deadline) {
     const auto found = brokers_.find(id);
     if (found == brokers_.end()) {
         co_return fail(ErrorCode::broker_not_available,
-                       fmt::format("broker {} is unknown", id.value()));
+                       fmt::format("broker {} is not in the cluster metadata", id.value()));
     }
     co_return co_await connections_.to(found->second, deadline);
 }
@@ -169,7 +170,7 @@ Task<Result<Coordinator>> Client::find_coordinator(Coordinated what,
     const auto found = first_of(answer);
     const auto code = static_cast<ErrorCode>(found.error_code);
     if (code != ErrorCode::none) {
-        co_return fail(code, fmt::format("the coordinator of {}: {}", key,
+        co_return fail(code, fmt::format("cannot find the coordinator for {}: {}", key,
                                          found.error_message.value_or(std::string(name_of(code)))));
     }
     Coordinator coordinator{.id = BrokerId{found.node_id},

@@ -27,7 +27,7 @@ Task<Result<Connection*>> connection_for(Client& client,
     const auto [stop, error] = std::from_chars(name.data(), end, id);
     if (error != std::errc{} || stop != end) {
         co_return fail(ErrorCode::invalid_argument,
-                       fmt::format("{}: a broker is named by its id, a number", name));
+                       fmt::format("invalid broker id {}: must be a number", name));
     }
     CO_TRY_STATUS(co_await client.brokers(deadline));
     co_return co_await client.broker(BrokerId{id}, deadline);
@@ -82,7 +82,8 @@ Task<Result<std::vector<ConfigEntry>>> describe_configs(Client& client,
     request.include_synonyms = true;
     CO_TRY(auto answer, co_await connection->call(std::move(request), deadline));
     if (answer.results.size() != 1) {
-        co_return fail(ErrorCode::malformed, "DescribeConfigs answered for other resources");
+        co_return fail(ErrorCode::malformed,
+                       "the DescribeConfigs response does not match the requested resources");
     }
     auto& result = answer.results.front();
     CO_TRY_STATUS(refused(what, name, result.error_code, result.error_message));

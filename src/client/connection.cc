@@ -101,7 +101,8 @@ Task<Status> Connection::ask_versions(Instant deadline) {
     request.client_software_version = "1";
     CO_TRY(auto answer, co_await call_version<ApiVersionsRequest>(request, 3, deadline));
     if (answer.error_code != 0) {
-        co_return fail(static_cast<ErrorCode>(answer.error_code), "the broker refused ApiVersions");
+        co_return fail(static_cast<ErrorCode>(answer.error_code),
+                       "the broker rejected the ApiVersions request");
     }
     versions_ = std::move(answer.api_keys);
     co_return Status{};
@@ -125,7 +126,8 @@ Task<Result<Duration>> Connection::run_login(SaslLogin& login,
     CO_TRY(const auto chosen, co_await std::move(choosing));
     if (chosen.error_code != 0) {
         co_return fail(static_cast<ErrorCode>(chosen.error_code),
-                       fmt::format("{} does not take {}, but: {}", to_string(peer()),
+                       fmt::format("{} does not enable SASL mechanism {}; enabled mechanisms: {}",
+                                   to_string(peer()),
                                    choice.mechanism, fmt::join(chosen.mechanisms, ", ")));
     }
     std::optional<std::string> token = std::move(first_token);
@@ -178,7 +180,7 @@ Task<> Connection::renew_loop(std::string host, Duration lifetime) {
 void Connection::warn_of_login(const Error& why) const {
     if (options_.sasl.log == nullptr) return;
     options_.sasl.log->write(
-        LogLevel::warning, fmt::format("cannot log in at {} with {}: {}", to_string(peer()),
+        LogLevel::warning, fmt::format("authentication to {} with {} failed: {}", to_string(peer()),
                                        options_.sasl.mechanism, quoted(why.detail, kMostOfReason)));
 }
 
@@ -192,7 +194,8 @@ Result<int16_t> Connection::version_of(ApiKey key, int16_t at_most) const {
         break;
     }
     return fail(ErrorCode::unsupported_version,
-                fmt::format("{} has no version in common with this broker", ours->name));
+                fmt::format("the broker supports no {} version that this client supports",
+                            ours->name));
 }
 
 Connection::Queue& Connection::post(Chain frame, bool is_sasl) {
@@ -208,14 +211,15 @@ Task<Result<Buffer>> Connection::exchange(Chain frame, int32_t id, Instant deadl
     Answer answer(*this, post(std::move(frame), is_sasl), id);
     Result<Buffer> result = co_await with_deadline(ports_.runtime, answer, deadline);
     if (!result && result.error().code == ErrorCode::request_timed_out) {
-        end({ErrorCode::request_timed_out, "no answer in time"});
+        end({ErrorCode::request_timed_out, "the request timed out"});
     }
     co_return result;
 }
 
 Status Connection::read_header(protocol::Reader& in, ApiKey key, int16_t version, int32_t id) {
     TRY(const int32_t answered, protocol::decode_response_header(in, key, version));
-    if (answered != id) return fail(ErrorCode::malformed, "the answer has another correlation id");
+    if (answered != id) return fail(ErrorCode::malformed,
+                                    "the response has an unexpected correlation id");
     return {};
 }
 
@@ -238,16 +242,18 @@ Task<Result<Buffer>> Connection::call_encoded(ApiKey key,
 
 void Connection::answered(Buffer frame) {
     if (active_.waiting.empty()) {
-        end({ErrorCode::malformed, "an answer that nobody asked for"});
+        end({ErrorCode::malformed, "received a response with no request in flight"});
         return;
     }
     auto& oldest = static_cast<Answer&>(active_.waiting.pop_front());
     const bool its_own =
         frame.size() >= 4 && protocol::Reader(frame.slice(0, 4)).int32() == oldest.id;
     oldest.frame = std::move(frame);
-    if (!its_own) oldest.set_error({ErrorCode::malformed, "the answer has another correlation id"});
+    if (!its_own) oldest.set_error({ErrorCode::malformed,
+                                    "the response has an unexpected correlation id"});
     ports_.runtime.ready(oldest);
-    if (!its_own) end({ErrorCode::malformed, "the answers are out of step"});
+    if (!its_own) end({ErrorCode::malformed,
+                       "responses are out of order: correlation id mismatch"});
 }
 
 Task<> Connection::read_loop() {

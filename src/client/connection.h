@@ -103,7 +103,7 @@ public:
     /// Fails what is in flight with `cancelled`, returns when nothing of it runs any more.
     Task<> close();
     /// The same without waiting; `close` has to follow.
-    void abort() { end({ErrorCode::cancelled, "the connection was closed here"}); }
+    void abort() { end({ErrorCode::cancelled, "the connection was closed locally"}); }
 
 private:
     class Answer;

@@ -29,7 +29,7 @@ Task<Result<Connection*>> Connections::to(Endpoint endpoint, Instant deadline) {
     co_await drop_ended();
     const auto known = open_.find(endpoint);
     if (known != open_.end()) co_return known->second.get();
-    if (closed_) co_return fail(ErrorCode::cancelled, "connections were closed here");
+    if (closed_) co_return fail(ErrorCode::cancelled, "the connections were closed locally");
     if (connector_.options().setup) {
         CO_TRY_STATUS(co_await join_attempt(endpoint, deadline));
     } else {
@@ -37,7 +37,8 @@ Task<Result<Connection*>> Connections::to(Endpoint endpoint, Instant deadline) {
     }
     const auto opened = open_.find(endpoint);
     if (opened == open_.end()) {
-        co_return fail(ErrorCode::connection_reset, "the connection ended while it was shared");
+        co_return fail(ErrorCode::connection_reset,
+                       "the connection was closed before it could be used");
     }
     co_return opened->second.get();
 }
@@ -50,7 +51,7 @@ Task<Status> Connections::open(Endpoint endpoint, Instant deadline) {
     } else {
         open_[endpoint] = std::move(fresh);
     }
-    if (closed_) co_return fail(ErrorCode::cancelled, "connections were closed here");
+    if (closed_) co_return fail(ErrorCode::cancelled, "the connections were closed locally");
     co_return Status();
 }
 

@@ -81,7 +81,7 @@ Task<Result<std::unique_ptr<Connection>>> Connector::open(Endpoint endpoint, Ins
     if (next_timeouts_.size() == kMaxEndpoints) next_timeouts_.clear();
     next_timeouts_[endpoint] = std::max(timeout, std::min(2 * timeout, options_.setup->max));
     co_return fail(ErrorCode::request_timed_out,
-                   fmt::format("no connection to {} within {} ms "
+                   fmt::format("could not connect to {} within {} ms "
                                "(socket.connection.setup.timeout.ms): {}",
                                to_string(endpoint), timeout / 1ms, opened.error().detail));
 }

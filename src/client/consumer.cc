@@ -176,7 +176,7 @@ Task<Result<std::vector<ConsumedRecord>>> Consumer::poll_leader(BrokerId leader,
     CO_TRY(auto answer, co_await connection->call(std::move(request), deadline, at_most));
     if (answer.error_code != 0) {
         const auto code = static_cast<ErrorCode>(answer.error_code);
-        co_return fail(code, fmt::format("fetching topic {}: {}", topic_, name_of(code)));
+        co_return fail(code, fmt::format("cannot fetch from topic {}: {}", topic_, name_of(code)));
     }
     std::vector<ConsumedRecord> records;
     for (const auto& part : answer.responses) {
@@ -192,7 +192,8 @@ Status Consumer::take(const protocol::FetchResponse::PartitionData& data,
                       std::vector<ConsumedRecord>& out) {
     const auto code = static_cast<ErrorCode>(data.error_code);
     if (!positions_.contains(data.partition_index)) {
-        return fail(ErrorCode::malformed, "Fetch answered for another partition");
+        return fail(ErrorCode::malformed,
+                    "the Fetch response contains a partition that was not requested");
     }
     if (code == ErrorCode::offset_out_of_range) {
         lost_.push_back(data.partition_index);

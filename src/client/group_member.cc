@@ -215,7 +215,7 @@ Task<> GroupMember::leave() {
     protocol::LeaveGroupRequest request;
     request.group_id = group_;
     request.member_id = id_;
-    request.members.push_back({.member_id = id_, .reason = "the reader ended"});
+    request.members.push_back({.member_id = id_, .reason = "the consumer is being closed"});
     (void)co_await coordinator->connection->call(std::move(request), deadline);
     drop_out(AfterError::join_anew);
 }

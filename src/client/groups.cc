@@ -71,7 +71,8 @@ Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
         if (code != ErrorCode::none) {
             // A list with holes would be taken for the whole truth.
             co_return fail(
-                code, fmt::format("the groups of broker {}: {}", broker.value(), name_of(code)));
+                code, fmt::format("cannot list the groups on broker {}: {}",
+                                  broker.value(), name_of(code)));
         }
         for (const auto& group : answer.groups) {
             groups.push_back({.id = group.group_id,
@@ -101,7 +102,8 @@ Task<Result<std::optional<DescribedGroup>>> Groups::describe_new_kind(std::strin
     request.group_ids = {group};
     CO_TRY(const auto answer, co_await coordinator.connection->call(std::move(request), deadline));
     if (answer.groups.size() != 1) {
-        co_return fail(ErrorCode::malformed, "ConsumerGroupDescribe answered for other groups");
+        co_return fail(ErrorCode::malformed,
+                       "the ConsumerGroupDescribe response does not match the requested groups");
     }
     const auto& told = answer.groups.front();
     const auto code = static_cast<ErrorCode>(told.error_code);
@@ -140,7 +142,8 @@ Task<Result<DescribedGroup>> Groups::describe_classic(std::string group, Instant
     request.groups = {group};
     CO_TRY(const auto answer, co_await coordinator.connection->call(std::move(request), deadline));
     if (answer.groups.size() != 1) {
-        co_return fail(ErrorCode::malformed, "DescribeGroups answered for other groups");
+        co_return fail(ErrorCode::malformed,
+                       "the DescribeGroups response does not match the requested groups");
     }
     const auto& told = answer.groups.front();
     CO_TRY_STATUS(check_group(group, told.error_code, told.error_message));

@@ -48,7 +48,7 @@ Task<Status> Producer::ensure_id(Instant deadline) {
                 result = std::unexpected(answer.error());
             } else if (answer->error_code != 0) {
                 const auto code = static_cast<ErrorCode>(answer->error_code);
-                result = fail(code, fmt::format("no producer id is given: {}", name_of(code)));
+                result = fail(code, fmt::format("cannot get a producer id: {}", name_of(code)));
             } else {
                 id_ = ProducerId{answer->producer_id};
                 epoch_ = ProducerEpoch{answer->producer_epoch};
@@ -139,7 +139,8 @@ Task<Result<Offset>> Producer::try_once(std::string topic,
     const int16_t at_most = found.id.is_zero() ? kFirstVersionWithTopicId - 1 : 32767;
     CO_TRY(auto answer, co_await leader->call(std::move(request), deadline, at_most));
     if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1) {
-        co_return fail(ErrorCode::malformed, "Produce answered for other partitions");
+        co_return fail(ErrorCode::malformed,
+                       "the Produce response does not match the requested partitions");
     }
     const auto& outcome = answer.responses[0].partition_responses[0];
     const auto code = static_cast<ErrorCode>(outcome.error_code);

@@ -48,7 +48,8 @@ Task<Result<std::string>> access_token(Ports ports,
     if (fresh) kept = *fresh;
     if (fresh || ports.runtime.wall_time() < kept.expires) co_return kept.text;
     co_return fail(ErrorCode::sasl_authentication_failed,
-                   fmt::format("no token from {}: {}", login.url, fresh.error().detail));
+                   fmt::format("cannot get an OAuth token from {}: {}",
+                               login.url, fresh.error().detail));
 }
 
 }  // namespace

@@ -19,13 +19,13 @@ namespace {
 std::string_view explain(ErrorCode code) {
     switch (code) {
         case ErrorCode::delegation_token_auth_disabled:
-            return "the cluster has no delegation.token.secret.key";
+            return "delegation.token.secret.key is not set on the cluster";
         case ErrorCode::delegation_token_request_not_allowed:
-            return "not allowed on this connection: log in with SASL or a certificate, and not "
-                   "with a token";
-        case ErrorCode::delegation_token_not_found: return "there is no such token";
+            return "not allowed on this connection: authenticate with SASL or a client "
+                   "certificate, not with a delegation token";
+        case ErrorCode::delegation_token_not_found: return "the token does not exist";
         case ErrorCode::delegation_token_owner_mismatch:
-            return "only its owner and its renewers may change a token";
+            return "only the owner and the renewers of a token may renew or expire it";
         case ErrorCode::delegation_token_expired: return "the token has expired";
         default: return name_of(code);
     }
@@ -46,7 +46,7 @@ Status split(const std::string& principal, Text& type, Text& name) {
     const auto parts = security::split_principal(principal);
     if (!parts)
         return fail(ErrorCode::invalid_argument,
-                    fmt::format("{}: a principal is TYPE:NAME", principal));
+                    fmt::format("{}: a principal must be TYPE:NAME", principal));
     type = std::string(parts->first);
     name = std::string(parts->second);
     return {};
@@ -79,7 +79,8 @@ Task<Result<WallTime>> move_expiry(Client& client,
                                    Request request,
                                    Instant deadline) {
     const auto bytes = from_base64(hmac);
-    if (!bytes) co_return fail(ErrorCode::invalid_argument, "the HMAC of a token is base64");
+    if (!bytes) co_return fail(ErrorCode::invalid_argument,
+                               "the token HMAC must be base64-encoded");
     request.hmac = Buffer::copy_of(*bytes);
     CO_TRY(const auto answer, co_await ask(client, std::move(request), deadline));
     co_return WallTime{answer.expiry_timestamp_ms};

@@ -89,7 +89,8 @@ Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int6
         CO_TRY(Connection * connection, co_await client_.broker(broker, deadline));
         CO_TRY(const auto answer, co_await connection->call(request, deadline));
         CO_TRY_STATUS(
-            check(fmt::format("transactions of broker {}", broker.value()), answer.error_code));
+            check(fmt::format("cannot list the transactions on broker {}",
+                              broker.value()), answer.error_code));
         for (const auto& one : answer.transaction_states) {
             listed.push_back(
                 {one.transactional_id, one.producer_id, one.transaction_state, broker});
@@ -106,7 +107,9 @@ Task<Result<DescribedTransaction>> Transactions::describe(std::string id, Instan
     request.transactional_ids = {id};
     CO_TRY(auto answer, co_await coordinator.connection->call(std::move(request), deadline));
     if (answer.transaction_states.size() != 1) {
-        co_return fail(ErrorCode::malformed, "DescribeTransactions answered for other ids");
+        co_return fail(ErrorCode::malformed,
+                       "the DescribeTransactions response does not match the requested "
+                       "transactional ids");
     }
     CO_TRY_STATUS(check("transactional id " + id, answer.transaction_states.front().error_code));
     co_return std::move(answer.transaction_states.front());
@@ -140,7 +143,8 @@ Task<Result<std::optional<std::string>>> Transactions::owner_of(OpenTransaction 
     const auto is_offline = [](const auto& partition) { return partition.second == kNoBroker; };
     if (log && std::ranges::any_of(log->leaders, is_offline)) {
         co_return fail(ErrorCode::coordinator_not_available,
-                       "a partition of __transaction_state has no leader: bring it back first");
+                       "a partition of __transaction_state has no leader: restore its leader "
+                       "first");
     }
     co_return std::nullopt;
 }
@@ -188,7 +192,8 @@ Task<Status> Transactions::write_abort_marker(OpenTransaction open, Instant dead
     CO_TRY(Connection * leader, co_await client_.leader(open.partition.topic, index, deadline));
     CO_TRY(const auto answer, co_await leader->call(std::move(request), deadline));
     if (answer.markers.size() != 1) {
-        co_return fail(ErrorCode::malformed, "WriteTxnMarkers answered for other producers");
+        co_return fail(ErrorCode::malformed,
+                       "the WriteTxnMarkers response does not match the requested producers");
     }
     co_return check_partitions(answer.markers.front().topics);
 }

@@ -72,7 +72,8 @@ Result<std::optional<JaasModule>> find_module(const Settings& settings,
     auto module = security::parse_jaas_entry(settings.text(TextKey(name)));
     if (!module) return bad(fmt::format("{}: {}", name, module.error().detail));
     if (!module->is(login_module_of(mechanism))) {
-        return bad(fmt::format("{}: {} goes with {}, not with {}", name, mechanism,
+        return bad(fmt::format("{}: mechanism {} requires the login module {}, not {}",
+                               name, mechanism,
                                login_module_of(mechanism), module->name));
     }
     return *std::move(module);
@@ -85,9 +86,9 @@ Status add_plain_users(const Settings& settings, std::string_view listener, Sasl
     if (!module && !rules.saslauthd_socket.empty()) return {};
     if (!module) {
         return bad(fmt::format(
-            "listener {}: PLAIN needs its users: listener.name.{}.plain.sasl.jaas.config="
-            "org.apache.kafka.common.security.plain.PlainLoginModule required "
-            "user_NAME=\"PASSWORD\";",
+            "listener {}: no users are configured for PLAIN; set "
+            "listener.name.{}.plain.sasl.jaas.config=org.apache.kafka.common.security.plain."
+            "PlainLoginModule required user_NAME=\"PASSWORD\";",
             listener, lower(listener)));
     }
     constexpr std::string_view kUser = "user_";
@@ -130,17 +131,18 @@ Result<BearerRules> bearer_rules(const Settings& settings, std::string_view list
     }
     if (security::scheme_of(rules.keys_url) == security::UrlScheme::other) {
         return missing("sasl.oauthbearer.jwks.endpoint.url",
-                       "where the issuer's keys are, as file, http or https; tokens that nobody "
-                       "signed are taken only with ottla.oauthbearer.allow.unsecured=true");
+                       "the file, http or https URL of the issuer's keys; unsigned tokens are "
+                       "accepted only with ottla.oauthbearer.allow.unsecured=true");
     }
     if (rules.tokens.audiences.empty() &&
         text(setting::kSaslOauthbearerAllowUnverifiedAudience) != "true") {
         return missing("sasl.oauthbearer.expected.audience",
-                       "else tokens for other services would do");
+                       "otherwise tokens issued for other services would be accepted");
     }
     if (rules.tokens.issuer.empty() &&
         text(setting::kSaslOauthbearerAllowUnverifiedIssuer) != "true") {
-        return missing("sasl.oauthbearer.expected.issuer", "the `iss` of its tokens");
+        return missing("sasl.oauthbearer.expected.issuer",
+                       "the expected `iss` claim of the tokens");
     }
     return rules;
 }
@@ -178,8 +180,8 @@ Result<SaslRules> sasl_rules(const Settings& settings, std::string_view listener
         } else if (!security::scram_mechanism_named(mechanism)) {
             return bad(
                 fmt::format("listener {}: the SASL mechanism {} is not supported; "
-                            "sasl.enabled.mechanisms may name PLAIN, SCRAM-SHA-256, "
-                            "SCRAM-SHA-512, OAUTHBEARER and GSSAPI",
+                            "sasl.enabled.mechanisms may list PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, "
+                            "OAUTHBEARER and GSSAPI",
                             listener, mechanism));
         }
         const auto reauthentication =
@@ -219,9 +221,8 @@ Result<security::SaslIdentity> own_identity(const Settings& settings,
     TRY(const auto module, find_module(settings, listener, mechanism));
     if (!module) {
         return bad(fmt::format(
-            "listener {}: the SASL mechanism {} needs a login: "
-            "listener.name.{}.{}.sasl.jaas.config={} required ...; or "
-            "KafkaServer in the JAAS file",
+            "listener {}: the SASL mechanism {} requires a JAAS login module: "
+            "listener.name.{}.{}.sasl.jaas.config={} required ...; or KafkaServer in the JAAS file",
             listener, mechanism, lower(listener), lower(mechanism), login_module_of(mechanism)));
     }
     auto identity = security::read_login(*module, settings, listener, mechanism);

@@ -19,7 +19,7 @@ Status bad(std::string_view text, std::string_view why) {
 Result<ListenerConfig> parse_one(std::string_view text) {
     const size_t scheme = text.find("://");
     if (scheme == std::string_view::npos || scheme == 0) {
-        TRY_STATUS(bad(text, "it should look like PLAINTEXT://host:9092"));
+        TRY_STATUS(bad(text, "must have the form PLAINTEXT://host:9092"));
     }
     ListenerConfig listener{.name = listener_name(text.substr(0, scheme)), .host = {}};
     const std::string_view address = text.substr(scheme + 3);
@@ -32,7 +32,7 @@ Result<ListenerConfig> parse_one(std::string_view text) {
     const auto [end, error] =
         std::from_chars(port.data(), port.data() + port.size(), listener.port);
     if (error != std::errc() || end != port.data() + port.size()) {
-        TRY_STATUS(bad(text, "the port is a number from 0 to 65535"));
+        TRY_STATUS(bad(text, "the port must be a number from 0 to 65535"));
     }
     return listener;
 }
@@ -57,7 +57,8 @@ Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text) {
     for (const std::string& item : split_list(text)) {
         TRY(ListenerConfig one, parse_one(item));
         for (const ListenerConfig& other : listeners) {
-            if (other.name == one.name) TRY_STATUS(bad(item, "the name is used twice"));
+            if (other.name == one.name) TRY_STATUS(bad(item,
+                                                       "the listener name is used more than once"));
         }
         listeners.push_back(std::move(one));
     }
@@ -70,7 +71,9 @@ Result<std::vector<ListenerConfig>> client_listeners(const Settings& settings) {
         return is_of_controllers(settings, listener);
     });
     if (listeners.empty()) {
-        return fail(ErrorCode::invalid_config, "listeners: none is left for clients");
+        return fail(ErrorCode::invalid_config,
+                    "listeners must contain at least one listener that is not in "
+                    "controller.listener.names");
     }
     return listeners;
 }
@@ -108,9 +111,9 @@ Result<std::vector<ListenerConfig>> advertised_listeners(const Settings& setting
         }
         if (one.host != "0.0.0.0" && one.host != "::") continue;
         return fail(ErrorCode::invalid_config,
-                    fmt::format("advertised.listeners: {} is every address of a machine, and none that a "
-                                "client could connect to; name one, or leave the setting out and clients "
-                                "are told the address that they used",
+                    fmt::format("advertised.listeners: clients cannot connect to the wildcard "
+                                "address {}; use a routable address, or omit the setting to "
+                                "advertise the address that each client connected to",
                                 one.host));
     }
     std::erase_if(advertised, [&settings](const ListenerConfig& listener) {

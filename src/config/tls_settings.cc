@@ -58,7 +58,7 @@ private:
         const auto found = files_.find(text(name));
         if (found != files_.end()) return found->second;
         return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: {}={}: this file cannot be read", listener_, name,
+                    fmt::format("listener {}: {}={}: the file cannot be read", listener_, name,
                                 text(name)));
     }
     template <class T>
@@ -120,14 +120,14 @@ Result<TlsProfilePtr> serving_profile(const Settings& settings,
     TRY(const auto profile, common_profile(Stores(settings, listener, files)));
     if (profile->key.empty()) {
         return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: TLS needs a key and a certificate; "
-                                "ssl.keystore.location names the file that has them",
+                    fmt::format("listener {}: TLS requires a private key and a certificate; set "
+                                "ssl.keystore.location",
                                 listener));
     }
     if (profile->ciphers.empty() && security::is_dsa_key(profile->key)) {
         return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: its key is a DSA key, which no default cipher suite "
-                                "can use; create an RSA or EC key (keytool -keyalg)",
+                    fmt::format("listener {}: the private key is a DSA key, which no default "
+                                "cipher suite can use; create an RSA or EC key (keytool -keyalg)",
                                 listener));
     }
     const std::string asked = client_auth(settings, listener, protocol);

@@ -60,7 +60,7 @@ Status check_creation(const metadata::MetadataImage& image, const security::Acl&
     }
     if (security::is_range(acl.host) && image.metadata_version() < kFirstWithRanges) {
         return fail(ErrorCode::unsupported_version,
-                    fmt::format("{}: ranges of addresses need metadata.version {}", acl.host,
+                    fmt::format("{}: ACLs with a CIDR range require metadata.version {}", acl.host,
                                 kFirstWithRanges));
     }
     return {};
@@ -118,7 +118,7 @@ Decision<CreateAclsResponse> create_acls(const metadata::MetadataImage& image,
     if (decision.records.size() <= kMaxRecordsPerRequest) return decision;
     return {{},
             refuse(request, {ErrorCode::policy_violation,
-                             fmt::format("one request may add at most {} access rules",
+                             fmt::format("Cannot create more than {} ACLs in a single request.",
                                          kMaxRecordsPerRequest)})};
 }
 

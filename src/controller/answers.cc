@@ -253,7 +253,7 @@ Result<EncodedDecision> decide(Controller& controller,
         }
     }
     return fail(ErrorCode::unsupported_version,
-                fmt::format("the controller is not asked for {}",
+                fmt::format("the controller does not handle {} requests",
                             protocol::find_api(static_cast<int16_t>(ask.key))->name));
 }
 

@@ -28,9 +28,10 @@ Lost lost_by(BrokerId id, const metadata::MetadataChanges& changes) {
 
 std::string leadership(const Lost& lost) {
     std::string text;
-    if (lost.moved > 0) text += fmt::format("; others lead {} partition(s) for it", lost.moved);
+    if (lost.moved > 0) text += fmt::format("; leadership of {} partition(s) moved to other "
+                                            "brokers", lost.moved);
     if (lost.leaderless > 0) {
-        text += fmt::format("; {} partition(s) have no leader until a replica in sync comes back",
+        text += fmt::format("; {} partition(s) have no leader until an in-sync replica returns",
                             lost.leaderless);
     }
     return text;
@@ -56,8 +57,8 @@ void tell_unclean_elections(const metadata::MetadataChanges& changes,
     }
     if (count == 0) return;
     news.push_back({LogLevel::warning,
-                    fmt::format("unclean election: the new leaders of {} partition(s) are not known "
-                                "to have all acknowledged records: {}{}",
+                    fmt::format("unclean leader election for {} partition(s), acknowledged records "
+                                "may be lost: {}{}",
                                 count, fmt::join(named, ", "), count > kMostNamed ? ", ..." : "")});
 }
 
@@ -82,13 +83,15 @@ std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
                                                         leadership(lost))});
         } else if (was_live && now->in_controlled_shutdown &&
                    !before.broker(id)->in_controlled_shutdown) {
-            news.push_back({LogLevel::info, fmt::format("broker {} is stopping{}", id.value(),
+            news.push_back({LogLevel::info, fmt::format("broker {} is in controlled shutdown{}",
+                                                        id.value(),
                                                         leadership(lost_by(id, changes)))});
         } else if (was_live && !is_live) {
             const bool is_wanted = before.broker(id)->in_controlled_shutdown;
             news.push_back(
                 {is_wanted ? LogLevel::info : LogLevel::warning,
-                 fmt::format("broker {} is gone{}", id.value(), leadership(lost_by(id, changes)))});
+                 fmt::format("broker {} was fenced{}",
+                             id.value(), leadership(lost_by(id, changes)))});
         }
     }
     tell_unclean_elections(changes, news);

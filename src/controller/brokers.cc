@@ -124,18 +124,21 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
                                       OldIncarnation old) const {
     if (request.cluster_id != cluster_id_) {
         return fail(ErrorCode::inconsistent_cluster_id,
-                    fmt::format("broker {} belongs to cluster {}, this is {}", request.broker_id,
+                    fmt::format("broker {} has cluster id {}, but the controller has cluster id {}",
+                                request.broker_id,
                                 request.cluster_id, cluster_id_));
     }
     if (request.log_dirs.empty()) {
-        return fail(ErrorCode::invalid_registration, "a broker registers with its log directories");
+        return fail(ErrorCode::invalid_registration,
+                    "the broker registration lists no log directories");
     }
     for (const auto& [id, broker] : image_.brokers) {
         if (id == BrokerId{request.broker_id}) continue;
         for (const Uuid& directory : request.log_dirs) {
             if (std::ranges::find(broker->log_dirs, directory) == broker->log_dirs.end()) continue;
             return fail(ErrorCode::invalid_registration,
-                        fmt::format("log directory {} belongs to broker {}", to_string(directory),
+                        fmt::format("log directory {} is already registered by broker {}",
+                                    to_string(directory),
                                     id.value()));
         }
     }
@@ -144,7 +147,8 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
     if (another && !known->fenced && old == OldIncarnation::may_live &&
         fate_of(*known, request) == OldIncarnation::may_live) {
         return fail(ErrorCode::duplicate_broker_registration,
-                    fmt::format("broker {} is registered by another process", request.broker_id));
+                    fmt::format("broker {} is already registered by another process",
+                                request.broker_id));
     }
     for (const auto& [name, level] : image_.features) {
         const auto range =
@@ -212,7 +216,8 @@ Result<const metadata::Broker*> Controller::registered(int32_t broker, int64_t e
     if (known->epoch.value() != epoch) {
         return fail(
             ErrorCode::stale_broker_epoch,
-            fmt::format("broker {} has epoch {}, not {}", broker, known->epoch.value(), epoch));
+            fmt::format("broker {} has epoch {}, but the request has epoch {}",
+                        broker, known->epoch.value(), epoch));
     }
     return known;
 }
@@ -233,7 +238,7 @@ Decision<UnregisterBrokerResponse> Controller::unregister_broker(
     if (!known->fenced) {
         // Kafka lets it go, and its clients lose a broker that serves them.
         refuse(ErrorCode::invalid_request,
-               fmt::format("Broker {} is live: stop it first", request.broker_id));
+               fmt::format("Broker {} is still running: stop it first", request.broker_id));
         return decision;
     }
     decision.atomic = false;
@@ -272,7 +277,7 @@ Decision<AllocateProducerIdsResponse> Controller::allocate_producer_ids(
     const int64_t first = image_.next_producer_id;
     if (first > std::numeric_limits<int64_t>::max() - kProducerIdBlock) {
         return refused<AllocateProducerIdsResponse>(
-            {ErrorCode::unknown_server_error, "all producer ids are used up"});
+            {ErrorCode::unknown_server_error, "all producer ids are exhausted"});
     }
     Decision<AllocateProducerIdsResponse> decision;
     decision.response.producer_id_start = first;

@@ -169,7 +169,7 @@ private:
     [[nodiscard]] Status check_values() const {
         for (const auto& [name, value] : written_) {
             if (!value || value->size() <= kLongestValue) continue;
-            return bad_config(fmt::format("{}: a value may have {} bytes, this one has {}", name,
+            return bad_config(fmt::format("{0}: the value has {2} bytes, the maximum is {1}", name,
                                           kLongestValue, value->size()));
         }
         switch (resource_.type) {
@@ -233,7 +233,8 @@ private:
     [[nodiscard]] Status check_shared(std::string_view name, bool is_set) const {
         if (name == kCordonedDirectories &&
             image_.metadata_version() < metadata::kCordonedRecordsVersion) {
-            return bad_config(fmt::format("{} needs metadata.version {}, it is {}", name,
+            return bad_config(fmt::format("{} requires metadata.version {}, but the cluster is at "
+                                          "{}", name,
                                           metadata::kCordonedRecordsVersion,
                                           image_.metadata_version()));
         }
@@ -329,7 +330,7 @@ Decision<typename Request::Response> decide(const MetadataImage& image,
         }
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest / 2) {
             made = fail(ErrorCode::policy_violation,
-                        fmt::format("one request may change at most {} settings",
+                        fmt::format("Cannot alter more than {} configs in a single request.",
                                     kMaxRecordsPerRequest / 2));
         }
         auto& told = decision.response.responses.emplace_back();

@@ -40,13 +40,14 @@ int16_t current_level(const metadata::MetadataImage& image, std::string_view nam
 Status check_served(std::string_view name, int16_t level) {
     const metadata::Feature* const feature = metadata::find_feature(name);
     if (feature == nullptr)
-        return refused(name, level, "This version of Ottla does not have this feature.");
+        return refused(name, level, "This version of Ottla does not support this feature.");
     if (level >= feature->reads.min && level <= feature->serves) return {};
     if (feature->serves == 0) {
-        return refused(name, level, "This version of Ottla does not serve this feature yet.");
+        return refused(name, level, "This version of Ottla cannot enable this feature.");
     }
     return refused(name, level,
-                   fmt::format("This version of Ottla serves levels {} to {}.", feature->reads.min,
+                   fmt::format("This version of Ottla supports levels {} to {}.",
+                               feature->reads.min,
                                feature->serves));
 }
 
@@ -92,12 +93,12 @@ Status check_direction(std::string_view name, int16_t now, const Update& update)
 
 Status check_kinds(std::string_view name, int16_t now, int16_t level, int16_t metadata_version) {
     if (name == metadata::kKraftVersion && level < now) {
-        return refused(name, level, "Voters that the metadata log names cannot become static again.");
+        return refused(name, level, "A dynamic quorum cannot be downgraded to a static quorum.");
     }
     if (name == metadata::kMetadataVersion && metadata::brought_records(level, now)) {
         return refused(
             name, level,
-            fmt::format("Refusing to go back from {}, because it might delete metadata.", now));
+            fmt::format("Cannot downgrade from {}, because that might delete metadata.", now));
     }
     const int16_t needed = metadata::find_feature(name)->needs_metadata_version;
     if (level == 0 || metadata_version >= needed) return {};

@@ -19,7 +19,8 @@ template <class Result>
 void refuse(Result& result, Duration pause) {
     result.error_code = wire_code(ErrorCode::throttling_quota_exceeded);
     result.error_message =
-        fmt::format("controller_mutation_rate of this client is used up, try again in {} ms",
+        fmt::format("The controller_mutation_rate quota of this client is exceeded; retry in {} "
+                    "ms.",
                     milliseconds(pause));
 }
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "controller/placement.h"
 #include "controller/refusal.h"
 #include "metadata/delta.h"
@@ -48,7 +49,8 @@ Result<int32_t> additional_partitions(
     if (static_cast<size_t>(additional) > kMaxRecordsPerRequest) {
         return fail(
             ErrorCode::policy_violation,
-            fmt::format("one request may make at most {} partitions", kMaxRecordsPerRequest));
+            fmt::format("Cannot create more than {} partitions in a single request.",
+                        kMaxRecordsPerRequest));
     }
     return additional;
 }
@@ -57,10 +59,13 @@ Result<Records> new_partitions(const metadata::MetadataImage& image,
                                const CreatePartitionsRequest::CreatePartitionsTopic& wanted) {
     const metadata::TopicPtr topic = image.topic(wanted.name);
     if (topic == nullptr) {
-        return fail(ErrorCode::unknown_topic_or_partition, "There is no such topic.");
+        return fail(ErrorCode::unknown_topic_or_partition,
+                    fmt::format("Topic {} does not exist.", quoted(wanted.name)));
     }
     if (topic->partitions.size() == 0) {
-        return fail(ErrorCode::unknown_server_error, "The topic has no partitions to go by.");
+        return fail(ErrorCode::unknown_server_error,
+                    fmt::format("Topic {} has no partition to take the replication factor from.",
+                                quoted(wanted.name)));
     }
     TRY(const int32_t additional, additional_partitions(*topic, wanted));
     const auto first = static_cast<int32_t>(topic->partitions.size());
@@ -101,7 +106,8 @@ Decision<CreatePartitionsResponse> create_partitions(const metadata::MetadataIma
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest) {
             made = fail(
                 ErrorCode::policy_violation,
-                fmt::format("one request may make at most {} partitions", kMaxRecordsPerRequest));
+                fmt::format("Cannot create more than {} partitions in a single request.",
+                            kMaxRecordsPerRequest));
         }
         auto& result = decision.response.results.emplace_back();
         result.name = topic.name;
@@ -140,7 +146,7 @@ Status elect_one(const ElectionView& view,
         prefers ? partition->leader == partition->replicas.front() : partition->leader != kNoBroker;
     if (is_fine) {
         return fail(ErrorCode::election_not_needed,
-                    "The partition has the leader already that the election would choose.");
+                    "Leader election is not needed for this partition.");
     }
     PartitionGoal goal(*partition);
     goal.election = election;
@@ -149,13 +155,14 @@ Status elect_one(const ElectionView& view,
     const BrokerId elected{change ? change->leader : kLeaderUnchanged};
     if (prefers ? elected != partition->replicas.front() : elected.value() < 0) {
         return prefers ? fail(ErrorCode::preferred_leader_not_available,
-                              "The preferred leader is not live and in sync.")
+                              "The preferred leader is fenced, shutting down or not in the ISR.")
                        : fail(ErrorCode::eligible_leaders_not_available,
-                              "No replica of the partition is live.");
+                              "No replica of the partition is on a live broker.");
     }
     if (records.size() >= kMaxRecordsPerRequest) {
         return fail(ErrorCode::policy_violation,
-                    fmt::format("one request may elect at most {} leaders", kMaxRecordsPerRequest));
+                    fmt::format("Cannot elect more than {} leaders in a single request.",
+                                kMaxRecordsPerRequest));
     }
     records.emplace_back(*std::move(change));
     return {};
@@ -193,7 +200,8 @@ Decision<ElectLeadersResponse> elect_leaders(const ElectionView& view,
     Decision<ElectLeadersResponse> decision;
     if (request.election_type != kPreferred && request.election_type != kUnclean) {
         decision.response = refuse(request, {ErrorCode::invalid_request,
-                                             "The election type is 0 (preferred) or 1 (unclean)."});
+                                             "The election type must be 0 (preferred) or 1 "
+                                             "(unclean)."});
         return decision;
     }
     const auto election =

@@ -307,7 +307,8 @@ Result<Permitted> permit(const AccessRules& rules,
     const auto* const row = std::ranges::find(kRows, ask.key, &Row::key);
     if (row == std::end(kRows)) {
         // A request that was forgotten here is nobody's.
-        return fail(ErrorCode::cluster_authorization_failed, "nobody may ask the controller that");
+        return fail(ErrorCode::cluster_authorization_failed,
+                    "The controller does not accept this request type from any principal.");
     }
     const Judge judge{rules,   image,
                       asker,   auditing,

@@ -114,12 +114,13 @@ Result<std::vector<NewPartition>> place_replicas(const metadata::MetadataImage& 
     const auto wanted = static_cast<size_t>(replication_factor);
     if (live.empty()) {
         return fail(ErrorCode::invalid_replication_factor,
-                    fmt::format("no broker is live, so {} replica(s) cannot be placed", wanted));
+                    fmt::format("cannot place {} replica(s): no broker is live and unfenced",
+                                wanted));
     }
     if (wanted > live.size() + fenced.size()) {
         return fail(ErrorCode::invalid_replication_factor,
-                    fmt::format("replication factor {} needs as many brokers, but only {} "
-                                "registered",
+                    fmt::format("replication factor {} is larger than the number of registered "
+                                "brokers, {}",
                                 wanted, live.size() + fenced.size()));
     }
     const std::vector<BrokerId> turns = by_turns(image, live);
@@ -148,20 +149,21 @@ Result<std::vector<BrokerId>> check_replicas(const metadata::MetadataImage& imag
                                              const std::vector<int32_t>& brokers) {
     if (brokers.empty()) {
         return fail(ErrorCode::invalid_replica_assignment,
-                    "A manual partition assignment has an empty list of replicas");
+                    "The manual partition assignment includes an empty replica list");
     }
     std::vector<BrokerId> replicas;
     for (int32_t number : brokers) {
         const BrokerId broker{number};
         if (image.broker(broker) == nullptr) {
             return fail(ErrorCode::invalid_replica_assignment,
-                        fmt::format("A manual partition assignment names broker {}, which is not "
-                                    "registered",
+                        fmt::format("The manual partition assignment includes broker {}, which is "
+                                    "not registered",
                                     number));
         }
         if (std::ranges::find(replicas, broker) != replicas.end()) {
             return fail(ErrorCode::invalid_replica_assignment,
-                        fmt::format("A manual partition assignment names broker {} twice", number));
+                        fmt::format("The manual partition assignment includes broker {} more than "
+                                    "once", number));
         }
         replicas.push_back(broker);
     }
@@ -176,8 +178,8 @@ Result<NewPartition> assigned_partition(const metadata::MetadataImage& image,
     TRY(partition.replicas, check_replicas(image, brokers));
     if (brokers.size() != replication_factor) {
         return fail(ErrorCode::invalid_replica_assignment,
-                    fmt::format("A partition has {} replica(s), but the partitions before it have "
-                                "{}",
+                    fmt::format("The manual partition assignment includes a partition with {} "
+                                "replica(s), but previous partitions have {}",
                                 brokers.size(), replication_factor));
     }
     for (BrokerId broker : partition.replicas) {

@@ -129,7 +129,7 @@ Decision<AlterClientQuotasResponse> alter_client_quotas(const metadata::Metadata
         for (const auto& part : entry.entity)
             told.entity.push_back({part.entity_type, part.entity_name});
         const Result<QuotaEntity> entity = entity_of(entry);
-        Result<Records> made = bad("The entity is named twice.");
+        Result<Records> made = bad("The quota entity appears more than once in the request.");
         if (!entity) {
             made = std::unexpected(entity.error());
         } else if (times[*entity] == 1) {
@@ -138,7 +138,8 @@ Decision<AlterClientQuotasResponse> alter_client_quotas(const metadata::Metadata
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest) {
             made = fail(
                 ErrorCode::policy_violation,
-                fmt::format("one request may change at most {} quotas", kMaxRecordsPerRequest));
+                fmt::format("Cannot alter more than {} quotas in a single request.",
+                            kMaxRecordsPerRequest));
         }
         if (made) {
             std::ranges::move(*made, std::back_inserter(decision.records));

@@ -65,8 +65,9 @@ Result<PartitionGoal> cancelled(const ElectionView& view,
         return goal;
     }
     return fail(ErrorCode::invalid_replica_assignment,
-                "Only new replicas are in sync, or one of them is awaited: to go back could lose "
-                "records.");
+                "Cannot cancel the reassignment: only the replicas being added are in sync or "
+                "eligible to lead, so reverting could lose acknowledged records. Wait until an "
+                "original replica rejoins the ISR.");
 }
 
 Result<PartitionGoal> reassigned(const metadata::MetadataImage& image,
@@ -128,11 +129,13 @@ Decision<AlterPartitionReassignmentsResponse> alter_partition_reassignments(
             Result<Change> change =
                 alter_one(view, topic.name, wanted, request.allow_replication_factor_change);
             if (change && *change && !changed.emplace(topic.name, wanted.partition_index).second) {
-                change = fail(ErrorCode::invalid_request, "the partition is named twice");
+                change = fail(ErrorCode::invalid_request,
+                              "The partition appears more than once in the request.");
             }
             if (change && *change && decision.records.size() >= kMaxRecordsPerRequest) {
                 change = fail(ErrorCode::policy_violation,
-                              fmt::format("one request may move at most {} partitions",
+                              fmt::format("Cannot reassign more than {} partitions in a single "
+                                          "request.",
                                           kMaxRecordsPerRequest));
             }
             if (!change) {

@@ -103,8 +103,8 @@ Result<std::vector<FirstUser>> parse_first_users(std::string_view text) {
         const size_t colon = one.find(':');
         if (colon == std::string_view::npos || colon == 0 || colon + 1 == one.size()) {
             return fail(ErrorCode::invalid_config,
-                        fmt::format("ottla.first.users: user {} must look like NAME:PASSWORD, with "
-                                    "';' between users",
+                        fmt::format("ottla.first.users: entry {} must have the form NAME:PASSWORD, "
+                                    "with ';' between entries",
                                     users.size() + 1));
         }
         users.push_back({std::string(one.substr(0, colon)), std::string(one.substr(colon + 1))});

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
+
 namespace ottla::controller {
 namespace {
 
@@ -19,19 +21,22 @@ bool is_name_character(char c) {
 
 Status check_topic_characters(std::string_view name) {
     if (name.empty()) {
-        return fail(ErrorCode::invalid_topic_exception, "a topic needs a name");
+        return fail(ErrorCode::invalid_topic_exception,
+                    "Topic name is invalid: it must not be empty");
     }
     if (name == "." || name == "..") {
-        return fail(ErrorCode::invalid_topic_exception, "a topic cannot be named '.' or '..'");
+        return fail(ErrorCode::invalid_topic_exception,
+                    "Topic name is invalid: '.' and '..' are not allowed");
     }
     if (name.size() > kLongestName) {
         return fail(ErrorCode::invalid_topic_exception,
-                    fmt::format("the topic's name has {} characters, at most {} are possible",
+                    fmt::format("Topic name is invalid: it has {} characters, the maximum is {}",
                                 name.size(), kLongestName));
     }
     if (!std::ranges::all_of(name, is_name_character)) {
         return fail(ErrorCode::invalid_topic_exception,
-                    "a topic's name consists of ASCII letters, digits, '.', '_' and '-'");
+                    fmt::format("Topic name is invalid: {} contains characters other than ASCII "
+                                "letters, digits, '.', '_' and '-'", quoted(name)));
     }
     return {};
 }

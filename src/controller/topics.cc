@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "base/settings/requests.h"
 #include "controller/controller.h"
 #include "controller/placement.h"
@@ -40,7 +41,8 @@ void set_error(Result& result, const Error& error) {
 
 Status Controller::check_topic_name(const std::string& name, const Collisions& in_request) const {
     if (name == kMetadataTopic) {
-        return fail(ErrorCode::invalid_request, "the metadata log is not a topic");
+        return fail(ErrorCode::invalid_request,
+                    "The topic name __cluster_metadata is reserved for the metadata log.");
     }
     if (image_.topics.contains(name)) {
         return fail(ErrorCode::topic_already_exists,
@@ -99,7 +101,8 @@ Controller::TopicResult Controller::create_topic(const NewTopic& topic,
     Result<Records> made = new_topic_records(topic, id);
     if (made && records.size() + made->size() > kMaxRecordsPerRequest) {
         made = fail(ErrorCode::policy_violation,
-                    fmt::format("one request may make at most {} partitions and settings",
+                    fmt::format("Cannot create more than {} partitions and configs in a single "
+                                "request.",
                                 kMaxRecordsPerRequest));
     }
     if (!made) {
@@ -124,7 +127,7 @@ Result<Controller::Records> Controller::new_topic_records(const NewTopic& topic,
         }
         if (!overrides.emplace(config.name, *config.value).second) {
             return fail(ErrorCode::invalid_config,
-                        fmt::format("Topic config '{}' is given twice", config.name));
+                        fmt::format("Topic config '{}' is specified more than once", config.name));
         }
         TRY_STATUS(check_topic_setting(config.name, *config.value));
         records.emplace_back(
@@ -158,7 +161,8 @@ Status Controller::add_placed(const NewTopic& topic, const Uuid& id, Records& re
     if (partitions > static_cast<int64_t>(kMaxRecordsPerRequest)) {
         return fail(
             ErrorCode::policy_violation,
-            fmt::format("one request may make at most {} partitions", kMaxRecordsPerRequest));
+            fmt::format("Cannot create more than {} partitions in a single request.",
+                        kMaxRecordsPerRequest));
     }
     TRY(const auto placed, place_replicas(image_, static_cast<int32_t>(partitions),
                                           static_cast<int16_t>(replicas), spread_of(id)));
@@ -172,11 +176,13 @@ Status Controller::add_placed(const NewTopic& topic, const Uuid& id, Records& re
 Status Controller::add_assigned(const NewTopic& topic, const Uuid& id, Records& records) const {
     if (topic.replication_factor != kUseDefault) {
         return fail(ErrorCode::invalid_request,
-                    "A manual partition assignment goes with a replication factor of -1");
+                    "The replication factor must be -1 when a manual partition assignment is "
+                    "specified");
     }
     if (topic.num_partitions != kUseDefault) {
         return fail(ErrorCode::invalid_request,
-                    "A manual partition assignment goes with a number of partitions of -1");
+                    "The number of partitions must be -1 when a manual partition assignment is "
+                    "specified");
     }
     std::map<int32_t, NewPartition> partitions;
     for (const auto& assignment : topic.assignments) {
@@ -256,17 +262,23 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
         result.topic_id = one.topic_id;
         if (one.name && !one.topic_id.is_zero()) {
             set_error(result,
-                      {ErrorCode::invalid_request, "Give a topic's name or its id, not both."});
+                      {ErrorCode::invalid_request,
+                       "Specify either the topic name or the topic id, not both."});
         } else if (!one.name && one.topic_id.is_zero()) {
-            set_error(result, {ErrorCode::invalid_request, "Give a topic's name or its id."});
+            set_error(result, {ErrorCode::invalid_request,
+                               "Specify the topic name or the topic id."});
         } else if (!enabled) {
-            set_error(result, {ErrorCode::topic_deletion_disabled, "delete.topic.enable is false"});
+            set_error(result, {ErrorCode::topic_deletion_disabled,
+                               "Topic deletion is disabled (delete.topic.enable=false)."});
         } else if (topic == nullptr) {
             set_error(result, {one.name ? ErrorCode::unknown_topic_or_partition
                                         : ErrorCode::unknown_topic_id,
-                               "There is no such topic."});
+                               fmt::format("Topic {} does not exist.",
+                                           quoted(one.name.value_or(to_string(one.topic_id))))});
         } else if (count > 1) {
-            set_error(result, {ErrorCode::invalid_request, "The topic is named twice."});
+            set_error(result, {ErrorCode::invalid_request,
+                               fmt::format("Topic {} appears more than once in the request.",
+                                           quoted(topic->name))});
         } else {
             result.name = topic->name;
             result.topic_id = topic->id;

@@ -62,7 +62,8 @@ protected:
                                        Decide decide) {
         const auto found = led_.find(key);
         if (found == led_.end()) {
-            co_return fail(ErrorCode::not_coordinator, "this broker does not lead the partition");
+            co_return fail(ErrorCode::not_coordinator,
+                           "this broker is not the leader of the partition");
         }
         One& one = *found->second;
         auto on_machine = [&one, &decide](coordinator::Ticket asked, coordinator::Turn turn) {

@@ -14,7 +14,7 @@ constexpr size_t kPieceBytes = 1024UZ * 1024;
 constexpr Duration kReadAgain = std::chrono::seconds(1);
 
 Error not_coordinator() {
-    return {ErrorCode::not_coordinator, "this broker does not coordinate the partition"};
+    return {ErrorCode::not_coordinator, "this broker is not the coordinator for the partition"};
 }
 
 /// The log itself is at fault: reading it once more would say the same.
@@ -64,7 +64,7 @@ void ReplicatedMachine::cancel(Op& op) noexcept {
 }
 
 void ReplicatedMachine::forget(Ticket ticket) {
-    answer(ticket, fail(ErrorCode::cancelled, "nobody waits for the answer any more"));
+    answer(ticket, fail(ErrorCode::cancelled, "the request was abandoned by its caller"));
 }
 
 void ReplicatedMachine::answer(Ticket ticket, Result<Answer> outcome) {
@@ -146,9 +146,9 @@ Task<> ReplicatedMachine::append(Write write, Effects& more) {
     const Result<Offset> end = co_await std::move(appending);
     if (!end) {
         log(LogLevel::warning,
-            fmt::format("{} was not written: {}",
-                        write.marker ? "the end of a transaction"
-                                     : fmt::format("a change of {} records", write.records.size()),
+            fmt::format("failed to write {}: {}",
+                        write.marker ? "a transaction marker"
+                                     : fmt::format("{} records", write.records.size()),
                         end.error().detail));
         for (Reply& reply : write.replies) answer(reply.ticket, std::unexpected(end.error()));
         if (write.id != 0) {
@@ -239,7 +239,7 @@ Task<> ReplicatedMachine::run() {
         phase_ = Phase::serving;
         const auto took = runtime_.now() - began;
         log(LogLevel::debug,
-            fmt::format("loaded up to {} in {} ms", log_.log_end().value(),
+            fmt::format("loaded up to offset {} in {} ms", log_.log_end().value(),
                         std::chrono::duration_cast<std::chrono::milliseconds>(took).count()));
         runtime_.spawn(commit_loop());
         runtime_.spawn(deadline_loop());
@@ -251,8 +251,8 @@ Task<> ReplicatedMachine::run() {
         phase_ = Phase::failed;
         const bool leads_no_more = loaded.error().code == ErrorCode::not_leader_or_follower;
         log(leads_no_more ? LogLevel::debug : LogLevel::error,
-            fmt::format("its log cannot be read ({}); what it coordinates is not served until "
-                        "another broker leads the partition or this one starts again",
+            fmt::format("failed to load the log ({}); its groups or transactions are unavailable "
+                        "until another broker leads the partition or this broker restarts",
                         loaded.error().detail));
     }
     turn_.give_back(1);
@@ -267,7 +267,7 @@ Task<Status> ReplicatedMachine::load() {
         Result<Offset> read = co_await std::move(reading);
         if (!read && is_final(read.error().code)) co_return std::unexpected(read.error());
         if (!read) {
-            log(LogLevel::warning, fmt::format("cannot read at {}, will try again: {}",
+            log(LogLevel::warning, fmt::format("failed to read at offset {}, retrying: {}",
                                                next.value(), read.error().detail));
             auto pause = runtime_.sleep_for(kReadAgain);
             auto resigned = resigned_.wait();

@@ -13,7 +13,7 @@ namespace ottla::broker {
 namespace {
 
 Error not_here() {
-    return {ErrorCode::not_leader_or_follower, "this broker does not serve the partition"};
+    return {ErrorCode::not_leader_or_follower, "this broker does not host the partition"};
 }
 
 }  // namespace
@@ -52,7 +52,8 @@ Task<Result<Buffer>> StatePartition::read(Offset from, size_t max_bytes) {
     const replication::FetchAnswer answer = co_await std::move(reading);
     if (answer.error != ErrorCode::none) {
         co_return fail(answer.error,
-                       fmt::format("reading at {} gave {}", from.value(), name_of(answer.error)));
+                       fmt::format("the read at offset {} failed with {}",
+                                   from.value(), name_of(answer.error)));
     }
     co_return answer.records.flatten();
 }
@@ -62,7 +63,8 @@ Result<replication::Partition*> StatePartition::find_led(LeaderEpoch epoch) cons
     if (partition == nullptr) return std::unexpected(not_here());
     if (partition->leadership().epoch != epoch) {
         return fail(ErrorCode::fenced_leader_epoch,
-                    fmt::format("the state is of leader epoch {}, the partition is in {}",
+                    fmt::format("the coordinator state was loaded in leader epoch {}, but the "
+                                "partition is now in epoch {}",
                                 epoch.value(), partition->leadership().epoch.value()));
     }
     return partition;

@@ -70,7 +70,8 @@ std::expected<HttpRequest, HttpResponse> parse_head(std::string_view head) {
     std::string_view target = take_until(first, ' ');
     request.path = take_until(target, '?');
     const bool is_http = first == "HTTP/1.1" || first == "HTTP/1.0";
-    if (!is_http || !request.path.starts_with('/')) return refuse(400, "this is not HTTP/1.1");
+    if (!is_http || !request.path.starts_with('/')) return refuse(400,
+        "malformed request: expected HTTP/1.1");
     request.keeps_open = first == "HTTP/1.1";
     while (!head.empty()) {
         std::string_view value = take_line(head);
@@ -78,7 +79,7 @@ std::expected<HttpRequest, HttpResponse> parse_head(std::string_view head) {
         const std::string said = lower(trimmed(value));
         const bool has_body =
             (name == "content-length" && said != "0") || name == "transfer-encoding";
-        if (has_body) return refuse(400, "nothing here takes a body");
+        if (has_body) return refuse(400, "a request body is not allowed");
         if (name != "connection") continue;
         if (said == "close") request.keeps_open = false;
         if (said == "keep-alive") request.keeps_open = true;
@@ -93,7 +94,7 @@ std::expected<std::optional<HttpRequest>, HttpResponse> HttpReader::next() {
     received_.erase(0, std::min(received_.find_first_not_of("\r\n"), received_.size()));
     const size_t end = head_end(received_);
     if (std::min(end, received_.size()) > kMostBytes)
-        return refuse(431, "this request is too long");
+        return refuse(431, "the request headers are too large");
     if (end == std::string::npos) return std::nullopt;
     auto request = parse_head(std::string_view(received_).substr(0, end));
     received_.erase(0, end);

@@ -146,7 +146,7 @@ void Backend::World::run_until_quiet() {
     for (const RuntimeLoop* stuck : loops) {
         if (stuck->is_quiet() || !options.warn) continue;
         options.warn("shard " + std::to_string(stuck->shard().value()) +
-                     " still runs something at the end of the process; left as it is");
+                     " still has running tasks at process exit; skipping its cleanup");
     }
 }
 

@@ -224,7 +224,7 @@ Result<std::string> http_fetch(WebRequest request,
             transfer.perform(deadline - std::chrono::steady_clock::now(), is_abandoned));
         if (response.status == 200) return std::move(response.body);
         if (response.location.empty() || request.form) {
-            return failure(fmt::format("the server responds with status {}", response.status));
+            return failure(fmt::format("the server returned HTTP status {}", response.status));
         }
         request.url = std::move(response.location);
     }

@@ -45,7 +45,8 @@ Result<Addresses> look_up_name(const std::string& name) {
                                           nullptr, 0, NI_NUMERICHOST);
         if (failure == 0) addresses.emplace_back(text.data());
     }
-    if (addresses.empty()) return fail(ErrorCode::not_found, name + ": no address");
+    if (addresses.empty())
+        return fail(ErrorCode::not_found, name + ": the host name resolves to no address");
     return addresses;
 }
 

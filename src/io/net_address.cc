@@ -34,7 +34,8 @@ Result<std::vector<SocketAddress>> ask(const Endpoint& endpoint, int flags) {
         addresses.push_back(address);
     }
     ::freeaddrinfo(found);
-    if (addresses.empty()) return fail(ErrorCode::not_found, endpoint.host + ": no address");
+    if (addresses.empty()) return fail(ErrorCode::not_found, endpoint.host +
+        ": the host name resolves to no address");
     return addresses;
 }
 
@@ -43,7 +44,7 @@ Result<std::vector<SocketAddress>> ask(const Endpoint& endpoint, int flags) {
 Result<SocketAddress> parse_literal(const Endpoint& endpoint) {
     auto addresses =
         ask({endpoint.host.empty() ? "::" : endpoint.host, endpoint.port}, AI_NUMERICHOST);
-    if (!addresses) return fail(ErrorCode::invalid_argument, endpoint.host + ": a name");
+    if (!addresses) return fail(ErrorCode::invalid_argument, endpoint.host + ": not an IP address");
     return addresses->front();
 }
 

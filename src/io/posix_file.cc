@@ -68,7 +68,7 @@ void PosixFile::start(FileOp& op) {
     }
     op.begin(*this);
     if (moves && direct_ && !is_aligned(op)) {
-        op.set_error({ErrorCode::invalid_argument, path_ + ": direct I/O that is not aligned"});
+        op.set_error({ErrorCode::invalid_argument, path_ + ": unaligned direct I/O"});
         op.complete_inline();
     } else if (moves && op.length == 0 && !op.then_sync) {
         op.complete_inline();
@@ -234,7 +234,7 @@ Status PosixFile::write_zeros(uint64_t position, uint64_t length) const {
     uint64_t at = static_cast<uint64_t>(about.st_size);
     if (direct_) at = at / kDirectAlignment * kDirectAlignment;
     if (direct_ && at != static_cast<uint64_t>(about.st_size)) {
-        return failure("allocate a direct file whose size is not aligned,", EINVAL);
+        return failure("cannot allocate an unaligned size for direct I/O on", EINVAL);
     }
     const BlockRef zeros = make_block(kZeroChunk, kDirectAlignment);
     std::memset(zeros->data(), 0, kZeroChunk);

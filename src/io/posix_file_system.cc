@@ -120,7 +120,7 @@ Status sync_file_system(const std::string& path) {
 Status space_of(FileSystemOp& op) {
     struct statvfs about{};
     if (::statvfs(op.path.c_str(), &about) != 0 && errno != ENOSYS) {
-        return failure("space of", op.path);
+        return failure("get the free space of", op.path);
     }
     op.space.size = uint64_t{about.f_blocks} * about.f_frsize;
     // ramfs and some FUSE mounts report no size. They are full only when a write says so.
@@ -201,7 +201,7 @@ Status PosixFileSystem::perform(FileSystemOp& op, IoScratch&) {
         case FileSystemOp::Kind::list: return list_names(op);
         case FileSystemOp::Kind::make_directory:
             if (::mkdir(path, kDirectoryMode) == 0) return {};
-            return failure("make directory", op.path);
+            return failure("create directory", op.path);
         case FileSystemOp::Kind::remove_directory:
             if (::rmdir(path) == 0) return {};
             if (errno != ENOENT) errno = ENOTEMPTY;  // EEXIST and ENOTDIR say the same here.
@@ -253,7 +253,7 @@ Status PosixFileSystem::lock(FileSystemOp& op) {
     };
     struct stat about{};
     if (::stat(op.path.c_str(), &about) == 0 && locks_->has({about.st_dev, about.st_ino})) {
-        return held("this process itself");
+        return held("this process");
     }
     Descriptor file(op.path, O_RDWR | O_CREAT);
     if (!file.is_open()) return failure("open", op.path);
@@ -267,7 +267,7 @@ Status PosixFileSystem::lock(FileSystemOp& op) {
     }
     // Its last holder may have removed it since it was opened: the lock of a name that is gone keeps nobody out.
     if (::fstat(file.get(), &about) != 0) return failure("status", op.path);
-    if (about.st_nlink == 0) return held("another process, which is ending,");
+    if (about.st_nlink == 0) return held("another process, which is exiting,");
     const LockTable::Identity identity{about.st_dev, about.st_ino};
     CHECK(locks_->add(identity), "the table knows every lock of this process");
     op.file_lock = std::make_unique<PosixFileLock>(file.release(), identity, locks_);

@@ -51,7 +51,7 @@ Status converse(int descriptor, const PasswordCheck& check) {
     TRY(const std::string response, receive(descriptor, check, size));
     if (response.starts_with("OK")) return {};
     return fail(ErrorCode::sasl_authentication_failed,
-                "saslauthd rejects the name or the password");
+                "saslauthd rejected the user name or password");
 }
 
 }  // namespace

@@ -113,7 +113,7 @@ void TcpConnection::receive() {
         more_expected_ = static_cast<size_t>(count) == space.size();
         take_received(static_cast<size_t>(count));
     } else if (count == 0) {
-        finish_read({ErrorCode::end_of_stream, "the peer ended the connection"});
+        finish_read({ErrorCode::end_of_stream, "the peer closed the connection"});
     } else if (errno == EAGAIN) {
         more_expected_ = false;
         wait_readable();
@@ -134,7 +134,7 @@ void TcpConnection::receive_sealed(std::span<std::byte> space) {
         read_wants_room_ = true;
         wait_writable();
     } else if (outcome.end == ended) {
-        finish_read({ErrorCode::end_of_stream, "the peer ended the connection"});
+        finish_read({ErrorCode::end_of_stream, "the peer closed the connection"});
     } else {
         // What is no TLS, or not the TLS that is asked for here, somebody should read about.
         const bool is_protocol = outcome.why.starts_with("TLS");
@@ -202,7 +202,8 @@ void TcpConnection::start(WriteOp& op) {
     op.begin(*this);
     if (closed_ || torn_) {
         op.set_error(closed_ ? closed_error()
-                             : Error{ErrorCode::connection_reset, "a write was cut short before"});
+                             : Error{ErrorCode::connection_reset,
+                                     "an earlier write on this connection was incomplete"});
         op.complete_inline();
         return;
     }

@@ -75,7 +75,7 @@ Task<Status> TcpTransport::wait_until_ready(Socket& socket,
         if (!wait.failed()) co_return Status();
     }
     if (is_shut_down_) co_return fail(ErrorCode::cancelled, "the process is stopping");
-    co_return fail(ErrorCode::request_timed_out, "deadline passed");
+    co_return fail(ErrorCode::request_timed_out, "the operation timed out");
 }
 
 /// Before there is a stream: who opens a connection speaks first, and has to know to whom.
@@ -86,7 +86,8 @@ Task<Status> TcpTransport::shake_hands(TlsSession& session, Socket& socket, Inst
         const bool reads = outcome.end == TlsOutcome::End::wants_read;
         if (!reads && outcome.end != TlsOutcome::End::wants_write) {
             co_return fail(ErrorCode::connection_reset,
-                           outcome.why.empty() ? "the peer ended the TLS handshake" : outcome.why);
+                           outcome.why.empty() ? "the peer closed the connection during the TLS "
+                                                 "handshake" : outcome.why);
         }
         const Socket::wait_type what = reads ? Socket::wait_read : Socket::wait_write;
         CO_TRY_STATUS(co_await wait_until_ready(socket, what, deadline));

@@ -56,21 +56,25 @@ Status use_own_key(SSL_CTX& context, const TlsProfile& profile) {
     const Bio certificates = reader(profile.certificates);
     const Certificate own(PEM_read_bio_X509(certificates.get(), nullptr, nullptr, nullptr));
     const Key key(PEM_read_bio_PrivateKey(reader(profile.key).get(), nullptr, nullptr, nullptr));
-    if (!own || SSL_CTX_use_certificate(&context, own.get()) != 1) return bad("our certificate");
+    if (!own || SSL_CTX_use_certificate(&context, own.get()) != 1) return bad(
+        "cannot load the certificate");
     while (
         const Certificate more{PEM_read_bio_X509(certificates.get(), nullptr, nullptr, nullptr)}) {
         SSL_CTX_add1_chain_cert(&context, more.get());
     }
     ERR_clear_error();
-    if (!key || SSL_CTX_use_PrivateKey(&context, key.get()) != 1) return bad("our key");
-    if (SSL_CTX_check_private_key(&context) != 1) return bad("our key");
+    if (!key || SSL_CTX_use_PrivateKey(&context, key.get()) != 1) return bad(
+        "cannot load the private key");
+    if (SSL_CTX_check_private_key(&context) != 1) return bad("cannot load the private key");
     return {};
 }
 
 Status trust(SSL_CTX& context, const std::string& certificates) {
     if (certificates.empty()) {
         return SSL_CTX_set_default_verify_paths(&context) == 1 ? Status()
-                                                               : bad("the system's trust");
+                                                               : bad(
+                                                                   "cannot load the system trust "
+                                                                   "store");
     }
     // As in Java, every certificate of a trust store is an anchor, self-signed or not.
     X509_STORE_set_flags(SSL_CTX_get_cert_store(&context), X509_V_FLAG_PARTIAL_CHAIN);
@@ -94,7 +98,8 @@ Status limit_protocols(SSL_CTX& context, const std::vector<std::string>& names) 
     }
     if (!has_12 && !has_13) {
         return fail(ErrorCode::invalid_config,
-                    "TLS: of ssl.enabled.protocols only TLSv1.2 and TLSv1.3 are safe to use");
+                    "TLS: ssl.enabled.protocols must include TLSv1.2 or TLSv1.3; older versions "
+                    "are not supported");
     }
     SSL_CTX_set_min_proto_version(&context, has_12 ? TLS1_2_VERSION : TLS1_3_VERSION);
     SSL_CTX_set_max_proto_version(&context, has_13 ? TLS1_3_VERSION : TLS1_2_VERSION);
@@ -107,7 +112,7 @@ Status limit_ciphers(SSL_CTX& context, const std::vector<std::string>& names) {
         // OpenSSL's default for TLS 1.2 includes CBC and key exchange without forward secrecy.
         return SSL_CTX_set_cipher_list(&context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1
                    ? Status()
-                   : bad("the ciphers");
+                   : bad("cannot set the cipher suites");
     }
     std::string old;
     std::string current;
@@ -125,11 +130,13 @@ Status limit_ciphers(SSL_CTX& context, const std::vector<std::string>& names) {
         }
     }
     if (old.empty() && current.empty()) {
-        return fail(ErrorCode::invalid_config, "TLS: none of ssl.cipher.suites is known here");
+        return fail(ErrorCode::invalid_config,
+                    "TLS: none of the cipher suites in ssl.cipher.suites is supported");
     }
     if (!old.empty() && SSL_CTX_set_cipher_list(&context, old.c_str()) != 1)
-        return bad("the ciphers");
-    if (SSL_CTX_set_ciphersuites(&context, current.c_str()) != 1) return bad("the ciphers");
+        return bad("cannot set the cipher suites");
+    if (SSL_CTX_set_ciphersuites(&context, current.c_str()) != 1) return bad(
+        "cannot set the cipher suites");
     // One protocol's ciphers alone are that protocol alone.
     if (old.empty()) SSL_CTX_set_min_proto_version(&context, TLS1_3_VERSION);
     if (current.empty()) SSL_CTX_set_max_proto_version(&context, TLS1_2_VERSION);
@@ -140,7 +147,8 @@ Status limit_ciphers(SSL_CTX& context, const std::vector<std::string>& names) {
 Status limit_groups(SSL_CTX& context) {
     constexpr const char* kGroups =
         OPENSSL_VERSION_PREREQ(3, 5) ? "X25519MLKEM768:X25519:P-256:P-384" : "X25519:P-256:P-384";
-    return SSL_CTX_set1_groups_list(&context, kGroups) == 1 ? Status() : bad("the curves");
+    return SSL_CTX_set1_groups_list(&context, kGroups) == 1 ? Status() : bad(
+        "cannot set the key exchange groups");
 }
 
 int verify_mode(const TlsProfile& profile, TlsSide side) {

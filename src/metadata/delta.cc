@@ -78,7 +78,7 @@ Status MetadataDelta::replay(const protocol::MetadataRecord& record) {
         held_.push_back(record);
         return {};
     }
-    if (!in_transaction_) return contradiction("a transaction ends that never began");
+    if (!in_transaction_) return contradiction("a transaction ends without having begun");
     in_transaction_ = false;
     const std::vector<protocol::MetadataRecord> records = std::exchange(held_, {});
     if (aborts) return {};
@@ -114,7 +114,7 @@ Status MetadataDelta::replay_one(const protocol::RegisterBrokerRecord& record) {
 Status MetadataDelta::replay_one(const protocol::UnregisterBrokerRecord& record) {
     const Broker* broker = after_.broker(BrokerId{record.broker_id});
     if (broker == nullptr || broker->epoch.value() != record.broker_epoch) {
-        return contradiction(fmt::format("unregisters broker {} of epoch {}, which is not there",
+        return contradiction(fmt::format("a record unregisters unknown broker {} with epoch {}",
                                          record.broker_id, record.broker_epoch));
     }
     touched_brokers_.insert(broker->id);
@@ -125,7 +125,7 @@ Status MetadataDelta::replay_one(const protocol::UnregisterBrokerRecord& record)
 Status MetadataDelta::replay_one(const protocol::BrokerRegistrationChangeRecord& record) {
     const Broker* known = after_.broker(BrokerId{record.broker_id});
     if (known == nullptr || known->epoch.value() != record.broker_epoch) {
-        return contradiction(fmt::format("changes broker {} of epoch {}, which is not there",
+        return contradiction(fmt::format("a record changes unknown broker {} with epoch {}",
                                          record.broker_id, record.broker_epoch));
     }
     Broker broker = *known;
@@ -143,8 +143,7 @@ Status MetadataDelta::set_fenced(BrokerId id, BrokerEpoch epoch, bool fenced) {
     const Broker* known = after_.broker(id);
     if (known == nullptr || known->epoch != epoch) {
         return contradiction(
-            fmt::format("fences or unfences broker {} of epoch {}, which is not "
-                        "there",
+            fmt::format("a record fences or unfences unknown broker {} with epoch {}",
                         id.value(), epoch.value()));
     }
     Broker broker = *known;
@@ -207,7 +206,8 @@ void MetadataDelta::put_partition(const TopicPtr& topic,
 Status MetadataDelta::replay_one(const protocol::PartitionRecord& record) {
     const TopicPtr topic = after_.topic(record.topic_id);
     if (topic == nullptr) {
-        return contradiction(fmt::format("partition {} belongs to no topic", record.partition_id));
+        return contradiction(fmt::format("partition {} belongs to an unknown topic",
+                                         record.partition_id));
     }
     Partition partition;
     partition.replicas = broker_ids(record.replicas);
@@ -232,7 +232,7 @@ Status MetadataDelta::replay_one(const protocol::PartitionChangeRecord& record) 
     const PartitionIndex index{record.partition_id};
     const Partition* known = topic == nullptr ? nullptr : topic->partition(index);
     if (known == nullptr) {
-        return contradiction(fmt::format("changes partition {} of topic {}{}, which is not there",
+        return contradiction(fmt::format("a record changes unknown partition {} of topic {}{}",
                                          record.partition_id, topic ? topic->name + ", id " : "",
                                          to_string(record.topic_id)));
     }
@@ -263,7 +263,7 @@ Status MetadataDelta::replay_one(const protocol::RemoveTopicRecord& record) {
     const TopicPtr topic = after_.topic(record.topic_id);
     if (topic == nullptr) {
         return contradiction(
-            fmt::format("removes topic {}, which is not there", to_string(record.topic_id)));
+            fmt::format("a record removes unknown topic {}", to_string(record.topic_id)));
     }
     touched_topics_.insert(topic->id);
     after_.topics = after_.topics.without(topic->name);
@@ -280,8 +280,7 @@ Status MetadataDelta::replay_one(const protocol::RemoveTopicRecord& record) {
 Status MetadataDelta::replay_one(const protocol::ClearElrRecord& record) {
     if (!record.topic_name.empty() && after_.topic(record.topic_name) == nullptr) {
         return contradiction(
-            fmt::format("clears the eligible replicas of topic '{}', which is not "
-                        "there",
+            fmt::format("a record clears the ELR of unknown topic '{}'",
                         record.topic_name));
     }
     const auto topics = after_.topics;

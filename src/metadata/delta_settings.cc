@@ -55,8 +55,8 @@ Status MetadataDelta::replay_one(const protocol::ClientQuotaRecord& record) {
 Status MetadataDelta::replay_one(const protocol::ProducerIdsRecord& record) {
     if (record.next_producer_id <= after_.next_producer_id) {
         return fail(ErrorCode::corrupt,
-                    fmt::format("the metadata log is inconsistent: the next producer id goes "
-                                "from {} back to {}",
+                    fmt::format("the metadata log is inconsistent: the next producer id decreases "
+                                "from {} to {}",
                                 after_.next_producer_id, record.next_producer_id));
     }
     after_.next_producer_id = record.next_producer_id;

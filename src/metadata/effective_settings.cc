@@ -28,17 +28,18 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
     const Setting* setting = row_of(name);
     if (setting == nullptr) {
         return fail(ErrorCode::invalid_config,
-                    fmt::format("{}: this version knows no such setting", name));
+                    fmt::format("{}: unknown setting", name));
     }
     if (setting->update == Update::read_only) {
         return fail(ErrorCode::invalid_config,
-                    fmt::format("{} cannot change while a broker runs: it belongs in the broker's "
-                                "configuration file",
+                    fmt::format("{} cannot be updated dynamically: set it in the broker's "
+                                "configuration file and restart",
                                 name));
     }
     if (setting->update == Update::per_broker && scope == Scope::all_brokers) {
         return fail(ErrorCode::invalid_config,
-                    fmt::format("{} can be changed for one broker at a time only", name));
+                    fmt::format("{} can be updated only per broker, not as a cluster-wide default",
+                                name));
     }
     if (name == kCordonedDirectories && !split_list(value).empty()) {
         // Whoever sets it is about to take a disk away.
@@ -51,13 +52,13 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
         setting->honoured() && is_listener_store_setting(own)) {
         return fail(
             ErrorCode::invalid_config,
-            fmt::format("{} can be changed for one listener at a time only: {}", name, own));
+            fmt::format("{} can be updated only per listener: use {}", name, own));
     }
     const bool is_of_listener = name != setting->name;
     if (is_of_listener || (setting->update == Update::per_broker && setting->honoured())) {
         // Listeners are open before a node knows the metadata.
         return fail(ErrorCode::invalid_config,
-                    fmt::format("{} is read from the broker's configuration file only", name));
+                    fmt::format("{} can be set only in the broker's configuration file", name));
     }
     return check_value(*setting, value);
 }
@@ -105,7 +106,8 @@ void EffectiveSettings::take(Scope scope, const ConfigValues& found, const Confi
             const bool stays = old != before.end();
             ignored_.push_back(fmt::format(
                 "{}; {}", may.error().detail,
-                stays ? fmt::format("{} stays in force", old->second) : "it has no effect"));
+                stays ? fmt::format("the previous value {} remains in effect",
+                                    old->second) : "it has no effect"));
             if (!stays) continue;
             text = old->second;
         }

@@ -30,7 +30,7 @@ std::unexpected<Error> refused_level(std::string_view name, int16_t level) {
     return fail(
         ErrorCode::unsupported_version,
         fmt::format("the cluster finalized {} at level {}; this version of Ottla {}", name, level,
-                    feature == nullptr ? "does not have it"
+                    feature == nullptr ? "does not support it"
                                        : fmt::format("supports {} to {}", feature->reads.min,
                                                      feature->reads.max)));
 }

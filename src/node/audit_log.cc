@@ -38,11 +38,12 @@ Status check_audit_settings(const Settings& settings) {
     if (topic.empty()) return {};
     if (!settings.text(setting::kOttlaAuditFile).empty()) {
         return fail(ErrorCode::invalid_config,
-                    "ottla.audit.file and ottla.audit.topic are both set: choose one");
+                    "ottla.audit.file and ottla.audit.topic are both set: set only one");
     }
     if (controller::check_topic_characters(topic) && !broker::is_internal_topic(topic)) return {};
     return fail(ErrorCode::invalid_config,
-                fmt::format("ottla.audit.topic={}: not a name for an ordinary topic", topic));
+                fmt::format("ottla.audit.topic={}: must be a valid name of a non-internal topic",
+                            topic));
 }
 
 AuditLog::AuditLog(server::Frontend& first, broker::Produce& produce)
@@ -61,7 +62,7 @@ AuditLog::AuditLog(server::Frontend& first, broker::Produce& produce)
     for (uint32_t index = 0; index < first.router().count(); ++index) {
         server::Frontend& shard = first.instance_on(ShardIndex{index});
         Counter& dropped = shard.services().metrics.counter(
-            "ottla_audit_dropped_events_total", "Audit events that found their queue full.");
+            "ottla_audit_dropped_events_total", "Audit events dropped because the queue was full.");
         shard.audit_to(queues_.emplace_back(limits, dropped));
     }
     pending_bytes_ = &first_.services().metrics.gauge("ottla_audit_pending_bytes",
@@ -111,7 +112,8 @@ Task<> AuditLog::stop() {
         log_head();
     } else {
         first_.services().log.write(
-            LogLevel::error, fmt::format("audit log {}: {} bytes are not stored: {}", destination_,
+            LogLevel::error, fmt::format("audit log {}: {} bytes could not be written before "
+                                         "shutdown: {}", destination_,
                                          sink_->pending_bytes(), closed.error().detail));
     }
 }
@@ -155,7 +157,7 @@ void AuditLog::report(const Status& flushed) {
     } else if (++failures_ == kFailuresBeforeWarning) {
         first_.services().log.write(
             LogLevel::warning,
-            fmt::format("audit log {} cannot be written, trying on: {} ({})", destination_,
+            fmt::format("cannot write audit log {}, retrying: {} ({})", destination_,
                         flushed.error().detail, name_of(flushed.error().code)));
     }
 }

@@ -50,7 +50,7 @@ Task<Result<audit::Resumed>> AuditTopic::open() {
     const std::optional<audit::Link> head = audit::last_link(lines);
     if (!head || !lines.ends_with('\n')) {
         co_return fail(ErrorCode::malformed,
-                       fmt::format("{} is damaged; remove it to begin a new chain", outbox_));
+                       fmt::format("{} is corrupt; remove it to start a new hash chain", outbox_));
     }
     last_delivered_ = lines.substr(0, lines.find('\n') + 1);
     pending_ = lines.substr(last_delivered_.size());
@@ -147,11 +147,12 @@ Task<Status> AuditTopic::append_at(BrokerId leader, Buffer batch) {
     CO_TRY(const auto answer,
            co_await connection->call(std::move(request), deadline, kLastProduceByName));
     if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1) {
-        co_return fail(ErrorCode::malformed, "Produce answered for other partitions");
+        co_return fail(ErrorCode::malformed,
+                       "the Produce response does not match the requested partitions");
     }
     const auto code = static_cast<ErrorCode>(answer.responses[0].partition_responses[0].error_code);
     if (code == ErrorCode::none) co_return Status();
-    co_return fail(code, fmt::format("broker {} refuses the records", leader.value()));
+    co_return fail(code, fmt::format("broker {} rejected the records", leader.value()));
 }
 
 }  // namespace ottla::node

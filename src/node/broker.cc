@@ -27,8 +27,8 @@ Status check_tiering(const Settings& settings) {
     if (!settings.flag(setting::kRemoteLogStorageSystemEnable)) return {};
     return fail(
         ErrorCode::invalid_config,
-        "remote.log.storage.system.enable: there is no tiered storage; what lies there would "
-        "be missing");
+        "remote.log.storage.system.enable=true: tiered storage is not supported, so records in "
+        "remote storage would be unavailable");
 }
 
 /// `broker.id` is the older name of `node.id`: whoever reads either finds this node's id.
@@ -39,7 +39,7 @@ Result<BrokerId> unite_ids(Settings& settings) {
         settings.number(setting::kBrokerId) != settings.number(setting::kNodeId)) {
         return fail(
             ErrorCode::invalid_config,
-            fmt::format("broker.id={} is not node.id={}: one node has one id",
+            fmt::format("broker.id={} differs from node.id={}: they must be equal",
                         settings.number(setting::kBrokerId), settings.number(setting::kNodeId)));
     }
     const NumberKey known = has_old && !has_new ? setting::kBrokerId : setting::kNodeId;

@@ -51,7 +51,8 @@ void Certificates::add(std::string listener, bool serves, const TlsProfilePtr& p
     Place place{.listener = std::move(listener), .serves = serves, .known = profile};
     if (serves) {
         place.shown = &metrics_.gauge("ottla_certificate_expiry_timestamp_seconds",
-                                      "When the certificate of a listener runs out.",
+                                      "Expiry time of the TLS certificate of a listener, in Unix "
+                                      "seconds.",
                                       fmt::format("listener=\"{}\"", place.listener));
     }
     keep(place, profile);
@@ -104,13 +105,13 @@ Status Certificates::check_change(const Place& place, const TlsProfile& next) co
     if (next.key.empty()) return {};
     if (!settings_.flag(setting::kSslAllowDnChanges) &&
         !security::have_same_subject(old.certificates, next.certificates)) {
-        return refuse("the new certificate has another subject (see ssl.allow.dn.changes)");
+        return refuse("the new certificate has a different subject (see ssl.allow.dn.changes)");
     }
     if (!settings_.flag(setting::kSslAllowSanChanges) &&
         !std::ranges::includes(security::alternative_names(next.certificates),
                                security::alternative_names(old.certificates))) {
         return refuse(
-            "the new certificate lacks alternative names of the old one (see "
+            "the new certificate lacks subject alternative names of the old one (see "
             "ssl.allow.san.changes)");
     }
     if (place.listener != broker::peer_listeners(settings_).broker) return {};
@@ -175,14 +176,16 @@ Task<> Certificates::look(Place& place) {
     const Status renewed =
         profile ? renewal_->renew_keys(place.known, **profile) : std::unexpected(profile.error());
     if (!renewed) {
-        log_.write(LogLevel::warning, fmt::format("{}; the keys that listener {} had go on",
+        log_.write(LogLevel::warning, fmt::format("failed to reload the TLS certificate of "
+                                                  "listener {1}, still using the previous one: {0}",
                                                   renewed.error().detail, place.listener));
         co_return;
     }
     keep(place, *profile);
     log_.write(LogLevel::info,
-               fmt::format("listener {}: new keys for connections {}", place.listener,
-                           place.serves ? "from others" : "to others"));
+               fmt::format("listener {}: reloaded the TLS key store and trust store for {} "
+                           "connections", place.listener,
+                           place.serves ? "incoming" : "outgoing"));
 }
 
 Result<TlsProfilePtr> Certificates::make_profile(const Place& place,
@@ -203,8 +206,8 @@ void Certificates::warn_of_ends() {
         if (left > kWarnedDays * kDayMs) continue;
         log_.write(LogLevel::warning,
                    left <= 0
-                       ? fmt::format("listener {}: its certificate has run out", place.listener)
-                       : fmt::format("listener {}: its certificate runs out in {} days",
+                       ? fmt::format("listener {}: the TLS certificate has expired", place.listener)
+                       : fmt::format("listener {}: the TLS certificate expires in {} days",
                                      place.listener, left / kDayMs));
     }
 }

@@ -42,9 +42,8 @@ Task<Result<std::string>> learn_cluster_id(Ports ports,
     std::vector<std::string> names;
     for (const Endpoint& one : controllers) names.push_back(to_string(one));
     std::string awaited = fmt::format(
-        "one of the controllers {} to say which cluster this node joins; a new cluster is founded "
-        "by one node "
-        "that names no other controller, or by all that controller.quorum.voters lists",
+        "one of the controllers {} to return the cluster id; to create a new cluster instead, "
+        "start one node that lists no other controller, or all nodes in controller.quorum.voters",
         fmt::join(names, ", "));
     while (true) {
         for (const Endpoint& one : controllers) {
@@ -53,14 +52,15 @@ Task<Result<std::string>> learn_cluster_id(Ports ports,
             if (id.error().code == ErrorCode::cluster_authorization_failed) {
                 if (configured) co_return *configured;
                 awaited = fmt::format(
-                    "{} to tell the cluster's id, which it refuses: set cluster.id, or allow this "
-                    "node ALTER on the cluster",
+                    "the cluster id from {}, which returns CLUSTER_AUTHORIZATION_FAILED: set "
+                    "cluster.id, or grant this node ALTER on the cluster",
                     to_string(one));
             }
             if (patience.is_over()) break;
         }
         const bool go_on = co_await patience.wait_for(awaited);
-        if (!go_on) co_return fail(ErrorCode::cancelled, "stopped before it had found its cluster");
+        if (!go_on) co_return fail(ErrorCode::cancelled,
+                                   "the node was stopped before it learned the cluster id");
     }
 }
 

@@ -107,7 +107,7 @@ Task<Status> IncarnationFiles::note_relaxed() {
 /// All files have to agree, so one that is replaced or removed withdraws what the others say.
 Task<Status> IncarnationFiles::write() {
     const Buffer text = Buffer::copy_of(to_text(own_));
-    Status any = fail(ErrorCode::kafka_storage_error, "there is no log directory");
+    Status any = fail(ErrorCode::kafka_storage_error, "no log directory is available");
     for (const std::string& directory : directories_) {
         Status done = co_await storage::replace_file(files_, path_in(directory), text);
         if (!done) done = co_await remove(directory);

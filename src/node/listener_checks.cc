@@ -105,8 +105,8 @@ private:
         const std::string wanted = settings_.text(setting::kSecurityInterBrokerProtocol);
         TRY(const std::string actual, listener_protocol(settings_, peers_.broker));
         std::string problem = fmt::format(
-            "security.inter.broker.protocol={} is ignored beside inter.broker.listener.name={}, "
-            "whose protocol is {}; set only one of them",
+            "security.inter.broker.protocol={} is ignored because inter.broker.listener.name={} is "
+            "set, whose protocol is {}; set only one of them",
             wanted, peers_.broker, actual);
         if (wanted != actual && wanted != "PLAINTEXT" && actual != "SASL_SSL") {
             return refuse(std::move(problem));
@@ -124,7 +124,7 @@ private:
         }
         return refuse(fmt::format(
             "{}={} is not in sasl.enabled.mechanisms of listener {} ({}), so other nodes cannot "
-            "log in",
+            "authenticate",
             setting, mechanism, listener, fmt::join(enabled, ",")));
     }
 
@@ -152,7 +152,8 @@ private:
             if (!find(node_.listeners, one.name) && !find(node_.controller_listeners, one.name)) {
                 if (!settings_.is_set(setting::kListeners)) continue;
                 warnings_.push_back(
-                    fmt::format("listener {} is not served, because process.roles has no {}",
+                    fmt::format("listener {} is not opened, because process.roles does not include "
+                                "{}",
                                 one.name, node_.is_broker ? "controller" : "broker"));
             } else if (settings_.is_set(setting::kListenerSecurityProtocolMap) &&
                        !mapped.contains(one.name)) {
@@ -178,8 +179,8 @@ private:
                 node_.protections.contains(name) && !requires_login(protection(name));
             if (!(is_protected && is_plaintext) && !(has_logins && is_open)) return;
             warnings_.push_back(fmt::format(
-                "client listeners are protected, but the {} listener {} is {}: anyone who can "
-                "reach its port gets in without a login",
+                "client listeners are secured, but the {} listener {} is {}: anyone who can reach "
+                "its port can connect without authentication",
                 role, name, is_plaintext ? "PLAINTEXT" : "SSL without ssl.client.auth=required"));
         };
         for (const ListenerConfig& one : node_.controller_listeners) warn("controller", one.name);
@@ -201,9 +202,8 @@ std::string missing_super_users(const broker::NodeFacts& node, const ListenerPro
     const auto super_users = security::super_users(node.settings.text(setting::kSuperUsers));
     if (is_anonymous(listener)) {
         if (super_users.contains("User:ANONYMOUS")) return "";
-        return "they are User:ANONYMOUS there; protect it with SASL or client certificates, and "
-               "add "
-               "the nodes' principal to super.users";
+        return "they connect as User:ANONYMOUS; secure the listener with SASL or client "
+               "certificates, and add the nodes' principal to super.users";
     }
     if (node.to_controllers.sasl.mechanism != "PLAIN" || !listener.sasl.saslauthd_socket.empty()) {
         return super_users.empty() ? "add the nodes' principal to super.users" : "";
@@ -225,9 +225,9 @@ Status check_controllers_are_admitted(const broker::NodeFacts& node, bool has_ac
     const std::string remedy = missing_super_users(node, *node.protections.at(listener));
     if (remedy.empty()) return {};
     std::string problem = fmt::format(
-        "until it has a leader, the authorizer refuses the other controllers on listener {}, so "
-        "controllers that start together cannot elect one: {} (docs/SECURITY.md, \"Secure a "
-        "cluster\")",
+        "until the metadata quorum has a leader, the authorizer denies the other controllers on "
+        "listener {}, so controllers that start together cannot elect one: {} (docs/SECURITY.md, "
+        "\"Secure a cluster\")",
         listener, remedy);
     if (!has_acl) return refuse(std::move(problem));
     log.write(LogLevel::warning, problem);

@@ -37,12 +37,12 @@ Status check_paths(std::vector<std::string> paths) {
             if (i == k) continue;
             if (paths[i] == paths[k]) {
                 return fail(ErrorCode::invalid_config,
-                            fmt::format("log.dirs names {} twice", paths[i]));
+                            fmt::format("log.dirs lists {} more than once", paths[i]));
             }
             if (paths[i].starts_with(paths[k] == "/" ? paths[k] : paths[k] + "/")) {
                 return fail(ErrorCode::invalid_config,
-                            fmt::format("log directory {} lies in log directory {}: neither we nor "
-                                        "Apache Kafka have other folders in one",
+                            fmt::format("log directory {} is inside log directory {}: log "
+                                        "directories must not be nested",
                                         paths[i], paths[k]));
             }
         }
@@ -56,7 +56,7 @@ Task<Result<std::unique_ptr<LogDirectories>>> LogDirectories::open(
     Ports ports, const broker::NodeFacts& facts, storage::StorageSettings storage) {
     std::unique_ptr<LogDirectories> all(new LogDirectories(ports, facts));
     const std::vector<std::string> paths = paths_of(facts.settings);
-    if (paths.empty()) co_return fail(ErrorCode::invalid_config, "log.dirs names no directory");
+    if (paths.empty()) co_return fail(ErrorCode::invalid_config, "log.dirs is empty");
     CO_TRY_STATUS(check_paths(paths));
     const Status opened = co_await all->open_all(paths, storage);
     if (opened) co_return all;
@@ -104,7 +104,7 @@ Task<Status> LogDirectories::make_parents(std::string path) {
     const Status made = co_await ports_.files.make_directory(parent);
     if (!made && made.error().code != ErrorCode::already_exists) {
         co_return fail(made.error().code,
-                       fmt::format("cannot make directory {}: {}", parent, made.error().detail));
+                       fmt::format("cannot create directory {}: {}", parent, made.error().detail));
     }
     co_return co_await ports_.files.sync_directory(storage::parent_path(parent));
 }
@@ -122,7 +122,7 @@ Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
     if (id->size() <= kMaxBytes && printable(*id) == *id) return id;
     return fail(ErrorCode::invalid_config,
                 fmt::format("cluster.id={} (CLUSTER_ID): must be printable text of at most {} "
-                            "bytes; `kafka-storage random-uuid` makes one",
+                            "bytes; generate one with `kafka-storage random-uuid`",
                             quoted(*id), kMaxBytes));
 }
 
@@ -155,8 +155,8 @@ Task<Result<std::vector<std::string>>> LogDirectories::format_added(std::vector<
     const auto wanted = wanted_cluster_id().value_or(std::nullopt);
     if (wanted && *wanted != identity_.cluster_id) {
         lines.push_back(
-            fmt::format("cluster.id={} (CLUSTER_ID) is for new clusters: the log directories "
-                        "belong to {}, and stay there",
+            fmt::format("cluster.id={} (CLUSTER_ID) is ignored: the log directories are already "
+                        "formatted for cluster {}",
                         *wanted, identity_.cluster_id));
     }
     if (identity_.formatted_now) {
@@ -166,7 +166,7 @@ Task<Result<std::vector<std::string>>> LogDirectories::format_added(std::vector<
     }
     for (const std::string& path : added) {
         lines.push_back(
-            fmt::format("log directory {} was empty: formatted it, it joins node {} of cluster {}",
+            fmt::format("log directory {} was empty: formatted it for node {} of cluster {}",
                         path, facts_.id.value(), identity_.cluster_id));
     }
     co_return lines;

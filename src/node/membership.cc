@@ -43,15 +43,15 @@ std::string awaited_after(const Result<protocol::BrokerRegistrationResponse>& an
     const auto code = answer ? static_cast<ErrorCode>(answer->error_code) : answer.error().code;
     if (code == ErrorCode::duplicate_broker_registration) {
         return fmt::format(
-            "the controller to give up another process that is registered as broker {}: it ended a "
-            "moment ago, or two nodes have the same node.id",
+            "the session of another process that is registered as broker {} to expire: either it "
+            "has just exited, or two nodes have the same node.id",
             self.value());
     }
     const bool is_final = answer.has_value() || code == ErrorCode::unsupported_version ||
                           code == ErrorCode::malformed;
     if (is_final && code != ErrorCode::not_controller) return {};
     return fmt::format("an active controller: {}",
-                       answer ? "it is another one now" : answer.error().detail);
+                       answer ? "the active controller has changed" : answer.error().detail);
 }
 
 }  // namespace
@@ -114,7 +114,8 @@ Task<Status> Membership::register_now(Patience& patience) {
         if (awaited.empty()) {
             const auto code =
                 answer ? static_cast<ErrorCode>(answer->error_code) : answer.error().code;
-            co_return fail(code, fmt::format("the controller refused to register broker {}: {}",
+            co_return fail(code, fmt::format("the controller rejected the registration of broker "
+                                             "{}: {}",
                                              self_.value(), name_of(code)));
         }
         const bool go_on = co_await patience.wait_for(std::move(awaited));
@@ -129,20 +130,22 @@ Task<> Membership::register_again() {
     log_.write(
         LogLevel::warning,
         fmt::format(
-            "the controller does not know broker {} with epoch {} any more: it registers again",
+            "the controller no longer has a registration for broker {} with epoch {}: registering "
+            "again",
             self_.value(), epoch_.value()));
     registration_.previous_broker_epoch = epoch_.value();
     const Status registered = co_await register_now(again_);
     registering_ = false;
     if (registered || closed_) co_return;
-    log_.write(LogLevel::error, fmt::format("{}; heartbeats go on", registered.error().detail));
+    log_.write(LogLevel::error, fmt::format("{}; continuing to send heartbeats",
+                                            registered.error().detail));
 }
 
 Task<Status> Membership::wait_until_live(Patience& patience) {
     while (!live_) {
         const bool go_on =
-            co_await patience.wait_for("the active controller to let this broker serve clients");
-        if (!go_on) co_return fail(ErrorCode::cancelled, "stopped before it was live");
+            co_await patience.wait_for("the active controller to unfence this broker");
+        if (!go_on) co_return fail(ErrorCode::cancelled, "stopped before this broker was unfenced");
     }
     co_return Status();
 }
@@ -358,7 +361,8 @@ Task<> Membership::hand_over(Duration limit) {
     }
     if (may_stop_) co_return;
     log_.write(LogLevel::warning,
-               "stopping although the other brokers have not taken over everything yet");
+               "controlled shutdown timed out: stopping before all leaderships have moved to other "
+               "brokers");
 }
 
 Task<> Membership::close() {

@@ -130,7 +130,7 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     for (const std::string& line : *formatted) log_.write(LogLevel::info, line);
     CO_TRY_STATUS(co_await directories_->replay_and_serve());
     for (const std::string& line : directories_->damage()) {
-        log_.write(LogLevel::warning, "damage: " + line);
+        log_.write(LogLevel::warning, "corruption detected: " + line);
     }
     partitions_.found(directories_->logs(), directories_->copies(), directories_->served());
     const auto served = directories_->served();
@@ -151,9 +151,9 @@ Task<Status> Node::format_directories() {
         co_await directories_->leave_as_found();
         co_return fail(
             ErrorCode::invalid_config,
-            fmt::format("{} is empty and ottla.allow.new.cluster=false, so this node does "
-                        "not found a cluster: is its disk mounted? To join a cluster, "
-                        "name its controllers in controller.quorum.bootstrap.servers",
+            fmt::format("{} is empty and ottla.allow.new.cluster=false, so this node will not "
+                        "create a new cluster: check that its disk is mounted. To join an existing "
+                        "cluster, list its controllers in controller.quorum.bootstrap.servers",
                         directories_->paths().front()));
     }
     if (directories_->are_new() && setup_.beginning == raft::Beginning::joins) {
@@ -169,8 +169,8 @@ Task<Status> Node::format_directories() {
             co_return fail(
                 ErrorCode::inconsistent_cluster_id,
                 fmt::format(
-                    "cluster.id={} (CLUSTER_ID), but the controllers that this node names are "
-                    "of cluster {}: correct one of the two",
+                    "cluster.id={} (CLUSTER_ID), but the configured controllers belong to cluster "
+                    "{}: correct the cluster id or the controller addresses",
                     *cluster, *learned));
         }
         cluster = *learned;
@@ -235,8 +235,9 @@ Task<Status> Node::finish_recovery_of(size_t index) {
     if (took.groups == 0) co_return Status();
     log_.write(
         LogLevel::info,
-        fmt::format("log directory {}: after an unclean stop {:.1f} MiB of journals, {} writes: "
-                    "read in {:.0f} ms, replayed in {:.0f} ms, synced behind that in {:.0f} ms",
+        fmt::format("log directory {}: recovered from an unclean shutdown with {:.1f} MiB of "
+                    "journals, {} writes: read in {:.0f} ms, replayed in {:.0f} ms, then synced in "
+                    "{:.0f} ms",
                     path, static_cast<double>(took.journal_bytes) / (1024 * 1024), took.groups,
                     milliseconds(took.finding), milliseconds(took.replaying),
                     milliseconds(took.syncing)));
@@ -291,8 +292,8 @@ Status Node::check_found_settings() const {
     if (checked) return {};
     return fail(
         checked.error().code,
-        fmt::format("the cluster's dynamic configuration of brokers, {}; it is changed with "
-                    "kafka-configs under Apache Kafka",
+        fmt::format("unsupported dynamic broker configuration in the cluster metadata: {}; change "
+                    "it with kafka-configs while running Apache Kafka",
                     checked.error().detail));
 }
 
@@ -303,7 +304,7 @@ Task<Status> Node::join_quorum() {
         const bool go_on = co_await patience_.wait_for(awaited);
         if (!go_on)
             co_return fail(ErrorCode::cancelled,
-                           "stopped before it had found the other controllers");
+                           "the node was stopped before it reached the other controllers");
     }
     CO_TRY_STATUS(*quorum_started_);
     if (!setup_.others.empty()) CO_TRY_STATUS(check_served_levels(*quorum_->image()));
@@ -338,12 +339,13 @@ Task<Status> Node::register_controller() {
         if (response && response->error_code == 0) co_return Status();
         if (response) {
             co_return fail(static_cast<ErrorCode>(response->error_code),
-                           "the active controller refused to register this one");
+                           "the active controller rejected the registration of this controller");
         }
         const bool go_on = co_await patience_.wait_for(
             fmt::format("an active controller: {}", response.error().detail));
         if (!go_on)
-            co_return fail(ErrorCode::cancelled, "stopped before its controller was registered");
+            co_return fail(ErrorCode::cancelled,
+                           "the node was stopped before its controller was registered");
     }
 }
 
@@ -542,7 +544,7 @@ Task<Status> Node::assign_directories(std::vector<broker::AssignedLog> logs) {
     CO_TRY(const auto response, co_await std::move(assigning));
     if (response.error_code != 0) {
         const auto code = static_cast<ErrorCode>(response.error_code);
-        co_return fail(code, fmt::format("the controller answers {}", name_of(code)));
+        co_return fail(code, fmt::format("the controller returned {}", name_of(code)));
     }
     co_return co_await show_committed();
 }
@@ -571,10 +573,11 @@ Task<> Node::assign_in_background(std::vector<broker::AssignedLog> logs) {
             log_.write(
                 LogLevel::warning,
                 fmt::format(
-                    "the controller has not recorded where {} log(s) are, and is asked again: {}",
+                    "the controller has not yet recorded the log directory of {} replica(s), "
+                    "retrying: {}",
                     logs.size(),
-                    assigned ? "a replica on a new disk stays offline until another one leads its "
-                               "partition"
+                    assigned ? "a replica on a new disk stays offline until another replica leads "
+                               "its partition"
                              : assigned.error().detail));
         }
         auto pause = ports_.runtime.sleep_for(kShortPatience);
@@ -586,13 +589,14 @@ Task<> Node::assign_in_background(std::vector<broker::AssignedLog> logs) {
 void Node::snapshot_taken(const Status& how) {
     if (how) return;
     log_.write(LogLevel::warning,
-               fmt::format("no snapshot of the metadata log was made, it grows meanwhile: {}",
+               fmt::format("failed to write a metadata snapshot, so the metadata log keeps "
+                           "growing: {}",
                            how.error().detail));
 }
 
 void Node::quorum_failed(const Error& why) {
     if (why.code == ErrorCode::inconsistent_cluster_id) return fail_with(why);
-    fail_with({why.code, fmt::format("the metadata log is lost: {}", why.detail)});
+    fail_with({why.code, fmt::format("the metadata log has failed: {}", why.detail)});
 }
 
 void Node::directory_lost(const std::string& log_dir, const Error& why) {
@@ -603,7 +607,8 @@ void Node::directory_lost(const std::string& log_dir, const Error& why) {
         }
     }
     if (directories_ && lost_directories_.size() == directories_->served().size()) {
-        fail_with({why.code, fmt::format("every log directory is offline, the last one {}: {}",
+        fail_with({why.code, fmt::format("all log directories are offline; the last to fail was "
+                                         "{}: {}",
                                          log_dir, why.detail)});
     }
 }

@@ -48,7 +48,7 @@ Task<storage::PendingWrite> Node::oldest_write() {
 Task<> Node::set_withdrawn(bool is) {
     if (is) {
         log_.write(LogLevel::warning,
-                   "this broker is fenced and turns clients away until its disks answer");
+                   "this broker is fenced and rejects client requests until its disks respond");
     }
     for (uint32_t index = 0; index < shards_.size(); ++index) {
         auto work = [is](server::Frontend& there) { return withdraw(there, is); };
@@ -73,10 +73,10 @@ Task<> Node::watch_disks() {
         watch.look(write.since, membership_.is_fenced_for_disk());
         if (watch.hangs() && !hung) {
             log_.write(LogLevel::error,
-                       fmt::format("the disk of {} has not answered a write for {} ms",
+                       fmt::format("a write to the disk of {} has not completed for {} ms",
                                    write.log_dir, limit.count()));
         }
-        if (hung && !watch.hangs()) log_.write(LogLevel::info, "the disks answer again");
+        if (hung && !watch.hangs()) log_.write(LogLevel::info, "the disks are responding again");
         membership_.want_fence(watch.hangs() && (membership_.wants_fence() ||
                                                  may_hold_others_up(*quorum_, facts_.id, now)));
         const bool is_fenced = membership_.is_fenced_for_disk();

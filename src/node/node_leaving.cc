@@ -73,7 +73,8 @@ Task<Status> Node::leave() {
     const Status closed = co_await close_stores();
     if (!closed) {
         log_.write(LogLevel::error,
-                   fmt::format("this was not a clean stop, the next start replays: {}",
+                   fmt::format("the shutdown was not clean, so the next start will replay the "
+                               "journal: {}",
                                closed.error().detail));
     }
     co_return closed;

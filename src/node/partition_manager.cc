@@ -92,9 +92,10 @@ Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) c
         return fail(
             ErrorCode::invalid_argument,
             fmt::format(
-                "the log directory with directory.id={0} is missing, and {1} of this node's logs "
-                "with it, {2}-{3} the first: mount its disk and name it in log.dirs. If it is gone "
-                "for good, start with --override ottla.lost.directories={0}: they begin empty",
+                "the log directory with directory.id={0} is missing; it holds {1} of this node's "
+                "replicas (first: {2}-{3}). Mount its disk and list it in log.dirs. If it is "
+                "permanently lost, start with --override ottla.lost.directories={0} to recreate "
+                "those replicas empty",
                 id, logs.size(), logs.front().topic, logs.front().partition.value()));
     }
     return {};
@@ -113,8 +114,8 @@ bool PartitionManager::report_missing(const metadata::MetadataImage& image,
             continue;
         any = true;
         log_.write(LogLevel::warning,
-                   fmt::format("{}/{}-{} had records and is missing: it begins empty, and other "
-                               "replicas lead first",
+                   fmt::format("{}/{}-{} had records but is missing: recreating it empty; other "
+                               "replicas are preferred as leader",
                                log.log_dir, log.name.topic, log.name.partition.value()));
     }
     return any;
@@ -138,8 +139,8 @@ Task<Status> PartitionManager::load(metadata::ImagePtr image) {
     if (effective_->settings().text(setting::kOttlaDurability) == "relaxed") {
         log_.write(
             LogLevel::warning,
-            "ottla.durability=relaxed: records are acknowledged before they are synced, and a "
-            "power cut may take them");
+            "ottla.durability=relaxed: records are acknowledged before they are synced to disk and "
+            "can be lost in a power failure");
     }
     std::vector<std::string> topics;
     for (const auto& [name, topic] : image->topics) topics.push_back(name);
@@ -200,11 +201,11 @@ void PartitionManager::take_settings(const metadata::MetadataImage& image) {
     for (const std::string& why : next->ignored()) {
         const auto& said = effective_->ignored();
         if (std::ranges::find(said, why) != said.end()) continue;
-        log_.write(LogLevel::warning, "changed dynamically, but ignored: " + why);
+        log_.write(LogLevel::warning, "ignoring a dynamic config: " + why);
     }
     if (!next->without_effect().empty() && next->without_effect() != effective_->without_effect()) {
         log_.write(LogLevel::warning,
-                   fmt::format("changed dynamically, but without effect in this version: {}",
+                   fmt::format("these dynamic configs have no effect in this version: {}",
                                fmt::join(next->without_effect(), ", ")));
     }
     effective_ = std::move(next);
@@ -227,16 +228,16 @@ void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
     if (!relaxed.empty()) {
         log_.write(
             LogLevel::warning,
-            fmt::format("flush.messages=9223372036854775807: records are acknowledged before "
-                        "they are synced, and a power cut may take them, of {}",
+            fmt::format("flush.messages=9223372036854775807: records are acknowledged before they "
+                        "are synced to disk and can be lost in a power failure, for {}",
                         some_of(relaxed)));
     }
     if (!tiered.empty()) {
         log_.write(
             LogLevel::warning,
             fmt::format(
-                "remote.storage.enable=true: this version has no tiered storage. This broker "
-                "takes no new replica, and does not start again while it has one, of {}",
+                "remote.storage.enable=true is set for {}, but tiered storage is not supported: "
+                "this broker accepts no new replicas of them, and cannot restart while it has one",
                 some_of(tiered)));
     }
 }
@@ -258,7 +259,8 @@ Task<> PartitionManager::recreate(std::map<broker::PartitionKey, LeaderEpoch> lo
         if (partition == nullptr || partition->leader_epoch != epoch) continue;
         const metadata::TopicPtr topic = image_->topic(key.topic_id);
         plan_removal(*topic, key.index,
-                     {ErrorCode::not_leader_or_follower, "this replica is copied again"}, plan);
+                     {ErrorCode::not_leader_or_follower,
+                      "this replica is being deleted and replicated again"}, plan);
         plan_partition(*image_, *topic, key.index, plan);
     }
     co_await change_roles_of(plan, image_);
@@ -270,7 +272,7 @@ void PartitionManager::plan_removals(const metadata::TopicChange& change, Plan& 
     const metadata::Topic& topic = change.after ? *change.after : *change.before;
     const Error why = change.after
                           ? Error{ErrorCode::not_leader_or_follower,
-                                  "this broker has no replica of the partition any more"}
+                                  "this broker is no longer a replica of the partition"}
                           : Error{ErrorCode::unknown_topic_or_partition, "the topic was deleted"};
     for (const PartitionIndex index : change.partitions) {
         const metadata::Partition* now = change.after ? change.after->partition(index) : nullptr;
@@ -578,14 +580,14 @@ void PartitionManager::finish_deletions(const std::set<Uuid>& former_topics) {
 void PartitionManager::report_strays() const {
     for (const auto& [name, found] : unclaimed_) {
         log_.write(LogLevel::warning,
-                   fmt::format("{}/{}-{} belongs to no topic of this cluster and is left alone",
+                   fmt::format("{}/{}-{} does not belong to any topic of this cluster; ignoring it",
                                found.log_dir, name.topic, name.partition.value()));
     }
     for (const storage::FoundCopy& copy : copies_) {
         log_.write(
             LogLevel::warning,
-            fmt::format("{} is a copy of a log that this broker does not have; the next clean stop "
-                        "removes it if a crash cut it off",
+            fmt::format("{} is a future replica of a partition that this broker does not have; if "
+                        "a crash left it behind, the next clean shutdown removes it",
                         copy.path));
     }
 }

@@ -85,7 +85,7 @@ Task<> open(broker::Shard& shard, FileWork& work) {
         shard.partitions().cannot_open(work.key);
         if (!work.lacks_space) say(shard, work.name, "cannot be opened", log.error());
         if (work.lacks_space && !is_retry) {
-            say(shard, work.name, "cannot be opened until there is space", log.error());
+            say(shard, work.name, "cannot be opened until disk space is freed", log.error());
         }
         if (work.found) shard.partitions().replica_events().log_unusable(work.name);
         co_return;
@@ -101,7 +101,8 @@ Task<> remove(broker::Shard& shard, FileWork& work) {
     if (log == nullptr || log->topic_id() != work.key.topic_id) co_return;
     const Status deleted = co_await shard.store().delete_log(*log);
     if (!deleted)
-        say(shard, work.name, "is gone, but its files cannot be deleted", deleted.error());
+        say(shard, work.name, "was removed from this broker, but its files cannot be deleted",
+                              deleted.error());
 }
 
 Task<Status> work_on(broker::Shard& shard, FileWork& work) {
@@ -110,7 +111,9 @@ Task<Status> work_on(broker::Shard& shard, FileWork& work) {
         case FileWork::Kind::remove: co_await remove(shard, work); break;
         case FileWork::Kind::discard: {
             const Status gone = co_await discard(shard, *std::move(work.found));
-            if (!gone) say(shard, work.name, "of a deleted topic cannot be deleted", gone.error());
+            if (!gone) say(shard, work.name,
+                           "belongs to a deleted topic, but its files cannot be deleted",
+                           gone.error());
             break;
         }
     }

@@ -33,8 +33,8 @@ Status check_policies(const Settings& settings) {
         return fail(
             ErrorCode::invalid_config,
             fmt::format(
-                "{}={}: Java classes cannot run here, and what this policy forbids would be "
-                "allowed; remove the setting if that is what you want",
+                "{}={}: Java plugins are not supported, so this policy would not be enforced; "
+                "remove the setting to run without it",
                 name, *policy));
     }
     return {};
@@ -87,8 +87,8 @@ Status check_plugins(const Settings& settings) {
             if (plugin.empty() || is_stock_class(plugin)) continue;
             return fail(
                 ErrorCode::invalid_config,
-                fmt::format("{}={}: Java classes cannot run here, and whom this one keeps out "
-                            "might come in; remove the setting if Kafka's default is what you want",
+                fmt::format("{}={}: Java plugins are not supported, so clients that this class "
+                            "rejects might be accepted; remove the setting to use Kafka's default",
                             name, plugin));
         }
     }
@@ -116,8 +116,8 @@ Status check_protection(const Settings& settings,
     if (!authorizer.empty() && authorizer != controller::kStandardAuthorizer) {
         return fail(
             ErrorCode::invalid_config,
-            fmt::format("authorizer.class.name={}: other Java classes than {} cannot run here, and "
-                        "what this one forbids would be allowed",
+            fmt::format("authorizer.class.name={}: only {} is supported, so the rules of this "
+                        "authorizer would not be enforced",
                         authorizer, controller::kStandardAuthorizer));
     }
     for (const broker::ListenerConfig& listener : listeners) {
@@ -134,7 +134,7 @@ Status check_own_protection(const Settings& settings) {
         if (user.contains(':')) continue;
         return fail(
             ErrorCode::invalid_config,
-            fmt::format("super.users: {0} has no type; User:{0} is meant, most likely", user));
+            fmt::format("super.users: {0} has no principal type; did you mean User:{0}?", user));
     }
     return {};
 }
@@ -151,8 +151,8 @@ Status check_found_protection(const Settings& configured, const Settings& found)
         const bool is_open = there == metadata::SecurityProtocol::plaintext;
         if (is_here ? there == broker::protocol_of(configured, listener.name) : is_open) continue;
         return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: {} is not what this node's own configuration says, "
-                                "by which it goes",
+                    fmt::format("listener {}: its security protocol {} does not match this node's "
+                                "configuration file, which is the one that Ottla uses",
                                 listener.name, broker::name_of(there)));
     }
     return {};
@@ -200,8 +200,8 @@ Status check_electors(const broker::NodeFacts& facts) {
     return fail(
         ErrorCode::invalid_config,
         fmt::format(
-            "{}={}: controllers know no user of SCRAM before they have elected a leader; let "
-            "them meet with PLAIN, OAUTHBEARER, GSSAPI or certificates",
+            "{}={}: SCRAM credentials are not available before the controllers have elected a "
+            "leader; use PLAIN, OAUTHBEARER, GSSAPI or client certificates between controllers",
             kToControllers, mechanism));
 }
 
@@ -238,13 +238,15 @@ Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, L
         if (rules.bearer && rules.bearer->tokens.is_unsecured) {
             log.write(
                 LogLevel::warning,
-                fmt::format("listener {} takes unsecured tokens: anybody can be any user there",
+                fmt::format("listener {} accepts unsecured OAUTHBEARER tokens: any client can "
+                            "authenticate as any user",
                             listener));
         }
         Status usable;
         if (external == nullptr && (rules.gssapi || !rules.saslauthd_socket.empty())) {
             usable =
-                fail(ErrorCode::invalid_config, "this process has neither Kerberos nor saslauthd");
+                fail(ErrorCode::invalid_config,
+                     "Kerberos and saslauthd are not available in this process");
         } else if (rules.gssapi) {
             usable = external->check_acceptor(rules.gssapi->login);
         }

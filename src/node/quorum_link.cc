@@ -52,7 +52,8 @@ Task<Result<Buffer>> WireQuorumLink::exchange(
     CO_TRY(const int16_t common, connection->version_of(key, version));
     // Without its newest field a question whether one would vote becomes a request for the vote.
     if (key == ApiKey::vote && common < version) {
-        co_return fail(ErrorCode::unsupported_version, "it knows only older votes, which all bind");
+        co_return fail(ErrorCode::unsupported_version,
+                       "the voter does not support pre-vote (KIP-996)");
     }
     auto calling =
         peers::call_in_common_version(*connection, key, version, std::move(body), deadline);

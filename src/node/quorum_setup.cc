@@ -25,11 +25,11 @@ Result<raft::Voter> parse_voter(const std::string& entry, const std::string& lis
     const size_t at = entry.find('@');
     const auto id = whole_number<int32_t>(std::string_view(entry).substr(0, at));
     if (at == std::string::npos || !id || *id < 0) {
-        return refuse(fmt::format("{}: \"{}\" should look like 1@kafka-1:9093", kVoters, entry));
+        return refuse(fmt::format("{}: \"{}\" must have the form 1@kafka-1:9093", kVoters, entry));
     }
     const auto address = broker::parse_listeners(listener + "://" + entry.substr(at + 1));
     if (!address || address->empty() || address->front().host.empty()) {
-        return refuse(fmt::format("{}: \"{}\" names no address", kVoters, entry));
+        return refuse(fmt::format("{}: \"{}\" has no address", kVoters, entry));
     }
     raft::Voter voter;
     voter.key.id = BrokerId{*id};
@@ -47,7 +47,8 @@ Result<raft::VoterSet> parse_voters(const Settings& settings) {
             return other.key.id == voter.key.id;
         };
         if (std::ranges::any_of(set.voters, same_id)) {
-            return refuse(fmt::format("{} names node {} twice", kVoters, voter.key.id.value()));
+            return refuse(fmt::format("{} lists node {} more than once",
+                                      kVoters, voter.key.id.value()));
         }
         set.voters.push_back(std::move(voter));
     }
@@ -61,18 +62,19 @@ Status check_voters(const broker::NodeFacts& facts, const raft::VoterSet& set) {
         set.voters, [&facts](const raft::Voter& voter) { return voter.key.id == facts.id; });
     if (facts.is_controller && !votes) {
         return refuse(fmt::format(
-            "{} is {}, which is not this node ({}), but process.roles has controller; a "
-            "node that joins them to serve clients has process.roles=broker",
+            "{}={} does not list this node ({}), but process.roles includes controller; to join as "
+            "a broker only, set process.roles=broker",
             kVoters, facts.settings.text(setting::kControllerQuorumVoters), self));
     }
     if (!facts.is_controller && votes) {
-        return refuse(fmt::format("{} names this node ({}), but process.roles has no controller",
+        return refuse(fmt::format("{} lists this node ({}), but process.roles does not include "
+                                  "controller",
                                   kVoters, self));
     }
     if (votes && set.voters.size() > 1 && facts.controller_listeners.empty()) {
         return refuse(fmt::format(
-            "{} names other nodes, and they could not reach this one: add a listener to "
-            "listeners and name it in controller.listener.names",
+            "{} lists other nodes, but this node has no controller listener for them to connect "
+            "to: add one to listeners and to controller.listener.names",
             kVoters));
     }
     return {};
@@ -105,9 +107,9 @@ Result<QuorumSetup> read_quorum_setup(const broker::NodeFacts& facts) {
         setup.beginning = raft::Beginning::joins;
     } else if (!facts.is_controller) {
         return refuse(
-            "process.roles=broker: a broker needs controllers; name them in "
-            "controller.quorum.bootstrap.servers, "
-            "or in controller.quorum.voters if their cluster has such a list");
+            "process.roles=broker requires controllers: list them in "
+            "controller.quorum.bootstrap.servers, or in controller.quorum.voters for a static "
+            "quorum");
     }
     return setup;
 }
@@ -160,7 +162,7 @@ Status read_roles(broker::NodeFacts& facts) {
     facts.is_broker = has("broker");
     facts.is_controller = has("controller");
     if (facts.is_broker || facts.is_controller) return {};
-    return refuse("process.roles names no role: broker, controller or both");
+    return refuse("process.roles must be broker, controller or both");
 }
 
 }  // namespace ottla::node

@@ -37,8 +37,9 @@ Status check_served_levels(const metadata::MetadataImage& image) {
     }
     if (lowered.empty()) return {};
     return fail(ErrorCode::unsupported_version,
-                fmt::format("the cluster has finalized features that this version does not serve; "
-                            "lower them first, through a running broker: kafka-features downgrade{}",
+                fmt::format("the cluster has finalized feature levels that this version does not "
+                            "support; downgrade them first through a running broker: "
+                            "kafka-features downgrade{}",
                             lowered));
 }
 

@@ -17,17 +17,17 @@ Error tiered_log_error(const std::string& log_dir, const TopicPartition& name) {
     return {
         ErrorCode::invalid_config,
         fmt::format("{0}/{1}-{2} belongs to topic {1}, which uses tiered storage "
-                    "(remote.storage.enable=true). This version has none, and serving the log "
-                    "would make Apache Kafka delete its remote segments. The log is unchanged: "
-                    "start Kafka on it, then move the topic's replicas to other brokers or turn "
-                    "its tiered storage off",
+                    "(remote.storage.enable=true). This version does not support it, and serving "
+                    "the log would make Apache Kafka delete its remote segments. The log is "
+                    "unchanged: start Kafka on it, then move the topic's replicas to other brokers "
+                    "or disable its tiered storage",
                     log_dir, name.topic, name.partition.value())};
 }
 
 Error tiered_replica_error() {
     return {ErrorCode::invalid_config,
             "its topic uses tiered storage (remote.storage.enable=true), which this version does "
-            "not have; reassign the replica to an Apache Kafka broker"};
+            "not support; reassign the replica to an Apache Kafka broker"};
 }
 
 Task<Status> check_no_tiered_logs(FileSystem& files,

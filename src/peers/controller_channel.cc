@@ -74,7 +74,7 @@ protocol::EnvelopeRequest envelop(const ControllerAsk& ask) {
 Result<Buffer> unwrap(const protocol::EnvelopeResponse& envelope, const ControllerAsk& ask) {
     const auto code = static_cast<ErrorCode>(envelope.error_code);
     if (code != ErrorCode::none) {
-        return fail(code, fmt::format("the controller answers {}", name_of(code)));
+        return fail(code, fmt::format("the controller returned {}", name_of(code)));
     }
     const Buffer whole = envelope.response_data.value_or(Buffer{});
     protocol::Reader in(whole);
@@ -116,7 +116,7 @@ ControllerChannel::ControllerChannel(Runtime& runtime,
 
 Task<Result<Buffer>> ControllerChannel::ask(ControllerAsk ask, Instant deadline) {
     const Gate::Pass inside = inside_.enter();
-    Error last{ErrorCode::not_controller, "the metadata quorum has no leader now"};
+    Error last{ErrorCode::not_controller, "the metadata quorum currently has no leader"};
     while (!inside_.is_closed()) {
         const BrokerId controller = quorum_.active_controller();
         if (controller != kNoBroker) {
@@ -161,7 +161,8 @@ Task<ControllerChannel::Attempt> ControllerChannel::try_once(ControllerAsk ask,
         call->is_abandoned = is_here ? runtime_.now() >= deadline : is_replaced;
         if (call->is_abandoned) {
             co_return Attempt{fail(ErrorCode::request_timed_out,
-                                   "the controller has not committed the request, and still may"),
+                                   "timed out waiting for the controller to commit the request; it "
+                                   "may still be applied"),
                               !is_here && (twice_is_once || !call->is_sent)};
         }
         auto ended = call->ended.wait();
@@ -223,8 +224,8 @@ Task<ControllerChannel::Attempt> ControllerChannel::forward(client::Connection& 
         co_return Attempt{
             fail(
                 ErrorCode::request_timed_out,
-                fmt::format("the controller was lost while it had the request, which may have been "
-                            "carried out: {}",
+                fmt::format("lost the connection to the controller while the request was in "
+                            "flight; it may have been applied: {}",
                             envelope.error().detail)),
             false};
     }
@@ -243,7 +244,7 @@ Task<ControllerChannel::Attempt> ControllerChannel::ask_as_itself(client::Connec
         co_return Attempt{std::unexpected(answer.error()), !never};
     }
     if (own_error(ask, *answer) == ErrorCode::not_controller) {
-        co_return Attempt{fail(ErrorCode::not_controller, "the controller is another one now"),
+        co_return Attempt{fail(ErrorCode::not_controller, "the active controller has changed"),
                           true};
     }
     co_return Attempt{std::move(answer), false};

@@ -291,7 +291,7 @@ private:
     void optional_array(const FieldLayout& field, void* at, Lengths lengths) {
         const auto count = in_.nullable_array_size(lengths);
         if (!count) {
-            if (!field.nullable.contains(version_)) in_.fail("an array is null that must not be");
+            if (!field.nullable.contains(version_)) in_.fail("a non-nullable array is null");
             return reset(field, at);
         }
         if (field.kind == Kind::structure) {
@@ -313,7 +313,7 @@ private:
             const Layout& layout = *field.structure;
             if (count > kMaxInitialReserve &&
                 count * least_size(layout, version_, lengths_) > in_.remaining()) {
-                return in_.fail("an array has more elements than the bytes left can hold");
+                return in_.fail("an array length exceeds the remaining bytes");
             }
             if (!charge(count * layout.size)) return;
             field.ops->reserve(vector, std::min(count, kMaxInitialReserve));
@@ -335,7 +335,7 @@ private:
 
     bool charge(size_t bytes) {
         if (bytes > budget_) {
-            in_.fail("the arrays take more memory than a message of this size may");
+            in_.fail("the arrays exceed the memory limit for a message of this size");
             return false;
         }
         budget_ -= bytes;
@@ -352,10 +352,12 @@ private:
                 in_.skip(size);
                 continue;
             }
-            if (size > in_.remaining()) in_.fail("a tag is larger than the bytes left");
+            if (size > in_.remaining()) in_.fail("a tagged field is larger than the remaining "
+                                                 "bytes");
             const size_t end = in_.position() + size;
             if (in_.ok()) this->field(*field, place(*field, message));
-            if (in_.ok() && in_.position() != end) in_.fail("a tag's size is not its value's");
+            if (in_.ok() && in_.position() != end) in_.fail(
+                "the size of a tagged field does not match its value");
             if (!in_.ok()) return locate(layout, *field);
         }
         if (!in_.ok()) in_.locate(layout.name);

@@ -39,7 +39,7 @@ inline Result<int16_t> record_type(const Buffer& key) {
 template <Message K>
 Result<K> decode_record_key(Buffer key) {
     Reader in{std::move(key)};
-    if (in.int16() != K::kRecordType) in.fail("a record key of another type");
+    if (in.int16() != K::kRecordType) in.fail("unexpected record key type");
     K decoded;
     TRY_STATUS(decode(in, 0, decoded));
     TRY_STATUS(in.finished());

@@ -28,14 +28,14 @@ std::string looks_like(std::span<const std::byte, 4> prefix) {
                "PLAINTEXT";
     }
     if (std::ranges::find(kMethods, text) != kMethods.end()) {
-        return "this looks like an HTTP request: this listener speaks Kafka's protocol";
+        return "this looks like an HTTP request: this listener uses the Kafka protocol";
     }
-    if (text == "HTTP") return "this looks like the answer of an HTTP server: no Kafka broker";
-    if (text == "SSH-") return "this looks like SSH: no Kafka client or broker";
-    if (text == "PROX") return "this looks like the PROXY protocol, which is not spoken here";
+    if (text == "HTTP") return "this looks like an HTTP response: the peer is not a Kafka broker";
+    if (text == "SSH-") return "this looks like SSH: the peer is not a Kafka client or broker";
+    if (text == "PROX") return "this looks like the PROXY protocol, which is not supported";
     const auto is_typed = [](char c) { return (c >= ' ' && c <= '~') || (c >= '\t' && c <= '\r'); };
     if (!std::ranges::all_of(text, is_typed)) return {};
-    return fmt::format("this looks like text, not like Kafka's protocol: it begins with {}",
+    return fmt::format("this looks like text, not the Kafka protocol: it begins with {}",
                        quoted(text));
 }
 
@@ -81,7 +81,8 @@ Status FrameReader::begin(std::span<const std::byte, 4> prefix) {
         std::string guess = looks_like(prefix);
         if (!guess.empty()) return fail(ErrorCode::malformed, std::move(guess));
         return fail(ErrorCode::malformed,
-                    fmt::format("a frame of {} bytes, the limit is {}", size, max_frame_bytes_));
+                    fmt::format("invalid message size {} bytes, the limit is {}",
+                                size, max_frame_bytes_));
     }
     size_ = static_cast<size_t>(size);
     return {};
@@ -131,7 +132,7 @@ Result<RequestHeader> decode_request_header(Reader& in) {
     const ApiRow* api = find_api(header.request_api_key);
     if (api == nullptr) {
         return fail(ErrorCode::unsupported_version,
-                    fmt::format("no API has the key {}", header.request_api_key));
+                    fmt::format("unknown API key {}", header.request_api_key));
     }
     if (const auto id = in.nullable_string(Lengths::classic)) header.client_id = well_formed(*id);
     if (request_header_version(*api, header.request_api_version) >= 2) in.skip_tags();

@@ -48,7 +48,8 @@ Result<Buffer> bytes_of(std::string_view hex) {
         const int high = nibble(hex[i]);
         const int low = nibble(hex[i + 1]);
         if (high < 0 || low < 0) {
-            return fail(ErrorCode::invalid_argument, fmt::format("no hex digits at {}", i));
+            return fail(ErrorCode::invalid_argument, fmt::format("invalid hex digit at position {}",
+                                                                 i));
         }
         block->data()[i / 2] = static_cast<std::byte>(high * 16 + low);
     }
@@ -75,18 +76,18 @@ Result<const MessageRow*> find_row(std::string_view kind, std::string_view which
         if (!key) return fail(ErrorCode::invalid_argument, "the API key is not a number");
         row = find_message(kind == "request" ? MessageKind::request : MessageKind::response, *key);
         if (row == nullptr) {
-            return fail(ErrorCode::invalid_argument, fmt::format("no API has the key {}", *key));
+            return fail(ErrorCode::invalid_argument, fmt::format("unknown API key {}", *key));
         }
         return row;
     }
     constexpr std::array<std::string_view, 4> kKinds{"record", "key", "value", "message"};
     if (std::ranges::find(kKinds, kind) == kKinds.end()) {
         return fail(ErrorCode::invalid_argument,
-                    "a line is: request|response KEY VERSION HEX, or record|key|value|message NAME "
+                    "expected: request|response KEY VERSION HEX, or record|key|value|message NAME "
                     "VERSION HEX");
     }
     row = find_message(which);
-    if (row == nullptr) return fail(ErrorCode::invalid_argument, "no message has this name");
+    if (row == nullptr) return fail(ErrorCode::invalid_argument, "unknown message name");
     return row;
 }
 
@@ -98,7 +99,8 @@ Result<std::string> inspect(std::string_view line, bool json) {
     if (!version) return fail(ErrorCode::invalid_argument, "the version is not a number");
     TRY(Buffer body, bytes_of(next_word(line)));
     if (!next_word(line).empty()) {
-        return fail(ErrorCode::invalid_argument, "more words than kind, key, version and body");
+        return fail(ErrorCode::invalid_argument,
+                    "unexpected text after kind, key, version and body");
     }
     TRY(const AnyMessage message, AnyMessage::decode(*row, *version, std::move(body)));
     return json ? message.json(*version) : hex_of(message.encode(*version));

@@ -59,15 +59,15 @@ Result<FramedMetadataRecord> decode_metadata_record(Buffer value) {
     TRY_STATUS(in.status());
     if (frame != kFrameVersion) {
         return fail(ErrorCode::unsupported_version,
-                    fmt::format("a metadata record with frame version {}", frame));
+                    fmt::format("unsupported metadata record frame version {}", frame));
     }
     FramedMetadataRecord framed;
     if (!choose(type, framed.record,
                 std::make_index_sequence<std::variant_size_v<MetadataRecord>>{})) {
         return fail(ErrorCode::unsupported_version,
-                    fmt::format("no metadata record has type {}", type));
+                    fmt::format("unknown metadata record type {}", type));
     }
-    if (version > INT16_MAX) return fail(ErrorCode::malformed, "a metadata record's version");
+    if (version > INT16_MAX) return fail(ErrorCode::malformed, "invalid metadata record version");
     framed.version = static_cast<int16_t>(version);
     TRY_STATUS(std::visit([&](auto& record) { return decode(in, framed.version, record); },
                           framed.record));

@@ -40,13 +40,13 @@ Status Reader::status() const {
 }
 
 Status Reader::finished() {
-    if (ok() && remaining() != 0) fail("bytes are left behind the last field");
+    if (ok() && remaining() != 0) fail("unexpected bytes after the last field");
     return status();
 }
 
 bool Reader::take(size_t size, const std::byte*& from) {
     if (size > remaining()) [[unlikely]] {
-        fail("the bytes end too early");
+        fail("unexpected end of data");
         return false;
     }
     from = at_;
@@ -74,7 +74,7 @@ uint32_t Reader::long_varint() {
         value |= (byte & 0x7f) << shift;
         if (byte < 0x80) return value;
     }
-    fail("the bytes end within a varint");
+    fail("unexpected end of data in a varint");
     return 0;
 }
 
@@ -103,7 +103,7 @@ std::optional<std::string_view> Reader::nullable_string(Lengths lengths) {
 
 std::string_view Reader::string(Lengths lengths) {
     const auto text = nullable_string(lengths);
-    if (!text) fail("a string is null that must not be");
+    if (!text) fail("a non-nullable string is null");
     return text.value_or(std::string_view{});
 }
 
@@ -117,7 +117,7 @@ std::optional<Buffer> Reader::nullable_bytes(Lengths lengths) {
 
 Buffer Reader::bytes(Lengths lengths) {
     auto slice = nullable_bytes(lengths);
-    if (!slice) fail("bytes are null that must not be");
+    if (!slice) fail("a non-nullable bytes field is null");
     return std::move(slice).value_or(Buffer{});
 }
 
@@ -129,7 +129,7 @@ std::optional<size_t> Reader::nullable_array_size(Lengths lengths) {
         return std::nullopt;
     }
     if (*count > remaining()) {
-        fail("an array has more elements than bytes are left");
+        fail("an array length exceeds the remaining bytes");
         return std::nullopt;
     }
     return count;
@@ -137,13 +137,13 @@ std::optional<size_t> Reader::nullable_array_size(Lengths lengths) {
 
 size_t Reader::array_size(Lengths lengths) {
     const auto count = nullable_array_size(lengths);
-    if (!count) fail("an array is null that must not be");
+    if (!count) fail("a non-nullable array is null");
     return count.value_or(0);
 }
 
 size_t Reader::tag_count() {
     const uint32_t count = unsigned_varint();
-    if (count > kMaxTags) fail("more than 10000 tags");
+    if (count > kMaxTags) fail("more than 10000 tagged fields");
     return ok() ? count : 0;
 }
 

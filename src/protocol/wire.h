@@ -101,7 +101,7 @@ private:
     template <class T>
     T fixed() {
         if (remaining() < sizeof(T)) [[unlikely]] {
-            fail("the bytes end too early");
+            fail("unexpected end of data");
             return 0;
         }
         T value;

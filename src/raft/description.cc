@@ -71,7 +71,7 @@ DescribeQuorumResponse describe_quorum(const Raft& raft,
     }
     if (!raft.is_leader()) {
         return refuse(request, ErrorCode::not_leader_or_follower,
-                      "This node does not lead the quorum.");
+                      "This node is not the leader of the metadata quorum.");
     }
     DescribeQuorumResponse response;
     auto& of_topic = response.topics.emplace_back();

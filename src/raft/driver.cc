@@ -58,12 +58,13 @@ Status check_alone(const Raft& raft, const std::string& directory) {
     if (voters.size() != 1) {
         return fail(
             ErrorCode::invalid_argument,
-            fmt::format("{}: the metadata quorum has {} voters, and there is no way to them",
+            fmt::format("{}: the metadata quorum has {} voters, but this node has no controller "
+                        "connection configured to reach them",
                         directory, voters.size()));
     }
     return fail(ErrorCode::invalid_argument,
-                fmt::format("node {} is not the voter of its metadata log, which is node {}: "
-                            "meta.properties has another node.id or directory.id",
+                fmt::format("node {} is not the voter recorded in its metadata log, which is node "
+                            "{}: node.id or directory.id in meta.properties has changed",
                             raft.self().id.value(), voters.front().key.id.value()));
 }
 
@@ -120,8 +121,8 @@ Task<Result<std::unique_ptr<RaftDriver>>> RaftDriver::open(Ports ports,
     if (knows_nobody) {
         co_return fail(
             ErrorCode::invalid_argument,
-            fmt::format("{} names no voters and controller.quorum.voters is not set: was "
-                        "this directory ever formatted?",
+            fmt::format("the metadata log in {} lists no voters and controller.quorum.voters is "
+                        "not set: check that the directory was formatted",
                         options.directory));
     }
     CO_TRY(Raft raft, Raft::create(start_of(*log, options, ports.runtime)));
@@ -165,7 +166,7 @@ Task<Status> RaftDriver::wait_committed(Proposed what, Instant deadline) {
     }
     if (is_committed()) co_return Status();
     co_return fail(ErrorCode::not_controller,
-                   "this node ceased to lead the metadata quorum before the commit");
+                   "this node lost the leadership of the metadata quorum before the commit");
 }
 
 Task<Status> RaftDriver::store_snapshot(SnapshotId id, Buffer content) {
@@ -205,8 +206,8 @@ void RaftDriver::resign_if_stuck() {
     if (!is_stuck || !raft_.is_leader() || raft_.voters().is_only(raft_.self().id)) return;
     if (options_.log != nullptr) {
         options_.log->write(LogLevel::error,
-                            fmt::format("the disk of {} has not answered for {} ms: this node "
-                                        "gives up the lead of the metadata quorum",
+                            fmt::format("the disk of {} has not responded for {} ms: this node "
+                                        "resigns as leader of the metadata quorum",
                                         options_.directory,
                                         options_.timeouts.fetch / std::chrono::milliseconds(1)));
     }
@@ -319,7 +320,7 @@ Task<Status> RaftDriver::apply(Offset end) {
             if (batches.empty()) {
                 co_return fail(
                     ErrorCode::corrupt,
-                    fmt::format("the metadata log has nothing at offset {}", applied_.value()));
+                    fmt::format("the metadata log has no batch at offset {}", applied_.value()));
             }
             while (!batches.empty() && BatchView{batches.back().span()}.offset_end() > end) {
                 batches.pop_back();

@@ -18,11 +18,11 @@ constexpr Duration kLongestWait = std::chrono::seconds(30);
 constexpr size_t kMostWaiting = 10'000;
 constexpr int32_t kLargestPiece = 8 * 1024 * 1024;
 constexpr std::string_view kFoundedAgain =
-    "another node has metadata that this one, which founded its cluster alone, never wrote. "
-    "If other controllers have the cluster, this node has founded a second cluster with the same "
-    "cluster.id: stop it, empty its directories, and name them in "
-    "controller.quorum.bootstrap.servers. If it is the only controller and was restored from a "
-    "copy, keep it, and start the brokers on older copies or with empty directories";
+    "another node has metadata that this node, which created its cluster as the only controller, "
+    "never wrote. If other controllers hold the original cluster, this node has created a second "
+    "cluster with the same cluster.id: stop it, empty its directories, and list those controllers "
+    "in controller.quorum.bootstrap.servers. If it is the only controller and was restored from a "
+    "backup, keep it, and start the brokers from older backups or with empty directories";
 
 bool is_refusal(ErrorCode code) {
     return code == ErrorCode::inconsistent_cluster_id || code == ErrorCode::invalid_request;
@@ -48,7 +48,7 @@ Task<> RaftDriver::send(Outgoing asked) {
     if (code == ErrorCode::cluster_authorization_failed && options_.log != nullptr) {
         options_.log->write(
             LogLevel::warning,
-            fmt::format("the controller at {}:{} refuses this node (CLUSTER_AUTHORIZATION_FAILED); "
+            fmt::format("the controller at {}:{} rejects this node (CLUSTER_AUTHORIZATION_FAILED); "
                         "its log names the principal that is missing from super.users",
                         asked.where.host, asked.where.port));
     }
@@ -84,9 +84,9 @@ void RaftDriver::tell_of_stranger(bool& told, const std::string& who) const {
     if (std::exchange(told, true) || options_.log == nullptr) return;
     options_.log->write(
         LogLevel::warning,
-        fmt::format("{}; this node's is {}: the cluster.id or the address of one of them is wrong, "
-                    "or two clusters share one cluster.id (the controller's log then says which "
-                    "disk to keep)",
+        fmt::format("{}; this node's cluster id is {}. Either cluster.id or a controller address "
+                    "is wrong, or two clusters share one cluster.id (the controller's log then "
+                    "says which disk to keep)",
                     who, options_.cluster_id));
 }
 
@@ -107,7 +107,8 @@ Task<Result<Buffer>> RaftDriver::answer(protocol::ApiKey key, int16_t version, B
         co_return encode_refusal(key, version, ErrorCode::broker_not_available);
     auto request = decode_request(key, version, std::move(body), options_.cluster_id);
     if (!request && request.error().code == ErrorCode::inconsistent_cluster_id) {
-        tell_of_stranger(heard_stranger_, "a controller of another cluster asks this one");
+        tell_of_stranger(heard_stranger_,
+                         "received a quorum request from a node of another cluster");
     }
     if (!request && is_refusal(request.error().code)) {
         co_return encode_refusal(key, version, request.error().code);
@@ -253,7 +254,7 @@ Task<Result<Voter>> RaftDriver::ask_versions(Voter voter, Instant deadline) {
         return api.api_key == static_cast<int16_t>(protocol::ApiKey::vote);
     };
     if (std::ranges::none_of(answer.api_keys, is_vote)) {
-        co_return fail(ErrorCode::invalid_request, to_string(to) + " is no controller listener");
+        co_return fail(ErrorCode::invalid_request, to_string(to) + " is not a controller listener");
     }
     voter.max_kraft_version = 0;
     for (const auto& feature : answer.supported_features) {
@@ -286,7 +287,7 @@ Task<Result<Reply>> RaftDriver::change_voters(VoterRequest request) {
         }
         if (!voter && voter.error().code != ErrorCode::invalid_request) {
             voter = fail(ErrorCode::request_timed_out,
-                         "the new voter does not answer: " + voter.error().detail);
+                         "the new voter does not respond: " + voter.error().detail);
         }
         end = voter ? raft_.add_voter(ports_.runtime.now(), wall, *voter, !request.when_committed)
                     : std::unexpected(voter.error());
@@ -370,7 +371,8 @@ Task<Status> RaftDriver::catch_up(Instant deadline) {
         committed = co_await std::move(asking);
         if (committed != kNoOffset) break;
         if (ports_.runtime.now() >= deadline) {
-            co_return fail(ErrorCode::request_timed_out, "the metadata quorum has no leader now");
+            co_return fail(ErrorCode::request_timed_out,
+                           "the metadata quorum currently has no leader");
         }
         const Instant again = ports_.runtime.now() + options_.timeouts.retry_backoff;
         (void)co_await with_deadline(ports_.runtime, progress_.wait(), std::min(again, deadline));

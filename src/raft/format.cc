@@ -38,12 +38,14 @@ Result<std::string> agreed_cluster(const std::vector<LogDirectory*>& directories
         const auto& meta = directory->meta();
         if (!meta) continue;
         if (meta->node_id != options.node) {
-            return refuse(fmt::format("{} belongs to node {}, this is node {}", directory->path(),
+            return refuse(fmt::format("{} belongs to node {} (meta.properties), but node.id is {}",
+                                      directory->path(),
                                       meta->node_id.value(), options.node.value()));
         }
         if (!cluster.empty() && cluster != meta->cluster_id) {
             return fail(ErrorCode::inconsistent_cluster_id,
-                        fmt::format("{} belongs to cluster {}, but {} says {}", directory->path(),
+                        fmt::format("{} belongs to cluster {}, but {} specifies {}",
+                                    directory->path(),
                                     meta->cluster_id, source, cluster));
         }
         cluster = meta->cluster_id;
@@ -55,18 +57,18 @@ Result<std::string> agreed_cluster(const std::vector<LogDirectory*>& directories
 /// Whose the logs are is only known from this file.
 std::unexpected<Error> refuse_nameless(const LogDirectory& directory) {
     return refuse(fmt::format(
-        "{0} holds logs but no meta.properties: the file was deleted, and it is not clear "
-        "which cluster they belong to; restore it (version=1, and cluster.id, node.id and "
-        "directory.id as they were), or name another directory in log.dirs",
+        "{0} contains logs but no meta.properties, so their cluster is unknown; restore the file "
+        "(version=1, with the original cluster.id, node.id and directory.id), or use another "
+        "directory in log.dirs",
         directory.path()));
 }
 
 /// Each founder would make up its own.
 std::unexpected<Error> refuse_without_id(const FormatOptions& options) {
     return refuse(fmt::format(
-        "{} is not formatted, and controller.quorum.voters names several founders of a new "
-        "cluster: give "
-        "each of them the same cluster.id (CLUSTER_ID); `kafka-storage random-uuid` makes one",
+        "{} is not formatted, and controller.quorum.voters lists several controllers: to create a "
+        "new cluster, set the same cluster.id (CLUSTER_ID) on each; generate one with "
+        "`kafka-storage random-uuid`",
         options.metadata_dir));
 }
 
@@ -172,16 +174,16 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
         CO_TRY(const bool there, co_await holds_metadata(ports.files, folder));
         if (!there) continue;
         co_return refuse(
-            fmt::format("{} holds no metadata log, it is in {}: name that directory first "
-                        "in log.dirs, or in metadata.log.dir",
+            fmt::format("the metadata log is not in {} but in {}: list that directory first in "
+                        "log.dirs, or set metadata.log.dir to it",
                         home, directory->path()));
     }
     for (const LogDirectory* directory : directories) {
         CO_TRY(const bool data, co_await holds_logs(ports.files, directory->path()));
         if (!data) continue;
         co_return refuse(
-            fmt::format("{} holds no metadata log, but {} holds topics: restore it, "
-                        "or they would be lost",
+            fmt::format("{} contains no metadata log, but {} contains topics: restore the metadata "
+                        "log, or those topics would be lost",
                         metadata_log, directory->path()));
     }
     CO_TRY(const bool awaits, co_await awaits_others(ports.files, home, beginning));
@@ -189,8 +191,8 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
     CO_TRY(const bool served, co_await was_served(ports.files, home));
     if (!served) co_return true;
     co_return refuse(
-        fmt::format("{} belongs to a node whose metadata log is in another log directory: is one "
-                    "missing in log.dirs, or not mounted?",
+        fmt::format("{} belongs to a node whose metadata log is in another log directory: check "
+                    "that all directories are mounted and listed in log.dirs",
                     home));
 }
 
@@ -201,7 +203,8 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
                                            FormatOptions options) {
     const auto metadata = std::ranges::find(directories, options.metadata_dir, &LogDirectory::path);
     if (metadata == directories.end()) {
-        co_return refuse(fmt::format("metadata.log.dir {} is not opened", options.metadata_dir));
+        co_return refuse(fmt::format("metadata.log.dir {} is not among the open log directories",
+                                     options.metadata_dir));
     }
     LogDirectory& home = **metadata;
     CO_TRY(const std::string cluster, agreed_cluster(directories, options));
@@ -220,9 +223,9 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
         CO_TRY_STATUS(co_await claim(ports, home, *options.cluster_id, options.node));
     } else if (!home.meta()) {
         co_return refuse(
-            fmt::format("{} should hold the metadata log but is empty, while other log "
-                        "directories are in use: is its disk mounted? Restore it, or name "
-                        "the right one in metadata.log.dir",
+            fmt::format("{} should contain the metadata log but is empty, while other log "
+                        "directories are in use: check that its disk is mounted, restore it, or "
+                        "correct metadata.log.dir",
                         home.path()));
     }
     identity.metadata_log = storage::join_path(home.path(), kMetadataFolder);
@@ -251,10 +254,9 @@ Task<Result<std::vector<std::string>>> format_added(Ports ports,
         if (!registered.empty()) {
             co_return refuse(
                 fmt::format("{} is empty, and a log directory that node {} had (directory.id={}) "
-                            "is missing: is its disk "
-                            "mounted, its name right in log.dirs? If it is gone for good, start "
-                            "with --override "
-                            "ottla.lost.directories={}: what was only there begins empty",
+                            "is missing: check that its disk is mounted and its path in log.dirs "
+                            "is correct. If it is permanently lost, start with --override "
+                            "ottla.lost.directories={} to recreate its replicas empty",
                             directory->path(), identity.node.value(), to_string(registered.front()),
                             to_string(registered.front())));
         }

@@ -70,9 +70,9 @@ std::optional<std::string> Founding::conflict(const Request& request,
                   "original metadata. Stop this node and the other nodes of the newer cluster",
                   other.id.value());
     return fmt::format(
-        "two clusters share one cluster.id: this node's was founded at {}, that of node {} at {}. "
+        "two clusters share one cluster.id: this node's was created at {}, that of node {} at {}. "
         "This happens when a majority of the controllers starts with empty disks. Their nodes "
-        "refuse each other. {}, empty their log directories (what was written to the newer cluster "
+        "reject each other. {}, empty their log directories (what was written to the newer cluster "
         "is lost), and start them with ottla.allow.new.cluster=false and "
         "ottla.votes.without.log=true",
         utc(own), other.id.value(), utc(other.founded_at), advice);

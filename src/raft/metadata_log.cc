@@ -42,14 +42,15 @@ public:
         if (!status_) return;
         if (batch.base_offset() != next_) {
             status_ = fail(ErrorCode::corrupt,
-                           fmt::format("at byte {} offset {} follows instead of {}", position,
+                           fmt::format("the batch at byte {} has offset {}, expected {}", position,
                                        batch.base_offset().value(), next_.value()));
             return;
         }
         const auto latest = epochs_.latest();
         if (latest && batch.leader_epoch() < latest->epoch) {
             status_ =
-                fail(ErrorCode::corrupt, fmt::format("at byte {} the leader epoch goes back to {}",
+                fail(ErrorCode::corrupt, fmt::format("the leader epoch decreases to {1} at byte "
+                                                     "{0}",
                                                      position, batch.leader_epoch().value()));
             return;
         }
@@ -186,13 +187,14 @@ Task<Status> MetadataLog::load_segments(std::vector<Offset> bases, LogInspector*
     std::ranges::sort(bases);
     if (!bases.empty() && bases.front() > snapshot_id_.end) {
         co_return fail(ErrorCode::corrupt,
-                       fmt::format("{} begins at offset {} and the newest snapshot ends at {}",
+                       fmt::format("{}: records are missing: the log begins at offset {}, but the "
+                                   "latest snapshot ends at offset {}",
                                    directory_, bases.front().value(), snapshot_id_.end.value()));
     }
     if (known_end_ && std::ranges::find(bases, known_end_->segment) == bases.end()) {
         co_return fail(
             ErrorCode::corrupt,
-            fmt::format("{}: {} was there after the last clean stop and is gone", directory_,
+            fmt::format("{}: {} existed at the last clean shutdown and is now missing", directory_,
                         storage::offset_file_name(known_end_->segment, storage::kLogSuffix)));
     }
     CO_TRY_STATUS(co_await skip_segments(bases));
@@ -268,7 +270,7 @@ Status MetadataLog::check_known_end(Offset base, const storage::SegmentEnd& foun
         return {};
     if (found.damage) return std::unexpected(*found.damage);
     return fail(ErrorCode::corrupt,
-                fmt::format("{} ends at {}, and at {} after the last clean stop",
+                fmt::format("{} ends at byte {}, but had {} bytes at the last clean shutdown",
                             file(storage::offset_file_name(base, storage::kLogSuffix)),
                             found.position, known_end_->bytes));
 }
@@ -425,8 +427,8 @@ Task<Status> MetadataLog::cut(storage::Segment& segment, Offset end) {
     if (walked.damage) co_return std::unexpected(*walked.damage);
     if (!finder.position()) {
         co_return fail(ErrorCode::corrupt,
-                       fmt::format("{}: no batch begins at offset {}, where another "
-                                   "leader's records do",
+                       fmt::format("{}: cannot truncate to offset {}, where the log diverges from "
+                                   "the leader: no batch begins there",
                                    segment.log_path(), end.value()));
     }
     segment.note_truncate(end, *finder.position());
@@ -474,7 +476,7 @@ Task<Result<std::vector<Buffer>>> MetadataLog::read(Offset from, size_t max_byte
         const bool whole = take == left;
         if (step == BatchStep::corrupt || (whole && batches.empty())) {
             co_return fail(ErrorCode::corrupt,
-                           fmt::format("{} is damaged at byte {}", segment->log_path(),
+                           fmt::format("{} is corrupt at byte {}", segment->log_path(),
                                        position + cursor.position()));
         }
         length *= 2;

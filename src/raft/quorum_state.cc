@@ -77,7 +77,7 @@ Result<QuorumState> parse_quorum_state(std::string_view json) {
     const bool complete = read_object(json, fields) && fields.leader && fields.epoch &&
                           fields.voted && fields.version;
     if (!complete)
-        return fail(ErrorCode::corrupt, "quorum-state is not the JSON that Kafka writes");
+        return fail(ErrorCode::corrupt, "quorum-state is not valid JSON in Kafka's format");
     if (*fields.version < 0 || *fields.version > 1) {
         return fail(ErrorCode::corrupt,
                     fmt::format("quorum-state has data_version {}; this version reads 0 and 1",
@@ -85,10 +85,10 @@ Result<QuorumState> parse_quorum_state(std::string_view json) {
     }
     if (*fields.epoch < 0 || *fields.epoch == std::numeric_limits<int32_t>::max()) {
         return fail(ErrorCode::corrupt,
-                    fmt::format("quorum-state has the epoch {}", *fields.epoch));
+                    fmt::format("quorum-state has the invalid epoch {}", *fields.epoch));
     }
     if (*fields.leader < kNoBroker.value() || *fields.voted < kNoBroker.value()) {
-        return fail(ErrorCode::corrupt, "quorum-state has a leader or a vote that is no node");
+        return fail(ErrorCode::corrupt, "quorum-state has an invalid leader id or voted id");
     }
     QuorumState state;
     state.epoch = LeaderEpoch{*fields.epoch};

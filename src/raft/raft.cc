@@ -49,8 +49,8 @@ Result<Raft> Raft::create(RaftStart start) {
     if (!raft.bootstrap_servers_.empty()) return raft;
     if (!raft.may_vote_ || !raft.voters().is_only(raft.self_.id) || raft.is_voter()) return raft;
     return fail(ErrorCode::invalid_argument,
-                fmt::format("node {} is the only voter of its metadata log, but with another "
-                            "directory: meta.properties has another directory.id",
+                fmt::format("node {} is the only voter in its metadata log, but with a different "
+                            "directory id: directory.id in meta.properties has changed",
                             raft.self_.id.value()));
 }
 
@@ -173,7 +173,7 @@ void Raft::tell_leadership() {
     output_.leadership = now;
     const std::string who = is_leader() ? "this node leads"
                             : now.leader == kNoBroker
-                                ? "nobody leads"
+                                ? "no node leads"
                                 : fmt::format("node {} leads", now.leader.value());
     note(fmt::format("{} the metadata quorum, epoch {}", who, now.epoch.value()));
 }

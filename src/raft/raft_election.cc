@@ -22,8 +22,8 @@ void Raft::begin() {
     has_begun_ = true;
     if (!may_found_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
         note(
-            "the metadata log is empty and ottla.allow.new.cluster=false: this node waits for a "
-            "controller that has the cluster's metadata");
+            "the metadata log is empty and ottla.allow.new.cluster=false: waiting for a controller "
+            "that has the cluster's metadata");
     }
     if (role_ == Role::follower) {
         deadline_ = now_ + timeouts_.fetch;
@@ -150,9 +150,8 @@ void Raft::compare_logs(const VoteRequest& request) {
     if (is_founder || !(is_empty || has_partial_log()) || std::exchange(others_have_log_, true))
         return;
     note(
-        fmt::format("this node has {} metadata log, but node {} has one: it votes for nobody until "
-                    "it has caught up "
-                    "with a leader (ottla.votes.without.log)",
+        fmt::format("this node has {} metadata log, but node {} has one: this node will not vote "
+                    "until it has caught up with a leader (see ottla.votes.without.log)",
                     is_empty ? "no" : "no complete", request.candidate.id.value()));
     if (role_ != Role::prospective && role_ != Role::candidate) return;
     become(Role::unattached, state_);

@@ -131,7 +131,8 @@ void Raft::fetch_failed(ErrorCode code) {
 void Raft::lost_leader() {
     const bool was_reconnecting = std::exchange(resets_, 0) > 0;
     if (std::exchange(hears_leader_, false) || was_reconnecting) {
-        note(fmt::format("node {} leads the metadata quorum no more, or its process has ended",
+        note(fmt::format("node {} is no longer the leader of the metadata quorum, or its process "
+                         "has exited",
                          state_.leader.value()));
     }
     const Duration before = may_stand() ? turn() : Duration{0};
@@ -156,7 +157,7 @@ void Raft::measure_round_trip(const FetchRequest& asked, const FetchAnswer& answ
 
 void Raft::leader_timed_out() {
     const Duration silence = resets_ > 0 && leader_heard_ ? now_ - *leader_heard_ : leader_timeout();
-    note(fmt::format("node {}, which leads the metadata quorum, was silent for {} ms",
+    note(fmt::format("node {}, the leader of the metadata quorum, has not responded for {} ms",
                      state_.leader.value(), silence / std::chrono::milliseconds(1)));
     hears_leader_ = false;
     resets_ = 0;
@@ -339,8 +340,8 @@ Status Raft::truncate(Offset end) {
     if (end < committed) {
         return fail(
             ErrorCode::inconsistent_cluster_id,
-            fmt::format("node {}, which leads epoch {}, has other metadata from offset {} on, but "
-                        "everything before {} was committed: two clusters share one cluster.id. "
+            fmt::format("the metadata log of node {}, the leader in epoch {}, diverges at offset "
+                        "{}, below the committed offset {}: two clusters share one cluster.id. "
                         "This node's metadata log is intact. Keep its disk, unless this node is "
                         "one of those that started with an empty disk",
                         state_.leader.value(), state_.epoch.value(), end.value(),
@@ -382,7 +383,7 @@ void Raft::take_piece(const SnapshotRequest& asked, const SnapshotAnswer& answer
 void Raft::install(const SnapshotId& id, Buffer bytes) {
     auto content = parse_snapshot(bytes);
     if (!content) {
-        note(fmt::format("the snapshot of the metadata log that node {} sent is damaged: {}",
+        note(fmt::format("the metadata snapshot fetched from node {} is corrupt: {}",
                          state_.leader.value(), content.error().detail));
         contacts_.leave_alone(state_.leader, now_ + timeouts_.election);
     }

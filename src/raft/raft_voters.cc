@@ -23,16 +23,17 @@ Error too_early(std::string why) { return {ErrorCode::request_timed_out, std::mo
 }  // namespace
 
 Status Raft::may_change_voters() const {
-    if (!is_leader()) return fail(ErrorCode::not_leader_or_follower, "this node does not lead");
+    if (!is_leader()) return fail(ErrorCode::not_leader_or_follower,
+                                  "this node is not the leader of the metadata quorum");
     if (high_watermark_ <= epoch_start_) {
-        return std::unexpected(too_early("the leader has not committed anything of its epoch yet"));
+        return std::unexpected(too_early("the leader has not yet committed a record in its epoch"));
     }
     if (quorum_.kraft_version() == 0) {
         return fail(ErrorCode::unsupported_version,
-                    "the voters are static: kraft.version is 0, and 1 is needed");
+                    "the quorum is static: changing voters requires kraft.version 1, but it is 0");
     }
     if (quorum_.voters_offset() >= high_watermark_) {
-        return std::unexpected(too_early("the last change of the voters is not committed yet"));
+        return std::unexpected(too_early("the previous voter change is not committed yet"));
     }
     return {};
 }
@@ -46,7 +47,7 @@ Offset Raft::write_voters(WallTime wall, VoterSet voters) {
     CHECK(appended, "what was just encoded can be read");
     std::vector<int32_t> ids;
     for (const Voter& voter : voters.voters) ids.push_back(voter.key.id.value());
-    note(fmt::format("the voters of the metadata quorum become {}", fmt::join(ids, ", ")));
+    note(fmt::format("changing the voters of the metadata quorum to {}", fmt::join(ids, ", ")));
     return log_end_;
 }
 
@@ -69,15 +70,16 @@ Result<Offset> Raft::add_voter(Instant now, WallTime wall, const Voter& voter, b
     pass(now);
     TRY_STATUS(may_change_voters());
     if (voter.key.id < BrokerId{0} || voter.key.directory.is_zero() || voter.endpoints.empty()) {
-        return fail(ErrorCode::invalid_request, "a voter has an id, a directory and an endpoint");
+        return fail(ErrorCode::invalid_request,
+                    "a voter requires a node id, a directory id and an endpoint");
     }
     if (voters().find(voter.key.id) != nullptr) {
         return fail(ErrorCode::duplicate_voter,
-                    fmt::format("node {} is a voter already", voter.key.id.value()));
+                    fmt::format("node {} is already a voter", voter.key.id.value()));
     }
     if (voter.max_kraft_version < quorum_.kraft_version()) {
         return fail(ErrorCode::invalid_request,
-                    fmt::format("node {} does not know kraft.version {}", voter.key.id.value(),
+                    fmt::format("node {} does not support kraft.version {}", voter.key.id.value(),
                                 quorum_.kraft_version()));
     }
     if (by_itself) followers_.applied(voter.key, now_);
@@ -88,7 +90,8 @@ Result<Offset> Raft::add_voter(Instant now, WallTime wall, const Voter& voter, b
     }
     if (by_itself && would_be_one_of_two(voter.key)) {
         return std::unexpected(too_early(
-            "two voters survive no failure: a third controller has to be ready to join too"));
+            "a quorum of two voters tolerates no failure: waiting until a third controller is "
+            "ready to join"));
     }
     VoterSet more = voters();
     more.voters.push_back(voter);
@@ -99,12 +102,12 @@ Result<Offset> Raft::remove_voter(Instant now, WallTime wall, const VoterKey& ke
     pass(now);
     TRY_STATUS(may_change_voters());
     if (key.id < BrokerId{0} || key.directory.is_zero()) {
-        return fail(ErrorCode::invalid_request, "a voter has an id and a directory");
+        return fail(ErrorCode::invalid_request, "a voter requires a node id and a directory id");
     }
     const Voter* const voter = voters().find(key.id);
     if (voter == nullptr || voter->key != key) {
         return fail(ErrorCode::voter_not_found,
-                    fmt::format("node {} with this directory is no voter", key.id.value()));
+                    fmt::format("node {} with this directory id is not a voter", key.id.value()));
     }
     if (voters().voters.size() == 1) {
         return fail(ErrorCode::invalid_request, "the last voter cannot be removed");
@@ -120,11 +123,13 @@ Result<Offset> Raft::update_voter(Instant now, WallTime wall, const Voter& voter
     if (!is_static || !is_leader()) TRY_STATUS(may_change_voters());
     if (voter.endpoints.empty() || voter.key.directory.is_zero() ||
         voter.max_kraft_version < voter.min_kraft_version) {
-        return fail(ErrorCode::invalid_request, "a voter has a directory, endpoints and versions");
+        return fail(ErrorCode::invalid_request,
+                    "a voter requires a directory id, endpoints and a valid kraft.version range");
     }
     if (!voters().has(voter.key)) {
         return fail(ErrorCode::voter_not_found,
-                    fmt::format("node {} with this directory is no voter", voter.key.id.value()));
+                    fmt::format("node {} with this directory id is not a voter",
+                                voter.key.id.value()));
     }
     if (is_static) {
         if (introduced_.find(voter.key.id) == nullptr) introduced_.voters.push_back(voter);
@@ -138,11 +143,13 @@ Result<Offset> Raft::update_voter(Instant now, WallTime wall, const Voter& voter
 
 Result<Offset> Raft::raise_kraft_version(Instant now, WallTime wall, int16_t level) {
     pass(now);
-    if (!is_leader()) return fail(ErrorCode::not_leader_or_follower, "this node does not lead");
+    if (!is_leader()) return fail(ErrorCode::not_leader_or_follower,
+                                  "this node is not the leader of the metadata quorum");
     if (level == quorum_.kraft_version()) return log_end_;
     if (level < quorum_.kraft_version() || level > kMaxKraftVersion) {
         return fail(ErrorCode::invalid_update_version,
-                    fmt::format("kraft.version is {} and cannot become {}", quorum_.kraft_version(),
+                    fmt::format("kraft.version cannot be changed from {} to {}",
+                                quorum_.kraft_version(),
                                 level));
     }
     VoterSet named = voters();
@@ -151,7 +158,7 @@ Result<Offset> Raft::raise_kraft_version(Instant now, WallTime wall, int16_t lev
         const Voter* const known = introduced_.find(voter.key.id);
         if (!is_self && (known == nullptr || known->max_kraft_version < level)) {
             return fail(ErrorCode::invalid_update_version,
-                        fmt::format("voter {} has not told that it supports kraft.version {}",
+                        fmt::format("voter {} has not reported support for kraft.version {}",
                                     voter.key.id.value(), level));
         }
         named.replace(is_self ? own_entry() : *known);

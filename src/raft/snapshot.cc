@@ -157,11 +157,11 @@ Status read_header(const BatchView& batch, Snapshot& snapshot) {
     RecordIterator iterator(batch, batch.payload());
     Record record;
     if (!batch.is_control() || !iterator.next(record)) {
-        return fail(ErrorCode::corrupt, "a snapshot begins with a control batch");
+        return fail(ErrorCode::corrupt, "the snapshot does not begin with a control batch");
     }
     TRY(const ControlRecord control, parse_control(record));
     if (control.type != ControlType::snapshot_header) {
-        return fail(ErrorCode::corrupt, "a snapshot begins with its header");
+        return fail(ErrorCode::corrupt, "the snapshot does not begin with a header record");
     }
     TRY(const auto header,
         protocol::decode<protocol::SnapshotHeaderRecord>(Buffer::copy_of(control.value), 0));
@@ -183,14 +183,14 @@ Result<Snapshot> parse_snapshot(const Buffer& bytes) {
     BatchStep step = cursor.next();
     for (; step == BatchStep::batch; step = cursor.next(), ++batches) {
         const BatchView& batch = cursor.batch();
-        if (footer) return fail(ErrorCode::corrupt, "a snapshot goes on behind its footer");
+        if (footer) return fail(ErrorCode::corrupt, "the snapshot has data after its footer");
         if (batches == 0) {
             TRY_STATUS(read_header(batch, snapshot));
         } else if (batch.is_control()) {
             TRY(const ControlType type, first_type(batch));
             footer = type == ControlType::snapshot_footer;
             if (footer) continue;
-            return fail(ErrorCode::corrupt, "a snapshot has an unknown control batch");
+            return fail(ErrorCode::corrupt, "the snapshot has an unknown control batch");
         } else {
             TRY(auto records, decode_batch(batch));
             for (auto& record : records) snapshot.records.push_back(std::move(record));
@@ -198,9 +198,9 @@ Result<Snapshot> parse_snapshot(const Buffer& bytes) {
     }
     if (step != BatchStep::end) {
         return fail(ErrorCode::corrupt,
-                    fmt::format("a snapshot is damaged at byte {}", cursor.position()));
+                    fmt::format("the snapshot is corrupt at byte {}", cursor.position()));
     }
-    if (!footer) return fail(ErrorCode::corrupt, "a snapshot has no footer");
+    if (!footer) return fail(ErrorCode::corrupt, "the snapshot has no footer");
     return snapshot;
 }
 

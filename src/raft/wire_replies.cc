@@ -33,7 +33,7 @@ std::vector<VoterEndpoint> endpoints_of_node(const Wire& nodes, int32_t id) {
 }
 
 Error not_asked_for() {
-    return {ErrorCode::malformed, "the answer is not about the metadata partition"};
+    return {ErrorCode::malformed, "the response is not for the metadata partition"};
 }
 
 /// The part that Vote, BeginQuorumEpoch and EndQuorumEpoch have in common.

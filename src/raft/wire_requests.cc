@@ -169,7 +169,8 @@ Result<Wire> read_any(int16_t version, Buffer body, const std::string& cluster_i
     if (request.cluster_id && *request.cluster_id != cluster_id) {
         return fail(
             ErrorCode::inconsistent_cluster_id,
-            fmt::format("cluster {} was meant, this is {}", *request.cluster_id, cluster_id));
+            fmt::format("the request has cluster id {}, but this node belongs to cluster {}",
+                        *request.cluster_id, cluster_id));
     }
     return request;
 }
@@ -178,7 +179,8 @@ template <class Wire>
 Result<Wire> read(int16_t version, Buffer body, const std::string& cluster_id) {
     TRY(auto request, read_any<Wire>(version, std::move(body), cluster_id));
     if (request.topics.size() != 1 || request.topics.front().partitions.size() != 1) {
-        return fail(ErrorCode::invalid_request, "a quorum has one partition");
+        return fail(ErrorCode::invalid_request,
+                    "a quorum request must contain exactly one partition");
     }
     return request;
 }
@@ -328,7 +330,7 @@ Result<Request> decode_request(ApiKey key,
         case ApiKey::add_raft_voter: return read_add(version, std::move(body), cluster_id);
         case ApiKey::remove_raft_voter: return read_remove(version, std::move(body), cluster_id);
         case ApiKey::update_raft_voter: return read_update(version, std::move(body), cluster_id);
-        default: return fail(ErrorCode::unsupported_version, "no request between quorum members");
+        default: return fail(ErrorCode::unsupported_version, "not a metadata quorum request");
     }
 }
 

@@ -23,15 +23,17 @@ Result<size_t> batch_size(std::span<const std::byte> bytes) {
     auto magic = load_be<int8_t>(bytes.data() + kMagic);
     if (magic == 0 || magic == 1) {
         return fail(ErrorCode::unsupported_for_message_format,
-                    fmt::format("a message set of magic {}, which Kafka 4 no longer takes", magic));
+                    fmt::format("message format v{} (magic) is not supported, as in Kafka 4",
+                                magic));
     }
     if (magic != kBatchMagic) {
-        return fail(ErrorCode::corrupt_message, fmt::format("magic {} instead of 2", magic));
+        return fail(ErrorCode::corrupt_message, fmt::format(
+            "unsupported batch magic {}, expected 2", magic));
     }
     constexpr auto kLeast = static_cast<int32_t>(kBatchHeaderBytes - kBatchPrefixBytes);
     if (length < kLeast) {
         return fail(ErrorCode::corrupt_message,
-                    fmt::format("a batch length of {}, less than its header", length));
+                    fmt::format("batch length {} is smaller than a batch header", length));
     }
     return kBatchPrefixBytes + static_cast<size_t>(length);
 }
@@ -50,12 +52,13 @@ int32_t BatchView::last_sequence() const {
 Result<BatchView> parse_batch(std::span<const std::byte> bytes) {
     if (bytes.size() <= kMagic) {
         return fail(ErrorCode::corrupt_message,
-                    fmt::format("{} bytes are less than a batch header", bytes.size()));
+                    fmt::format("incomplete batch header: only {} bytes", bytes.size()));
     }
     TRY(size_t size, batch_size(bytes));
     if (size > bytes.size()) {
         return fail(ErrorCode::corrupt_message,
-                    fmt::format("a batch of {} bytes in only {}", size, bytes.size()));
+                    fmt::format("incomplete batch: its size is {} bytes, but only {} are present",
+                                size, bytes.size()));
     }
     return BatchView(bytes.first(size));
 }
@@ -69,7 +72,8 @@ Status check_crc(const BatchView& batch) {
     if (computed == batch.stored_crc()) return {};
     return fail(
         ErrorCode::corrupt_message,
-        fmt::format("batch CRC is {:08x}, its header says {:08x}", computed, batch.stored_crc()));
+        fmt::format("batch CRC mismatch: computed {:08x}, stored {:08x}",
+                    computed, batch.stored_crc()));
 }
 
 int32_t sequence_after(int32_t sequence, int32_t records) {

@@ -42,7 +42,7 @@ public:
     void produced(size_t bytes) { out_.shrink_to(offered_at_ + bytes); }
     [[nodiscard]] Status within_bound() const {
         if (out_.size() - start_ <= max_bytes_) return {};
-        return fail(ErrorCode::message_too_large, "decompressed records exceed their bound");
+        return fail(ErrorCode::message_too_large, "the decompressed records exceed the size limit");
     }
 
 private:
@@ -133,7 +133,7 @@ Status Codecs::compress(const Compression& how,
             return done;
         }
     }
-    return fail(ErrorCode::unsupported_compression_type, "no such codec");
+    return fail(ErrorCode::unsupported_compression_type, "unknown compression type");
 }
 
 Status Codecs::decompress(Codec codec,
@@ -143,7 +143,7 @@ Status Codecs::decompress(Codec codec,
     switch (codec) {
         case Codec::none:
             if (packed.size() > max_bytes) {
-                return fail(ErrorCode::message_too_large, "records exceed their bound");
+                return fail(ErrorCode::message_too_large, "the records exceed the size limit");
             }
             out.append(packed);
             return {};
@@ -158,7 +158,7 @@ Status Codecs::decompress(Codec codec,
             return done;
         }
     }
-    return fail(ErrorCode::unsupported_compression_type, "no such codec");
+    return fail(ErrorCode::unsupported_compression_type, "unknown compression type");
 }
 
 Result<std::span<const std::byte>> Codecs::records_of(const BatchView& batch, size_t max_bytes) {
@@ -181,7 +181,8 @@ Status Codecs::gzip_compress(std::optional<int> level,
         // 8 is zlib's own default for its memory use.
         int started =
             deflateInit2(fresh.get(), strength, Z_DEFLATED, kGzipWindow, 8, Z_DEFAULT_STRATEGY);
-        if (started != Z_OK) return fail(ErrorCode::unknown_server_error, "zlib did not start");
+        if (started != Z_OK) return fail(ErrorCode::unknown_server_error,
+                                         "zlib initialization failed");
         deflater_.reset(fresh.release());
         deflater_level_ = strength;
     }
@@ -195,7 +196,8 @@ Status Codecs::gzip_compress(std::optional<int> level,
     stream.avail_out = zlib_size(room);
     int ended = deflate(&stream, Z_FINISH);
     out.shrink_to(at + room - stream.avail_out);
-    if (ended != Z_STREAM_END) return fail(ErrorCode::unknown_server_error, "zlib did not finish");
+    if (ended != Z_STREAM_END) return fail(ErrorCode::unknown_server_error,
+                                           "gzip compression failed");
     return {};
 }
 
@@ -207,7 +209,7 @@ Status Codecs::gzip_decompress(std::span<const std::byte> packed,
     } else {
         auto stream = std::make_unique<z_stream>();
         if (inflateInit2(stream.get(), kGzipWindow) != Z_OK) {
-            return fail(ErrorCode::unknown_server_error, "zlib did not start");
+            return fail(ErrorCode::unknown_server_error, "zlib initialization failed");
         }
         inflater_.reset(stream.release());
     }
@@ -227,7 +229,7 @@ Status Codecs::gzip_decompress(std::span<const std::byte> packed,
             if (!another_gzip_member(packed.last(stream.avail_in))) return {};
             inflateReset(&stream);
         } else if (state != Z_OK || (stream.avail_in == 0 && stream.avail_out > 0)) {
-            return damaged("damaged gzip data");
+            return damaged("corrupt gzip data");
         }
     }
 }
@@ -238,7 +240,7 @@ Status Codecs::lz4_compress(std::optional<int> level,
     if (!lz4_compressor_) {
         LZ4F_cctx* context = nullptr;
         if (LZ4F_isError(LZ4F_createCompressionContext(&context, LZ4F_VERSION)) != 0) {
-            return fail(ErrorCode::unknown_server_error, "lz4 did not start");
+            return fail(ErrorCode::unknown_server_error, "lz4 initialization failed");
         }
         lz4_compressor_.reset(context);
     }
@@ -262,7 +264,7 @@ Status Codecs::lz4_compress(std::optional<int> level,
     if (LZ4F_isError(size) != 0) {
         lz4_compressor_.reset();
         out.shrink_to(at);
-        return fail(ErrorCode::unknown_server_error, "lz4 did not finish");
+        return fail(ErrorCode::unknown_server_error, "lz4 compression failed");
     }
     out.shrink_to(at + size);
     return {};
@@ -274,7 +276,7 @@ Status Codecs::lz4_decompress(std::span<const std::byte> packed,
     if (!lz4_decompressor_) {
         LZ4F_dctx* context = nullptr;
         if (LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)) != 0) {
-            return fail(ErrorCode::unknown_server_error, "lz4 did not start");
+            return fail(ErrorCode::unknown_server_error, "lz4 initialization failed");
         }
         lz4_decompressor_.reset(context);
     }
@@ -289,13 +291,13 @@ Status Codecs::lz4_decompress(std::span<const std::byte> packed,
                                           packed.data(), &consumed, nullptr);
         if (LZ4F_isError(expected) != 0) {
             output.produced(0);
-            return damaged("damaged lz4 data");
+            return damaged("corrupt lz4 data");
         }
         output.produced(produced);
         TRY_STATUS(output.within_bound());
         packed = packed.subspan(consumed);
         if (expected == 0) return {};
-        if (packed.empty() && produced < room.size()) return damaged("torn lz4 data");
+        if (packed.empty() && produced < room.size()) return damaged("truncated lz4 data");
     }
 }
 
@@ -303,7 +305,8 @@ Status Codecs::zstd_compress(std::optional<int> level,
                              std::span<const std::byte> plain,
                              GrowingBuffer& out) {
     if (!zstd_compressor_) zstd_compressor_.reset(ZSTD_createCCtx());
-    if (!zstd_compressor_) return fail(ErrorCode::unknown_server_error, "zstd did not start");
+    if (!zstd_compressor_) return fail(ErrorCode::unknown_server_error,
+                                       "zstd initialization failed");
     int strength =
         std::clamp(level.value_or(ZSTD_CLEVEL_DEFAULT), ZSTD_minCLevel(), ZSTD_maxCLevel());
     size_t room = ZSTD_compressBound(plain.size());
@@ -313,7 +316,7 @@ Status Codecs::zstd_compress(std::optional<int> level,
         ZSTD_compressCCtx(zstd_compressor_.get(), into, room, plain.data(), plain.size(), strength);
     if (ZSTD_isError(size) != 0) {
         out.shrink_to(at);
-        return fail(ErrorCode::unknown_server_error, "zstd did not finish");
+        return fail(ErrorCode::unknown_server_error, "zstd compression failed");
     }
     out.shrink_to(at + size);
     return {};
@@ -323,7 +326,8 @@ Status Codecs::zstd_decompress(std::span<const std::byte> packed,
                                size_t max_bytes,
                                GrowingBuffer& out) {
     if (!zstd_decompressor_) zstd_decompressor_.reset(ZSTD_createDCtx());
-    if (!zstd_decompressor_) return fail(ErrorCode::unknown_server_error, "zstd did not start");
+    if (!zstd_decompressor_) return fail(ErrorCode::unknown_server_error,
+                                         "zstd initialization failed");
     ZSTD_DCtx_reset(zstd_decompressor_.get(), ZSTD_reset_session_only);
     ZSTD_inBuffer in{packed.data(), packed.size(), 0};
     BoundedOutput output(out, max_bytes);
@@ -332,11 +336,12 @@ Status Codecs::zstd_decompress(std::span<const std::byte> packed,
         ZSTD_outBuffer to{room.data(), room.size(), 0};
         size_t state = ZSTD_decompressStream(zstd_decompressor_.get(), &to, &in);
         output.produced(to.pos);
-        if (ZSTD_isError(state) != 0) return damaged("damaged zstd data");
+        if (ZSTD_isError(state) != 0) return damaged("corrupt zstd data");
         TRY_STATUS(output.within_bound());
         // 0: a frame is complete and flushed; another may follow.
         if (state == 0 && in.pos == in.size) return {};
-        if (state != 0 && in.pos == in.size && to.pos < to.size) return damaged("torn zstd data");
+        if (state != 0 && in.pos == in.size && to.pos < to.size) return damaged(
+            "truncated zstd data");
     }
 }
 

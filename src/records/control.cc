@@ -32,12 +32,12 @@ Buffer finished(BatchBuilder& builder) {
 Result<ControlRecord> parse_control(const Record& record) {
     // A newer version of the key may be longer; these four bytes stay.
     if (!record.key || record.key->size() < kKeyBytes) {
-        return fail(ErrorCode::corrupt_message, "a control record without its key");
+        return fail(ErrorCode::corrupt_message, "the control record has no valid key");
     }
     auto version = load_be<int16_t>(record.key->data());
     if (version < 0) {
         return fail(ErrorCode::corrupt_message,
-                    fmt::format("a control record key of version {}", version));
+                    fmt::format("unsupported control record key version {}", version));
     }
     return ControlRecord{.type = static_cast<ControlType>(load_be<int16_t>(record.key->data() + 2)),
                          .value = record.value.value_or(std::span<const std::byte>{})};
@@ -45,10 +45,10 @@ Result<ControlRecord> parse_control(const Record& record) {
 
 Result<EndTransaction> parse_end_transaction(const ControlRecord& record) {
     if (record.type != ControlType::abort && record.type != ControlType::commit) {
-        return fail(ErrorCode::corrupt_message, "not the end of a transaction");
+        return fail(ErrorCode::corrupt_message, "the control record is not a transaction marker");
     }
     if (record.value.size() < kEndTransactionBytes || load_be<int16_t>(record.value.data()) < 0) {
-        return fail(ErrorCode::corrupt_message, "a damaged transaction marker");
+        return fail(ErrorCode::corrupt_message, "corrupt transaction marker");
     }
     return EndTransaction{.committed = record.type == ControlType::commit,
                           .coordinator_epoch = load_be<int32_t>(record.value.data() + 2)};

@@ -51,12 +51,12 @@ const char* check_headers(const std::byte* at, const std::byte* end, int32_t cou
     OptionalBytes field;
     for (int32_t i = 0; i < count; ++i) {
         at = read_sized(at, end, field);
-        if (at == nullptr) return "a header's key runs over its record";
-        if (!field) return "a header without a key";
+        if (at == nullptr) return "a header key extends past the end of the record";
+        if (!field) return "a header has no key";
         at = read_sized(at, end, field);
-        if (at == nullptr) return "a header's value runs over its record";
+        if (at == nullptr) return "a header value extends past the end of the record";
     }
-    return at == end ? nullptr : "a record that is longer than its fields";
+    return at == end ? nullptr : "unexpected bytes after the last field of the record";
 }
 
 }  // namespace
@@ -95,20 +95,20 @@ bool RecordIterator::malformed(const char* why) {
 const char* RecordIterator::read_body(const std::byte* at,
                                       const std::byte* end,
                                       Record& record) const {
-    if (at == end) return "a record without attributes";
+    if (at == end) return "the attributes are missing";
     ++at;  // attributes: no bit is in use, and Kafka ignores them
     int64_t timestamp_delta = 0;
     at = read_varlong(at, end, timestamp_delta);
-    if (at == nullptr) return "a damaged timestamp delta";
+    if (at == nullptr) return "invalid timestamp delta";
     at = read_varint(at, end, record.offset_delta);
-    if (at == nullptr) return "a damaged offset delta";
+    if (at == nullptr) return "invalid offset delta";
     at = read_sized(at, end, record.key);
-    if (at == nullptr) return "a key that runs over its record";
+    if (at == nullptr) return "the key extends past the end of the record";
     at = read_sized(at, end, record.value);
-    if (at == nullptr) return "a value that runs over its record";
+    if (at == nullptr) return "the value extends past the end of the record";
     int32_t headers = 0;
     at = read_varint(at, end, headers);
-    if (at == nullptr || headers < 0 || headers > end - at) return "an impossible header count";
+    if (at == nullptr || headers < 0 || headers > end - at) return "invalid header count";
     record.timestamp =
         log_append_time_.value_or(WallTime{wrapping_sum(base_timestamp_, timestamp_delta)});
     record.headers = {headers, {at, static_cast<size_t>(end - at)}};
@@ -120,7 +120,8 @@ bool RecordIterator::next(Record& record) {
     int32_t size = 0;
     const std::byte* body = read_varint(at_, end_, size);
     if (body == nullptr) return malformed("fewer records than the batch declares");
-    if (size < 0 || size > end_ - body) return malformed("a record that runs over its batch");
+    if (size < 0 || size > end_ - body) return malformed(
+        "the record extends past the end of the batch");
     const char* wrong = read_body(body, body + size, record);
     if (wrong != nullptr) return malformed(wrong);
     record.size = static_cast<size_t>(body + size - at_);
@@ -134,7 +135,7 @@ Status RecordIterator::finish() const {
         return fail(ErrorCode::invalid_record, fmt::format("record {}: {}", index_, why_));
     }
     if (count_ < 0) {
-        return fail(ErrorCode::invalid_record, fmt::format("a batch of {} records", count_));
+        return fail(ErrorCode::invalid_record, fmt::format("invalid record count {}", count_));
     }
     if (index_ < count_) {
         return fail(ErrorCode::invalid_record,
@@ -142,7 +143,7 @@ Status RecordIterator::finish() const {
     }
     if (at_ != end_) {
         return fail(ErrorCode::invalid_record,
-                    fmt::format("{} bytes behind the last record", end_ - at_));
+                    fmt::format("{} unexpected bytes after the last record", end_ - at_));
     }
     return {};
 }

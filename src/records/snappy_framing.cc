@@ -28,14 +28,15 @@ Status decompress_block(std::span<const std::byte> block, size_t room, GrowingBu
     size_t size = 0;
     if (!snappy::GetUncompressedLength(chars(block.data()), block.size(), &size) ||
         size / kMostExpansion > block.size()) {
-        return fail(ErrorCode::corrupt_message, "a snappy block without a plausible length");
+        return fail(ErrorCode::corrupt_message, "invalid snappy block length");
     }
-    if (size > room) return fail(ErrorCode::message_too_large, "snappy data beyond its bound");
+    if (size > room) return fail(ErrorCode::message_too_large,
+                                 "the decompressed snappy data exceeds the size limit");
     size_t before = out.size();
     char* into = reinterpret_cast<char*>(out.extend(size));
     if (!snappy::RawUncompress(chars(block.data()), block.size(), into)) {
         out.shrink_to(before);
-        return fail(ErrorCode::corrupt_message, "a damaged snappy block");
+        return fail(ErrorCode::corrupt_message, "corrupt snappy block");
     }
     return {};
 }
@@ -68,10 +69,10 @@ Status snappy_decompress(std::span<const std::byte> packed, size_t max_bytes, Gr
             packed = packed.subspan(kFrameHeaderBytes);
             continue;
         }
-        if (packed.size() < 4) return fail(ErrorCode::corrupt_message, "a torn snappy frame");
+        if (packed.size() < 4) return fail(ErrorCode::corrupt_message, "truncated snappy frame");
         auto size = load_be<uint32_t>(packed.data());
         packed = packed.subspan(4);
-        if (size > packed.size()) return fail(ErrorCode::corrupt_message, "a torn snappy block");
+        if (size > packed.size()) return fail(ErrorCode::corrupt_message, "truncated snappy block");
         TRY_STATUS(decompress_block(packed.first(size), max_bytes - (out.size() - start), out));
         packed = packed.subspan(size);
     }

@@ -19,12 +19,12 @@ Result<bool> starts_a_batch(std::span<const std::byte> bytes) {
     if (bytes.size() < kBatchPrefixBytes) return false;
     auto length = load_be<int32_t>(bytes.data() + batch_layout::kLength);
     if (length < kLeastLength) {
-        return fail(ErrorCode::corrupt_message, fmt::format("a batch length of {}", length));
+        return fail(ErrorCode::corrupt_message, fmt::format("invalid batch length {}", length));
     }
     if (bytes.size() <= batch_layout::kMagic) return false;
     auto magic = load_be<int8_t>(bytes.data() + batch_layout::kMagic);
     if (magic < 0 || magic > kBatchMagic) {
-        return fail(ErrorCode::corrupt_message, fmt::format("magic {}", magic));
+        return fail(ErrorCode::corrupt_message, fmt::format("invalid batch magic {}", magic));
     }
     return static_cast<size_t>(length) <= bytes.size() - kBatchPrefixBytes;
 }
@@ -32,20 +32,23 @@ Result<bool> starts_a_batch(std::span<const std::byte> bytes) {
 /// The field's one batch. Bytes behind it that are not a batch are dropped, as Kafka drops them.
 Result<BatchView> only_batch(std::span<const std::byte> bytes) {
     TRY(bool present, starts_a_batch(bytes));
-    if (!present) return fail(ErrorCode::invalid_record, "a partition without a record batch");
+    if (!present) return fail(ErrorCode::invalid_record,
+                              "the request has no complete record batch for the partition");
     if (load_be<int8_t>(bytes.data() + batch_layout::kMagic) != kBatchMagic) {
-        return fail(ErrorCode::invalid_record, "only record batches of magic 2 are taken");
+        return fail(ErrorCode::invalid_record, "only record batches with magic 2 are accepted");
     }
     TRY(BatchView batch, parse_batch(bytes));
     TRY(bool another, starts_a_batch(bytes.subspan(batch.size())));
-    if (another) return fail(ErrorCode::invalid_record, "more than one batch for a partition");
+    if (another) return fail(ErrorCode::invalid_record,
+                             "the request has more than one record batch for the partition");
     return batch;
 }
 
 Status check_message_size(size_t bytes, const ProduceRules& rules) {
     if (bytes <= rules.max_message_bytes) return {};
     return fail(ErrorCode::message_too_large,
-                fmt::format("a batch of {} bytes, max.message.bytes is {}", bytes,
+                fmt::format("the record batch has {} bytes, more than max.message.bytes ({})",
+                            bytes,
                             rules.max_message_bytes));
 }
 
@@ -54,22 +57,25 @@ Status check_fits_segment(size_t bytes, const ProduceRules& rules) {
     if (bytes <= rules.segment_bytes) return {};
     return fail(
         ErrorCode::record_list_too_large,
-        fmt::format("a batch of {} bytes, segment.bytes is {}", bytes, rules.segment_bytes));
+        fmt::format("the record batch has {} bytes, more than segment.bytes ({})",
+                    bytes, rules.segment_bytes));
 }
 
 Status check_client_header(const BatchView& batch) {
     if (batch.record_count() <= 0 ||
         int64_t{batch.last_offset_delta()} + 1 != batch.record_count()) {
         return fail(ErrorCode::invalid_record,
-                    fmt::format("a batch of {} records with a last offset delta of {}",
+                    fmt::format("record count {} does not match the last offset delta {} of the "
+                                "batch",
                                 batch.record_count(), batch.last_offset_delta()));
     }
     if (batch.is_control()) {
-        return fail(ErrorCode::invalid_record, "clients do not write control records");
+        return fail(ErrorCode::invalid_record, "clients are not allowed to write control records");
     }
     if (batch.has_producer() && batch.base_sequence() < 0) {
         return fail(ErrorCode::invalid_record,
-                    fmt::format("producer {} sent sequence {}", batch.producer_id().value(),
+                    fmt::format("producer {} sent the invalid sequence number {}",
+                                batch.producer_id().value(),
                                 batch.base_sequence()));
     }
     return {};
@@ -79,11 +85,12 @@ Status check_client_header(const BatchView& batch) {
 Status check_batch(const BatchView& batch, const ProduceRules& rules) {
     const bool from_client = rules.origin == AppendOrigin::client;
     if (batch.codec() == Codec::zstd && !rules.zstd_allowed) {
-        return fail(ErrorCode::unsupported_compression_type, "zstd needs Produce v7");
+        return fail(ErrorCode::unsupported_compression_type,
+                    "zstd compression requires Produce v7 or later");
     }
     if (from_client && batch.base_offset() != Offset{0}) {
         return fail(ErrorCode::invalid_record,
-                    fmt::format("a produced batch starts at offset 0, not {}",
+                    fmt::format("the base offset of a produced batch must be 0, not {}",
                                 batch.base_offset().value()));
     }
     TRY_STATUS(check_message_size(batch.size(), rules));
@@ -91,7 +98,7 @@ Status check_batch(const BatchView& batch, const ProduceRules& rules) {
     if (!batch.known_codec()) {
         // After the CRC: a bit that flipped on its way is corruption, which a client sends again.
         return fail(ErrorCode::unsupported_compression_type,
-                    fmt::format("no codec has the number {}", static_cast<int>(batch.codec())));
+                    fmt::format("unknown compression type {}", static_cast<int>(batch.codec())));
     }
     if (from_client) TRY_STATUS(check_client_header(batch));
     return {};
@@ -105,9 +112,10 @@ public:
 
     void take(const Record& record, int32_t index) {
         if (rules_.compacted && !record.key) {
-            refuse(index, "a compacted topic takes no record without a key");
+            refuse(index, "a compacted topic cannot accept a record without a key");
         } else if (batch_.codec() != Codec::none && record.size > rules_.max_record_bytes) {
-            refuse(index, fmt::format("a record of {} bytes, max.decompressed.message.bytes is {}",
+            refuse(index, fmt::format("the record has {} bytes, more than "
+                                      "max.decompressed.message.bytes ({})",
                                       record.size, rules_.max_record_bytes));
         } else {
             check_timestamp(record, index);
@@ -124,7 +132,8 @@ public:
     [[nodiscard]] int32_t max_timestamp_delta() const { return max_timestamp_delta_; }
     [[nodiscard]] bool refused() const { return refused_ > 0; }
     [[nodiscard]] Rejection rejection() && {
-        std::string detail = fmt::format("{} records refused: {}", refused_, records_[0].message);
+        std::string detail = fmt::format("{} records were rejected; the first: {}",
+                                         refused_, records_[0].message);
         return {{any_timestamp_ ? ErrorCode::invalid_timestamp : ErrorCode::invalid_record,
                  std::move(detail)},
                 std::move(records_),
@@ -137,12 +146,14 @@ private:
             record.timestamp != kNoTimestamp) {
             if (!in_bounds(record.timestamp)) {
                 any_timestamp_ = true;
-                refuse(index, fmt::format("timestamp {} is out of bounds, the time is {}",
+                refuse(index, fmt::format("timestamp {} is out of range: the broker's time is {} "
+                                          "(see message.timestamp.before.max.ms and "
+                                          "message.timestamp.after.max.ms)",
                                           record.timestamp.value(), now_.value()));
             }
         } else if (batch_.timestamp_type() == TimestampType::log_append_time) {
             any_timestamp_ = true;
-            refuse(index, "a producer does not set the timestamp type to log append time");
+            refuse(index, "a producer must not set the timestamp type to LogAppendTime");
         }
     }
 

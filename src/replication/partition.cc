@@ -66,7 +66,8 @@ void Partition::lead() {
 void Partition::follow() {
     replicas_.resign();
     leaders_high_watermark_ = Offset{0};
-    const Error why{ErrorCode::not_leader_or_follower, "another broker leads this partition now"};
+    const Error why{ErrorCode::not_leader_or_follower,
+                    "another broker is now the leader of this partition"};
     committed_waiters_.fail(why, high_watermark());
     deleted_waiters_.fail(why, log_.log_start());
 }
@@ -88,12 +89,14 @@ void Partition::leave(const Error& why) {
 Status Partition::check_epoch(LeaderEpoch asked) const {
     if (asked != kNoLeaderEpoch && asked < leadership_.epoch) {
         return fail(ErrorCode::fenced_leader_epoch,
-                    fmt::format("the request knows leader epoch {}, it is {}", asked.value(),
+                    fmt::format("the leader epoch {} in the request is older than the current "
+                                "epoch {}", asked.value(),
                                 leadership_.epoch.value()));
     }
     if (asked != kNoLeaderEpoch && asked > leadership_.epoch) {
         return fail(ErrorCode::unknown_leader_epoch,
-                    fmt::format("the request knows leader epoch {}, here it is {}", asked.value(),
+                    fmt::format("the leader epoch {} in the request is newer than this broker's "
+                                "epoch {}", asked.value(),
                                 leadership_.epoch.value()));
     }
     return {};
@@ -102,7 +105,8 @@ Status Partition::check_epoch(LeaderEpoch asked) const {
 Status Partition::check_leader(LeaderEpoch asked) const {
     TRY_STATUS(check_epoch(asked));
     if (!replicas_.is_leading() || gate_.is_closed()) {
-        return fail(ErrorCode::not_leader_or_follower, "this broker does not lead the partition");
+        return fail(ErrorCode::not_leader_or_follower,
+                    "this broker is not the leader of the partition");
     }
     if (log_.is_offline()) {
         return fail(ErrorCode::kafka_storage_error, "the log directory is offline");
@@ -113,7 +117,7 @@ Status Partition::check_leader(LeaderEpoch asked) const {
 Status Partition::check_written(LeaderEpoch epoch) const {
     if (has_led_since(epoch) && !gate_.is_closed()) return {};
     return fail(ErrorCode::not_leader_or_follower,
-                "another broker has led the partition since the records were written");
+                "the partition leader has changed since the records were appended");
 }
 
 namespace {
@@ -156,7 +160,8 @@ std::expected<void, AppendRefusal> Partition::check_append(int16_t acks) const {
     if (acks == -1 && !replicas_.has_enough_in_sync()) {
         return std::unexpected(refusal(
             {ErrorCode::not_enough_replicas,
-             fmt::format("{} in-sync replicas are needed", replicas_.effective_min_in_sync())}));
+             fmt::format("the ISR is too small for acks=all: {} in-sync replicas are required "
+                         "(min.insync.replicas)", replicas_.effective_min_in_sync())}));
     }
     return {};
 }
@@ -184,7 +189,7 @@ std::expected<Appended, AppendRefusal> Partition::append_as_leader(const AppendA
         !admissions_.admits(view.producer_id(), view.producer_epoch())) {
         return std::unexpected(
             refusal({ErrorCode::invalid_txn_state,
-                     "the records belong to no transaction that is open on this partition"}));
+                     "the producer has no ongoing transaction on this partition"}));
     }
     return store(batch->bytes.span(), batch->restamp);
 }
@@ -222,7 +227,7 @@ std::expected<Appended, AppendRefusal> Partition::store(std::span<const std::byt
     if (repeats_ended_transaction(log_, BatchView(batch), *stored)) {
         return std::unexpected(refusal(
             {ErrorCode::out_of_order_sequence_number,
-             "the producer has used these sequence numbers in a transaction that has ended"}));
+             "the producer already used these sequence numbers in a completed transaction"}));
     }
     const Offset end = stored->last_offset + 1;
     tell_readers(FetchIsolation::log_end);
@@ -248,7 +253,7 @@ Task<Status> Partition::wait_committed(Offset end, LeaderEpoch epoch, Instant de
     CO_TRY_STATUS(co_await timed);
     if (replicas_.is_leading() && !replicas_.has_kept_enough()) {
         co_return fail(ErrorCode::not_enough_replicas_after_append,
-                       "the ISR shrank after the append");
+                       "the ISR shrank below min.insync.replicas after the append");
     }
     co_return Status();
 }

@@ -44,7 +44,7 @@ Status Partition::check_follower(LeaderEpoch epoch) const {
     if (is_following() && leadership_.epoch == epoch && !gate_.is_closed()) return {};
     return fail(
         ErrorCode::not_leader_or_follower,
-        fmt::format("{} does not follow in leader epoch {} any more", log_.path(), epoch.value()));
+        fmt::format("{} is no longer a follower in leader epoch {}", log_.path(), epoch.value()));
 }
 
 Status Partition::append_as_follower(LeaderEpoch epoch, const Buffer& records) {
@@ -107,7 +107,8 @@ void Partition::end_reshaping() {
     CHECK(is_reshaping_ && !replicas_.is_leading(), "a follower is truncated once at a time");
     is_reshaping_ = false;
     witness_durable_end();
-    const Error why{ErrorCode::not_leader_or_follower, "the records gave way to another leader's"};
+    const Error why{ErrorCode::not_leader_or_follower,
+                    "the records were truncated after a leader change"};
     durable_waiters_.fail(why, log_.durable_end());
     watches_.stir();
     if (gate_.is_closed()) return;

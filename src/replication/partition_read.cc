@@ -19,7 +19,7 @@ constexpr int64_t kEarliestPendingUpload = -6;
 
 Error not_available() {
     return {ErrorCode::offset_not_available,
-            "the leader is new, and may not know yet how far the partition is committed"};
+            "the high watermark of the new leader has not caught up yet"};
 }
 
 }  // namespace
@@ -180,7 +180,7 @@ Task<Result<storage::TimestampedOffset>> Partition::find_timestamp(int64_t times
                                                                    FetchIsolation isolation) {
     if (timestamp < kMaxTimestamp) {
         co_return fail(ErrorCode::unsupported_version,
-                       fmt::format("no offset is named by timestamp {}", timestamp));
+                       fmt::format("unsupported special timestamp {}", timestamp));
     }
     auto search = timestamp == kMaxTimestamp ? log_.max_timestamp()
                                              : log_.offset_for_timestamp(WallTime{timestamp});
@@ -199,7 +199,8 @@ Task<Result<Offset>> Partition::delete_records(Offset before, Instant deadline) 
     CO_TRY_STATUS(check_leader(kNoLeaderEpoch));
     if (config_.log.compacts && !config_.log.deletes) {
         co_return fail(ErrorCode::policy_violation,
-                       "cleanup.policy of the topic only compacts its records");
+                       "records cannot be deleted, because the topic's cleanup.policy does not "
+                       "include delete");
     }
     CO_TRY(const Offset start, log_.delete_records(before));
     replicas_.deleted_before(start);

@@ -29,7 +29,7 @@ std::string escaped(std::string_view text, std::string_view prefix) {
 
 Result<AccessToken> checked(std::string_view text) {
     if (text.empty() || std::ranges::any_of(text, [](char c) { return c <= ' ' || c > '~'; })) {
-        return fail(ErrorCode::malformed, "there is no access token in it");
+        return fail(ErrorCode::malformed, "no valid access token was found");
     }
     return AccessToken{.text = std::string(text),
                        .expires = token_expiry(text).value_or(WallTime{0})};

@@ -69,7 +69,8 @@ public:
             return Token{std::string(1, first), true};
         }
         if (first == '"' || first == '\'') return quoted(first);
-        if (syntax_ == Syntax::java && !starts_java_word(first)) return bad("a value needs quotes");
+        if (syntax_ == Syntax::java && !starts_java_word(first)) return bad(
+            "the value must be quoted");
         const auto is_in_word = [this](char c) {
             return syntax_ == Syntax::java ? continues_java_word(c)
                                            : !is_blank(c) && !kSymbols.contains(c);
@@ -96,7 +97,7 @@ private:
             } else if (rest_.starts_with("/*")) {
                 const size_t end = rest_.find("*/", 2);
                 if (end == std::string_view::npos && syntax_ == Syntax::relaxed) {
-                    return bad("a comment without an end");
+                    return bad("unterminated comment");
                 }
                 skip(std::min(end, rest_.size()) + 2);
             } else if (rest_.starts_with(syntax_ == Syntax::java ? "/" : "//")) {
@@ -123,7 +124,7 @@ private:
                 token.text += c;
             }
         }
-        if (syntax_ == Syntax::relaxed) return bad("a quoted text without an end");
+        if (syntax_ == Syntax::relaxed) return bad("unterminated quoted string");
         skip(rest_.size() - text.size());
         return token;
     }
@@ -137,25 +138,25 @@ private:
 Result<JaasModule> parse_module(Scanner& scanner, std::string name) {
     JaasModule module{std::move(name), {}};
     TRY(const Token flag, scanner.next());
-    if (flag.is_symbol) return scanner.bad("'required' is missing behind the class");
+    if (flag.is_symbol) return scanner.bad("'required' is missing after the login module class");
     while (true) {
         TRY(const Token key, scanner.next());
         if (key.is(';')) return module;
-        if (key.is_symbol) return scanner.bad("';' is missing behind the last option");
+        if (key.is_symbol) return scanner.bad("';' is missing after the last option");
         TRY(const Token equals, scanner.next());
         TRY(const Token value, scanner.next());
         if (!equals.is('=') || value.is_symbol)
-            return scanner.bad("options are written key=\"value\"");
+            return scanner.bad("options must have the form key=\"value\"");
         module.options.insert_or_assign(key.text, value.text);
     }
 }
 
 Result<JaasModule> parse_entry(Scanner scanner) {
     TRY(Token name, scanner.next());
-    if (name.is_symbol) return scanner.bad("the name of a class is missing");
+    if (name.is_symbol) return scanner.bad("the login module class name is missing");
     TRY(JaasModule module, parse_module(scanner, std::move(name.text)));
     TRY(const Token end, scanner.next());
-    if (!end.is_end()) return scanner.bad("one module is enough here");
+    if (!end.is_end()) return scanner.bad("only one login module is allowed");
     return module;
 }
 
@@ -170,12 +171,12 @@ Result<JaasFile> parse_file(Scanner scanner) {
         while (true) {
             TRY(Token name, scanner.next());
             if (name.is('}')) break;
-            if (name.is_symbol) return scanner.bad("the name of a class is missing");
+            if (name.is_symbol) return scanner.bad("the login module class name is missing");
             TRY(JaasModule module, parse_module(scanner, std::move(name.text)));
             modules.push_back(std::move(module));
         }
         TRY(const Token end, scanner.next());
-        if (!end.is(';')) return scanner.bad("';' is missing behind '}'");
+        if (!end.is(';')) return scanner.bad("';' is missing after '}'");
     }
 }
 

@@ -86,7 +86,10 @@ Result<size_t> take_group(std::string_view& text, const TranslatedRegex& regex) 
         if (group && longer > regex.group_count) break;
         group = longer;
     }
-    if (!group) return bad("a '$' of the replacement names no group; a dollar sign is \\$");
+    if (!group)
+        return bad(
+            "a '$' in the replacement is not followed by a group; write \\$ for a "
+            "dollar sign");
     if (*group > regex.group_count) return bad(fmt::format("the pattern has no group {}", *group));
     return *group;
 }

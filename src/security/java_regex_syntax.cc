@@ -109,7 +109,7 @@ private:
 
     Result<std::string> atom() {
         if (take(")")) {
-            if (outer_flags_.empty()) return bad("a ')' closes no group");
+            if (outer_flags_.empty()) return bad("unmatched ')'");
             flags_ = outer_flags_.back();
             outer_flags_.pop_back();
             return ")";
@@ -148,7 +148,7 @@ private:
         const char sign = rest_.front();
         rest_.remove_prefix(1);
         if (!std::exchange(can_repeat_, false)) {
-            return bad(fmt::format("'{}' follows nothing that could be repeated", sign));
+            return bad(fmt::format("'{}' has nothing to repeat", sign));
         }
         result_.pattern += sign;
         if (sign == '{') {
@@ -157,7 +157,7 @@ private:
             const std::string_view max = counts.substr(std::min(comma + 1, counts.size()));
             if (!whole_number<uint32_t>(counts.substr(0, comma)) ||
                 !(max.empty() || whole_number<uint32_t>(max))) {
-                return bad("a repetition is {n}, {n,} or {n,m}");
+                return bad("a repetition must be {n}, {n,} or {n,m}");
             }
             result_.pattern += fmt::format("{}}}", counts);
         }
@@ -207,7 +207,10 @@ private:
                 case 'U': flags_.unicode_classes = flags_.unicode_case = is_on; break;
                 case ':': result_.pattern += "(?:"; return {};
                 case ')': outer_flags_.pop_back(); return {};
-                default: return bad("'(?' is followed by no kind of group and no flag of idmsuxU");
+                default:
+                    return bad(
+                        "'(?' must be followed by a group type or by flags from "
+                        "idmsuxU");
             }
         }
         return bad("a '(' is not closed");
@@ -307,7 +310,7 @@ private:
             TRY(const char32_t unit, take_hexadecimal(4));
             if (unit < 0xD800 || unit > 0xDBFF || !take("\\u")) return unit;
             TRY(const char32_t low, take_hexadecimal(4));
-            if (low < 0xDC00 || low > 0xDFFF) return bad("a surrogate has no partner");
+            if (low < 0xDC00 || low > 0xDFFF) return bad("unpaired surrogate");
             return 0x10000 + ((unit - 0xD800) << 10) + (low - 0xDC00);
         }
         if (!is_letter(letter) && !is_digit(letter)) return letter;

@@ -84,16 +84,16 @@ bool is_jks(std::string_view bytes) {
 
 Result<StoreEntries> parse_jks(std::string_view bytes, std::string_view password) {
     if (!is_jks(bytes) || bytes.size() < kMagic.size() + kDigest)
-        return bad("this is no JKS store");
+        return bad("not a JKS store");
     const std::string_view content = bytes.substr(0, bytes.size() - kDigest);
     const std::string expected = sha1(wide(password) + "Mighty Aphrodite" + std::string(content));
     const bool is_whole = equal_in_constant_time(expected, bytes.substr(content.size()));
     if (!password.empty() && !is_whole) {
-        return bad("the password of the store is wrong, or the store is damaged");
+        return bad("the store password is incorrect, or the store is corrupt");
     }
     Fields fields(content.substr(kMagic.size()));
     const uint64_t version = fields.number(4);
-    if (version != 1 && version != 2) return bad("a JKS store of an unknown version");
+    if (version != 1 && version != 2) return bad("unsupported JKS version");
     StoreEntries store;
     for (uint64_t left = fields.number(4); left > 0 && !fields.is_torn(); --left) {
         const uint64_t tag = fields.number(4);
@@ -103,15 +103,16 @@ Result<StoreEntries> parse_jks(std::string_view bytes, std::string_view password
             store.trusted.push_back(certificate(fields, version == 2));
             continue;
         }
-        if (tag == 3) return bad("it has a secret key entry, which is not supported: delete that");
-        if (tag != 1) return bad("a JKS store with an entry of an unknown kind");
+        if (tag == 3) return bad("the store has a secret key entry, which is not supported: delete "
+                                 "that entry");
+        if (tag != 1) return bad("the JKS store has an entry of an unknown type");
         StoreEntries::Key key{alias, std::string(fields.take(fields.number(4))), {}};
         for (uint64_t more = fields.number(4); more > 0 && !fields.is_torn(); --more) {
             key.certificates.push_back(certificate(fields, version == 2));
         }
         store.keys.push_back(std::move(key));
     }
-    if (fields.is_torn()) return bad("the JKS store ends too early");
+    if (fields.is_torn()) return bad("the JKS store is truncated");
     return store;
 }
 

@@ -41,7 +41,7 @@ Certificate first_certificate(std::string_view pem) {
 
 Result<Certificate> parse_certificate(std::string_view der) {
     Certificate certificate = from_der<X509, X509_free>(d2i_X509, der);
-    if (!certificate) return bad_store("a certificate in it cannot be read");
+    if (!certificate) return bad_store("a certificate in the store cannot be parsed");
     return certificate;
 }
 
@@ -98,8 +98,8 @@ Result<PrivateKey> with_passwords(const StorePasswords& passwords, Decrypt decry
     if (!key) key = decrypt(passwords.store);
     if (key) return key;
     return bad_store(passwords.key.empty()
-                         ? "its private key is encrypted, and needs its password in ssl.key.password"
-                         : "the password of its private key (ssl.key.password) is wrong");
+                         ? "the private key is encrypted: set ssl.key.password"
+                         : "the private key password (ssl.key.password) is incorrect");
 }
 
 Result<PrivateKey> open_key(std::string_view der, const StorePasswords& passwords) {
@@ -109,7 +109,7 @@ Result<PrivateKey> open_key(std::string_view der, const StorePasswords& password
         });
     }
     PrivateKey key = parse_key(der);
-    if (!key) return bad_store("its private key cannot be read");
+    if (!key) return bad_store("the private key cannot be parsed");
     return key;
 }
 
@@ -126,7 +126,7 @@ Result<PrivateKey> open_key(const PemBlock& block, const StorePasswords& passwor
 
 /// The key's own certificate comes first, wherever it stood.
 Result<OwnKey> own_key(const EVP_PKEY& key, std::span<const std::string> certificates) {
-    if (certificates.empty()) return bad_store("it has a private key, but no certificate");
+    if (certificates.empty()) return bad_store("the store has a private key, but no certificate");
     std::string own;
     std::string others;
     for (const std::string& der : certificates) {
@@ -134,7 +134,7 @@ Result<OwnKey> own_key(const EVP_PKEY& key, std::span<const std::string> certifi
         const bool is_own = own.empty() && X509_check_private_key(certificate.get(), &key) == 1;
         (is_own ? own : others) += pem_of(*certificate);
     }
-    if (own.empty()) return bad_store("none of its certificates belongs to its private key");
+    if (own.empty()) return bad_store("no certificate in the store matches the private key");
     ERR_clear_error();
     return OwnKey{own + others, pem_of(key)};
 }
@@ -148,7 +148,7 @@ Result<std::vector<std::string>> pem_certificates(std::string_view store) {
 
 Result<OwnKey> own_key_of_pem(std::string_view store, const StorePasswords& passwords) {
     TRY(const std::vector<PemBlock> keys, pem_blocks(store, "PRIVATE KEY"));
-    if (keys.empty()) return bad_store("it has no PEM block with a private key");
+    if (keys.empty()) return bad_store("the store has no PEM block with a private key");
     TRY(const PrivateKey key, open_key(keys.front(), passwords));
     TRY(const std::vector<std::string> certificates, pem_certificates(store));
     return own_key(*key, certificates);
@@ -161,9 +161,9 @@ bool is_text_store(std::string_view store) {
 Result<StoreEntries> parse_binary_store(std::string_view store, const std::string& password) {
     if (is_jks(store)) return parse_jks(store, password);
     if (is_pkcs12(store)) return parse_pkcs12(store, password);
-    if (store.empty()) return bad_store("it is empty");
-    if (is_utf16(store)) return bad_store("it is UTF-16 text; save it as UTF-8");
-    return bad_store("it is neither PEM nor PKCS12 nor JKS");
+    if (store.empty()) return bad_store("the store is empty");
+    if (is_utf16(store)) return bad_store("the store is UTF-16 text; save it as UTF-8");
+    return bad_store("the store is not in PEM, PKCS12 or JKS format");
 }
 
 /// Of several keys, Kafka shows a current client an elliptic one if it can. Among equals it takes
@@ -184,7 +184,7 @@ std::pair<int, uint32_t> rank_of(const StoreEntries::Key& entry) {
 Result<OwnKey> read_own_key(std::string_view store, const StorePasswords& passwords) {
     if (is_text_store(store)) return own_key_of_pem(store, passwords);
     TRY(const StoreEntries entries, parse_binary_store(store, passwords.store));
-    if (entries.keys.empty()) return bad_store("it has no private key");
+    if (entries.keys.empty()) return bad_store("the store has no private key");
     const StoreEntries::Key& entry = *std::ranges::min_element(entries.keys, {}, rank_of);
     TRY(const PrivateKey key, open_key(entry.key, passwords));
     return own_key(*key, entry.certificates);
@@ -205,7 +205,7 @@ Result<std::string> read_trusted(std::string_view store, const std::string& pass
         TRY(const Certificate certificate, parse_certificate(der));
         all += pem_of(*certificate);
     }
-    if (all.empty()) return bad_store("it has no certificate");
+    if (all.empty()) return bad_store("the store has no certificate");
     return all;
 }
 

@@ -76,7 +76,7 @@ Status add_bags(const BagStack* bags, Content& content) {
             TRY_STATUS(add_bags(PKCS12_SAFEBAG_get0_safes(&bag), content));
         } else if (kind == NID_certBag && PKCS12_SAFEBAG_get_bag_nid(&bag) == NID_x509Certificate) {
             Certificate certificate(PKCS12_SAFEBAG_get1_cert(&bag));
-            if (!certificate) return bad_store("a certificate in it cannot be read");
+            if (!certificate) return bad_store("a certificate in the store cannot be parsed");
             content.certificates.push_back(
                 {attributes_of(bag), std::move(certificate), is_trusted(bag)});
         }
@@ -86,10 +86,10 @@ Status add_bags(const BagStack* bags, Content& content) {
 
 Result<Bags> unpack(PKCS7& safe, const std::string& password) {
     const int kind = OBJ_obj2nid(safe.type);
-    if (safe.d.ptr == nullptr) return bad_store("the store is damaged");
+    if (safe.d.ptr == nullptr) return bad_store("the store is corrupt");
     if (kind == NID_pkcs7_data) {
         Bags bags(PKCS12_unpack_p7data(&safe));
-        if (!bags) return bad_store("the store is damaged");
+        if (!bags) return bad_store("the store is corrupt");
         return bags;
     }
     if (kind != NID_pkcs7_encrypted) return Bags();
@@ -102,8 +102,8 @@ Result<Bags> unpack(PKCS7& safe, const std::string& password) {
     });
     if (bags) return bags;
     return bad_store(password.empty()
-                         ? "its certificates are encrypted, and no password is set"
-                         : "the password of the store is wrong, or the store is damaged");
+                         ? "the certificates are encrypted, and no store password is set"
+                         : "the store password is incorrect, or the store is corrupt");
 }
 
 /// `chain` followed by the issuers of its last certificate, as far as the store has them.
@@ -165,13 +165,13 @@ bool is_pkcs12(std::string_view bytes) {
 
 Result<StoreEntries> parse_pkcs12(std::string_view bytes, const std::string& password) {
     const auto container = from_der<PKCS12, PKCS12_free>(d2i_PKCS12, bytes);
-    if (!container) return bad_store("this is no PKCS12 store");
+    if (!container) return bad_store("not a PKCS12 store");
     if (!password.empty() && PKCS12_mac_present(container.get()) == 1 &&
         PKCS12_verify_mac(container.get(), password.c_str(), -1) != 1) {
-        return bad_store("the password of the store is wrong, or the store is damaged");
+        return bad_store("the store password is incorrect, or the store is corrupt");
     }
     const Safes safes(PKCS12_unpack_authsafes(container.get()));
-    if (!safes) return bad_store("the store is damaged");
+    if (!safes) return bad_store("the store is corrupt");
     Content content;
     for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) {
         TRY(const Bags bags, unpack(*sk_PKCS7_value(safes.get(), i), password));

@@ -56,7 +56,7 @@ Result<std::string> PlainClient::step(std::string_view token) {
         is_done_ = token.empty();
         if (is_done_) return std::string();
         return fail(ErrorCode::sasl_authentication_failed,
-                    "the server answers PLAIN with a question");
+                    "the server sent an unexpected challenge for PLAIN");
     }
     is_sent_ = true;
     std::string message(1, '\0');

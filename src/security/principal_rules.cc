@@ -98,16 +98,16 @@ struct PrincipalRules::Rule {
     static Result<std::shared_ptr<const Rule>> parse(std::string_view text) {
         if (text == kDefault) return nullptr;
         if (!text.starts_with(kRule))
-            return bad("a rule is RULE:pattern/replacement/[LU] or DEFAULT");
+            return bad("a rule must be RULE:pattern/replacement/[LU] or DEFAULT");
         text.remove_prefix(kRule.size());
         const size_t first = find_slash(text, 0);
         const size_t second = find_slash(text, first + 1);
         if (second == text.size()) {
-            return bad("a rule has a pattern and a replacement, each with '/' behind it");
+            return bad("a rule needs a pattern and a replacement, each followed by '/'");
         }
         const std::string letter(java_trim(text.substr(second + 1)));
         if (!letter.empty() && letter != "L" && letter != "U") {
-            return bad("behind the last '/' stands L, U or nothing");
+            return bad("only L or U may follow the last '/'");
         }
         TRY(const JavaRegex regex, JavaRegex::compile(text.substr(0, first)));
         const std::string_view written = text.substr(first + 1, second - first - 1);
@@ -168,10 +168,10 @@ struct KerberosRules::Rule {
         std::string replacement;
         if (!RE2::FullMatch(text, kSyntax, &components, &format, &pattern, &substitution, &searched,
                             &replacement, &global, &letter)) {
-            return bad("a rule is RULE:[n:format](pattern)s/from/to/[g][L|U] or DEFAULT");
+            return bad("a rule must be RULE:[n:format](pattern)s/from/to/[g][L|U] or DEFAULT");
         }
         if (!expand(format, std::vector<std::string>(components + 1)))
-            return bad("a '$' of its format names no component");
+            return bad("a '$' in the format does not refer to a valid component");
         if (!pattern.empty()) {
             TRY(filter, JavaRegex::compile(pattern.substr(1, pattern.size() - 2)));
         }

@@ -242,7 +242,8 @@ Result<std::string> ScramClient::step(std::string_view token) {
     if (expected_.empty()) return prove(token);
     if (is_done_ || !equal_in_constant_time(token, expected_)) {
         return fail(ErrorCode::sasl_authentication_failed,
-                    "the server does not know the password: it is not who it says");
+                    "the server's SCRAM signature is invalid, so the server could not be "
+                    "authenticated");
     }
     is_done_ = true;
     return std::string();
@@ -260,7 +261,7 @@ Result<std::string> ScramClient::prove(std::string_view token) {
     if (!nonce || !nonce->starts_with(nonce_) || nonce->size() == nonce_.size() || !salt ||
         !is_sane) {
         return fail(ErrorCode::sasl_authentication_failed,
-                    "the server's SCRAM challenge makes no sense");
+                    "the server's SCRAM challenge is invalid");
     }
     const Hash hash = hash_of(mechanism_);
     const std::string salted = stretch(hash, identity_.password, *salt, *iterations);

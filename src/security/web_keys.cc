@@ -173,15 +173,15 @@ struct WebKeys::Key {
 Result<WebKeys> WebKeys::parse(std::string_view text) {
     TRY(const Json json, Json::parse(without_byte_order_mark(text)));
     const Json* const keys = json.find("keys");
-    if (keys == nullptr) return fail(ErrorCode::malformed, "it has no \"keys\"");
+    if (keys == nullptr) return fail(ErrorCode::malformed, "the key set has no \"keys\" member");
     WebKeys made;
     for (const Json& one : keys->items()) {
         if (auto key = Key::make(one)) made.keys_.push_back(std::move(key));
     }
     if (made.keys_.empty())
         return fail(ErrorCode::invalid_config,
-                    "it has no signing key of a supported type: RSA with at least 2048 bits, "
-                    "P-256, P-384, P-521, Ed25519 or Ed448");
+                    "the key set has no signing key of a supported type: RSA with at least 2048 "
+                    "bits, P-256, P-384, P-521, Ed25519 or Ed448");
     return made;
 }
 

@@ -89,7 +89,7 @@ Task<Answer> serve_api_versions(Context context, Buffer body) {
     if (context.session.authentication && context.session.authentication->is_under_way()) {
         protocol::ApiVersionsResponse response;
         response.error_code = to_wire(ErrorCode::illegal_sasl_state);
-        Answer answer = Answer::closing("an ApiVersions request during authentication");
+        Answer answer = Answer::closing("unexpected ApiVersions request during authentication");
         answer.frame = protocol::response_frame(context.header.correlation_id,
                                                 is_known ? version : int16_t{0}, response);
         co_return answer;

@@ -103,7 +103,8 @@ Authentication::~Authentication() = default;
 
 Status Authentication::admit(ApiKey key) const {
     if (has_failed_)
-        return fail(ErrorCode::illegal_sasl_state, "a request after a failed authentication");
+        return fail(ErrorCode::illegal_sasl_state,
+                    "unexpected request after failed authentication");
     if (key == ApiKey::sasl_handshake) return {};
     // During the exchange, the handler of ApiVersions responds with an error.
     if (is_under_way() && (key == ApiKey::sasl_authenticate || key == ApiKey::api_versions))
@@ -111,16 +112,17 @@ Status Authentication::admit(ApiKey key) const {
     if (is_stranger() && key == ApiKey::api_versions) {
         if (!has_versions_) return {};
         return fail(ErrorCode::illegal_sasl_state,
-                    "a second ApiVersions request before authentication");
+                    "unexpected second ApiVersions request before authentication");
     }
     const std::string_view name = protocol::find_api(static_cast<int16_t>(key))->name;
     if (is_stranger() || is_under_way()) {
         return fail(ErrorCode::illegal_sasl_state,
-                    fmt::format("{} before authentication; does the client use SASL?", name));
+                    fmt::format("unexpected {} request before authentication; check that the "
+                                "client is configured for SASL", name));
     }
     if (!expires_ || services_.ports.runtime.now() < *expires_) return {};
     return fail(ErrorCode::illegal_sasl_state,
-                fmt::format("{} after the session of {} has expired", name, user_));
+                fmt::format("{} request after the SASL session of {} expired", name, user_));
 }
 
 std::string Authentication::fresh_nonce() const {
@@ -148,16 +150,18 @@ Task<Status> Authentication::wait_until_ready(std::string mechanism) {
 
 Status Authentication::choose(const std::string& mechanism, bool raw) {
     if (is_under_way()) {
-        return fail(ErrorCode::illegal_sasl_state, "a second SaslHandshake during authentication");
+        return fail(ErrorCode::illegal_sasl_state,
+                    "unexpected second SaslHandshake request during authentication");
     }
     const auto& offered = rules().mechanisms;
     if (std::ranges::find(offered, mechanism) == offered.end()) {
         return fail(ErrorCode::unsupported_sasl_mechanism,
-                    fmt::format("this listener does not offer {}", mechanism));
+                    fmt::format("SASL mechanism {} is not enabled on this listener", mechanism));
     }
     if (!is_stranger() && mechanism != mechanism_) {
         return fail(ErrorCode::illegal_sasl_state,
-                    fmt::format("{} has proved himself with {}, and comes back with {}", user_,
+                    fmt::format("{} authenticated with {} and cannot re-authenticate with {}",
+                                user_,
                                 mechanism_, mechanism));
     }
     if (mechanism == security::kGssapi) {
@@ -190,7 +194,8 @@ std::unexpected<Error> Authentication::conceal(const Error& why) const {
     }
     constexpr size_t kMostOfReason = 500;
     if (why.code != ErrorCode::sasl_authentication_failed) return std::unexpected(why);
-    services_.log.write(LogLevel::warning, fmt::format("a {} login is rejected: {}", chosen_,
+    services_.log.write(LogLevel::warning, fmt::format("{} authentication was rejected: {}",
+                                                       chosen_,
                                                        quoted(why.detail, kMostOfReason)));
     return security::wrong_credentials(chosen_);
 }
@@ -220,7 +225,8 @@ Task<Result<Authentication::Step>> Authentication::ask_directory(security::Plain
 
 Task<Result<Authentication::Step>> Authentication::advance(std::string_view token) {
     if (!is_under_way())
-        co_return fail(ErrorCode::illegal_sasl_state, "a token without a handshake before it");
+        co_return fail(ErrorCode::illegal_sasl_state,
+                       "received a SASL token before a SaslHandshake request");
     if (token.size() > rules().max_token_bytes) co_return security::wrong_credentials(chosen_);
     if (gssapi_) co_return co_await ask_kerberos(token);
     if (chosen_ == security::kPlain && !rules().saslauthd_socket.empty()) {

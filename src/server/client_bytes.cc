@@ -56,7 +56,7 @@ Instant ClientBytes::evict_stalled() {
     while (!stalled_.empty() && stalled_.front().since_ + timeout_ <= now) {
         const Holder& holder = stalled_.pop_front();
         const auto waited = std::chrono::duration_cast<std::chrono::seconds>(now - holder.since_);
-        holder.owner_.evict(fmt::format("memory is short and {} bytes {} for {} s", holder.bytes_,
+        holder.owner_.evict(fmt::format("memory is low and {} bytes {} for {} s", holder.bytes_,
                                         stall_, waited.count()));
     }
     return (stalled_.empty() ? now : stalled_.front().since_) + timeout_;

@@ -114,7 +114,7 @@ void Connection::evict(const std::string& why) {
 }
 
 void Connection::say_closing(const std::string& why) {
-    services_.log.write(LogLevel::warning, fmt::format("closing the connection of {}: {}",
+    services_.log.write(LogLevel::warning, fmt::format("closing the connection from {}: {}",
                                                        to_string(session_.peer), why));
 }
 

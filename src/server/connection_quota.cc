@@ -134,7 +134,8 @@ Status ConnectionQuota::take_place(const std::string& address, Guests guests) {
         if (here == 0) counts.erase(address);
         limits_.reached(broker::Limit::connections_per_ip, static_cast<uint64_t>(limit_of(address)));
         return fail(ErrorCode::policy_violation,
-                    fmt::format("max.connections.per.ip is {} for {}", limit_of(address), address));
+                    fmt::format("the address has reached max.connections.per.ip ({} for {})",
+                                limit_of(address), address));
     }
     ++here;
     ++count_;

@@ -27,7 +27,7 @@ bool Context::may(security::Operation operation,
     // Only nodes need CLUSTER_ACTION, and a cluster whose nodes refuse each other does not work.
     if (!allowed && operation == security::Operation::cluster_action && audited == Audited::always) {
         log(LogLevel::warning,
-            fmt::format("refused a {} request of {} from {} on listener {}: a node needs "
+            fmt::format("denied a {} request of {} from {} on listener {}: a node needs "
                         "CLUSTER_ACTION on the cluster; add its principal to super.users",
                         protocol::find_api(header.request_api_key)->name, quoted(session.identity),
                         session.peer.host, session.listener));

@@ -24,14 +24,14 @@ Result<Request> Dispatch::admit(const Session& session, Buffer frame) {
     const int16_t version = request.header.request_api_version;
     if (request.api == nullptr) {
         return fail(ErrorCode::unsupported_version,
-                    fmt::format("{} is not served {}",
+                    fmt::format("{} is not supported {}",
                                 protocol::find_api(request.header.request_api_key)->name,
-                                office_ ? "on a listener of controllers" : "by this broker"));
+                                office_ ? "on a controller listener" : "by this broker"));
     }
     const bool known = request.api->min_version <= version && version <= request.api->max_version;
     if (!known && request.api->key != protocol::ApiKey::api_versions) {
         return fail(ErrorCode::unsupported_version,
-                    fmt::format("{} v{} is not served, only v{} to v{}",
+                    fmt::format("{} v{} is not supported, only v{} to v{}",
                                 protocol::find_api(request.header.request_api_key)->name, version,
                                 request.api->min_version, request.api->max_version));
     }

@@ -59,7 +59,8 @@ Task<> ShardServer::make_provisional_room() {
 
 Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
     const auto provisional = provisional_.find(id);
-    if (provisional == provisional_.end()) co_return fail(ErrorCode::cancelled, "it was replaced");
+    if (provisional == provisional_.end())
+        co_return fail(ErrorCode::cancelled, "the connection was closed to admit a newer one");
     provisional->second.is_client = !is_node;
     const Guests kind = is_node ? Guests::peers : provisional->second.guests;
     std::optional<Error> error = is_node ? std::nullopt : provisional->second.refusal;
@@ -80,7 +81,7 @@ Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
         }
     }
     if (error) log_refusal(session.peer.host, *error);
-    co_return fail(ErrorCode::cancelled, "the connection has no slot");
+    co_return fail(ErrorCode::cancelled, "no connection slot is available");
 }
 
 }  // namespace ottla::server

@@ -20,7 +20,7 @@ constexpr size_t kMinCrowdBytes = 8UZ * 1024 * 1024;
 
 ReceiveMemory::ReceiveMemory(Runtime& runtime, size_t limit, Duration timeout, LimitLog& limits)
     : ClientBytes(
-          runtime, limit, timeout, "of its requests are incomplete or held back by a quota"),
+          runtime, limit, timeout, "of its requests have been incomplete or throttled by a quota"),
       limits_(limits) {}
 
 bool ReceiveMemory::is_oversized(size_t frame_size) const {
@@ -81,7 +81,8 @@ Task<> ReceiveMemory::Receiver::wait_for_grant(size_t frame_size) {
     memory.limits_.reached(Limit::receive_memory, memory.limit());
     if (memory.is_crowded(arrived_)) {
         holder_.owner().evict(fmt::format(
-            "memory is short, and {} incomplete requests wait for room before this one of {} bytes",
+            "memory is low, and {} incomplete requests are already waiting for memory ahead of "
+            "this one of {} bytes",
             memory.queue_.size() + memory.oversized_queue_.size(), arrived_));
         co_return;
     }
@@ -105,7 +106,8 @@ void ReceiveMemory::Receiver::was_silent() {
     if ((memory.oversized_ == this ? memory.oversized_queue_ : memory.queue_).empty()) return;
     memory.serves_both_ends_until_ = memory.runtime().now() + 2 * kMaxSilence;
     holder_.owner().evict(
-        fmt::format("memory is short, and its request of {} bytes stopped after {} for {} s",
+        fmt::format("memory is low, and its request of {} bytes has been stalled after {} bytes "
+                    "for {} s",
                     grant_, arrived_, kMaxSilence / std::chrono::seconds(1)));
 }
 

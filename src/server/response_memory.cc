@@ -20,7 +20,8 @@ size_t smallest_for(size_t wanted) { return std::clamp<size_t>(wanted, 1, kMinRe
 }  // namespace
 
 ResponseMemory::ResponseMemory(Runtime& runtime, size_t limit, Duration timeout, LimitLog& limits)
-    : ClientBytes(runtime, limit, timeout, "of its answers are not read"), limits_(limits) {}
+    : ClientBytes(runtime, limit, timeout, "of its responses have not been read"),
+      limits_(limits) {}
 
 ResponseMemory::Reservation::Reservation(ResponseMemory& memory, size_t bytes)
     : memory_(&memory), bytes_(bytes) {

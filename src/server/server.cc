@@ -210,7 +210,8 @@ Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> strea
         co_return id;
     }
     const Error why =
-        delay ? Error{ErrorCode::policy_violation, "it exceeds its connection_creation_rate"}
+        delay ? Error{ErrorCode::policy_violation,
+                      "the address exceeds its connection_creation_rate quota"}
               : delay.error();
     const bool is_refused = why.code != ErrorCode::would_block;
     if (is_refused && !(is_shared && may_be_broker_address(address))) {
@@ -230,7 +231,7 @@ Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> strea
 void ShardServer::log_refusal(const std::string& address, const Error& why) {
     if (stopping_) return;
     frontend_.services().log.write(
-        LogLevel::warning, fmt::format("connection of {} refused: {}", address, why.detail));
+        LogLevel::warning, fmt::format("rejected a connection from {}: {}", address, why.detail));
 }
 
 /// Brokers have a listener of their own only if clients have another one.
@@ -289,7 +290,7 @@ Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids, size_t most
         }
         frontend_.services().log.write(
             LogLevel::warning,
-            fmt::format("too many connections have not authenticated: closing the oldest, of {}",
+            fmt::format("too many connections have not authenticated: closing the oldest, from {}",
                         to_string(oldest.session().peer)));
         oldest.close();
         ids.pop_front();

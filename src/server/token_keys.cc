@@ -74,7 +74,8 @@ Task<> TokenKeys::watch() {
             co_await rest(std::min(refresh, kBetweenFetches), false);
             co_await rest(refresh - kBetweenFetches, true);
         } else if (!stopping_) {
-            log_.write(LogLevel::warning, fmt::format("listener {}: no keys for tokens from "
+            log_.write(LogLevel::warning, fmt::format("listener {}: failed to fetch the token "
+                                                      "signing keys from "
                                                       "sasl.oauthbearer.jwks.endpoint.url: {}; {}",
                                                       listener_, fetched.error().detail,
                                                       keys_ ? "still using the previous ones"

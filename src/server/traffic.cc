@@ -20,9 +20,11 @@ Traffic::Traffic(Metrics& metrics, const ApiTable& apis, bool is_controller_list
         by_key_[key] = {
             .times =
                 &metrics.histogram("ottla_request_duration_seconds",
-                                   "How long requests took, with what they waited for.", labels),
-            .received = &metrics.counter("ottla_request_bytes_total", "Bytes of requests.", labels),
-            .sent = &metrics.counter("ottla_response_bytes_total", "Bytes of responses.", labels)};
+                                   "Request latency, including the time spent waiting.", labels),
+            .received = &metrics.counter("ottla_request_bytes_total", "Bytes received in requests.",
+                                                                      labels),
+            .sent = &metrics.counter("ottla_response_bytes_total", "Bytes sent in responses.",
+                                                                   labels)};
     }
 }
 

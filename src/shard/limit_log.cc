@@ -27,28 +27,33 @@ using enum LogLevel;
 // clang-format off
 constexpr std::array<Row, kLimits> kRows = {{
     {replication_request_memory, "replication_request_memory", warning,
-     "requests of followers use their {} bytes, so large ones wait (ottla.memory.bytes)"},
+     "follower requests have reached their memory limit of {} bytes, so large ones wait "
+     "(ottla.memory.bytes)"},
     {internal_request_memory, "internal_request_memory", warning,
-     "requests of other nodes use their {} bytes, so further ones wait (ottla.memory.bytes)"},
+     "requests from other nodes have reached their memory limit of {} bytes, so further ones wait "
+     "(ottla.memory.bytes)"},
     {general_request_memory, "general_request_memory", info,
-     "group, metadata and admin requests use their {} bytes, so further ones wait "
-     "(ottla.memory.bytes, queued.max.request.bytes)"},
+     "group, metadata and admin requests have reached their memory limit of {} bytes, so further "
+     "ones wait (ottla.memory.bytes, queued.max.request.bytes)"},
     {fetch_request_memory, "fetch_request_memory", info,
-     "Fetch requests use their {} bytes, so large ones wait (ottla.memory.bytes, queued.max.request.bytes)"},
-    {produce_request_memory, "produce_request_memory", info,
-     "Produce requests in progress use their {} bytes, so producers are slowed down "
+     "Fetch requests have reached their memory limit of {} bytes, so large ones wait "
      "(ottla.memory.bytes, queued.max.request.bytes)"},
+    {produce_request_memory, "produce_request_memory", info,
+     "Produce requests in progress have reached their memory limit of {} bytes, so producers are "
+     "slowed down (ottla.memory.bytes, queued.max.request.bytes)"},
     {receive_memory, "receive_memory", info,
-     "requests that are being received use their {} bytes, so large ones are read in turn (ottla.memory.bytes)"},
+     "partially received requests have reached their memory limit of {} bytes, so large ones are "
+     "read one after another (ottla.memory.bytes)"},
     {response_memory, "response_memory", info,
-     "responses that clients have not read use their {} bytes, so fetches return less or wait (ottla.memory.bytes)"},
+     "responses that clients have not read have reached their memory limit of {} bytes, so fetches "
+     "return less or wait (ottla.memory.bytes)"},
     {queued_responses, "queued_responses", info,
      "a connection has more than {} bytes of unread responses, so its next request waits"},
     {requests_in_flight, "requests_in_flight", info,
      "a connection has {} requests in flight, so its next one waits (queued.max.requests)"},
     {request_size, "request_size", info, ""},
     {journal, "journal", info,
-     "records arrive faster than the disk takes them, so appends wait for the journal"},
+     "records arrive faster than the disk can write them, so appends wait for the journal"},
     {follower_lag, "follower_lag", info,
      "in-sync followers fall behind, so producers with acks=0 or acks=1 are slowed down"},
     {fetch_sessions, "fetch_sessions", info,

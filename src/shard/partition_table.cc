@@ -87,7 +87,7 @@ const storage::LogConfig* PartitionTable::config_of_opening(const PartitionKey& 
 
 Error PartitionTable::why_missing(const PartitionKey& key) const {
     if (!waiting_.contains(key)) {
-        return {ErrorCode::not_leader_or_follower, "this broker does not serve the partition"};
+        return {ErrorCode::not_leader_or_follower, "this broker does not host the partition"};
     }
     if (is_opening(key)) {
         return {ErrorCode::not_leader_or_follower, "the partition's log is being opened"};

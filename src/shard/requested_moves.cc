@@ -41,7 +41,7 @@ Task<ErrorCode> RequestedMoves::alter(PartitionKey key, std::string log_dir) {
     const Status begun = store.move_log(*log, {log_dir, this, {}});
     if (begun) co_return ErrorCode::none;
     log_.write(LogLevel::warning,
-               fmt::format("{} cannot move to {}: {}", log->path(), log_dir, begun.error().detail));
+               fmt::format("cannot move {} to {}: {}", log->path(), log_dir, begun.error().detail));
     co_return answer_of(begun.error().code);
 }
 
@@ -51,7 +51,7 @@ Task<> RequestedMoves::resume(storage::Log& log, std::vector<storage::FoundCopy>
     const Status resumed = co_await store_.resume_move(log, std::move(copies), this);
     if (resumed) co_return;
     log_.write(LogLevel::warning,
-               fmt::format("the move of {} cannot continue: {}", path, resumed.error().detail));
+               fmt::format("cannot resume the move of {}: {}", path, resumed.error().detail));
 }
 
 void RequestedMoves::move_caught_up(storage::Log& log, const std::string& log_dir) {
@@ -72,7 +72,8 @@ Task<> RequestedMoves::assign_and_permit(TopicPartition name,
             co_return;
         }
         log_.write(LogLevel::warning,
-                   fmt::format("{}-{} waits with its move to {}: {}", name.topic,
+                   fmt::format("the move of {}-{} to {} is waiting for the controller to record "
+                               "the new directory: {}", name.topic,
                                name.partition.value(), log_dir, assigned.error().detail));
         const Status slept = co_await runtime_.sleep_for(kAskAgain);
         if (!slept) co_return;
@@ -86,7 +87,8 @@ void RequestedMoves::move_ended(storage::Log& log, const std::string& log_dir, c
     } else {
         const bool wanted = how.error().code == ErrorCode::cancelled;
         log_.write(wanted ? LogLevel::info : LogLevel::error,
-                   fmt::format("{} stays in {}: its move to {} ended: {}", name, log.log_dir(),
+                   fmt::format("{} stays in {}: its move to {} was aborted: {}",
+                               name, log.log_dir(),
                                log_dir, how.error().detail));
     }
     runtime_.spawn(assign(key_of(log), log.log_dir()));
@@ -102,7 +104,7 @@ Task<> RequestedMoves::assign(PartitionKey key, std::string log_dir) {
     const Status assigned = co_await std::move(assigning);
     if (assigned) co_return;
     log_.write(LogLevel::warning,
-               fmt::format("the controller does not know yet that a log is in {}: {}", log_dir,
+               fmt::format("failed to tell the controller that a replica is in {}: {}", log_dir,
                            assigned.error().detail));
 }
 

@@ -16,18 +16,18 @@ StorageEvents::StorageEvents(const Services& services, Gate& background)
       background_(background),
       damaged_batches_(
           services.metrics.counter("ottla_storage_damaged_batches_total",
-                                   "Damaged places found in segments: records are lost.")),
+                                   "Corrupt ranges found in segments; their records cannot be read "
+                                   "from this replica.")),
       damaged_indexes_(services.metrics.counter("ottla_storage_damaged_indexes_total",
-                                                "Damaged index files found and rebuilt.")),
+                                                "Corrupt index files found and rebuilt.")),
       damaged_states_(services.metrics.counter("ottla_storage_damaged_states_total",
-                                               "Damaged snapshots and checkpoints found.")),
+                                               "Corrupt snapshots and checkpoints found.")),
       unreadable_files_(services.metrics.counter("ottla_storage_unreadable_files_total",
                                                  "Segments that cannot be read at all.")),
       index_bytes_(services.metrics.gauge("ottla_storage_index_bytes",
-                                          "Memory that the indexes of closed segments take.")),
-      journal_syncs_(
-          services.metrics.histogram("ottla_journal_sync_duration_seconds",
-                                     "How long the write and sync of a journal group took.")),
+                                          "Memory used by the indexes of closed segments.")),
+      journal_syncs_(services.metrics.histogram("ottla_journal_sync_duration_seconds",
+                                                "Time to write and sync one journal commit.")),
       journal_bytes_(
           services.metrics.counter("ottla_journal_bytes_total", "Bytes written to journals.")) {}
 
@@ -39,13 +39,14 @@ void StorageEvents::directory_failed(const std::string& log_dir, const Error& wh
 
 void StorageEvents::directory_full(const std::string& log_dir, const Error& why) {
     partitions_.replica_events().set_directory_full(log_dir, true);
-    log_.write(LogLevel::error, fmt::format("shard {} refuses writes until there is space: {}",
+    log_.write(LogLevel::error, fmt::format("shard {} rejects writes until disk space is freed: {}",
                                             runtime().shard().value(), why.detail));
 }
 
 void StorageEvents::directory_has_room(const std::string& log_dir) {
     partitions_.replica_events().set_directory_full(log_dir, false);
-    log_.write(LogLevel::info, fmt::format("shard {} writes to {} again: there is space",
+    log_.write(LogLevel::info, fmt::format("shard {} resumed writing to {}: disk space is "
+                                           "available again",
                                            runtime().shard().value(), log_dir));
 }
 
@@ -65,7 +66,7 @@ Task<> StorageEvents::report_buffered(std::string log_dir) {
 Task<Status> StorageEvents::log_buffered(std::string log_dir) {
     if (buffered_directories_.insert(log_dir).second) {
         log_.write(LogLevel::info,
-                   fmt::format("log directory {} takes no direct writes: segments are flushed "
+                   fmt::format("log directory {} does not support direct I/O: segments are flushed "
                                "through the page cache",
                                log_dir));
     }
@@ -81,7 +82,7 @@ void StorageEvents::damage_found(const storage::Damage& damage) {
     }
     const bool lost =
         damage.kind == storage::Damage::Kind::batch || damage.kind == storage::Damage::Kind::file;
-    log_.write(lost ? LogLevel::error : LogLevel::warning, "damage: " + damage.what);
+    log_.write(lost ? LogLevel::error : LogLevel::warning, "corruption detected: " + damage.what);
     if (!lost) return;
     partitions_.replica_events().segment_damaged(damage.path,
                                                  damage.kind == storage::Damage::Kind::file);

@@ -24,13 +24,14 @@ std::string told(const Check& check) {
 }
 
 TEST(ClusterChecks, AVoterThatFellSilentIsNamedAndAMajorityIsEnough) {
-    EXPECT_EQ(told(check_controller(quorum_of({}))), "good: node 1 leads in epoch 7");
+    EXPECT_EQ(told(check_controller(quorum_of({}))),
+              "good: node 1 is the active controller in epoch 7");
     EXPECT_EQ(told(check_voters(quorum_of({{1, 100'000}, {2, 99'900}, {3, 99'500}}))),
-              "good: 3 of 3 follow");
+              "good: 3 of 3 are caught up");
     EXPECT_EQ(told(check_voters(quorum_of({{1, 100'000}, {2, 99'900}, {3, 80'000}}))),
-              "weak: 2 of 3 follow, not: 3");
+              "weak: 2 of 3 are caught up; not: 3");
     EXPECT_EQ(told(check_voters(quorum_of({{1, 100'000}, {2, -1}, {3, 80'000}}))),
-              "broken: 1 of 3 follow, not: 2, 3");
+              "broken: 1 of 3 are caught up; not: 2, 3");
     Quorum orphaned = quorum_of({{1, -1}, {2, -1}});
     orphaned.leader_id = -1;
     EXPECT_EQ(told(check_controller(orphaned)), "broken: the metadata quorum has no leader");
@@ -40,7 +41,7 @@ TEST(ClusterChecks, AFencedBrokerIsWeakAndAPartitionWithoutALeaderIsBroken) {
     protocol::DescribeClusterResponse cluster;
     for (const int32_t id : {1, 2, 3})
         cluster.brokers.push_back({.broker_id = id, .is_fenced = id == 3});
-    EXPECT_EQ(told(check_brokers(cluster)), "weak: 2 of 3 are there, not: 3");
+    EXPECT_EQ(told(check_brokers(cluster)), "weak: 2 of 3 are live; not: 3");
 
     protocol::MetadataResponse metadata;
     auto& topic = metadata.topics.emplace_back();
@@ -49,11 +50,11 @@ TEST(ClusterChecks, AFencedBrokerIsWeakAndAPartitionWithoutALeaderIsBroken) {
         topic.partitions.push_back(
             {.partition_index = index, .leader_id = 1, .replica_nodes = {1, 3}, .isr_nodes = {1}});
     }
-    EXPECT_EQ(told(check_leaders(metadata)), "good: every partition has one");
+    EXPECT_EQ(told(check_leaders(metadata)), "good: every partition has a leader");
     EXPECT_EQ(told(check_replicas(metadata)),
-              "weak: 5 partitions have fewer in sync than they should: t-0, t-1, t-2, ...");
+              "weak: 5 partitions are under-replicated: t-0, t-1, t-2, ...");
     topic.partitions[4].leader_id = -1;
-    EXPECT_EQ(told(check_leaders(metadata)), "broken: 1 without: t-4");
+    EXPECT_EQ(told(check_leaders(metadata)), "broken: 1 partitions have no leader: t-4");
 }
 
 }  // namespace

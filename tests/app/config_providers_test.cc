@@ -38,11 +38,11 @@ TEST(ConfigProviders, ReferencesAreReplacedWhereverTheyStand) {
 
 TEST(ConfigProviders, WhatIsNotThereOrNotAllowedIsNamed) {
     EXPECT_EQ(resolved("${file:/run/tls.properties:gone}"),
-              "refused: ${file:/run/tls.properties:gone}: the file has no such key");
+              "refused: ${file:/run/tls.properties:gone}: the key is not in the file");
     EXPECT_EQ(resolved("${file:/run/../etc/passwd:x}"),
-              "refused: ${file:/run/../etc/passwd:x}: allowed.paths does not include it");
+              "refused: ${file:/run/../etc/passwd:x}: the path is not in allowed.paths");
     EXPECT_EQ(resolved("${env:HOME}"),
-              "refused: ${env:HOME}: allowlist.pattern forbids this variable");
+              "refused: ${env:HOME}: allowlist.pattern does not allow this variable");
     EXPECT_TRUE(resolved("${dir:/run/tls:other}").ends_with("cannot be read"));
     const KeyValues foreign = {{"config.providers", "vault"},
                                {"config.providers.vault.class", "com.x.Vault"}};

@@ -50,7 +50,7 @@ TEST(Yaml, WhatWouldBeMisreadIsRefused) {
     EXPECT_EQ(yaml_error("ssl.key.password: [a, b]"),
               "line 1: ssl.key.password takes one value, not a list");
     EXPECT_EQ(yaml_error("listeners: {SSL: 9093}"), "line 1: listeners takes a value, not a map");
-    EXPECT_TRUE(yaml_error("ottla.first.users: ['a:b;c:d', e:f]").contains("an item with ';'"));
+    EXPECT_TRUE(yaml_error("ottla.first.users: ['a:b;c:d', e:f]").contains("that contains ';'"));
     EXPECT_TRUE(yaml_error("ssl.key.password: !env KEY").contains("has a YAML tag"));
     EXPECT_TRUE(yaml_error("node.id: 1\n---\nbroker.rack: a\n").starts_with("line 3: a second"));
     EXPECT_EQ(yaml_error("---\nnode.id: 1\n...\n---\n# nothing\n"), "accepted");
@@ -153,7 +153,7 @@ TEST(Configure, LaterSourcesWinAndUnknownKeysNameTheNearest) {
 TEST(Configure, AnInvalidValueSaysWhereItStands) {
     auto bad_file = configure({.file_name = "a.yaml", .file_text = "num.partitions: many\n"});
     ASSERT_FALSE(bad_file);
-    EXPECT_EQ(bad_file.error().detail, "a.yaml: num.partitions=many: must be a 32-bit number");
+    EXPECT_EQ(bad_file.error().detail, "a.yaml: num.partitions=many: must be a 32-bit integer");
     EXPECT_FALSE(configure({.overrides = {"num.partitions"}}));
     EXPECT_FALSE(configure({.overrides = {"=3"}}));
 }
@@ -193,7 +193,7 @@ TEST(ConfiguredProtection, ASettingOfNoListenerIsNamed) {
                                      "listeners=SSL://:9093"}});
         ASSERT_TRUE(configured);
         ASSERT_EQ(configured->warnings.size(), 1U);
-        EXPECT_TRUE(configured->warnings[0].starts_with(key + " names no listener"));
+        EXPECT_TRUE(configured->warnings[0].starts_with(key + " is ignored, because it matches"));
     }
 }
 
@@ -207,7 +207,7 @@ TEST(ConfiguredProtection, WhatIsOnIsNeverSaidToBeOff) {
         configured->warnings,
         (std::vector<std::string>{
             "--override: unknown setting ssl.client.aut, ignored (did you mean ssl.client.auth?)",
-            "client.quota.callback.class is without effect in this version"}));
+            "client.quota.callback.class has no effect in this version"}));
 }
 
 }  // namespace

@@ -34,7 +34,8 @@ TEST(InspectOffsetIndex, PreallocatedTailIsANoteAndDataBehindItDamage) {
     const Printed padded = print_sample(sample);
     EXPECT_TRUE(padded.intact);
     EXPECT_EQ(padded.lines.size(), 3U);
-    EXPECT_NE(padded.verdict.find("position 24: 4096 zeros"), std::string::npos) << padded.verdict;
+    EXPECT_NE(padded.verdict.find("position 24: 4096 zero bytes"), std::string::npos)
+        << padded.verdict;
     sample.bytes.back() = 1;
     EXPECT_FALSE(print_sample(sample).intact);
 }
@@ -47,8 +48,8 @@ TEST(InspectOffsetIndex, EntryThatDoesNotRiseIsMarked) {
     EXPECT_EQ(field(printed.lines[1], "valid"), "false");
     EXPECT_EQ(field(printed.lines[2], "valid"), "true");
     EXPECT_EQ(printed.verdict,
-              "00000000000000001000.index: position 8: entry 1: offset and position "
-              "do not rise\n");
+              "00000000000000001000.index: position 8: entry 1: offset or position "
+              "does not increase\n");
 }
 
 Sample time_index() {
@@ -102,7 +103,7 @@ TEST(InspectTransactionIndex, MarkersThatDoNotRiseAreDamage) {
     sample.bytes += sample.bytes.substr(0, 34);
     const Printed printed = print_sample(sample);
     EXPECT_EQ(printed.lines.size(), 4U);
-    EXPECT_NE(printed.verdict.find("position 102: entry 3: the markers' offsets do not rise"),
+    EXPECT_NE(printed.verdict.find("position 102: entry 3: the last offset does not increase"),
               std::string::npos)
         << printed.verdict;
 }
@@ -150,7 +151,8 @@ TEST(InspectProducerSnapshot, CountIsComparedWithTheLength) {
     more.bytes.replace(2, 4, Bytes().put(crc32c(0, as_bytes(body))).text());
     const Printed printed = print_sample(more);
     EXPECT_EQ(printed.lines.size(), 3U);
-    EXPECT_NE(printed.verdict.find("4 bytes behind the last of 3 producers"), std::string::npos)
+    EXPECT_NE(printed.verdict.find("4 unexpected bytes after the last of 3 producers"),
+              std::string::npos)
         << printed.verdict;
 }
 

@@ -148,7 +148,8 @@ TEST(InspectJournal, TornLastGroupIsANoteAndOneInTheMiddleDamage) {
     const Printed end = print_sample(journal(torn));
     EXPECT_TRUE(end.intact);
     EXPECT_EQ(end.lines.size(), 2U);
-    EXPECT_NE(end.verdict.find("position 8192: a torn group ends the journal"), std::string::npos)
+    EXPECT_NE(end.verdict.find("position 8192: the journal ends with a partially written group"),
+              std::string::npos)
         << end.verdict;
     for (const size_t at : {size_t{3}, size_t{90}, kJournalBlockBytes + 200}) {
         std::string bad = bytes;
@@ -156,7 +157,7 @@ TEST(InspectJournal, TornLastGroupIsANoteAndOneInTheMiddleDamage) {
         const Printed middle = print_sample(journal(bad));
         EXPECT_FALSE(middle.intact) << at;
         EXPECT_EQ(middle.lines.size(), 2U);
-        EXPECT_NE(middle.verdict.find("no intact group, and group 1"), std::string::npos)
+        EXPECT_NE(middle.verdict.find("missing journal group before group 1"), std::string::npos)
             << middle.verdict;
     }
 }
@@ -167,7 +168,7 @@ TEST(InspectJournal, AFileOfZerosWasNotUsedYetAndOneWithoutAnyGroupIsNoJournal) 
     EXPECT_EQ(unused.verdict, "");
     const Printed foreign = print_sample(journal(std::string(2 * kJournalBlockBytes, 'x')));
     EXPECT_FALSE(foreign.intact);
-    EXPECT_NE(foreign.verdict.find("no group is in this file"), std::string::npos)
+    EXPECT_NE(foreign.verdict.find("no valid journal group"), std::string::npos)
         << foreign.verdict;
 }
 
@@ -176,7 +177,7 @@ TEST(InspectJournal, GroupThatDoesNotNameTheOneBeforeItIsDamage) {
                               JournalFile(6, 12).group(append_entry(500)).text;
     const Printed printed = print_sample(journal(bytes));
     EXPECT_FALSE(printed.intact);
-    EXPECT_NE(printed.verdict.find("position 4096: group 12 does not name group 10 before it"),
+    EXPECT_NE(printed.verdict.find("position 4096: journal group 12 does not follow group 10"),
               std::string::npos)
         << printed.verdict;
 }

@@ -113,7 +113,7 @@ TEST(InspectSegment, WrongCrcIsShownAndTheWalkGoesOn) {
     EXPECT_EQ(field(printed.lines[1], "crc_valid"), "false");
     EXPECT_EQ(printed.lines[2], before.lines[2]);
     EXPECT_TRUE(printed.verdict.starts_with("t-0/00000000000000000100.log: position " +
-                                            std::to_string(second) + ": batch CRC is "))
+                                            std::to_string(second) + ": batch CRC mismatch"))
         << printed.verdict;
     // Its records are not shown: nothing of them can be believed.
     EXPECT_EQ(print_sample(segment(bad, true)).lines.size(), 9U);
@@ -124,15 +124,15 @@ TEST(InspectSegment, TornEndIsDamageAndPreallocatedZerosAreNot) {
     const Printed torn = print_sample(segment(good.substr(0, good.size() - 1)));
     EXPECT_FALSE(torn.intact);
     EXPECT_EQ(torn.lines.size(), 5U);
-    EXPECT_NE(torn.verdict.find("a batch of 78 bytes, of which 77 are there"), std::string::npos)
+    EXPECT_NE(torn.verdict.find("size is 78 bytes, but only 77 remain"), std::string::npos)
         << torn.verdict;
     const Printed padded = print_sample(segment(good + std::string(5000, '\0')));
     EXPECT_TRUE(padded.intact);
     EXPECT_EQ(padded.lines.size(), 6U);
-    EXPECT_NE(padded.verdict.find("5000 zeros up to the end"), std::string::npos);
+    EXPECT_NE(padded.verdict.find("5000 zero bytes up to the end"), std::string::npos);
     const Printed hole = print_sample(segment(good + std::string(5000, '\0') + "x"));
     EXPECT_FALSE(hole.intact);
-    EXPECT_NE(hole.verdict.find("data again at " + std::to_string(good.size() + 5000)),
+    EXPECT_NE(hole.verdict.find("resumes at position " + std::to_string(good.size() + 5000)),
               std::string::npos)
         << hole.verdict;
 }
@@ -142,7 +142,7 @@ TEST(InspectSegment, OffsetsThatFallAreDamageThoughNoCrcCoversThem) {
     const Printed twice = print_sample(segment(good + good));
     EXPECT_FALSE(twice.intact);
     EXPECT_EQ(twice.lines.size(), 12U);
-    EXPECT_NE(twice.verdict.find("base offset 100 where 111 is the least (and 5 more)"),
+    EXPECT_NE(twice.verdict.find("base offset 100 is below the expected minimum 111 (and 5 more)"),
               std::string::npos)
         << twice.verdict;
     Sample later = segment(good);
@@ -219,7 +219,7 @@ TEST(InspectMetadata, RecordOfANewerKafkaIsShownInHexAndReported) {
     ASSERT_EQ(printed.lines.size(), 1U);
     EXPECT_EQ(field(printed.lines[0], "type"), "null");
     EXPECT_EQ(field(printed.lines[0], "data"), "\"017f007a\"");
-    EXPECT_NE(printed.verdict.find("offset 0: no metadata record has type 127"), std::string::npos)
+    EXPECT_NE(printed.verdict.find("offset 0: unknown metadata record type 127"), std::string::npos)
         << printed.verdict;
 }
 

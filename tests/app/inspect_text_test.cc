@@ -135,14 +135,14 @@ TEST(InspectText, BadLineIsReportedWithItsPlaceAndTheOthersShown) {
     const Printed printed = print_sample(sample);
     EXPECT_EQ(printed.lines.size(), 2U);
     EXPECT_EQ(printed.verdict,
-              "data/log-start-offset-checkpoint: position 10: a line cannot be read\n");
+              "data/log-start-offset-checkpoint: position 10: malformed line\n");
 }
 
 TEST(InspectText, CountIsComparedWithTheLines) {
     const Printed fewer =
         print_sample(checkpoint("replication-offset-checkpoint", "0\n2\na 0 1\n"));
     EXPECT_FALSE(fewer.intact);
-    EXPECT_NE(fewer.verdict.find("1 entries, the second line says 2"), std::string::npos);
+    EXPECT_NE(fewer.verdict.find("1 entries, but the second line declares 2"), std::string::npos);
     EXPECT_FALSE(print_sample(checkpoint("leader-epoch-checkpoint", "0\n2\n1 5\n0 9\n")).intact);
 }
 
@@ -181,7 +181,7 @@ TEST(InspectText, AHalfOfAMarkThatIsHurtIsReportedAndTheOtherShown) {
     EXPECT_FALSE(printed.intact);
     ASSERT_EQ(printed.lines.size(), 1U);
     EXPECT_EQ(field(printed.lines[0], "moves"), "3");
-    EXPECT_NE(printed.verdict.find("the two halves differ"), std::string::npos);
+    EXPECT_NE(printed.verdict.find("two copies of the move count"), std::string::npos);
 }
 
 TEST(InspectText, AnyDamageIsSurvived) {
@@ -195,7 +195,8 @@ TEST(InspectText, EmptyCheckpointsAreKafkasBeforeTheirFirstEntry) {
     for (const auto* name : {"replication-offset-checkpoint", "leader-epoch-checkpoint"}) {
         const Printed printed = print_sample(checkpoint(name, ""));
         EXPECT_TRUE(printed.intact);
-        EXPECT_NE(printed.verdict.find("position 0: empty"), std::string::npos) << printed.verdict;
+        EXPECT_NE(printed.verdict.find("position 0: the file is empty"), std::string::npos)
+            << printed.verdict;
     }
 }
 

@@ -35,11 +35,11 @@ protected:
 TEST_F(LogFloodsTest, AThousandLinesASecondAreAFewAndOneAMinute) {
     const std::vector<std::string> began = flood(seconds(5));
     ASSERT_EQ(began.size(), LogFloods::kMostInfo);
-    EXPECT_NE(began.back().find("only counted"), std::string::npos);
+    EXPECT_NE(began.back().find("suppressed and counted"), std::string::npos);
     const std::vector<std::string> goes_on = flood(seconds(300));
     EXPECT_GE(goes_on.size(), 3U);
     EXPECT_LE(goes_on.size(), 5U);
-    EXPECT_NE(goes_on[0].find("lines like this"), std::string::npos);
+    EXPECT_NE(goes_on[0].find("similar lines"), std::string::npos);
 }
 
 TEST_F(LogFloodsTest, TheEndIsToldAndThenLinesAreWrittenAgain) {
@@ -50,7 +50,7 @@ TEST_F(LogFloodsTest, TheEndIsToldAndThenLinesAreWrittenAgain) {
     now_ = now_ + seconds(10);
     const auto sums = floods_.due(now_);
     ASSERT_EQ(sums.size(), 1U);
-    EXPECT_NE(sums[0].text.find("4980 lines like this; it is over"), std::string::npos)
+    EXPECT_NE(sums[0].text.find("4980 similar lines; suppression has ended"), std::string::npos)
         << sums[0].text;
     EXPECT_FALSE(floods_.is_any());
     EXPECT_TRUE(floods_.admit(now_, LogLevel::info, "produce of 10.0.0.1:1 (\"x\") refused: full"));

@@ -78,8 +78,8 @@ TEST(Placement, ABrokerThatTheOthersCannotReplaceIsNotDrained) {
     ASSERT_FALSE(moves);
     EXPECT_EQ(moves.error().code, ErrorCode::invalid_replication_factor);
     EXPECT_EQ(moves.error().detail,
-              "orders-0 would need 3 brokers, and there are 2: add some, or give the topic fewer "
-              "replicas (ottla "
+              "orders-0 needs 3 brokers, but only 2 are available: add brokers, or lower the "
+              "replication factor (ottla "
               "topic reassign orders --replication-factor 2)");
 }
 
@@ -128,7 +128,7 @@ TEST(Placement, TopicsArePutWhereSomebodyWantsThem) {
     for (const Move& move : *more) EXPECT_EQ(move.copies(), 1U);
     const auto nobody = Placement(brokers({1, 2}), t).put({"t"}, {1, 9}, std::nullopt);
     ASSERT_FALSE(nobody);
-    EXPECT_EQ(nobody.error().detail, "broker 9 is not there, or fenced");
+    EXPECT_EQ(nobody.error().detail, "broker 9 is not registered or is fenced");
 }
 
 TEST(Placement, WhoIsGoneNeitherCountsNorStaysThePreferredLeader) {

@@ -37,7 +37,7 @@ TEST(Settings, AValueOutsideTypeOrBoundsIsRefusedInOneClearSentence) {
     Settings settings;
     auto wrong_type = settings.set("num.partitions", "many", Source::file);
     ASSERT_FALSE(wrong_type);
-    EXPECT_EQ(wrong_type.error().detail, "num.partitions=many: must be a 32-bit number");
+    EXPECT_EQ(wrong_type.error().detail, "num.partitions=many: must be a 32-bit integer");
     auto too_small = settings.set("log.segment.bytes", "100", Source::file);
     ASSERT_FALSE(too_small);
     EXPECT_EQ(too_small.error().detail, "log.segment.bytes=100: must be within 1048576..");
@@ -137,7 +137,7 @@ TEST(Settings, TopicOverridesAreCheckedByNameAndValue) {
 TEST(Settings, TieredStorageIsRefusedByNameAsLongAsThereIsNone) {
     const Status asked = check_topic_setting("remote.storage.enable", " TRUE");
     ASSERT_FALSE(asked);
-    EXPECT_NE(asked.error().detail.find("no tiered storage"), std::string::npos);
+    EXPECT_NE(asked.error().detail.find("tiered storage is not supported"), std::string::npos);
     EXPECT_TRUE(check_topic_setting("remote.storage.enable", "false"));
 }
 

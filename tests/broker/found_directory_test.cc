@@ -110,7 +110,7 @@ TEST_F(FoundDirectoryTest, ProtectionInTheClustersOwnSettingsIsRefusedAsInAFile)
     ASSERT_TRUE(start());  // It only tunes what is off.
     stop();
     append({protocol::ConfigRecord{brokers, "1", "listeners", "PLAINTEXT://:9092,SSL://:9094"}});
-    expect_refused("the cluster's dynamic configuration of brokers, listener SSL: SSL");
+    expect_refused("cluster metadata: listener SSL: its security protocol SSL");
     append({protocol::ConfigRecord{brokers, "1", "listeners", std::nullopt}});
     EXPECT_TRUE(start());
 }
@@ -199,7 +199,7 @@ TEST_F(FoundDirectoryTest, ADynamicValueThatIsNoneIsNamedAndDoesNotStopAStart) {
             return line.find(what) != std::string::npos;
         });
     };
-    EXPECT_EQ(says("log.retention.ms=soon: must be a 64-bit number; it has no effect"), 1);
+    EXPECT_EQ(says("log.retention.ms=soon: must be a 64-bit integer; it has no effect"), 1);
     EXPECT_EQ(says("max.connections=-1"), 1);
 }
 

@@ -205,7 +205,7 @@ TEST_F(Overload, AProducerDoesNotWaitForAllSendersThatStopInTheMiddleOfARequest)
         run_for(2500ms);
         EXPECT_EQ(producer.acknowledged(), 1U) << i;
     }
-    EXPECT_TRUE(has_line(broker(1).log, "stopped after"));
+    EXPECT_TRUE(has_line(broker(1).log, "stalled after"));
 }
 
 TEST_F(Overload, WholeBatchesThatStayBelowMinBytesDoNotDelayABacklog) {

@@ -233,7 +233,7 @@ TEST_F(SlowClients, ThatNeverReadMakeRoomForTheOthersAndAreNamedInTheLog) {
     // Ten seconds of patience for each of the thirty.
     EXPECT_LT(world_.now() - begun, 310s);
     const auto evicted = std::ranges::count_if(log_.lines, [](const std::string& line) {
-        return line.find("memory is short") != std::string::npos;
+        return line.find("memory is low") != std::string::npos;
     });
     EXPECT_GT(evicted, 5);
     EXPECT_LE(evicted, 30);

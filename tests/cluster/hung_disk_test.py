@@ -74,7 +74,7 @@ def goes_on_without(test, choose, kinds=(Node,) * COUNT):
             wait_for(lambda: is_ready(node), "it is ready again")
         print(f"         longest wait {longest * 1000:.0f} ms", flush=True)
         test.assertLess(longest, LIMIT_SECONDS)
-        test.assertEqual(sum("has not answered a write" in line for line in node.lines), 1)
+        test.assertEqual(sum("has not completed for" in line for line in node.lines), 1)
 
 
 @needs_loop_devices

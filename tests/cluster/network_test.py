@@ -22,7 +22,7 @@ NO_LOOKUP_SECONDS = 4
 
 
 def fences(cluster):
-    return [line for node in cluster.nodes for line in node.lines if " is gone" in line]
+    return [line for node in cluster.nodes for line in node.lines if " was fenced" in line]
 
 
 def elections(cluster):

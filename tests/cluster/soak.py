@@ -9,7 +9,7 @@ import time
 from nodes import COUNT, Cluster
 from writer import Writer
 
-FAILOVER = re.compile(r"this node leads the metadata quorum|broker \d+ is gone")
+FAILOVER = re.compile(r"this node leads the metadata quorum|broker \d+ was fenced")
 
 
 def cpu_ticks():

@@ -59,7 +59,7 @@ TEST(ListenerProtection, PlainHasTheUsersOfItsListener) {
     EXPECT_EQ(made->sasl.plain_users,
               (security::PlainUsers{{"admin", "admin-secret"}, {"alice", "a"}}));
     EXPECT_TRUE(why(values, "SASL_PLAINTEXT")
-                    .starts_with("listener SASL_PLAINTEXT: PLAIN needs its users"));
+                    .starts_with("listener SASL_PLAINTEXT: no users are configured for PLAIN"));
     const auto own = own_identity(configured(values), "SASL_SSL", "PLAIN");
     ASSERT_TRUE(own);
     EXPECT_EQ(own->user, "admin");
@@ -79,7 +79,7 @@ TEST(ListenerProtection, AMountedFileServesAllListenersOrOne) {
 }
 
 TEST(ListenerProtection, WhatIsNotServedIsNamed) {
-    EXPECT_TRUE(why({}, "SASL_SSL").contains("the SASL mechanism GSSAPI needs a login"));
+    EXPECT_TRUE(why({}, "SASL_SSL").contains("mechanism GSSAPI requires a JAAS login"));
     EXPECT_TRUE(
         why({{"sasl.enabled.mechanisms", "NTLM"}}, "SASL_SSL").contains("NTLM is not supported"));
     EXPECT_TRUE(why({{"sasl.enabled.mechanisms", "OAUTHBEARER"}}, "SASL_SSL")
@@ -89,7 +89,7 @@ TEST(ListenerProtection, WhatIsNotServedIsNamed) {
         why({{"sasl.enabled.mechanisms", "PLAIN"},
              {"listener.name.sasl_ssl.plain.sasl.jaas.config", "x.ScramLoginModule required;"}},
             "SASL_SSL")
-            .contains("PLAIN goes with PlainLoginModule"));
+            .contains("PLAIN requires the login module PlainLoginModule"));
 }
 
 TEST(TlsSettings, StoresOfEveryFormatMakeAProfile) {
@@ -113,7 +113,7 @@ TEST(TlsSettings, StoresOfEveryFormatMakeAProfile) {
     const auto gone = serving_profile(configured(values), "SSL", SecurityProtocol::ssl, {});
     ASSERT_FALSE(gone);
     EXPECT_EQ(gone.error().detail,
-              "listener SSL: ssl.keystore.location=/k.jks: this file cannot be read");
+              "listener SSL: ssl.keystore.location=/k.jks: the file cannot be read");
     EXPECT_FALSE(serving_profile(configured({}), "SSL", SecurityProtocol::ssl, {}))
         << "without a key";
     EXPECT_TRUE(connecting_profile(configured({}), "SSL", {}));

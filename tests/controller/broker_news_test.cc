@@ -30,8 +30,8 @@ TEST_F(BrokerNewsTest, WhoGoesIsNamedWithWhatThatCosts) {
     create(assigned("t", {{0, {2, 1}}, {1, {1, 2}}}));
     create(assigned("alone", {{0, {2}}}));
     EXPECT_EQ(lines(beat(2, two, true).records),
-              Lines{"broker 2 is gone; others lead 1 partition(s) for it; 1 partition(s) have no "
-                    "leader until a replica in sync comes back"});
+              Lines{"broker 2 was fenced; leadership of 1 partition(s) moved to other brokers; "
+                    "1 partition(s) have no leader until an in-sync replica returns"});
     EXPECT_EQ(lines(beat(2, two).records), Lines{"broker 2 is live"});
     EXPECT_EQ(lines({}), Lines{});
 }
@@ -41,7 +41,8 @@ TEST_F(BrokerNewsTest, AStopIsNoAlarm) {
     const int64_t two = join(2);
     create(assigned("t", {{0, {2, 1}}}));
     EXPECT_EQ(lines(beat(2, two, false, true).records),
-              Lines{"broker 2 is stopping; others lead 1 partition(s) for it"});
+              Lines{"broker 2 is in controlled shutdown; leadership of 1 partition(s) moved to "
+                    "other brokers"});
 }
 
 TEST_F(BrokerNewsTest, AnUncleanElectionIsAnAlarm) {
@@ -54,8 +55,8 @@ TEST_F(BrokerNewsTest, AnUncleanElectionIsAnAlarm) {
     apply(beat(2, two, true).records);
     EXPECT_EQ(lines(beat(1, one).records),
               (Lines{"broker 1 is live",
-                     "unclean election: the new leaders of 1 partition(s) are not known to have "
-                     "all acknowledged records: t-0 (broker 1)"}));
+                     "unclean leader election for 1 partition(s), acknowledged records may be "
+                     "lost: t-0 (broker 1)"}));
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ class DiskFull(unittest.TestCase):
         """Until every writer is refused; some may be refused earlier than others."""
         before = len(broker.lines)
         work.start()
-        self.wait_until(lambda: any("refuses writes" in line for line in broker.lines[before:]), "it never fills up")
+        self.wait_until(lambda: any("rejects writes" in line for line in broker.lines[before:]), "it never fills up")
         writers = [one for one in work.actors if isinstance(one, load.Writer)]
         def written():
             return [len(one.ledger.acknowledged) for one in writers]

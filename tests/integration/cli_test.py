@@ -111,7 +111,7 @@ class Commands(unittest.TestCase):
             self.assertEqual(consume.stdout.readline(), b"before\n")
             broker.stop()
             said = consume.stderr.readline()
-            self.assertIn(b"goes on when that has passed", said)
+            self.assertIn(b"; retrying", said)
             broker.start()
             cli(broker, "produce", "t", stdin=b"after\n")
             self.assertEqual(consume.communicate(timeout=60), (b"after\n", b""))
@@ -127,7 +127,7 @@ class Commands(unittest.TestCase):
                                   capture_output=True, timeout=60)
             os.close(folder)
             self.assertEqual((done.returncode, done.stderr),
-                             (1, b"ottla: standard input cannot be read: Is a directory\n"))
+                             (1, b"ottla: cannot read standard input: Is a directory\n"))
 
     def test_storage_close_makes_nothing_where_no_log_directory_is(self):
         with tempfile.TemporaryDirectory() as root:
@@ -164,7 +164,7 @@ class Output(unittest.TestCase):
         with self.subTest(words=words), open(writer, "wb") as closed, open("/dev/full", "wb") as full:
             self.assertEqual(self.ends(*words, stdin=stdin, stdout=closed), (0, b""))
             code, said = self.ends(*words, stdin=stdin, stdout=full)
-            self.assertEqual((code, said), (1, b"ottla: standard output cannot be written: No space left on device\n"))
+            self.assertEqual((code, said), (1, b"ottla: cannot write to standard output: No space left on device\n"))
 
     def test_a_reader_that_leaves_ends_every_command_quietly_and_a_full_device_is_named(self):
         for words in self.OFFLINE:
@@ -241,7 +241,7 @@ class Terminal(unittest.TestCase):
 
     def test_an_unknown_verb_does_not_either(self):
         said = run(OTTLA, b"a\x1b[31m\nline".decode(), check=False).stderr
-        self.assertTrue(said.startswith(b'ottla: "a\\x1b[31m\\nline" is no verb\n'), said)
+        self.assertTrue(said.startswith(b'ottla: unknown command "a\\x1b[31m\\nline"\n'), said)
 
 
 class Inspect(unittest.TestCase):

@@ -38,7 +38,7 @@ class ClusterCommands(unittest.TestCase):
             wait_until(lambda: is_ready(fourth))
 
             early = cli(cluster, "broker", "unregister", "4", check=False)
-            self.assertIn(b"broker 4 runs and would register again: stop it first", early.stderr)
+            self.assertIn(b"broker 4 is still running and would register again: stop it first", early.stderr)
             cli(cluster, "broker", "drain", "4", "--execute")
             self.assertEqual(replicas(cluster, "t"), [[1, 2, 3]] * 8)
             fourth.stop()
@@ -59,7 +59,7 @@ class ClusterCommands(unittest.TestCase):
             wait_until(lambda: states(cluster)["leaders"] != "good")
             drained = cli(cluster, "broker", "drain", "4", "--execute", "--at-once", "1", check=False)
             self.assertEqual(drained.returncode, 1)
-            self.assertIn(b"single-%d stays on 4: it has no leader" % lost, drained.stderr)
+            self.assertIn(b"single-%d stays on 4: the partition has no leader" % lost, drained.stderr)
             wait_until(lambda: replicas(cluster, "triple") == [[1, 2, 3]] * 4)
             self.assertEqual(ask(cluster, "topic", "reassign", "--cancel"), [])
 
@@ -127,7 +127,7 @@ class ClusterCommands(unittest.TestCase):
             shutil.rmtree(node.data)
             _, ended = node.spawn()
             self.assertTrue(ended.wait(60))
-            told = re.search(r"start with --override (ottla.lost.directories=\S+): they begin empty", node.lines[-1])
+            told = re.search(r"start with --override (ottla.lost.directories=\S+) to recreate", node.lines[-1])
             node.overrides.append(told.group(1))
             node.start()
             wait_until(lambda: is_ready(node))
@@ -143,12 +143,12 @@ class ClusterCommands(unittest.TestCase):
         with LocalCluster() as cluster:
             cli(cluster, "topic", "create", "t")
             for words, why in [
-                (("broker", "drain", "3"), b"t-0 would need 3 brokers, and there are 2"),
-                (("broker", "drain", "9"), b"there is no broker 9"),
-                (("topic", "reassign", "t", "--brokers", "1,9"), b"broker 9 is not there, or fenced"),
-                (("topic", "balance", "nonsense"), b"there is no topic nonsense"),
-                (("quorum", "remove-voter", "9"), b"9 is no voter"),
-                (("quorum", "add-voter", "1", "localhost:1"), b"controller 1 is a voter already"),
+                (("broker", "drain", "3"), b"t-0 needs 3 brokers, but only 2 are available"),
+                (("broker", "drain", "9"), b"broker 9 is not registered"),
+                (("topic", "reassign", "t", "--brokers", "1,9"), b"broker 9 is not registered or is fenced"),
+                (("topic", "balance", "nonsense"), b"topic nonsense does not exist"),
+                (("quorum", "remove-voter", "9"), b"9 is not a voter"),
+                (("quorum", "add-voter", "1", "localhost:1"), b"controller 1 is already a voter"),
             ]:
                 refused = cli(cluster, *words, check=False)
                 self.assertEqual((refused.returncode, refused.stderr.count(b"\n")), (1, 1), refused.stderr)

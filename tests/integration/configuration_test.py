@@ -103,7 +103,7 @@ class Protection(unittest.TestCase):
                 "protocol=PLAIN is not in sasl.enabled.mechanisms",
             ),
             ([*INTER_BROKER, "security.inter.broker.protocol=SASL_SSL"], "set only one of them"),
-            ([*INTER_BROKER, AUTHORIZER, "super.users=User:a"], "they are User:ANONYMOUS there"),
+            ([*INTER_BROKER, AUTHORIZER, "super.users=User:a"], "they connect as User:ANONYMOUS"),
             ([*INTER_BROKER, *sasl_controller, AUTHORIZER, "super.users=User:b"], "add User:a to super.users"),
         ]:
             with self.subTest(cause):
@@ -157,7 +157,7 @@ class Files(unittest.TestCase):
                     node.address,
                 )
                 self.assertEqual(told.stdout.decode(), f"Cluster ID: {cluster_id}\n")
-                self.assertNotIn("stay there", "".join(node.lines))
+                self.assertNotIn("already formatted for cluster", "".join(node.lines))
 
     def test_users_in_yaml_sequences_and_a_password_with_crlf(self):
         with Node(

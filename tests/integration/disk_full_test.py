@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A real broker on a file system that fills up: it refuses writes, reads, deletes, and writes again by itself."""
+"""A real broker on a file system that fills up: it rejects writes, reads, deletes, and writes again by itself."""
 import contextlib
 import os
 import subprocess
@@ -66,7 +66,7 @@ class DiskFull(unittest.TestCase):
         record = b"x" * 100_000
         done = cli(broker, "produce", topic, "--timeout-ms", "4000", stdin=record, check=False)
         self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr.decode(), "trying again: .*the disk is full")
+        self.assertRegex(done.stderr.decode(), "retrying: .*the disk is full")
 
     def wait_until_it_writes(self, broker, topic):
         limit = time.monotonic() + 30
@@ -92,7 +92,7 @@ class DiskFull(unittest.TestCase):
             self.expect_a_word_for_who_waits(broker, "gone")
             cli(broker, "topic", "delete", "gone")
             self.wait_until_it_writes(broker, "kept")
-            self.assertIn("refuses writes", "".join(broker.lines))
+            self.assertIn("rejects writes", "".join(broker.lines))
             self.expect_all(broker, "kept")
             self.assertGreater(self.fill(broker, "kept"), 50)
             for how in ("kill", "stop", "kill"):
@@ -131,7 +131,7 @@ class DiskFull(unittest.TestCase):
             self.take_all(thief)
             with self.assertRaisesRegex(AssertionError, "ended with 1"):
                 broker.stop()
-            self.assertIn("not a clean stop", "".join(broker.lines))
+            self.assertIn("the shutdown was not clean", "".join(broker.lines))
             self.assertTrue(os.path.isdir(os.path.join(broker.data, ".ottla")), "the guard is gone")
             os.unlink(thief)
             broker.start()

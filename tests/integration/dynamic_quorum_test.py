@@ -55,7 +55,7 @@ class DynamicQuorum(unittest.TestCase):
         """It is refused for the first ten seconds of the voter's silence."""
         def is_removed():
             done = cli(node, "quorum", "remove-voter", str(number), check=False)
-            self.assertTrue(done.returncode == 0 or b"stop it first" in done.stderr, done.stderr)
+            self.assertTrue(done.returncode == 0 or b"stop it and wait" in done.stderr, done.stderr)
             return done.returncode == 0
         wait_until(is_removed)
 
@@ -75,13 +75,13 @@ class DynamicQuorum(unittest.TestCase):
             wait_until(lambda: having(founder, "observer") == [2, 3])
             self.assertEqual(voters(founder), [1])
             added = cli(founder, "quorum", "add-voter", "2", controller_address(second))
-            self.assertIn(b"two voters cannot do without either of them", added.stderr)
+            self.assertIn(b"two voters cannot tolerate the failure of either", added.stderr)
             self.assertEqual(ask(founder, "quorum", "add-voter", "3", controller_address(third)),
                              [{"added": 3, "voters": 3}])
             for node in cluster.nodes:
                 refused = cli(founder, "quorum", "remove-voter", str(node.number), check=False)
                 self.assertEqual(refused.returncode, 1)
-                self.assertIn(b"controller %d runs" % node.number, refused.stderr)
+                self.assertIn(b"controller %d is still running" % node.number, refused.stderr)
             self.assertEqual(voters(founder), [1, 2, 3])
 
             founder.stop()
@@ -104,7 +104,7 @@ class DynamicQuorum(unittest.TestCase):
                 node.spawn()
 
             wait_until(lambda: all(having(node, "leader") in ([2], [3]) for node in others), limit=30)
-            wait_until(lambda: logged(founder, "has founded a second cluster"))
+            wait_until(lambda: logged(founder, "has created a second cluster"))
             wait_until(lambda: states(others[0])["leaders"] == "good")
             self.write(others[0], RECORDS[200:])
             for node in others:
@@ -112,7 +112,7 @@ class DynamicQuorum(unittest.TestCase):
 
             self.bring_back(founder, others)
             for node in others:
-                self.assertEqual(logged(node, "registers again"), [])
+                self.assertEqual(logged(node, "registering again"), [])
             # Its vote and its replicas count.
             cli(founder, "topic", "elect-leaders", "t")
             others[0].kill()
@@ -127,7 +127,7 @@ class DynamicQuorum(unittest.TestCase):
         founder.overrides.append("controller.quorum.bootstrap.servers=" + ",".join(map(controller_address, others)))
         _, ended = founder.spawn()
         self.assertTrue(ended.wait(60))
-        founder.overrides.append(re.search(r"--override (ottla.lost.directories=\S+):", founder.lines[-1])[1])
+        founder.overrides.append(re.search(r"--override (ottla.lost.directories=\S+) to ", founder.lines[-1])[1])
         founder.start()
         self.remove_voter(others[0], 1)
         cli(others[0], "quorum", "add-voter", "1", controller_address(founder))

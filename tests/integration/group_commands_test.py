@@ -71,7 +71,7 @@ class GroupCommands(unittest.TestCase):
             self.assertIn('ottla_group_rebalances_total{group="g",cause="member_left"} 1\n', metrics)
             self.assertIn('ottla_group_rebalances_total{group="new",cause="member_joined"} 5\n', metrics)
             broker.stop()
-            self.assertIn(f"group g: generation 0 ends because {classic[0]['detail']}", "".join(broker.lines))
+            self.assertIn(f"group g: rebalancing after generation 0 because {classic[0]['detail']}", "".join(broker.lines))
 
     def test_a_member_that_is_asked_to_end_leaves_its_group(self):
         with Broker(*SETTINGS) as broker:
@@ -81,7 +81,7 @@ class GroupCommands(unittest.TestCase):
             member = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             self.assertEqual(member.stdout.readline(), b"a\n")
             refused = cli(broker, "group", "reset-offsets", "g", "--all-topics", "--to-earliest", "--execute", check=False)
-            self.assertIn(b"group g is Stable and has 1 members: stop them", refused.stderr)
+            self.assertIn(b"group g is Stable and has 1 members: stop the consumers", refused.stderr)
             self.assertEqual(refused.returncode, 1)
             self.assertIn(b"NON_EMPTY_GROUP", cli(broker, "group", "delete", "g", check=False).stderr)
             member.send_signal(signal.SIGINT)
@@ -110,13 +110,13 @@ class GroupCommands(unittest.TestCase):
             produce(broker, *range(10))
             self.assertEqual(len(consume(broker, 10)), 10)
             shown = cli(broker, "group", "reset-offsets", "g", "--topic", "t:0", "--shift-by", "-4")
-            self.assertIn(b"nothing was changed: --execute", shown.stderr)
+            self.assertIn(b"nothing was changed: add --execute", shown.stderr)
             self.assertEqual(rows(broker, "describe", "g")[0]["offset"], 10)
             done = rows(broker, "reset-offsets", "g", "--topic", "t:0", "--shift-by", "-4", "--execute")
             self.assertEqual(done, [{"topic": "t", "partition": 0, "offset": 10, "new_offset": 6}])
             self.assertEqual(consume(broker, 4), ["6", "7", "8", "9"])
             late = cli(broker, "group", "reset-offsets", "g", "--topic", "t", "--to-offset", "99")
-            self.assertIn(b"t-0: 99 is beyond the end, 10 is taken", late.stderr)
+            self.assertIn(b"t-0: offset 99 is beyond the log end offset; using 10", late.stderr)
             future = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 3600))
             self.assertEqual(rows(broker, "reset-offsets", "g", "--topic", "t:0", "--to-datetime", future)[0]["new_offset"],
                              10)
@@ -130,10 +130,10 @@ class GroupCommands(unittest.TestCase):
 
     def test_what_is_missing_or_too_much_is_named(self):
         with Broker(*SETTINGS) as broker:
-            for words, said in [(("describe",), b"group describe needs a name"),
-                                (("reset-offsets", "g", "--to-earliest"), b"--all-topics, or --topic"),
+            for words, said in [(("describe",), b"group describe requires a group id"),
+                                (("reset-offsets", "g", "--to-earliest"), b"--all-topics, or one or more --topic"),
                                 (("reset-offsets", "g", "--all-topics"), b"--to-earliest, --to-latest"),
-                                (("reset-offsets", "g", "--all-topics", "--to-latest", "--to-earliest"), b"once"),
+                                (("reset-offsets", "g", "--all-topics", "--to-latest", "--to-earliest"), b"exactly one"),
                                 (("frobnicate",), b"usage: ottla group")]:
                 done = cli(broker, "group", *words, check=False)
                 self.assertEqual(done.returncode, 2, words)

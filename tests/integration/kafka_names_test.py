@@ -105,7 +105,7 @@ class KafkaNames(unittest.TestCase):
             self.assertEqual(topics("--describe --topic t --partition-size-limit-per-response 1"), said)
             for line, why in [("--create --topic u --replica-assignment 1:7", b"INVALID_REPLICA_ASSIGNMENT"),
                               ("--create --topic u --replica-assignment 1:x", b"must be like"),
-                              ("--create --topic u --replica-assignment 1 --partitions 1", b"excludes"),
+                              ("--create --topic u --replica-assignment 1 --partitions 1", b"cannot be combined"),
                               ("--alter --topic t --partitions 4 --replica-assignment 1,1,1,7", b"INVALID_REPLICA"),
                               ("--alter --topic t --partitions 4 --replica-assignment 1", b"all 4 partitions"),
                               ("--describe --topic-id 4L6g3nShT-eMCtK--X86sw", b"does not exist")]:
@@ -162,7 +162,7 @@ class KafkaNames(unittest.TestCase):
             self.assertEqual(current("--group", "g"), "t,0,3\nt,1,0\n")
             load("g,t,0,2", "--all-groups", "--execute")
             self.assertIn(b"line 2", load("g,t,0,0\nt,0,0\n", "--all-groups", "--execute", check=False).stderr)
-            self.assertIn(b"no offsets of group g", load("", "--group", "g", "--execute", check=False).stderr)
+            self.assertIn(b"no offsets for group g", load("", "--group", "g", "--execute", check=False).stderr)
             self.assertIn(b"no partition 9", load("t,9,0", "--group", "g", "--execute", check=False).stderr)
             self.assertEqual(current("--all-groups"), saved)
 
@@ -237,7 +237,7 @@ class KafkaNames(unittest.TestCase):
     def test_what_is_not_known_or_not_there_is_refused_by_name(self):
         with Broker() as broker:
             for name, words, said in [
-                    ("kafka-topics", ["--list", "--zookeeper", "z:2181"], b"'--zookeeper' is not understood here"),
+                    ("kafka-topics", ["--list", "--zookeeper", "z:2181"], b"unexpected argument '--zookeeper'"),
                     ("kafka-topics", ["--list", "--create"], b"exactly one of --list, --create"),
                     ("kafka-configs", ["--describe"], b"--entity-type TYPE"),
                     ("kafka-consumer-groups", ["--describe"], b"--group GROUP")]:
@@ -247,11 +247,11 @@ class KafkaNames(unittest.TestCase):
             path = os.path.join(self.folder.name, "client.properties")
             with open(path, "w", encoding="utf-8") as file:
                 file.write("security.protocol=SASL_SSL\n")
-            self.assertIn(b"SASL needs sasl.jaas.config",
+            self.assertIn(b"SASL requires sasl.jaas.config",
                           self.tool("kafka-topics", broker, "--list", "--command-config", path, check=False).stderr)
         unknown = run(os.path.join(self.folder.name, "kafka-features.sh"), "describe", check=False)
         self.assertEqual(unknown.returncode, 2)
-        self.assertIn(b"kafka-features is none of the names that ottla answers to (kafka-acls, ", unknown.stderr)
+        self.assertIn(b"does not implement kafka-features (it implements kafka-acls, ", unknown.stderr)
         self.assertIn(b"--bootstrap-server", run(os.path.join(self.folder.name, "kafka-topics"), "--list", check=False).stderr)
         self.assertIn(b"usage: kafka-topics ", run(os.path.join(self.folder.name, "kafka-topics"), "--help").stdout)
 

@@ -97,10 +97,10 @@ class Paths(unittest.TestCase):
     def test_one_directory_named_twice_is_told_from_one_that_another_process_has(self):
         for dirs in (["one", "one/"], ["two", "one", "one//"]):
             said, made = self.refused(dirs)
-            self.assertIn("twice", said)
+            self.assertIn("more than once", said)
             self.assertEqual(made, ["link"], said)
         said, _ = self.refused(["one", "link"])
-        self.assertIn("this process itself holds the lock", said)
+        self.assertIn("this process holds the lock", said)
         with Broker() as broker:
             other = Broker(directory=broker.directory)
             done = run(*other.command(), check=False, timeout=30)
@@ -109,7 +109,7 @@ class Paths(unittest.TestCase):
     def test_one_directory_in_another_is_refused_as_apache_kafka_would_refuse_the_folder(self):
         for dirs in (["one", "one/inner"], ["one/inner/deep", "one"]):
             said, made = self.refused(dirs)
-            self.assertIn("lies in log directory", said)
+            self.assertIn("is inside log directory", said)
             self.assertEqual(made, ["link"], said)
 
 

@@ -33,8 +33,8 @@ class OperatorLog(unittest.TestCase):
         with Broker() as broker:
             said = self.lines_after(broker, ask)
         self.assertEqual([line for line in said if not LINE.match(line)], [])
-        self.assertEqual([line for line in said if " E " in line and "refused" not in line], [])
-        told = [line for line in said if "producer id for" in line]
+        self.assertEqual([line for line in said if " E " in line and "InitProducerId from" not in line], [])
+        told = [line for line in said if "InitProducerId from" in line]
         self.assertEqual(len(told), 1, said)
         self.assertIn('"id\\x1b[2J"', told[0])
         self.assertIn('("x\\n2026-01-01T00:00:00.000Z E log directory /data is offline")', told[0])
@@ -47,9 +47,9 @@ class OperatorLog(unittest.TestCase):
 
         with Broker() as broker:
             cli(broker, "topic", "create", "t", "--partitions", "1")
-            said = [line for line in self.lines_after(broker, loop) if "produce of" in line]
+            said = [line for line in self.lines_after(broker, loop) if "Produce from" in line]
         self.assertLess(len(said), 100)
-        self.assertRegex(said[-1], r"the newest of \d+ lines like this")
+        self.assertRegex(said[-1], r"latest of \d+ similar lines")
 
     def test_clients_of_other_protocols_are_called_what_they_look_like(self):
         def tls(wire):
@@ -68,7 +68,7 @@ class OperatorLog(unittest.TestCase):
             said = "".join(self.lines_after(broker, tls, http, words))
         self.assertIn("looks like a TLS handshake: this listener is PLAINTEXT", said)
         self.assertIn("looks like an HTTP request", said)
-        self.assertIn('looks like text, not like Kafka\'s protocol: it begins with "help"', said)
+        self.assertIn('looks like text, not the Kafka protocol: it begins with "help"', said)
 
 
 if __name__ == "__main__":

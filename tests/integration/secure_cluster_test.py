@@ -81,7 +81,7 @@ class SecureCluster(unittest.TestCase):
 
     def test_the_recipe_gives_a_cluster_that_replicates_and_admits_only_its_users(self):
         self.run_script(steps())
-        self.assertNotRegex(self.logs(), "without a login|unknown setting|refuse")
+        self.assertNotRegex(self.logs(), "without authentication|unknown setting|refuse|reject|denie")
         admin = (self.directory / "client.properties").read_text()
         password = (self.directory / "billing.password").read_text().strip()
         (self.directory / "billing").write_text(
@@ -100,8 +100,8 @@ class SecureCluster(unittest.TestCase):
             [*blocks[:3], "sed -i 's/User:CN=ottla-node;//' node-*.properties\n", blocks[3].splitlines()[0]]
         )
         for line in (
-            r"refused a \w+ request of .User:CN=ottla-node. from [\d.]+ on listener CONTROLLER",
-            r"the controller at [\d.]+:9095 refuses this node",
+            r"denied a \w+ request of .User:CN=ottla-node. from [\d.]+ on listener CONTROLLER",
+            r"the controller at [\d.]+:9095 rejects this node",
         ):
             self.wait_for(lambda line=line: re.search(line, self.logs()))
 

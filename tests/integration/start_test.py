@@ -157,13 +157,13 @@ class StockConfiguration(unittest.TestCase):
                     Stock(file.read(), name) as broker:
                 self.assertEqual(partitions_by_default(broker), 1)
                 self.assertTrue(os.path.exists(os.path.join(broker.data, "meta.properties")))
-                said = [line for line in broker.lines if " W " in line or "without effect" in line]
+                said = [line for line in broker.lines if " W " in line or "no effect" in line]
                 self.assertEqual(said, [])
 
     def test_what_is_set_in_vain_is_named_once(self):
         with Configured("server.properties", "node.id=1\ncontroller.quorum.fetch.max.bytes=1000\nnum.replica.fetchers=1\n",
                         {}) as broker:
-            said = [line for line in broker.lines if "without effect in this version" in line]
+            said = [line for line in broker.lines if "no effect in this version" in line]
             self.assertEqual(len(said), 1, said)
             self.assertTrue(said[0].endswith(": controller.quorum.fetch.max.bytes\n"), said)
 
@@ -189,7 +189,7 @@ class Containers(unittest.TestCase):
                 self.assertIn(f"cluster.id={first}", file.read())
             broker.variables = {"CLUSTER_ID": second}
             broker.restart("stop")
-            self.assertIn(f"belong to {first}, and stay there", "".join(broker.lines))
+            self.assertIn(f"already formatted for cluster {first}", "".join(broker.lines))
             cli(broker, "topic", "list")
 
     def test_signals_of_log_rotation_leave_it_alone(self):
@@ -234,7 +234,7 @@ class Refusals(unittest.TestCase):
 
     def test_what_is_no_configuration_is_refused(self):
         with tempfile.TemporaryDirectory() as directory:
-            self.assertIn(f"{directory}: a folder", self.refused(directory))
+            self.assertIn(f"{directory}: is a directory", self.refused(directory))
             page = os.path.join(directory, "README.md")
             with open(page, "w", encoding="utf-8") as file:
                 file.write("# Title\n\nProse: about a broker = words\n")
@@ -252,13 +252,13 @@ class Refusals(unittest.TestCase):
 
     def test_settings_that_only_tune_protection_are_named_once(self):
         with Broker("super.users=User:admin", "ssl.client.auth=none") as broker:
-            named = [line for line in broker.lines if "without effect" in line]
+            named = [line for line in broker.lines if "no effect" in line]
             self.assertEqual(len(named), 1, broker.lines)
             self.assertIn("ssl.client.auth, super.users", named[0])
             self.assertEqual([line for line in broker.lines if "unknown setting" in line], [])
 
     def test_an_address_that_nobody_can_connect_to_is_not_advertised(self):
-        self.assertIn("advertised.listeners: 0.0.0.0",
+        self.assertIn("advertised.listeners: clients cannot connect to the wildcard address 0.0.0.0",
                       self.refused("--override", "advertised.listeners=PLAINTEXT://0.0.0.0:9092"))
 
     def test_two_nodes_that_know_of_each_other_do_not_found_two_clusters(self):
@@ -271,7 +271,7 @@ class Refusals(unittest.TestCase):
                             f"controller.quorum.bootstrap.servers={servers}")
             broker.READY = re.compile("waiting for one of the controllers")
             with broker:
-                self.assertIn(f"127.0.0.1:{ports[1 - node] + 1} to say which cluster this node joins", broker.lines[-1])
+                self.assertIn(f"127.0.0.1:{ports[1 - node] + 1} to return the cluster id", broker.lines[-1])
                 self.assertFalse(os.path.exists(f"{broker.data}/meta.properties"))
                 broker.stop()
 
@@ -350,12 +350,12 @@ class Directories(unittest.TestCase):
             self.assertIn(f"{second} is empty", self.refused(broker))
             self.assertEqual(os.listdir(second), [], "a mount point stays empty")
             both, broker.overrides = broker.overrides, [f"log.dirs={first}"]
-            self.assertIn("2 of this node's logs", self.refused(broker))
+            self.assertIn("2 of this node's replicas", self.refused(broker))
             broker.overrides = both
             os.rename(first, first + ".away")
             os.rename(second, second + ".empty")
             os.rename(second + ".away", second)
-            self.assertIn(f"{first} should hold the metadata log but is empty", self.refused(broker))
+            self.assertIn(f"{first} should contain the metadata log but is empty", self.refused(broker))
             self.assertEqual(os.listdir(first), [])
             os.rename(first, first + ".empty")
             os.rename(first + ".away", first)
@@ -387,7 +387,7 @@ class Directories(unittest.TestCase):
                 getattr(broker, how)()
                 name = os.path.join(broker.data, "meta.properties")
                 os.rename(name, name + ".away")
-                self.assertIn(f"{broker.data} holds logs but no meta.properties", self.refused(broker))
+                self.assertIn(f"{broker.data} contains logs but no meta.properties", self.refused(broker))
                 os.rename(name + ".away", name)
                 broker.start()
 

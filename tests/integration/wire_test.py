@@ -43,7 +43,7 @@ class RawBytes(unittest.TestCase):
         said = self.broker.lines[before:]
         self.assertEqual(len(said), 2, said)
         for line in said:
-            self.assertIn("closing the connection of 127.0.0.1:", line)
+            self.assertIn("closing the connection from 127.0.0.1:", line)
 
     def closes_on_second_garbage(self, before):
         """Its line comes behind everything that the first had to say."""

@@ -50,7 +50,8 @@ TEST_F(EffectiveSettingsTest, WhatIsNoValueIsNamedAndTheOneBeforeStaysInForce) {
     EXPECT_EQ(retention(), "-1");
     ASSERT_EQ(effective_.ignored().size(), 1U);
     EXPECT_EQ(effective_.ignored()[0],
-              "log.retention.ms=soon: must be a 64-bit number; -1 stays in force");
+              "log.retention.ms=soon: must be a 64-bit integer; the previous value -1 remains "
+              "in effect");
     // A start has no value before.
     EXPECT_EQ(
         topic_text(EffectiveSettings(configured_, kSelf).at(image_).settings(), {}, "retention.ms"),

@@ -35,7 +35,7 @@ protected:
             if (process(lost).is_paused()) process(lost).resume();
             world_.network().heal_all();
             world_.run_for(15s);
-            EXPECT_EQ(lines_with("is gone"), round + 1) << "no healthy broker is fenced";
+            EXPECT_EQ(lines_with("was fenced"), round + 1) << "no healthy broker is fenced";
             EXPECT_EQ(state(topic).isr_nodes.size(), 3U);
         }
     }
@@ -128,7 +128,7 @@ TEST_F(Failover, AKilledLeaderIsReplacedWithinFiftyMilliseconds) {
 TEST_F(Failover, ABrokerWhoseConnectionsAreResetIsNotTakenForDead) {
     world_.network().reset_connections(host(kObserver));
     world_.run_for(5s);
-    EXPECT_EQ(lines_with("is gone"), 0);
+    EXPECT_EQ(lines_with("was fenced"), 0);
 }
 
 TEST_F(Failover, ARequestToAPausedControllerGoesToItsSuccessor) {
@@ -154,7 +154,7 @@ TEST_F(Failover, APauseOfAllNodesAtOnceChangesNothing) {
         world_.run_for(15s);
     }
     EXPECT_EQ(quorum().leader_epoch, before.leader_epoch);
-    EXPECT_EQ(lines_with("is gone"), 0);
+    EXPECT_EQ(lines_with("was fenced"), 0);
 }
 
 TEST_F(Failover, AControllerThatOftenStallsIsGivenMoreTime) {
@@ -166,7 +166,7 @@ TEST_F(Failover, AControllerThatOftenStallsIsGivenMoreTime) {
         world_.run_for(500ms);
     }
     EXPECT_EQ(quorum().leader_epoch, before.leader_epoch);
-    EXPECT_EQ(lines_with("is gone"), 0);
+    EXPECT_EQ(lines_with("was fenced"), 0);
 }
 
 TEST_F(Failover, AControllerWhoseDiskHangsIsReplaced) {
@@ -241,8 +241,8 @@ TEST_F(HungDisk, ABrokerThatNobodyCanReplaceStays) {
     create("t", {kObserver});
     hang(kObserver);
     EXPECT_TRUE(produce_at(kObserver, "t"));
-    EXPECT_EQ(lines_with("has not answered a write"), 1);
-    EXPECT_EQ(lines_with("is gone"), 0);
+    EXPECT_EQ(lines_with("has not completed for"), 1);
+    EXPECT_EQ(lines_with("was fenced"), 0);
 }
 
 TEST_F(Failover, AnUncleanElectionThatSomebodyAsksForIsLogged) {
@@ -258,14 +258,14 @@ TEST_F(Failover, AnUncleanElectionThatSomebodyAsksForIsLogged) {
     request.election_type = 1;
     request.topic_partitions.emplace().push_back({"t", {0}});
     (void)ask_node(lagging, 2, request);
-    EXPECT_EQ(lines_with("unclean election"), 1);
+    EXPECT_EQ(lines_with("unclean leader election"), 1);
 }
 
 TEST_F(HungDisk, ADiskThatIsOnlySlowKeepsItsPartitions) {
     create("t", {kObserver, 1, 2});
     disk(kObserver).faults.sync = 1s;
     for (int i = 0; i < 20; ++i) EXPECT_TRUE(produce_at(kObserver, "t"));
-    EXPECT_EQ(lines_with("is gone"), 0);
+    EXPECT_EQ(lines_with("was fenced"), 0);
 }
 
 class FullDisk : public Failover {

@@ -67,7 +67,7 @@ protected:
         const std::string before = metadata_files(3);
         boot_all({3});
         EXPECT_EQ(metadata_files(3), before);
-        EXPECT_EQ(lines_with("is lost:"), 0);
+        EXPECT_EQ(lines_with("the metadata log has failed"), 0);
         EXPECT_EQ(lines_with("cannot continue"), 0);
         EXPECT_EQ(lines_with("Keep this node's disk"), 1);
         EXPECT_GE(lines_with("Keep the disk of node 3"), 1);

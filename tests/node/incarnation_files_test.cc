@@ -85,7 +85,7 @@ TEST_F(SingleNode, IsNotCalledGoneWhenItRestarts) {
     stop();
     ASSERT_TRUE(start());
     EXPECT_EQ(std::ranges::count(log_.lines, "broker 1 has restarted"), 1);
-    for (const std::string& line : log_.lines) EXPECT_FALSE(line.contains("is gone")) << line;
+    for (const std::string& line : log_.lines) EXPECT_FALSE(line.contains("was fenced")) << line;
 }
 
 }  // namespace

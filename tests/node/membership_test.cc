@@ -248,7 +248,7 @@ TEST_F(MembershipTest, AnEpochThatTheControllerForgotIsRegisteredAgain) {
     cluster_.epoch = -1;
     pass(3s);
     EXPECT_EQ(membership_.epoch(), BrokerEpoch{200});
-    EXPECT_TRUE(log_.has("registers again"));
+    EXPECT_TRUE(log_.has("registering again"));
     EXPECT_EQ(first_.heartbeats.back().broker_epoch, 200);
 }
 

@@ -42,7 +42,7 @@ protected:
         const int16_t error = ask_node(kObserver, 7, request).topics.at(0).error_code;
         return {error, world_.now() - began};
     }
-    [[nodiscard]] int64_t fences() const { return lines_with("is gone"); }
+    [[nodiscard]] int64_t fences() const { return lines_with("was fenced"); }
 };
 
 TEST_F(SlowNetwork, ResetsCauseNoFenceAndNoElection) {

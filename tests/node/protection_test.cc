@@ -23,12 +23,12 @@ TEST(Protection, WhatCannotBeGivenIsRefusedByName) {
     const std::pair<std::map<std::string, std::string>, std::string_view> cases[] = {
         {{{"authorizer.class.name", "com.example.Authorizer"}},
          "authorizer.class.name=com.example"},
-        {{{"listeners", "INSIDE://:9092"}}, "listener INSIDE: INSIDE is no security protocol"},
+        {{{"listeners", "INSIDE://:9092"}}, "listener INSIDE has no security protocol"},
         {{{"listeners", "SASL_SSL://:9092"}}, "listener SASL_SSL: the SASL mechanism GSSAPI"},
         {{{"create.topic.policy.class.name", "com.example.Policy"}},
          "create.topic.policy.class.name="},
-        {{{"ottla.first.users", "alice"}}, "ottla.first.users: user 1"},
-        {{{"super.users", "User:alice;bob"}}, "super.users: bob has no type"},
+        {{{"ottla.first.users", "alice"}}, "ottla.first.users: entry 1"},
+        {{{"super.users", "User:alice;bob"}}, "super.users: bob has no principal type"},
     };
     for (const auto& [values, named] : cases) {
         const Status refused = checked(values);
@@ -150,7 +150,7 @@ TEST(Protection, ABrokerNeedsALoginEvenForASingleController) {
                                  {"controller.quorum.voters", "1@a:9093"}});
     const Status refused = read_protection(facts, {});
     ASSERT_FALSE(refused);
-    EXPECT_TRUE(refused.error().detail.contains("needs a login")) << refused.error().detail;
+    EXPECT_TRUE(refused.error().detail.contains("a JAAS login")) << refused.error().detail;
 }
 
 }  // namespace

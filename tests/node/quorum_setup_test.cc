@@ -66,15 +66,16 @@ TEST(QuorumSetup, WhoNamesOtherControllersJoinsThem) {
 
 TEST(QuorumSetup, WhatContradictsItselfIsRefusedInOneSentence) {
     const std::string voters = "controller.quorum.voters";
-    EXPECT_TRUE(refusal({{voters, "2@b:9093"}}).contains("which is not this node (1)"));
-    EXPECT_TRUE(refusal({{voters, "1@a:9093,1@b:9093"}}).contains("names node 1 twice"));
-    EXPECT_TRUE(refusal({{voters, "1@a:9093,b:9093"}}).contains("should look like 1@kafka-1:9093"));
-    EXPECT_TRUE(refusal({{voters, "1@a:9093,2@b"}}).contains("names no address"));
+    EXPECT_TRUE(refusal({{voters, "2@b:9093"}}).contains("does not list this node (1)"));
+    EXPECT_TRUE(refusal({{voters, "1@a:9093,1@b:9093"}}).contains("node 1 more than once"));
+    EXPECT_TRUE(refusal({{voters, "1@a:9093,b:9093"}}).contains("have the form 1@kafka-1:9093"));
+    EXPECT_TRUE(refusal({{voters, "1@a:9093,2@b"}}).contains("has no address"));
     EXPECT_TRUE(
-        refusal({{voters, "1@a:9093"}, {"process.roles", "broker"}}).contains("has no controller"));
+        refusal({{voters, "1@a:9093"}, {"process.roles", "broker"}})
+            .contains("does not include controller"));
     EXPECT_TRUE(refusal({{voters, "1@a:9093,2@b:9093"}, {"controller.listener.names", ""}})
-                    .contains("name it in controller.listener.names"));
-    EXPECT_TRUE(refusal({{"process.roles", "broker"}}).contains("a broker needs controllers"));
+                    .contains("and to controller.listener.names"));
+    EXPECT_TRUE(refusal({{"process.roles", "broker"}}).contains("requires controllers"));
 }
 
 }  // namespace

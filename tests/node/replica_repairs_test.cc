@@ -118,7 +118,7 @@ TEST_F(DamagedReplica, APowerCutInTheMiddleOfTheRepair) {
     flip(1, 2);
     EXPECT_NE(read(1, 2), ErrorCode::none);
     const Duration end = world_.now() + 1s;
-    while (lines_with("is copied again") == 0 && world_.now() < end) world_.step();
+    while (lines_with("repair: replicating") == 0 && world_.now() < end) world_.step();
     world_.run_for(5ms);
     ASSERT_EQ(lines_with("is online again"), 0);
     process(1).machine().power_cut();
@@ -199,7 +199,7 @@ TEST_F(DamagedReplica, ALogThatLacksSpaceForItsIndexesIsOpenedWhenThereIsSome) {
                   .error = ErrorCode::no_space});
     boot(1);
     expect_repaired();
-    EXPECT_EQ(lines_with("t-0 cannot be opened until there is space"), 1);
+    EXPECT_EQ(lines_with("t-0 cannot be opened until disk space is freed"), 1);
 }
 
 TEST_F(DamagedReplica, ALogThatCannotBeOpenedIsCopiedAgainOnceItsFolderIsDeleted) {
@@ -238,7 +238,7 @@ TEST_F(ManyReplicas, BehindTheirLeadersStartBeginAnewOnceEach) {
     disk(kObserver).faults.sync = 5ms;
     boot(kObserver);
     world_.run_for(10s);
-    EXPECT_EQ(lines_with("starts over at offset"), kPartitions);
+    EXPECT_EQ(lines_with("to restart at offset"), kPartitions);
     EXPECT_EQ(state("t").isr_nodes.size(), 3U);
 }
 

@@ -36,10 +36,10 @@ TEST(Codec, MetadataOfAllTopicsIsAnEmptyArrayInVersion0AndNullLater) {
 
 TEST(Codec, NullIsAnErrorInAVersionThatHasNone) {
     EXPECT_EQ(reason(bytes_of({0xff, 0xff, 0xff, 0xff}), 0),
-              "MetadataRequest.topics: an array is null that must not be");
+              "MetadataRequest.topics: a non-nullable array is null");
     // A topic's name may be null from version 10 on.
     EXPECT_EQ(reason(bytes_of({0, 0, 0, 1, 0xff, 0xff}), 1),
-              "MetadataRequest.MetadataRequestTopic.name: a string is null that must not be");
+              "MetadataRequest.MetadataRequestTopic.name: a non-nullable string is null");
 }
 
 TEST(Codec, ArraysAreHeldAgainstWhatTheirElementsTakeAtLeast) {
@@ -48,7 +48,7 @@ TEST(Codec, ArraysAreHeldAgainstWhatTheirElementsTakeAtLeast) {
     out.unsigned_varint(2001);
     out.raw(as_bytes(std::string(4000, '\0')));
     EXPECT_EQ(reason(out.finish().flatten(), 12),
-              "MetadataRequest.topics: an array has more elements than the bytes left can hold");
+              "MetadataRequest.topics: an array length exceeds the remaining bytes");
 }
 
 TEST(Codec, ArraysDoNotGrowMemoryFarBeyondTheirMessage) {
@@ -61,7 +61,7 @@ TEST(Codec, ArraysDoNotGrowMemoryFarBeyondTheirMessage) {
     out.raw(as_bytes(std::string(4, '\0')));
     const auto decoded = decode<DescribeConfigsRequest>(out.finish().flatten(), 4);
     ASSERT_FALSE(decoded);
-    EXPECT_NE(decoded.error().detail.find("configurationKeys: the arrays take more memory"),
+    EXPECT_NE(decoded.error().detail.find("configurationKeys: the arrays exceed the memory"),
               std::string::npos)
         << decoded.error().detail;
 }
@@ -97,7 +97,8 @@ TEST(Codec, ATagThatIsNotAsLongAsItsValueIsAnError) {
     bytes += 'd';
     const auto decoded = decode<FetchRequest>(Buffer::copy_of(bytes), 17);
     ASSERT_FALSE(decoded);
-    EXPECT_EQ(decoded.error().detail, "FetchRequest.clusterId: a tag's size is not its value's");
+    EXPECT_EQ(decoded.error().detail,
+              "FetchRequest.clusterId: the size of a tagged field does not match its value");
 }
 
 TEST(Codec, DefaultTagsAreLeftOut) {

@@ -85,12 +85,13 @@ TEST(FrameReader, AClientOfAnotherProtocolIsCalledWhatItLooksLike) {
     EXPECT_NE(said("\x16\x03\x01\x02").find("TLS handshake"), std::string::npos);
     EXPECT_NE(said("\x15\x03\x03\x01").find("TLS alert"), std::string::npos);
     EXPECT_NE(said("GET / HTTP/1.1").find("HTTP request"), std::string::npos);
-    EXPECT_NE(said("HTTP/1.1 400").find("HTTP server"), std::string::npos);
+    EXPECT_NE(said("HTTP/1.1 400").find("HTTP response"), std::string::npos);
     EXPECT_NE(said("PROXY TCP4 10.0.0.1").find("PROXY protocol"), std::string::npos);
     EXPECT_NE(said("help\r\n")
-                  .find("looks like text, not like Kafka's protocol: it begins with \"help\""),
+                  .find("looks like text, not the Kafka protocol: it begins with \"help\""),
               std::string::npos);
-    EXPECT_EQ(said("\x7f\xff\xff\xff"), "a frame of 2147483647 bytes, the limit is 104857600");
+    EXPECT_EQ(said("\x7f\xff\xff\xff"),
+              "invalid message size 2147483647 bytes, the limit is 104857600");
 }
 
 TEST(FrameReader, AClaimedLengthAloneAllocatesAtMostAMebibyte) {

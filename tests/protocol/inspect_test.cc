@@ -11,7 +11,8 @@ bool is_error(const std::string& answer) { return answer.starts_with("error: ");
 TEST(InspectLine, EncodesAgainWhatItDecoded) {
     EXPECT_EQ(inspect_line("request 18 0 ", false), "");
     EXPECT_EQ(inspect_line("request 18 3 036D65 ", false),
-              "error: ApiVersionsRequest.clientSoftwareVersion: the bytes end within a varint");
+              "error: ApiVersionsRequest.clientSoftwareVersion: "
+              "unexpected end of data in a varint");
     EXPECT_EQ(inspect_line("request 18 3 036D6502310", false),
               "error: an odd number of hex digits");
     EXPECT_EQ(inspect_line("request 18 3 036D65023100", false), "036d65023100");
@@ -51,7 +52,7 @@ TEST(InspectLine, WhateverItGetsItAnswers) {
 
 TEST(InspectLine, BytesBehindTheLastFieldAreAnError) {
     EXPECT_EQ(inspect_line("message ResponseHeader 1 000000070000", false),
-              "error: bytes are left behind the last field");
+              "error: unexpected bytes after the last field");
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ TEST(MetadataFrame, ATypeVersionOrFrameOfANewerKafkaIsNamed) {
     EXPECT_EQ(decode_metadata_record(bytes_of({2, 2, 0})).error().code,
               ErrorCode::unsupported_version);
     EXPECT_EQ(decode_metadata_record(bytes_of({1, 99, 0})).error().detail,
-              "no metadata record has type 99");
+              "unknown metadata record type 99");
     EXPECT_EQ(decode_metadata_record(bytes_of({1, 2, 9})).error().detail,
               "TopicRecord has no version 9");
     EXPECT_EQ(decode_metadata_record(bytes_of({1, 2, 0xff, 0xff, 0x7f})).error().code,

@@ -71,7 +71,7 @@ TEST(Reader, FailsOnceAndThenYieldsNothing) {
     EXPECT_EQ(in.int8(), 0);
     in.locate("first");
     in.locate("second");
-    EXPECT_EQ(in.status().error().detail, "first: the bytes end too early");
+    EXPECT_EQ(in.status().error().detail, "first: unexpected end of data");
 }
 
 TEST(Reader, BytesAreSlicesOfTheInput) {
@@ -93,7 +93,7 @@ TEST(Reader, LengthsAreHeldAgainstTheBytesLeftBeforeAnythingIsAllocated) {
     EXPECT_FALSE(bytes.ok());
     Reader array{bytes_of({0, 0, 0, 9, 1, 2})};
     EXPECT_FALSE(array.nullable_array_size(Lengths::classic));
-    EXPECT_EQ(array.status().error().detail, "an array has more elements than bytes are left");
+    EXPECT_EQ(array.status().error().detail, "an array length exceeds the remaining bytes");
     Reader million{
         Buffer::copy_of(std::string("\0\x0f\x42\x41", 4) + std::string(1'100'000, '\0'))};
     EXPECT_EQ(million.array_size(Lengths::classic), 0U);
@@ -105,7 +105,7 @@ TEST(Reader, TagSectionsAreBounded) {
     out.unsigned_varint(kMaxTags + 1);
     Reader in{out.finish().flatten()};
     in.skip_tags();
-    EXPECT_EQ(in.status().error().detail, "more than 10000 tags");
+    EXPECT_EQ(in.status().error().detail, "more than 10000 tagged fields");
 }
 
 TEST(Reader, UnknownTagsAreSkipped) {

@@ -98,7 +98,7 @@ TEST(Format, AnotherNodesDirectoryIsRefused) {
     bench.start();
     bench.kill();
     bench.format.node = BrokerId{2};
-    EXPECT_TRUE(says(refusal(bench), "belongs to node 1, this is node 2"));
+    EXPECT_TRUE(says(refusal(bench), "belongs to node 1 (meta.properties), but node.id is 2"));
 }
 
 TEST(Format, AnAddedDirectoryJoins) {
@@ -159,7 +159,7 @@ TEST(Format, AMetadataDirectoryThatIsEmptyAmongOthersIsRefused) {
     bench.kill();
     bench.directory_paths = {"/data/empty", "/data/b"};
     bench.format.metadata_dir = "/data/empty";
-    EXPECT_TRUE(says(refusal(bench), "/data/empty should hold the metadata log"));
+    EXPECT_TRUE(says(refusal(bench), "/data/empty should contain the metadata log"));
 }
 
 TEST(Format, ALostMetadataLogIsRefusedWhileThereAreTopics) {
@@ -170,7 +170,7 @@ TEST(Format, ALostMetadataLogIsRefusedWhileThereAreTopics) {
     ASSERT_TRUE(bench.bench.run(
         files.rename("/data/a/__cluster_metadata-0", "/data/elsewhere")));
     bench.kill();
-    EXPECT_TRUE(says(refusal(bench), "/data/b holds topics"));
+    EXPECT_TRUE(says(refusal(bench), "/data/b contains topics"));
 }
 
 /// What it acknowledged would be of no topic once the first directory is back.
@@ -180,7 +180,7 @@ TEST(Format, ADirectoryThatWasTheSecondFoundsNoMetadataLogOfItsOwn) {
     bench.kill();
     bench.directory_paths = {"/data/b", "/data/a"};
     bench.format.metadata_dir = "/data/b";
-    EXPECT_TRUE(says(refusal(bench), "it is in /data/a: name that directory first"));
+    EXPECT_TRUE(says(refusal(bench), "but in /data/a: list that directory first"));
     bench.kill();
     FileSystem& files = bench.ports().files;
     ASSERT_TRUE(bench.bench.run(files.put("/data/b/.kafka_cleanshutdown", Buffer::copy_of("{}"))));
@@ -197,7 +197,7 @@ TEST(Format, LogsWithoutMetaPropertiesAreRefused) {
     FileSystem& files = bench.ports().files;
     ASSERT_TRUE(bench.bench.run(files.make_directory("/data/b")));
     ASSERT_TRUE(bench.bench.run(files.make_directory("/data/b/topic-0")));
-    EXPECT_TRUE(says(refusal(bench), "/data/b holds logs but no meta.properties"));
+    EXPECT_TRUE(says(refusal(bench), "/data/b contains logs but no meta.properties"));
 }
 
 TEST(Format, ADeletedMetaPropertiesIsNamedAsThat) {
@@ -206,7 +206,7 @@ TEST(Format, ADeletedMetaPropertiesIsNamedAsThat) {
     bench.kill();
     FileSystem& files = bench.ports().files;
     ASSERT_TRUE(bench.bench.run(files.unlink("/data/a/meta.properties")));
-    EXPECT_TRUE(says(refusal(bench), "/data/a holds logs but no meta.properties"));
+    EXPECT_TRUE(says(refusal(bench), "/data/a contains logs but no meta.properties"));
 }
 
 }  // namespace

@@ -112,12 +112,12 @@ def check_tampering(checks, path, keyed, last_hash):
         with tampered(second, lambda text: text.split(b"\n", 1)[1]):
             assert_broken("lines are missing", *keyed)
         with tampered(oldest, lambda text: b""):
-            assert_broken("all lines before it are missing", *keyed)
+            assert_broken("all earlier lines are missing", *keyed)
             assert_intact(*keyed, "--partial")
     with checks.check("a cut end is found by the hash in the server log"):
         assert_intact(*keyed, "--expect", last_hash)
         with tampered(path, lambda text: b"".join(text.splitlines(True)[:-1])):
-            assert_broken("cut off", *keyed, "--expect", last_hash)
+            assert_broken("was truncated", *keyed, "--expect", last_hash)
 
 
 def run_file(checks, folder):
@@ -144,7 +144,7 @@ def run_file(checks, folder):
             node.stop()
             assert len(files_of(path)) > 2 and matching(lines_of(path), event="start", discarded_bytes=10)
             assert f"seq 1 to {len(lines_of(path))} intact" in assert_intact(*keyed)
-            assert_broken("another key", path)
+            assert_broken("a different key", path)
         with checks.check("the hashes are what docs/AUDIT.md says"):
             previous = "0" * 64
             for line in lines_of(path):
@@ -187,7 +187,7 @@ def run_topic(checks):
             limit_messages(1)
             client, topics = Client(broker.port), [dict(name=f"t{number}") for number in range(5000)]
             client.ask("Metadata", 12, topics=topics, allow_auto_topic_creation=False)
-            suite.until(lambda: any("cannot be written" in line for line in broker.lines), "a warning")
+            suite.until(lambda: any("cannot write audit log" in line for line in broker.lines), "a warning")
             equal(0, client.produce("stop", RECORD)[0], "Produce")
             broker.restart("stop")
             limit_messages(1_000_000)

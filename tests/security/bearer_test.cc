@@ -24,12 +24,12 @@ std::shared_ptr<const WebKeys> keys() {
     return std::make_shared<const WebKeys>(WebKeys::parse(test::kKeys).value());
 }
 
-/// "alice", or why the token is refused.
+/// "alice", or why the token was rejected.
 std::string judged(std::string_view token,
                    const TokenRules& rules = kRules,
                    WallTime now = kMeanwhile) {
     const auto user = check_token(token, *keys(), rules, now);
-    return user ? user->name : user.error().detail.substr("the token is refused: "s.size());
+    return user ? user->name : user.error().detail.substr("the token was rejected: "s.size());
 }
 
 TEST(Bearer, EverySignatureOfTheIssuerCounts) {
@@ -38,20 +38,23 @@ TEST(Bearer, EverySignatureOfTheIssuerCounts) {
         std::string changed(token);
         char& letter = changed[token.size() - 20];
         letter = letter == 'A' ? 'B' : 'A';
-        EXPECT_EQ(judged(changed), "no key of the issuer has signed it");
+        EXPECT_EQ(judged(changed), "its signature does not match any key of the issuer");
     }
 }
 
 TEST(Bearer, ATokenIsForSomebodySomewhereAndForATime) {
     EXPECT_EQ(judged(test::kSingleAudience), "alice");
-    EXPECT_EQ(judged(test::kForOthers), "it is not for this cluster");
-    EXPECT_EQ(judged(test::kWithoutEnd), "it does not say when it was made and when it ends");
+    EXPECT_EQ(judged(test::kForOthers),
+              "its `aud` claim does not match sasl.oauthbearer.expected.audience");
+    EXPECT_EQ(judged(test::kWithoutEnd), "its `iat` or `exp` claim is missing or invalid");
     TokenRules rules = kRules;
     rules.issuer = "https://other.test";
-    EXPECT_EQ(judged(test::kEs256, rules), "another issuer made it");
+    EXPECT_EQ(judged(test::kEs256, rules),
+              "its `iss` claim does not match sasl.oauthbearer.expected.issuer");
     rules = kRules;
     rules.user_claim = "email";
-    EXPECT_EQ(judged(test::kEs256, rules), "it names nobody");
+    EXPECT_EQ(judged(test::kEs256, rules),
+              "its subject claim (sasl.oauthbearer.sub.claim.name) is missing or empty");
     EXPECT_EQ(judged(test::kEs256, kRules, WallTime{1'800'003'629'000}), "alice")
         << "clocks differ";
     EXPECT_EQ(judged(test::kEs256, kRules, WallTime{1'800'003'631'000}), "it has expired");
@@ -70,7 +73,8 @@ TEST(Bearer, WhatTheHeaderAsksForNeverWeakensAKey) {
                                      R"({"alg":"ES256","kid":"rsa"})", "{}"}) {
         std::string encoded = to_base64(header);
         while (encoded.ends_with('=')) encoded.pop_back();
-        EXPECT_EQ(judged(encoded + std::string(body) + "."), "no key of the issuer has signed it")
+        EXPECT_EQ(judged(encoded + std::string(body) + "."),
+                  "its signature does not match any key of the issuer")
             << header;
     }
     for (const char* const garbage : {"", ".", "..", "a.b.c", "e30.e30.e30", "e30.e30", "=.=.="}) {

@@ -114,7 +114,7 @@ def check_waiting(checks, certificates, signer):
             wire.socket.sendall(sasl_wire.handshake("OAUTHBEARER"))
             with Wire(broker.ports["SASL_PLAINTEXT"], "PLAIN") as other:
                 equal(0, other.authenticate(sasl_wire.plain(*world.PLAIN))[0], "error of another mechanism")
-            assert "SASL_PLAINTEXT has no keys" in broker.readiness()
+            assert "SASL_PLAINTEXT has not fetched the keys" in broker.readiness()
             site.is_open.set()
             equal(b"\0\0", wire.receive()[4:6], "error of the handshake")
             equal((0, "", b""), wire.authenticate(f"n,,\1auth=Bearer {signer.sign()}\1\1".encode()), "login")
@@ -137,7 +137,7 @@ def check_routes(checks, certificates, signer, folder):
     def fails(cause, url, options=""):
         with checks.check(f"the log says: {cause}"), Broker(certificates, url, options) as broker:
             sasl_wire.wait_for_line(broker, cause)
-            assert "has no keys" in broker.readiness()
+            assert "has not fetched the keys" in broker.readiness()
 
     with Site(signer.keys) as site, Site(signer.keys, server_context(certificates)) as secure, \
             Site(signer.keys, server_context(certificates, True)) as mutual:

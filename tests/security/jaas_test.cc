@@ -59,7 +59,7 @@ TEST(Jaas, ModulesOfOneClassAreMergedAndAFileCanBeWrittenAgain) {
 TEST(Jaas, MistakesAreToldWithTheirLineAndWithoutSecrets) {
     const auto broken = parse_jaas_file("KafkaServer {\n  a.X required password=\"secret\"\n};");
     ASSERT_FALSE(broken);
-    EXPECT_EQ(broken.error().detail, "JAAS, line 3: ';' is missing behind the last option");
+    EXPECT_EQ(broken.error().detail, "JAAS, line 3: ';' is missing after the last option");
     for (const char* const text :
          {"", ";", "a.X", "a.X required", "a.X required k", "a.X required k=;",
           "a.X required k=\"v;", "a.X required; b.Y required;", "/* a.X required;"}) {

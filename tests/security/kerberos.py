@@ -193,7 +193,7 @@ def check_cluster(checks, realm, certificates):
             logins = realm.logins_of(node)
             suite.until(lambda: realm.logins_of(node) >= logins + 4, "new tickets")
         with checks.check("a node that waits for the KDC goes on answering, and says so"), sasl_wire.paused(realm.kdc):
-            suite.until(lambda: any("KDC: no answer" in line for one in nodes for line in one.lines), "a warning")
+            suite.until(lambda: any("KDC: no response" in line for one in nodes for line in one.lines), "a warning")
             for one in nodes:
                 subprocess.run(["openssl", "s_client", "-connect", one.address], input=b"", capture_output=True,
                                timeout=10, check=True)

@@ -136,7 +136,7 @@ def run_files(checks, ours):
         with checks.check("a trust store may hold a peer's own certificate instead of its authority"):
             Client(node.port + 1, None, ours["ca.pem"], ours["renewed.pem"]).must("ApiVersions", 0)
         with checks.check("the end of a certificate is a metric, and a warning when it is near"):
-            suite.until(lambda: any("runs out in 9 days" in line for line in node.lines), "a warning")
+            suite.until(lambda: any("expires in 9 days" in line for line in node.lines), "a warning")
             assert is_expiry_shown()
         with checks.check("a changed file counts for new connections, and no connection is lost"):
             install("renewed.jks")
@@ -144,7 +144,7 @@ def run_files(checks, ours):
             early.must("ApiVersions", 0)
         with checks.check("a file that makes no sense changes nothing"):
             install("passwords")
-            suite.until(lambda: any("had go on" in line for line in node.lines), "a warning")
+            suite.until(lambda: any("still using the previous one" in line for line in node.lines), "a warning")
             assert listener.shows("renewed")
 
 

@@ -33,7 +33,7 @@ def run_keys(checks, certificates, issuer):
             bearer_broker(certificates, issuer) as broker:
         suite.until(lambda: lets_in(bearer_door(broker, certificates)), "a login")
     with checks.check("and from no other"), bearer_broker(certificates, issuer) as broker:
-        wait_for_line(broker, "no keys for tokens")
+        wait_for_line(broker, "failed to fetch the token signing keys")
         assert not lets_in(bearer_door(broker, certificates))
 
     file = pathlib.Path(certificates["keys.json"])

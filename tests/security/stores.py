@@ -153,18 +153,18 @@ def beyond_kafka():
 
 def mistakes():
     key, certificate = text("rsa.key"), text("rsa.crt")
-    yield "needs its password in ssl.key.password", inline(encrypted_key(), " ")
-    yield "(ssl.key.password) is wrong", inline(encrypted_key(), " ", password="wrong")
+    yield "is encrypted: set ssl.key.password", inline(encrypted_key(), " ")
+    yield "(ssl.key.password) is incorrect", inline(encrypted_key(), " ", password="wrong")
     yield "has no END line", inline(key[:500], " ")
     yield "is not valid base64", inline(key[:100] + "?" + key[100:], " ")
-    yield "none of its certificates belongs", inline(text("ec.key"), " ")
-    yield "no certificate", inline(key, " ", chain=())
+    yield "no certificate in the store matches", inline(text("ec.key"), " ")
+    yield "but no certificate", inline(key, " ", chain=())
     yield "no PEM block with a private key", keys("rsa.crt", "PEM")
-    yield "a certificate in it cannot be read", trusts(
+    yield "a certificate in the store cannot be parsed", trusts(
         written("case.pem", certificate + certificate[:28] + certificate[93:]), "PEM")
     yield "UTF-16", trusts(written("case.pem", certificate.encode("utf-16")), "PEM")
-    yield "password of the store is wrong", keys(export("case.p12"), "PKCS12", password="wrong")
-    yield "no password is set", trusts("trust.PKCS12", "PKCS12", password=None)
+    yield "store password is incorrect", keys(export("case.p12"), "PKCS12", password="wrong")
+    yield "no store password is set", trusts("trust.PKCS12", "PKCS12", password=None)
     keytool("-genkeypair", "-keyalg", "DSA", "-dname", "CN=dsa", "-keystore", "dsa.p12", "-storepass", SECRET)
     yield "DSA key", keys("dsa.p12", "PKCS12")
 

@@ -118,7 +118,7 @@ def run_bearer(checks, certificates, folder):
             for claim in ({"aud": "elsewhere"}, {"iss": "https://other.test"}):
                 issuer.write(world.TOKEN_FILE, **claim)
                 told = door.tool(doors.TOPICS, "--list", check=False)
-                assert "invalid_token" in told or "the token is refused" in told, told
+                assert "invalid_token" in told or "the token was rejected" in told, told
             issuer.write(world.TOKEN_FILE, sub="tim")
             assert "by-tom" not in door.tool(doors.TOPICS, "--list", check=False)
         with checks.check("our command line shows the token of a file; an expired one is refused"):
@@ -133,7 +133,7 @@ def run_bearer(checks, certificates, folder):
             assert "401" in ottla(door, "topic", "list", check=False)
         with checks.check("an unsigned token is refused"):
             told = ottla(unsecured_door(broker, certificates), "topic", "list", check=False)
-            assert re.search("no key of the issuer|invalid_token", told), told
+            assert re.search("any key of the issuer|invalid_token", told), told
     if suite.TARGET != "kafka":
         run_unsecured(checks, certificates)
         run_nodes(checks, certificates, issuer)
@@ -176,7 +176,7 @@ def run_nodes(checks, certificates, issuer):
             cluster.cluster(certificates["cluster"], settings) as nodes:
         granted, expired = len(issuer.granted), time.time() + issuer.lifetime + 1
         suite.until(lambda: len(issuer.granted) > granted and time.time() > expired, "new tokens")
-        equal([], [line for node in nodes for line in node.lines if "has expired" in line], "expired sessions")
+        equal([], [line for node in nodes for line in node.lines if "SASL session" in line], "expired sessions")
         door = Door(nodes[0], certificates, "SASL_SSL", "SCRAM-SHA-256", SCRAM, address=nodes[0].address)
         cluster.survives(nodes, door)
 
@@ -213,10 +213,10 @@ def run_commands(checks, door):
         holder = copy.deepcopy(door)
         holder.java["sasl.jaas.config"] = world.login("scram.ScramLoginModule", (made["id"], made["hmac"]),
                                                       " tokenauth=true")
-        assert "not with a token" in ottla(holder, "token", "create", check=False)
+        assert "not with a delegation token" in ottla(holder, "token", "create", check=False)
         token("expire", made["id"])
         assert "Authentication failed" in ottla(holder, "topic", "list", check=False)
-        assert "there is no token" in ottla(door, "token", "renew", made["id"], check=False)
+        assert "does not exist" in ottla(door, "token", "renew", made["id"], check=False)
 
 
 def run_delegation(checks, certificates):

@@ -47,8 +47,8 @@ TEST_F(TopicsTest, ADeletionIsLoggedWithTheTopicItsIdAndWhoAskedForIt) {
     ask(6, request);
     ASSERT_EQ(log_.lines.size(), 1U);
     EXPECT_EQ(log_.lines[0],
-              "deleted for client.test:4711 (\"test-client\"): topic \"events\" (id "
-              "AQIDAAAAAAAAAAAAAAAAAA)");
+              "deleted topic \"events\" (id AQIDAAAAAAAAAAAAAAAAAA), requested by "
+              "client.test:4711 (\"test-client\")");
 }
 
 TEST_F(TopicsTest, ADeletionOfThousandsIsOneLine) {
@@ -56,7 +56,7 @@ TEST_F(TopicsTest, ADeletionOfThousandsIsOneLine) {
     for (int i = 0; i < 3000; ++i) request.topic_names.push_back("t" + std::to_string(i));
     ask(3, request);
     ASSERT_EQ(log_.lines.size(), 1U);
-    EXPECT_TRUE(log_.lines[0].ends_with("\"t9\" and 2990 more")) << log_.lines[0];
+    EXPECT_TRUE(log_.lines[0].contains("\"t9\" and 2990 more, ")) << log_.lines[0];
 }
 
 TEST_F(TopicsTest, DeletionCanBeSwitchedOff) {
@@ -88,7 +88,7 @@ TEST_F(InitProducerIdTest, ATransactionalIdNeedsANameATimeoutAndACoordinator) {
     request.transactional_id = "tx";
     EXPECT_EQ(ask(4, request).error_code, 50);
     ASSERT_EQ(log_.lines.size(), 2U);
-    EXPECT_NE(log_.lines[1].find("\"tx\", time-out 0 ms"), std::string::npos);
+    EXPECT_NE(log_.lines[1].find("\"tx\", timeout 0 ms"), std::string::npos);
     request.transaction_timeout_ms = 900'001;
     EXPECT_EQ(ask(4, request).error_code, 50);
     request.transaction_timeout_ms = 900'000;

@@ -214,9 +214,10 @@ TEST_F(ReceiveMemoryTest, AStalledSenderIsLeftInPeaceUntilAnotherWaits) {
     const Sender& slow = begin(100 * kMiB);
     EXPECT_EQ(stalled.evicted, "");
     begin(100 * kMiB);
-    EXPECT_EQ(stalled.evicted,
-              "memory is short and 9437184 bytes of its requests are incomplete or held back by a "
-              "quota for 3600 s");
+    EXPECT_EQ(
+        stalled.evicted,
+        "memory is low and 9437184 bytes of its requests have been incomplete or throttled by a "
+        "quota for 3600 s");
     runtime_.advance(29s);
     EXPECT_EQ(slow.evicted, "");
     runtime_.advance(2s);
@@ -296,7 +297,7 @@ TEST_F(ResponseMemoryTest, AReaderThatStallsIsEvictedAndOneThatProgressesIsNot) 
     EXPECT_TRUE(memory_.try_reserve_small());
     runtime_.advance(2s);
     EXPECT_EQ(stalled.evicted,
-              "memory is short and 7340032 bytes of its answers are not read for 30 s");
+              "memory is low and 7340032 bytes of its responses have not been read for 30 s");
     EXPECT_EQ(moving.evicted, "");
     EXPECT_FALSE(waiting.reserved);
     stalled.holder.hold(0);

@@ -83,7 +83,8 @@ TEST_F(ConnectionQuotaTest, EachAddressHasALimitOfItsOwn) {
     EXPECT_TRUE(admit("b")->value());
     const auto second = admit("a");
     ASSERT_TRUE(second->has_value() && !second->value());
-    EXPECT_EQ(second->value().error().detail, "max.connections.per.ip is 1 for a");
+    EXPECT_EQ(second->value().error().detail,
+              "the address has reached max.connections.per.ip (1 for a)");
     EXPECT_TRUE(admit("10.0.0.1")->value());
     EXPECT_TRUE(admit("10.0.0.1")->value());
     EXPECT_FALSE(admit("10.0.0.1")->value());

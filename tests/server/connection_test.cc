@@ -376,7 +376,7 @@ TEST_F(ConnectionTest, UnderPressureAClientThatDoesNotReadLosesItsPlaceWithOneLi
     runtime_.run();
     EXPECT_TRUE(ended_);
     ASSERT_EQ(log_.lines.size(), 1U);
-    EXPECT_NE(log_.lines[0].find("client.test:50000: memory is short"), std::string::npos);
+    EXPECT_NE(log_.lines[0].find("client.test:50000: memory is low"), std::string::npos);
     connection_.reset();
     runtime_.advance(10s);
     EXPECT_EQ(unsent().held(), 0U);

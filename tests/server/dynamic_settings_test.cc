@@ -243,7 +243,7 @@ TEST_F(DynamicSettingsTest, ATopicsOwnDurabilityHoldsFromTheImageOn) {
     change(metadata::ResourceType::topic, "t", {{"flush.messages", std::string(kNever)}});
     EXPECT_EQ(log().durability, Durability::relaxed);
     ASSERT_EQ(log_.lines.size(), 1U);
-    EXPECT_NE(log_.lines[0].find("of 1 topic(s): t"), std::string::npos) << log_.lines[0];
+    EXPECT_NE(log_.lines[0].find("for 1 topic(s): t"), std::string::npos) << log_.lines[0];
     change(metadata::ResourceType::topic, "t", {{"flush.messages", "1"}});
     EXPECT_EQ(log().durability, Durability::strict);
     change("", {{"log.flush.interval.messages", std::string(kNever)}});

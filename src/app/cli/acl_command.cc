@@ -108,17 +108,17 @@ Result<std::unique_ptr<Command>> read_check(Arguments& arguments) {
 Status check_can_match(const Acl& rule) {
     const auto never = [](std::string_view what, std::string_view why) {
         return fail(ErrorCode::invalid_argument,
-                    fmt::format("{} would never match: {}", what, why));
+                    fmt::format("an ACL for {} would never match: {}", what, why));
     };
     if (!rule.principal.starts_with("User:"))
-        return never(rule.principal, "a user is NAME or User:NAME");
+        return never(rule.principal, "a principal must be NAME or User:NAME");
     if (rule.host != security::kEverything && !security::is_range(rule.host) &&
         !parse_ip_address(rule.host)) {
-        return never(rule.host, "--host takes an address or a range, not a name");
+        return never(rule.host, "--host must be an IP address or a CIDR range, not a host name");
     }
     if (rule.resource == security::ResourceType::topic && rule.name != security::kEverything &&
         rule.name.contains('*')) {
-        return never(rule.name, "* stands alone or at the end of a name");
+        return never(rule.name, "* is allowed only alone or at the end of a name");
     }
     return {};
 }
@@ -166,7 +166,7 @@ Result<std::unique_ptr<Command>> read_list(Arguments& arguments, bool removes) {
     const bool is_everything = !user && !operation && !list->filter.name;
     if (removes && is_everything && !arguments.flag("--all")) {
         return fail(ErrorCode::invalid_argument,
-                    "remove what? Name a resource, --user or --operation, or say --all");
+                    "specify the ACLs to remove: a resource, --user, --operation or --all");
     }
     return list;
 }

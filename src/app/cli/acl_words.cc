@@ -32,8 +32,8 @@ Result<Acl> parse_resource(std::string_view text) {
     }
     std::string_view name = text.substr(std::min(colon + 1, text.size()));
     if (!type || *type == ResourceType::any || name.empty()) {
-        return bad(fmt::format("{}: a resource is topic:NAME, group:NAME, transactional-id:NAME or "
-                               "cluster; NAME* is all that begins so",
+        return bad(fmt::format("invalid resource {}: must be topic:NAME, group:NAME, "
+                               "transactional-id:NAME or cluster; NAME* matches a prefix",
                                text));
     }
     rule.resource = *type;
@@ -57,14 +57,14 @@ Result<std::vector<security::Operation>> parse_operations(std::string_view text)
     for (const std::string& word : split_list(text)) {
         const auto operation = security::operation_named(word);
         if (!operation || *operation == security::Operation::any) {
-            return bad(fmt::format("{}: an operation is one of all, read, write, create, delete, "
-                                   "alter, describe, cluster-action, describe-configs, "
+            return bad(fmt::format("invalid operation {}: must be one of all, read, write, create, "
+                                   "delete, alter, describe, cluster-action, describe-configs, "
                                    "alter-configs, idempotent-write",
                                    word));
         }
         operations.push_back(*operation);
     }
-    if (operations.empty()) return bad("which operation?");
+    if (operations.empty()) return bad("no operation was specified");
     return operations;
 }
 

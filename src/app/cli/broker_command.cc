@@ -104,7 +104,8 @@ public:
         if (known != cluster.brokers.end() && !known->is_fenced) {
             co_return fail(
                 ErrorCode::invalid_request,
-                fmt::format("broker {} runs and would register again: stop it first", broker));
+                fmt::format("broker {} is still running and would register again: stop it first",
+                            broker));
         }
         const auto left = std::ranges::count_if(
             placed.partitions, [this](const PlacedPartition& one) { return one.is_on(broker); });
@@ -112,8 +113,8 @@ public:
             co_return fail(
                 ErrorCode::invalid_request,
                 fmt::format(
-                    "{} partitions still have a replica on broker {}: ottla broker drain {} "
-                    "--execute moves them, --force gives them up",
+                    "{} partitions still have a replica on broker {}: move them with `ottla broker "
+                    "drain {} --execute`, or use --force to abandon those replicas",
                     left, broker, broker));
         }
         CO_TRY_STATUS(co_await administration.unregister_broker(broker, session.deadline()));
@@ -127,7 +128,7 @@ Result<int32_t> take_id(Arguments& arguments, std::string_view verb) {
     const auto id = parse_node_id(arguments.word().value_or(""));
     if (id) return *id;
     return fail(ErrorCode::invalid_argument,
-                fmt::format("broker {} needs the id of a broker", verb));
+                fmt::format("broker {} requires a broker id", verb));
 }
 
 Result<std::unique_ptr<Command>> read_broker_command(Arguments& arguments) {

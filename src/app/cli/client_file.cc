@@ -71,7 +71,8 @@ Result<security::JaasModule> find_login(const KeyValues& values, std::string_vie
     }
     // The modules of PLAIN and SCRAM both give a name and a password, and Java takes either.
     if (!modules.empty()) return modules.front();
-    return fail(ErrorCode::invalid_config, "SASL needs sasl.jaas.config, which says who you are");
+    return fail(ErrorCode::invalid_config,
+                "SASL requires sasl.jaas.config with the client's credentials");
 }
 
 Result<security::SaslIdentity> read_identity(const std::string& file, const KeyValues& values) {

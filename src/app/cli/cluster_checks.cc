@@ -52,7 +52,8 @@ Check check_controller(const Quorum& quorum) {
     if (quorum.leader_id < 0)
         return {"controller", Verdict::broken, "the metadata quorum has no leader"};
     return {"controller", Verdict::good,
-            fmt::format("node {} leads in epoch {}", quorum.leader_id, quorum.leader_epoch)};
+            fmt::format("node {} is the active controller in epoch {}",
+                        quorum.leader_id, quorum.leader_epoch)};
 }
 
 Check check_voters(const Quorum& quorum) {
@@ -65,11 +66,11 @@ Check check_voters(const Quorum& quorum) {
         if (!follows) silent.push_back(std::to_string(voter.replica_id));
     }
     const size_t all = quorum.current_voters.size();
-    const std::string counted = fmt::format("{} of {} follow", all - silent.size(), all);
+    const std::string counted = fmt::format("{} of {} are caught up", all - silent.size(), all);
     if (silent.empty()) return {"voters", Verdict::good, counted};
     const bool has_majority = (all - silent.size()) * 2 > all;
     return {"voters", has_majority ? Verdict::weak : Verdict::broken,
-            fmt::format("{}, not: {}", counted, named(silent))};
+            fmt::format("{}; not: {}", counted, named(silent))};
 }
 
 Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
@@ -78,26 +79,26 @@ Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
         if (broker.is_fenced) fenced.push_back(std::to_string(broker.broker_id));
     }
     const size_t all = cluster.brokers.size();
-    const std::string counted = fmt::format("{} of {} are there", all - fenced.size(), all);
+    const std::string counted = fmt::format("{} of {} are live", all - fenced.size(), all);
     if (fenced.empty()) return {"brokers", Verdict::good, counted};
-    return {"brokers", Verdict::weak, fmt::format("{}, not: {}", counted, named(fenced))};
+    return {"brokers", Verdict::weak, fmt::format("{}; not: {}", counted, named(fenced))};
 }
 
 Check check_leaders(const protocol::MetadataResponse& metadata) {
     const auto orphans =
         partitions_where(metadata, [](const TopicPartition& one) { return one.leader_id < 0; });
-    if (orphans.empty()) return {"leaders", Verdict::good, "every partition has one"};
+    if (orphans.empty()) return {"leaders", Verdict::good, "every partition has a leader"};
     return {"leaders", Verdict::broken,
-            fmt::format("{} without: {}", orphans.size(), named(orphans))};
+            fmt::format("{} partitions have no leader: {}", orphans.size(), named(orphans))};
 }
 
 Check check_replicas(const protocol::MetadataResponse& metadata) {
     const auto weak = partitions_where(metadata, [](const TopicPartition& one) {
         return one.isr_nodes.size() < one.replica_nodes.size();
     });
-    if (weak.empty()) return {"replicas", Verdict::good, "all are in sync"};
+    if (weak.empty()) return {"replicas", Verdict::good, "all replicas are in sync"};
     return {"replicas", Verdict::weak,
-            fmt::format("{} partitions have fewer in sync than they should: {}", weak.size(),
+            fmt::format("{} partitions are under-replicated: {}", weak.size(),
                         named(weak))};
 }
 

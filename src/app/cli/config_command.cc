@@ -91,7 +91,7 @@ Result<std::unique_ptr<Command>> read_alter(Arguments& arguments) {
     TRY(alter->resource, take_resource(arguments));
     TRY(alter->changes, take_config_changes(arguments, "--set", "--unset"));
     if (!alter->changes.empty()) return alter;
-    return fail(ErrorCode::invalid_argument, "what is to change: --set key=value or --unset key");
+    return fail(ErrorCode::invalid_argument, "specify a change: --set key=value or --unset key");
 }
 
 Result<std::unique_ptr<Command>> read_config_command(Arguments& arguments) {

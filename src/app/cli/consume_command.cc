@@ -55,7 +55,8 @@ public:
         if (member_ == nullptr || !member_->is_joining()) return;
         // Who ends now stays in the group as a ghost, and the others wait for it.
         print_error(
-            "ottla: it leaves the group as soon as it is in it; a second signal ends it at once\n");
+            "ottla: waiting for the rebalance to finish before leaving the group; a second signal "
+            "exits immediately\n");
     }
 
 private:
@@ -124,8 +125,8 @@ private:
             committed_ = std::move(next);
         } else {
             print_error(
-                fmt::format("ottla: group {} went on without this member: what it printed last is "
-                            "read again\n",
+                fmt::format("ottla: group {} rebalanced without this consumer, so its last offsets "
+                            "were not committed: the last records printed will be consumed again\n",
                             quoted(group)));
         }
         co_return Status{};
@@ -153,7 +154,7 @@ private:
         troubled_rounds_ = trouble ? troubled_rounds_ + 1 : 0;
         if (troubled_rounds_ != kRoundsUntilTold) return;
         print_error(
-            fmt::format("ottla: {}; it goes on when that has passed\n",
+            fmt::format("ottla: {}; retrying\n",
                         printable(trouble->detail.empty() ? name_of(trouble->code)
                                                           : std::string_view(trouble->detail))));
     }
@@ -161,7 +162,7 @@ private:
     void tell_gaps(const std::vector<client::Gap>& gaps) const {
         for (const client::Gap& gap : gaps) {
             print_error(
-                fmt::format("ottla: {}-{}: offset {} is not there any more; it goes on at {}\n",
+                fmt::format("ottla: {}-{}: offset {} is out of range; continuing at offset {}\n",
                             topic, gap.partition, gap.from.value(), gap.to.value()));
         }
     }

@@ -113,11 +113,11 @@ public:
         print(render(rows, session.format));
         for (const PlannedOffset& one : plan) {
             if (one.note.empty()) continue;
-            print_error(fmt::format("ottla: {}-{}: {} is taken\n", one.partition.topic,
+            print_error(fmt::format("ottla: {}-{}: {}\n", one.partition.topic,
                                     one.partition.partition.value(), one.note));
         }
         if (!wish.execute)
-            print_error("ottla: nothing was changed: --execute does what is shown\n");
+            print_error("ottla: dry run, nothing was changed: add --execute to apply this plan\n");
         co_return Status{};
     }
 };
@@ -145,13 +145,13 @@ Result<std::vector<std::string>> take_names(Arguments& arguments, std::string_vi
     std::vector<std::string> names;
     while (auto word = arguments.word()) names.push_back(*std::move(word));
     if (!names.empty()) return names;
-    return fail(ErrorCode::invalid_argument, fmt::format("group {} needs a name", verb));
+    return fail(ErrorCode::invalid_argument, fmt::format("group {} requires a group id", verb));
 }
 
 Result<std::unique_ptr<Command>> read_reset(Arguments& arguments) {
     auto reset = std::make_unique<Reset>();
     const auto group = arguments.word();
-    if (!group) return fail(ErrorCode::invalid_argument, "group reset-offsets needs a name");
+    if (!group) return fail(ErrorCode::invalid_argument, "group reset-offsets requires a group id");
     reset->group = *group;
     TRY(reset->wish, take_reset_wish(arguments));
     return reset;

@@ -136,7 +136,8 @@ Task<Status> check_inactive(client::Client& client, std::string group, Instant d
     }
     if (described->is_inactive()) co_return Status{};
     co_return fail(ErrorCode::non_empty_group,
-                   fmt::format("group {} is {} and has {} members: stop them, then set its offsets",
+                   fmt::format("group {} is {} and has {} members: stop the consumers before "
+                               "resetting its offsets",
                                group, described->state, described->members.size()));
 }
 

@@ -63,7 +63,7 @@ Task<Status> wait_for(Session session,
         if (now) failed_looks = 0;
         if (now && *now != moving) {
             moving = *now;
-            print_error(fmt::format("ottla: {} of {} partitions are in place\n",
+            print_error(fmt::format("ottla: {} of {} partitions are reassigned\n",
                                     arrived + wanted.size() - moving, all));
         }
         if (moving > 0) co_await session.client.runtime().sleep_for(kBetweenLooks);
@@ -123,7 +123,8 @@ Task<Result<Placed>> ask_destinations(Session session) {
     CO_TRY(const auto under_way, co_await connection->call(std::move(request), session.deadline()));
     if (under_way.error_code != 0) {
         const auto code = static_cast<ErrorCode>(under_way.error_code);
-        co_return fail(code, fmt::format("reassignments: {}", name_of(code)));
+        co_return fail(code, fmt::format("partition reassignment request failed: {}",
+                                         name_of(code)));
     }
     CO_TRY(Placed placed, co_await ask_placement(session));
     for (PlacedPartition& partition : placed.partitions) {
@@ -153,15 +154,15 @@ Task<Status> show_and_move(Session session,
                                 brokers_of(partition), why));
     }
     if (moves.empty()) {
-        if (left.empty()) print_error("ottla: nothing has to move\n");
+        if (left.empty()) print_error("ottla: no partition needs to be reassigned\n");
     } else if (!wish.execute) {
-        print_error("ottla: nothing was changed: --execute does what is shown\n");
+        print_error("ottla: dry run, nothing was changed: add --execute to apply this plan\n");
     } else {
         CO_TRY_STATUS(co_await carry_out(session, std::move(moves), wish.at_once));
     }
     if (left.empty()) co_return Status();
     co_return fail(ErrorCode::leader_not_available,
-                   fmt::format("{} partitions cannot be moved", left.size()));
+                   fmt::format("{} partitions cannot be reassigned", left.size()));
 }
 
 }  // namespace ottla::app

@@ -28,9 +28,9 @@ NewOffset in_range(Offset wanted, const KnownOffsets& known) {
     const Offset offset = std::clamp(wanted, known.start, known.end);
     if (offset == wanted) return {.offset = offset, .note = ""};
     const std::string_view side =
-        wanted < known.start ? "before the first offset" : "beyond the end";
+        wanted < known.start ? "before the log start offset" : "beyond the log end offset";
     return {.offset = offset,
-            .note = fmt::format("{} is {}, {}", wanted.value(), side, offset.value())};
+            .note = fmt::format("offset {} is {}; using {}", wanted.value(), side, offset.value())};
 }
 
 }  // namespace
@@ -57,7 +57,7 @@ Result<ResetTo> take_reset_to(Arguments& arguments) {
     if (chosen.size() == 1) return chosen.front();
     return fail(
         ErrorCode::invalid_argument,
-        "where to must be said once: --to-earliest, --to-latest, --to-current, --to-offset N, "
+        "specify exactly one of --to-earliest, --to-latest, --to-current, --to-offset N, "
         "--shift-by N, --to-datetime TIME or --by-duration SPAN");
 }
 
@@ -92,7 +92,7 @@ Result<std::vector<TopicChoice>> take_topic_choices(Arguments& arguments) {
 Result<bool> take_execute(Arguments& arguments) {
     const bool execute = arguments.flag("--execute");
     if (arguments.flag("--dry-run") && execute) {
-        return fail(ErrorCode::invalid_argument, "--dry-run and --execute exclude each other");
+        return fail(ErrorCode::invalid_argument, "--dry-run and --execute cannot be used together");
     }
     return execute;
 }
@@ -103,7 +103,7 @@ Result<ResetWish> take_reset_wish(Arguments& arguments) {
     if (arguments.flag("--all-topics") != wish.topics.empty()) {
         return fail(
             ErrorCode::invalid_argument,
-            "which offsets must be said: --all-topics, or --topic TOPIC[:0,1,2] once or more");
+            "specify the partitions: --all-topics, or one or more --topic TOPIC[:0,1,2]");
     }
     TRY(wish.to, take_reset_to(arguments));
     TRY(wish.execute, take_execute(arguments));
@@ -116,19 +116,20 @@ Result<NewOffset> new_offset(const ResetTo& to, const KnownOffsets& known) {
         case Kind::latest: return NewOffset{known.end, ""};
         case Kind::current:
             if (known.committed) return NewOffset{*known.committed, ""};
-            return NewOffset{known.end, "nothing was committed, the end"};
+            return NewOffset{known.end, "no committed offset; using the log end offset"};
         case Kind::offset: return in_range(Offset{to.value}, known);
         case Kind::shift:
             if (known.committed) return in_range(shifted(*known.committed, to.value), known);
-            return fail(ErrorCode::invalid_argument, "nothing was committed that could be shifted");
+            return fail(ErrorCode::invalid_argument, "there is no committed offset to shift");
         case Kind::time:
         case Kind::back: {
             const Offset found = known.at_time.value_or(kNoOffset);
             if (found != kNoOffset) return NewOffset{found, ""};
-            return NewOffset{known.end, "no record is that young, the end"};
+            return NewOffset{known.end,
+                             "no record at or after that time; using the log end offset"};
         }
     }
-    return fail(ErrorCode::invalid_argument, "no such way to set offsets");
+    return fail(ErrorCode::invalid_argument, "unknown offset reset strategy");
 }
 
 }  // namespace ottla::app

@@ -25,8 +25,8 @@ Status too_few(const PlacedPartition& partition, size_t wanted, size_t there) {
     return fail(
         ErrorCode::invalid_replication_factor,
         fmt::format(
-            "{}-{} would need {} brokers, and there are {}: add some, or give the topic fewer "
-            "replicas (ottla topic reassign {} --replication-factor {})",
+            "{}-{} needs {} brokers, but only {} are available: add brokers, or lower the "
+            "replication factor (ottla topic reassign {} --replication-factor {})",
             partition.topic, partition.index, wanted, there, partition.topic, there));
 }
 
@@ -114,7 +114,8 @@ std::optional<int32_t> Placement::best(const std::string& topic,
 }
 
 bool Placement::can_move(const PlacedPartition& partition) {
-    if (!partition.has_leader) left_.push_back({partition, "it has no leader to copy from"});
+    if (!partition.has_leader) left_.push_back({partition,
+                                                "the partition has no leader to replicate from"});
     return partition.has_leader;
 }
 
@@ -147,7 +148,8 @@ Result<std::vector<Move>> Placement::drain(int32_t broker) {
         moved.push_back(&partition);
     }
     if (!is_known) {
-        return fail(ErrorCode::broker_not_available, fmt::format("there is no broker {}", broker));
+        return fail(ErrorCode::broker_not_available, fmt::format("broker {} is not registered",
+                                                                 broker));
     }
     level_leaders(moved);
     return moves(broker);
@@ -160,7 +162,7 @@ Result<std::vector<Move>> Placement::put(const std::set<std::string>& topics,
     for (const int32_t broker : brokers) {
         if (all.contains(broker)) continue;
         return fail(ErrorCode::broker_not_available,
-                    fmt::format("broker {} is not there, or fenced", broker));
+                    fmt::format("broker {} is not registered or is fenced", broker));
     }
     const Brokers& among = brokers.empty() ? all : brokers;
     Partitions movable;
@@ -188,7 +190,9 @@ std::vector<Move> Placement::level(const std::set<std::string>& topics) {
         if (replace_lost(partition, std::nullopt)) {
             movable.push_back(&partition);
         } else {
-            left_.push_back({partition, "no broker is free to replace an unregistered one"});
+            left_.push_back({partition,
+                             "no broker is available to replace its replica on an unregistered "
+                             "broker"});
         }
     }
     level_replicas(movable, live());

@@ -52,7 +52,7 @@ public:
             ++round_;
         }
         if (std::cin.bad()) {
-            co_return fail(ErrorCode::io_error, fmt::format("standard input cannot be read: {}",
+            co_return fail(ErrorCode::io_error, fmt::format("cannot read standard input: {}",
                                                             std::strerror(read_error_)));
         }
         Rows rows{.columns = {"topic", "records"}, .rows = {{topic, sent}}};
@@ -65,7 +65,7 @@ private:
     void trying_again(const Error& why, Duration so_far) override {
         if (so_far < std::chrono::seconds(1) || why.code == told_) return;
         told_ = why.code;
-        print_error(fmt::format("ottla: trying again: {}\n", printable(why.detail)));
+        print_error(fmt::format("ottla: retrying: {}\n", printable(why.detail)));
     }
 
     /// A topic that does not exist yet is being created by the very request that asked (trap 18).

@@ -32,7 +32,8 @@ int64_t now_of(const client::Quorum& quorum) {
 
 void warn_of_two(int64_t voters) {
     if (voters != 2) return;
-    print_error("ottla: two voters cannot do without either of them: have one or three\n");
+    print_error("ottla: a quorum of two voters cannot tolerate the failure of either; use one or "
+                "three\n");
 }
 
 class Describe final : public Command {
@@ -98,8 +99,9 @@ public:
             co_return fail(
                 ErrorCode::invalid_request,
                 is_voter
-                    ? fmt::format("controller {} is a voter already", id)
-                    : fmt::format("nobody with the id {} follows the metadata log: start it first",
+                    ? fmt::format("controller {} is already a voter", id)
+                    : fmt::format("node {} is not an observer of the metadata quorum: start that "
+                                  "controller first",
                                   id));
         }
         const client::Voter voter{id, observer->replica_directory_id};
@@ -131,15 +133,15 @@ public:
         CO_TRY(const client::Quorum quorum, co_await administration.quorum(session.deadline()));
         const Replica* const voter = find(quorum.state.current_voters, id);
         if (voter == nullptr) {
-            co_return fail(ErrorCode::invalid_request, fmt::format("{} is no voter", id));
+            co_return fail(ErrorCode::invalid_request, fmt::format("node {} is not a voter", id));
         }
         const bool runs = now_of(quorum) - voter->last_fetch_timestamp < kRunningMs;
         if (runs && !is_forced) {
             co_return fail(
                 ErrorCode::invalid_request,
                 fmt::format(
-                    "controller {} runs, and may make itself a voter again: stop it first, wait "
-                    "ten seconds, or say --force",
+                    "controller {} is still running and may rejoin as a voter: stop it and wait "
+                    "ten seconds, or use --force",
                     id));
         }
         const client::Voter gone{id, voter->replica_directory_id};

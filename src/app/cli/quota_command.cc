@@ -24,13 +24,13 @@ Result<QuotaEntity> take_entity(Arguments& arguments) {
         if (!arguments.flag("--default-" + type)) continue;
         if (name) {
             return fail(ErrorCode::invalid_argument,
-                        fmt::format("--{0} and --default-{0} exclude each other", type));
+                        fmt::format("--{0} and --default-{0} cannot be used together", type));
         }
         entity[type] = std::nullopt;
     }
     if (entity.contains("ip") && entity.size() > 1) {
         return fail(ErrorCode::invalid_argument,
-                    "--ip stands alone: its quota is that of connections");
+                    "--ip cannot be combined with a user or a client id");
     }
     return entity;
 }
@@ -82,7 +82,7 @@ Result<std::pair<std::string, double>> parse_quota(const std::string& text) {
     if (equals == 0 || error != std::errc{} || stop != number.data() + number.size() || value < 0) {
         return fail(
             ErrorCode::invalid_argument,
-            fmt::format("{}: must be a quota and a number, as in producer_byte_rate=1048576",
+            fmt::format("{}: must be QUOTA=NUMBER, for example producer_byte_rate=1048576",
                         text));
     }
     return std::pair{text.substr(0, equals), value};
@@ -103,7 +103,7 @@ Result<std::unique_ptr<Command>> read_quota_command(Arguments& arguments) {
     }
     if (entity.empty()) {
         return fail(ErrorCode::invalid_argument,
-                    "whose quota: --user, --client-id or --ip must be given");
+                    "specify the quota entity: --user, --client-id or --ip");
     }
     auto change = std::make_unique<Change>();
     change->entity = entity;

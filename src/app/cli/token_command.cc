@@ -70,7 +70,8 @@ public:
         const auto token = std::ranges::find(listed, id, &DelegationToken::id);
         if (token == listed.end()) {
             co_return fail(ErrorCode::delegation_token_not_found,
-                           fmt::format("there is no token {} that you may see", id));
+                           fmt::format("delegation token {} does not exist, or you are not "
+                                       "authorized to describe it", id));
         }
         auto moving = renews ? tokens.renew(token->hmac, period_ms, session.deadline())
                              : tokens.expire(token->hmac, period_ms, session.deadline());

@@ -29,7 +29,7 @@ public:
                 {name, int64_t{topic->num_partitions}, int64_t{topic->replication_factor}});
         } else {
             print_error(
-                fmt::format("ottla: topic {} is there already, and stays as it is\n", name));
+                fmt::format("ottla: topic {} already exists and was not changed\n", name));
         }
         if (topic || session.format == OutputFormat::json) print(render(rows, session.format));
         co_return Status{};
@@ -130,14 +130,14 @@ public:
 Result<std::unique_ptr<Command>> read_alter(Arguments& arguments) {
     auto alter = std::make_unique<Alter>();
     const auto name = arguments.word();
-    if (!name) return fail(ErrorCode::invalid_argument, "topic alter needs a name");
+    if (!name) return fail(ErrorCode::invalid_argument, "topic alter requires a topic name");
     alter->name = *name;
     TRY(const auto partitions, arguments.number("--partitions", 1, 1'000'000));
     if (partitions) alter->partitions = static_cast<int32_t>(*partitions);
     TRY(alter->configs, take_config_changes(arguments, "--config", "--delete-config"));
     if (alter->partitions || !alter->configs.empty()) return alter;
     return fail(ErrorCode::invalid_argument,
-                "what is to change: --partitions N, --config key=value or --delete-config key");
+                "specify a change: --partitions N, --config key=value or --delete-config key");
 }
 
 std::vector<std::string> take_words(Arguments& arguments) {
@@ -151,7 +151,7 @@ Result<std::unique_ptr<Command>> read_topic_command(Arguments& arguments) {
     if (verb == "create") {
         auto create = std::make_unique<Create>();
         const auto name = arguments.word();
-        if (!name) return fail(ErrorCode::invalid_argument, "topic create needs a name");
+        if (!name) return fail(ErrorCode::invalid_argument, "topic create requires a topic name");
         TRY(create->wanted, take_topic_to_create(arguments, *name));
         return create;
     }
@@ -166,7 +166,7 @@ Result<std::unique_ptr<Command>> read_topic_command(Arguments& arguments) {
         auto remove = std::make_unique<Remove>();
         remove->names = take_words(arguments);
         if (remove->names.empty())
-            return fail(ErrorCode::invalid_argument, "topic delete needs a name");
+            return fail(ErrorCode::invalid_argument, "topic delete requires a topic name");
         return remove;
     }
     TRY(auto moving, read_moving(verb, arguments));

@@ -24,7 +24,7 @@ Result<Names> topics_among(const std::vector<PlacedPartition>& partitions, const
     for (const std::string& name : wanted) {
         if (all.contains(name)) continue;
         return fail(ErrorCode::unknown_topic_or_partition,
-                    fmt::format("there is no topic {}", name));
+                    fmt::format("topic {} does not exist", name));
     }
     return wanted;
 }
@@ -111,7 +111,7 @@ public:
         if (failed == 0) co_return Status();
         co_return fail(
             ErrorCode::leader_not_available,
-            fmt::format("{} partitions have kept the leader that they had, or none", failed));
+            fmt::format("leader election failed for {} partitions", failed));
     }
 };
 
@@ -121,7 +121,8 @@ Result<std::set<int32_t>> read_brokers(const std::string& text) {
         const auto id = parse_node_id(word);
         if (!id) {
             return fail(ErrorCode::invalid_argument,
-                        fmt::format("--brokers {}: must be ids, separated by commas", text));
+                        fmt::format("--brokers {}: must be a comma-separated list of broker ids",
+                                    text));
         }
         brokers.insert(*id);
     }
@@ -151,11 +152,11 @@ Result<std::unique_ptr<Command>> read_reassign(Arguments& arguments) {
     TRY(reassign->wish, take_move_wish(arguments));
     reassign->names = take_names(arguments);
     if (reassign->names.empty()) {
-        return fail(ErrorCode::invalid_argument, "topic reassign needs a name");
+        return fail(ErrorCode::invalid_argument, "topic reassign requires a topic name");
     }
     if (reassign->brokers.empty() && !factor) {
         return fail(ErrorCode::invalid_argument,
-                    "where to, or how often: --brokers 1,2,3 or --replication-factor N");
+                    "specify the target: --brokers 1,2,3 or --replication-factor N");
     }
     return reassign;
 }
@@ -174,7 +175,7 @@ Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
     // Records are lost by it: nobody does that to all topics by a word too few.
     if (elect->type == client::ElectionType::unclean && elect->names.empty()) {
         return fail(ErrorCode::invalid_argument,
-                    "an unclean election needs the names of its topics");
+                    "--unclean requires explicit topic names");
     }
     return elect;
 }

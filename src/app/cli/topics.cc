@@ -71,7 +71,8 @@ Task<Result<std::optional<CreatedTopic>>> create_topic(Session session, TopicToC
     request.topics.push_back(std::move(wanted.topic));
     CO_TRY(const auto answer, co_await connection->call(std::move(request), session.deadline()));
     if (answer.topics.size() != 1) {
-        co_return fail(ErrorCode::malformed, "CreateTopics answered for other topics");
+        co_return fail(ErrorCode::malformed,
+                       "the CreateTopics response does not match the requested topics");
     }
     const CreatedTopic& topic = answer.topics.front();
     const auto code = static_cast<ErrorCode>(topic.error_code);

@@ -121,7 +121,8 @@ public:
         CO_TRY(const auto found, co_await transactions.describe(id_, session.deadline()));
         if (found.transaction_state != "Ongoing") {
             co_return fail(ErrorCode::invalid_txn_state,
-                           fmt::format("{} has no transaction to abort: its state is {}", id_,
+                           fmt::format("transactional id {} has no transaction to abort: its state "
+                                       "is {}", id_,
                                        found.transaction_state));
         }
         CO_TRY_STATUS(co_await transactions.fence(found, session.deadline()));
@@ -150,17 +151,19 @@ public:
         if (open.empty()) {
             // A marker in one partition of a live transaction would let the rest of it commit.
             co_return fail(ErrorCode::invalid_txn_state,
-                           fmt::format("no hanging transaction starts at offset {}; one that its "
-                                       "coordinator knows is aborted with `ottla txn abort ID`",
+                           fmt::format("no hanging transaction starts at offset {}; to abort a "
+                                       "transaction that its coordinator still tracks, use `ottla "
+                                       "txn abort ID`",
                                        start_));
         }
         const std::vector producers(1, open.front().producer.producer_id);
         CO_TRY(const auto known, co_await transactions.list(producers, session.deadline()));
         if (known.empty() && !is_forced_) {
             co_return fail(ErrorCode::invalid_txn_state,
-                           "no coordinator shows this producer: its id has expired, or you may not "
-                           "describe it and the transaction is alive. If you may describe all "
-                           "transactional ids, add --force");
+                           "no transaction coordinator lists this producer: either its "
+                           "transactional id has expired, or you are not authorized to describe it "
+                           "and the transaction is still active. If you are authorized to describe "
+                           "all transactional ids, add --force");
         }
         CO_TRY_STATUS(co_await transactions.write_abort_marker(open.front(), session.deadline()));
         print_open(session, open);

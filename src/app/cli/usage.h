@@ -13,7 +13,8 @@ inline constexpr std::string_view kUsage = "usage: ottla ";
 
 inline constexpr std::string_view kStartUsage =
     "usage: ottla start [FILE] [--override key=value]... [--when-ready TEXT]\n"
-    "       TEXT: a line of the log for those who wait for another broker's words";
+    "       --when-ready: also log TEXT when the node is ready, for scripts that wait for that "
+    "line";
 inline constexpr std::string_view kTopicUsage =
     "usage: ottla topic list | describe [NAME]... | delete NAME...\n"
     "       ottla topic create NAME [--partitions N] [--replication-factor N]\n"
@@ -29,7 +30,7 @@ inline constexpr std::string_view kQuorumUsage =
     "usage: ottla quorum describe\n"
     "       ottla quorum add-voter ID HOST:PORT [--listener NAME]\n"
     "       ottla quorum remove-voter ID [--force]\n"
-    "       HOST:PORT: where other controllers reach it";
+    "       HOST:PORT: the address of the new voter's controller listener";
 inline constexpr std::string_view kBrokerUsage =
     "usage: ottla broker list\n"
     "       ottla broker drain ID [--execute [--at-once N]]\n"
@@ -42,28 +43,29 @@ inline constexpr std::string_view kGroupUsage =
 inline constexpr std::string_view kTxnUsage =
     "usage: ottla txn list | describe ID... | find-hanging [TOPIC]...\n"
     "       ottla txn abort ID    (in all its partitions; the producer is fenced)\n"
-    "       ottla txn abort --topic TOPIC --partition N --start-offset N    (one that hangs)";
+    "       ottla txn abort --topic TOPIC --partition N --start-offset N    (a hanging "
+    "transaction)";
 inline constexpr std::string_view kAuditUsage =
     "usage: ottla audit verify [FILE] [--key-file FILE] [--expect HASH]... [--partial]\n"
-    "       FILE is read with its rotated files; without it, standard input\n"
-    "       --expect: a line with this hash must be there; --partial: old lines have expired";
+    "       FILE is read with its rotated files; the default is standard input\n"
+    "       --expect: require a line with this hash; --partial: allow expired lines at the start";
 inline constexpr std::string_view kProduceUsage =
     "usage: ottla produce TOPIC [--partition N] [--key-separator TEXT] [--compression CODEC]";
 inline constexpr std::string_view kConsumeUsage =
     "usage: ottla consume TOPIC [--group GROUP] [--from-beginning] [--max-messages N]\n"
     "             [--idle-ms N] [--keys]";
 inline constexpr std::string_view kQuotaUsage =
-    "usage: ottla quota list [WHOSE] | set QUOTA=N... WHOSE | remove QUOTA... WHOSE\n"
-    "       WHOSE: --user U | --default-user, --client-id C | --default-client-id,\n"
-    "              or --ip A | --default-ip\n"
+    "usage: ottla quota list [ENTITY] | set QUOTA=N... ENTITY | remove QUOTA... ENTITY\n"
+    "       ENTITY: --user U | --default-user, --client-id C | --default-client-id,\n"
+    "               or --ip A | --default-ip\n"
     "       QUOTA: producer_byte_rate, consumer_byte_rate, request_percentage,\n"
-    "              controller_mutation_rate; connection_creation_rate of an address";
+    "              controller_mutation_rate; connection_creation_rate (with --ip)";
 inline constexpr std::string_view kAclUsage =
     "usage: ottla acl list [RESOURCE] [--user USER]\n"
     "       ottla acl allow|deny USER OPERATION[,OPERATION]... RESOURCE... [--host ADDRESS]\n"
     "       ottla acl remove [RESOURCE] [--user USER] [--operation OPERATION] | --all\n"
     "       ottla acl check USER OPERATION RESOURCE [--host ADDRESS]\n"
-    "       RESOURCE: topic:NAME, group:NAME, transactional-id:NAME, cluster; NAME* begins so";
+    "       RESOURCE: topic:NAME, group:NAME, transactional-id:NAME, cluster; NAME* is a prefix";
 inline constexpr std::string_view kUserUsage =
     "usage: ottla user list [NAME]... | set NAME < PASSWORD | remove NAME\n"
     "             [--mechanism SCRAM-SHA-256|SCRAM-SHA-512] [--iterations N]";
@@ -77,9 +79,9 @@ inline constexpr std::string_view kInspectUsage =
     "quorum-state|metadata|sums] FILE|FOLDER... [--records] [--entries] [--output table|json]\n"
     "       ottla inspect message [--output json] < lines";
 inline constexpr std::string_view kConfigUsage =
-    "usage: ottla config describe WHAT [--all]\n"
-    "       ottla config alter WHAT [--set key=value]... [--unset key]...\n"
-    "       WHAT: topic NAME | broker ID | brokers | group NAME\n"
+    "usage: ottla config describe RESOURCE [--all]\n"
+    "       ottla config alter RESOURCE [--set key=value]... [--unset key]...\n"
+    "       RESOURCE: topic NAME | broker ID | brokers | group NAME\n"
     "       ottla config document";
 
 inline constexpr std::string_view kKafkaTopicsUsage =
@@ -93,16 +95,17 @@ inline constexpr std::string_view kKafkaTopicsUsage =
     "      [--replica-assignment BROKERS] [--config key=value]... [--if-not-exists]\n"
     "  --alter --topic NAME|REGEX --partitions N [--replica-assignment BROKERS] [--if-exists]\n"
     "  --delete --topic NAME|REGEX [--if-exists]\n"
-    "  BROKERS: of every partition from 0 on, such as 1:2,2:3";
+    "  BROKERS: the replicas of each partition, starting with partition 0, such as 1:2,2:3";
 inline constexpr std::string_view kKafkaConfigsUsage =
-    "usage: kafka-configs --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION WHAT\n"
+    "usage: kafka-configs --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION "
+    "ENTITY\n"
     "  --describe [--all]\n"
     "  --alter [--add-config k=v,k=[v,v]]... [--add-config-file FILE] [--delete-config k,k]...\n"
-    "  WHAT: --topic T | --broker ID | --broker-defaults | --broker-logger ID | --group G |\n"
-    "        --client-metrics M | --user U | --client C | --ip A | --user-defaults, ... |\n"
-    "        --entity-type TYPE [--entity-name N | --entity-default]\n"
+    "  ENTITY: --topic T | --broker ID | --broker-defaults | --broker-logger ID | --group G |\n"
+    "          --client-metrics M | --user U | --client C | --ip A | --user-defaults, ... |\n"
+    "          --entity-type TYPE [--entity-name N | --entity-default]\n"
     "  TYPE: topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips\n"
-    "  of a user also: --add-config 'SCRAM-SHA-256=[iterations=4096,password=SECRET]'";
+    "  SCRAM credentials of a user: --add-config 'SCRAM-SHA-256=[iterations=4096,password=SECRET]'";
 inline constexpr std::string_view kKafkaConsumerGroupsUsage =
     "usage: kafka-consumer-groups --bootstrap-server HOST:PORT[,...] [--command-config FILE]\n"
     "             [--timeout MS] ACTION\n"
@@ -124,16 +127,16 @@ inline constexpr std::string_view kKafkaDelegationTokensUsage =
     "  --renew --hmac HMAC --renew-time-period MS\n"
     "  --expire --hmac HMAC --expiry-time-period MS\n"
     "  --describe [--owner-principal P]...\n"
-    "  P is User:NAME; an MS of -1 is the cluster's default, and with --expire: at once";
+    "  P is User:NAME; -1 for MS means the cluster's default, or immediately with --expire";
 inline constexpr std::string_view kKafkaAclsUsage =
     "usage: kafka-acls --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION\n"
     "  or with --bootstrap-controller HOST:PORT, which for changes must be the active controller\n"
     "  --list [RESOURCE]... [--principal TYPE:NAME]...\n"
-    "  --add RESOURCE... WHO... [--operation OPERATION]... | [--producer [--idempotent]] "
+    "  --add RESOURCE... PRINCIPAL... [--operation OPERATION]... | [--producer [--idempotent]] "
     "[--consumer]\n"
-    "  --remove RESOURCE... [WHO...] [--operation OPERATION]... [--force]\n"
-    "  WHO: --allow-principal TYPE:NAME [--allow-host H], --deny-principal TYPE:NAME [--deny-host "
-    "H]\n"
+    "  --remove RESOURCE... [PRINCIPAL...] [--operation OPERATION]... [--force]\n"
+    "  PRINCIPAL: --allow-principal TYPE:NAME [--allow-host H], --deny-principal TYPE:NAME "
+    "[--deny-host H]\n"
     "  RESOURCE: --topic T, --group G, --cluster, --transactional-id I, --delegation-token D,\n"
     "            --user-principal P; [--resource-pattern-type literal|prefixed|match|any]";
 inline constexpr std::string_view kKafkaBrokerApiVersionsUsage =

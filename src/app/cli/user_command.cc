@@ -68,7 +68,7 @@ Result<std::string> read_password() {
     if (!decoded) return fail(ErrorCode::invalid_argument, "standard input: " + decoded.error().detail);
     const std::string& password = *decoded;
     if (!password.empty()) return password;
-    return fail(ErrorCode::invalid_argument, "the password is read from standard input, and is empty");
+    return fail(ErrorCode::invalid_argument, "no password on standard input");
 }
 
 Result<std::unique_ptr<Command>> read_user_command(Arguments& arguments) {

@@ -38,7 +38,7 @@ Result<std::vector<std::string>> Arguments::options(std::string_view name) {
             at = words_.erase(at);
         } else if (*at == name) {
             if (at + 1 == words_.end()) {
-                return fail(ErrorCode::invalid_argument, fmt::format("{} needs a value", name));
+                return fail(ErrorCode::invalid_argument, fmt::format("{} requires a value", name));
             }
             values.push_back(*(at + 1));
             at = words_.erase(at, at + 2);
@@ -103,7 +103,7 @@ std::optional<std::string> Arguments::flag_or_option(std::string_view name) {
 Status Arguments::finish() const {
     if (words_.empty()) return {};
     return fail(ErrorCode::invalid_argument,
-                fmt::format("'{}' is not understood here", words_.front()));
+                fmt::format("unexpected argument '{}'", words_.front()));
 }
 
 }  // namespace ottla::app

@@ -86,11 +86,11 @@ Result<std::string> ConfigProviders::look_up(const Provider& provider,
             provider.allowed_names.empty() || RE2::FullMatch(name, provider.allowed_names);
         const auto found = environment_.find(name);
         if (is_allowed && found != environment_.end()) return found->second;
-        return bad(is_allowed ? "there is no such variable"
-                              : "allowlist.pattern forbids this variable");
+        return bad(is_allowed ? "the environment variable is not set"
+                              : "allowlist.pattern does not allow this variable");
     }
     const size_t first = reference.find(':');
-    if (first == std::string_view::npos) return bad("it needs a path, ':' and a name");
+    if (first == std::string_view::npos) return bad("the reference must have the form PATH:KEY");
     // In Kafka the path ends at the first colon, so a key may have colons. A path may have them too.
     auto value = read_value(provider, reference.substr(0, first), reference.substr(first + 1));
     const size_t last = reference.rfind(':');
@@ -108,12 +108,12 @@ Result<std::string> ConfigProviders::read_value(const Provider& provider,
         provider.allowed_paths.empty() ||
         std::ranges::any_of(provider.allowed_paths,
                             [&file](const std::string& folder) { return lies_in(file, folder); });
-    if (!is_allowed) return bad("allowed.paths does not include it");
+    if (!is_allowed) return bad("the path is not in allowed.paths");
     TRY(std::string text, read_(file));
     if (is_folder) return text;
     TRY(const KeyValues values, parse_properties(text));
     const std::string* const found = find_property(values, key);
-    if (found == nullptr) return bad("the file has no such key");
+    if (found == nullptr) return bad("the key is not in the file");
     return *found;
 }
 

@@ -93,9 +93,8 @@ public:
         return fail(
             ErrorCode::invalid_config,
             fmt::format(
-                "{}: zookeeper.connect without process.roles is a broker that follows "
-                "ZooKeeper, which Ottla cannot; let Apache Kafka 3.9 migrate the cluster to "
-                "KRaft first",
+                "{}: zookeeper.connect is set without process.roles, but Ottla does not support "
+                "ZooKeeper mode; migrate the cluster to KRaft with Apache Kafka 3.9 first",
                 zookeeper_in_));
     }
     Configured finish() && {
@@ -106,7 +105,7 @@ public:
                 configured_.not_yet.emplace_back(row.name);
             } else if (!std::ranges::binary_search(configured_.without_effect, row.name)) {
                 configured_.warnings.push_back(
-                    fmt::format("{} is without effect in this version", row.name));
+                    fmt::format("{} has no effect in this version", row.name));
             }
         }
         warn_of_unknown_listeners();
@@ -131,7 +130,8 @@ private:
             const auto fits = [&key](const std::string& prefix) { return key.starts_with(prefix); };
             if (std::ranges::any_of(prefixes, fits)) continue;
             configured_.warnings.push_back(
-                fmt::format("{} names no listener of this node, ignored (it reads {}*)", key,
+                fmt::format("{} is ignored, because it matches no listener of this node (valid "
+                            "prefixes: {}*)", key,
                             fmt::join(prefixes, "*, ")));
         }
     }
@@ -160,8 +160,8 @@ Result<KeyValues> read_file_text(const Sources& sources) {
     if (std::ranges::any_of(*values, is_known)) return values;
     return fail(
         ErrorCode::invalid_config,
-        fmt::format("{}: not a configuration: it has no known setting (docs/CONFIG.md lists them); "
-                    "without a file everything has its default",
+        fmt::format("{}: not a configuration file: it contains no known setting (see "
+                    "docs/CONFIG.md); omit the file to use the defaults",
                     name));
 }
 

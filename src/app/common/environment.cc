@@ -113,7 +113,8 @@ Result<EnvironmentSettings> from_environment(
         }
         if (*value != variable.value) {
             settings.warnings.push_back(fmt::format(
-                R"(environment: the backslashes in {} are escapes, as in Kafka's images; \\ is one)",
+                R"(environment: backslashes in {} are escape characters, as in Kafka's images; )"
+                R"(write \\ for a backslash)",
                 variable.name));
         }
         settings.values.emplace_back(key, *std::move(value));

@@ -43,7 +43,8 @@ std::vector<std::string> setting_warnings(const Settings& settings) {
     }
     if (overrides.empty() && settings.number(setting::kMaxConnectionsPerIp) == 0) {
         warnings.emplace_back(
-            "max.connections.per.ip=0 without max.connections.per.ip.overrides admits no client");
+            "max.connections.per.ip=0 without max.connections.per.ip.overrides rejects every "
+            "client");
     }
     return warnings;
 }

@@ -16,7 +16,7 @@ namespace ottla::app {
 namespace {
 
 std::string why_unwritten(int error) {
-    return fmt::format("standard output cannot be written: {}", std::strerror(error));
+    return fmt::format("cannot write to standard output: {}", std::strerror(error));
 }
 
 [[noreturn]] void end_without_reader(int error) {

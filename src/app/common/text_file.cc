@@ -13,7 +13,7 @@ Result<std::string> read_text_file(const std::string& name) {
     std::error_code ignored;
     if (std::filesystem::is_directory(name, ignored)) {
         return fail(ErrorCode::invalid_config,
-                    fmt::format("{}: a folder, not a configuration file", name));
+                    fmt::format("{}: is a directory, not a configuration file", name));
     }
     std::ifstream file(name, std::ios::binary);
     std::stringstream text;

@@ -55,7 +55,7 @@ bool has_plain_tag(const YAML::Node& node) {
 class Flattener {
 public:
     Status add(const YAML::Node& node, const std::string& key, int depth) {
-        if (depth > kMaxDepth) return wrong(node, key, "nests too deeply");
+        if (depth > kMaxDepth) return wrong(node, key, "is nested too deeply");
         TRY_STATUS(visit(node, key));
         if (node.IsNull() || node.IsScalar()) {
             values.emplace_back(key, node.IsNull() ? "" : node.Scalar());
@@ -106,7 +106,8 @@ private:
         const auto has_semicolon = [](const std::string& item) { return item.contains(';'); };
         if (separator == ";" && (items.size() > 1 || node.IsMap()) &&
             std::ranges::any_of(items, has_semicolon)) {
-            return wrong(node, key, "has an item with ';', which separates its items");
+            return wrong(node, key, "has an item that contains ';', which is the separator of this "
+                                    "list");
         }
         values.emplace_back(key, fmt::to_string(fmt::join(items, separator)));
         return {};

@@ -78,7 +78,7 @@ std::optional<std::string> LogFloods::admit(Instant now, LogLevel level, std::st
     of.is_flood = true;
     of.summed_up = now;
     ++floods_;
-    return fmt::format("{} [more lines like this are only counted from here on]", line);
+    return fmt::format("{} [further similar lines are suppressed and counted]", line);
 }
 
 std::vector<LogFloods::Line> LogFloods::due(Instant now) {
@@ -90,8 +90,8 @@ std::vector<LogFloods::Line> LogFloods::due(Instant now) {
         of.lines = 0;
         if (!is_over && now - of.summed_up < kBetweenSums) continue;
         if (of.held != 0) {
-            const std::string_view over = is_over ? "; it is over" : "";
-            sums.push_back({of.level, fmt::format("{} [the newest of {} lines like this{}]",
+            const std::string_view over = is_over ? "; suppression has ended" : "";
+            sums.push_back({of.level, fmt::format("{} [latest of {} similar lines{}]",
                                                   of.newest, of.held, over)});
         }
         of.held = 0;
@@ -108,7 +108,7 @@ std::vector<LogFloods::Line> LogFloods::end() {
     for (const auto& [name, of] : shapes_) {
         if (of.held == 0) continue;
         sums.push_back(
-            {of.level, fmt::format("{} [the newest of {} lines like this]", of.newest, of.held)});
+            {of.level, fmt::format("{} [latest of {} similar lines]", of.newest, of.held)});
     }
     shapes_.clear();
     floods_ = 0;

@@ -69,10 +69,11 @@ void warn_of_settings_without_effect(const Configured& configured, Logger& log) 
                              const std::vector<std::string>& names) {
         if (!names.empty()) log.write(level, fmt::format("{}: {}", why, fmt::join(names, ", ")));
     };
-    tell(LogLevel::warning, "without effect, because the protection that they tune is off",
+    tell(LogLevel::warning, "these settings have no effect, because the security feature that they "
+                            "configure is disabled",
          configured.without_effect);
     // Kafka's own files are full of them.
-    tell(LogLevel::info, "set, but without effect in this version", configured.not_yet);
+    tell(LogLevel::info, "these settings have no effect in this version", configured.not_yet);
 }
 
 /// What ends the process: a signal (also one that comes while it starts), or the node itself.

@@ -31,23 +31,25 @@ bool BatchWalk::next() {
 bool BatchWalk::read_header() {
     const auto bytes = window_.view(position_, kBatchHeaderBytes);
     if (!bytes) return stop(bytes.error().detail);
-    if (bytes->empty()) return stop("the file became shorter");
+    if (bytes->empty()) return stop("the file was truncated while it was being read");
     if (std::ranges::all_of(*bytes, [](std::byte b) { return b == std::byte{}; })) {
         return end_in_zeros();
     }
     const uint64_t left = window_.size() - position_;
     if (bytes->size() < kBatchHeaderBytes) {
-        return stop(fmt::format("{} bytes, less than the header of a batch", left));
+        return stop(fmt::format("incomplete batch header: only {} bytes remain", left));
     }
     const auto length = load_be<int32_t>(bytes->data() + batch_layout::kLength);
     const auto magic = load_be<int8_t>(bytes->data() + batch_layout::kMagic);
-    if (magic != kBatchMagic) return stop(fmt::format("a batch of magic {}, not 2", magic));
+    if (magic != kBatchMagic) return stop(fmt::format("unsupported batch magic {}, expected 2",
+                                                      magic));
     const int64_t size = static_cast<int64_t>(kBatchPrefixBytes) + length;
     if (size < static_cast<int64_t>(kBatchHeaderBytes)) {
-        return stop(fmt::format("a batch length of {}, less than its header", length));
+        return stop(fmt::format("batch length {} is smaller than a batch header", length));
     }
     if (static_cast<uint64_t>(size) > left) {
-        return stop(fmt::format("a batch of {} bytes, of which {} are there", size, left));
+        return stop(fmt::format("incomplete batch: its size is {} bytes, but only {} remain",
+                                size, left));
     }
     size_ = static_cast<uint64_t>(size);
     std::ranges::copy(*bytes, header_bytes_.begin());
@@ -59,9 +61,10 @@ bool BatchWalk::end_in_zeros() {
     const auto set = window_.skip_zeros(position_);
     if (!set) return stop(set.error().detail);
     if (*set < window_.size()) {
-        return stop(fmt::format("zeros instead of a batch, and data again at {}", *set));
+        return stop(fmt::format("zeros instead of a batch; data resumes at position {}", *set));
     }
-    report_.note(position_, fmt::format("{} zeros up to the end, as a preallocated file has them",
+    report_.note(position_, fmt::format("{} zero bytes up to the end of the file (preallocated "
+                                        "space)",
                                         window_.size() - position_));
     position_ = window_.size();
     return false;
@@ -73,13 +76,14 @@ bool BatchWalk::check_crc() {
         const auto wanted = static_cast<size_t>(std::min<uint64_t>(size_ - at, Window::kPiece));
         const auto bytes = window_.view(position_ + at, wanted);
         if (!bytes) return stop(bytes.error().detail);
-        if (bytes->empty()) return stop("the file became shorter");
+        if (bytes->empty()) return stop("the file was truncated while it was being read");
         crc = crc32c(crc, *bytes);
         at += bytes->size();
     }
     crc_matches_ = crc == header_->stored_crc();
     if (!crc_matches_) {
-        report_.damage(position_, fmt::format("batch CRC is {:08x}, its header says {:08x}", crc,
+        report_.damage(position_, fmt::format("batch CRC mismatch: computed {:08x}, stored {:08x}",
+                                              crc,
                                               header_->stored_crc()));
     }
     return true;
@@ -92,30 +96,34 @@ void BatchWalk::check_fields() {
     const int64_t delta = header_->last_offset_delta();
     if (base < expected_) {
         report_.damage(position_,
-                       fmt::format("base offset {} where {} is the least", base, expected_));
+                       fmt::format("base offset {} is below the expected minimum {}",
+                                   base, expected_));
     } else if (delta < 0 || base > kMostOffset - delta - 1) {
         report_.damage(position_,
-                       fmt::format("base offset {} with last offset delta {}", base, delta));
+                       fmt::format("invalid last offset delta {1} for base offset {0}",
+                                   base, delta));
     } else {
         expected_ = base + delta + 1;
     }
     const int32_t count = header_->record_count();
     if (count < 0 || count > delta + 1) {
-        report_.damage(position_, fmt::format("{} records between offsets {} and {}", count, base,
+        report_.damage(position_, fmt::format("invalid record count {} for offsets {} to {}",
+                                              count, base,
                                               last_offset()));
     }
 }
 
 std::optional<BatchView> BatchWalk::whole() {
     if (size_ > kMostBatchBytes) {
-        report_.damage(position_, fmt::format("a batch of {} bytes is too large to be decoded "
-                                              "here: the limit is {}",
+        report_.damage(position_, fmt::format("a batch of {} bytes is too large to decode: the "
+                                              "limit is {}",
                                               size_, kMostBatchBytes));
         return std::nullopt;
     }
     const auto bytes = window_.view(position_, static_cast<size_t>(size_));
     if (!bytes || bytes->size() < size_) {
-        report_.damage(position_, bytes ? "the file became shorter" : bytes.error().detail);
+        report_.damage(position_, bytes ? "the file was truncated while it was being read"
+                                          : bytes.error().detail);
         return std::nullopt;
     }
     return BatchView(*bytes);

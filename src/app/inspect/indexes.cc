@@ -38,7 +38,7 @@ public:
         if (position_ >= window_.size()) return false;
         const auto bytes = window_.view(position_, 2 * entry_bytes_);
         if (!bytes || bytes->size() < entry_bytes_) {
-            report_.damage(position_, bytes ? fmt::format("{} bytes, of an entry of {}",
+            report_.damage(position_, bytes ? fmt::format("incomplete index entry: {} of {} bytes",
                                                           bytes->size(), entry_bytes_)
                                             : bytes.error().detail);
             return false;
@@ -54,10 +54,11 @@ public:
         if (!set) {
             report_.damage(position_, set.error().detail);
         } else if (*set < window_.size()) {
-            report_.damage(position_, fmt::format("zeros, and data again at {}", *set));
+            report_.damage(position_, fmt::format("zeros instead of an entry; data resumes at "
+                                                  "position {}", *set));
         } else {
             report_.note(position_,
-                         fmt::format("{} zeros up to the end, as a preallocated file has them",
+                         fmt::format("{} zero bytes up to the end of the file (preallocated space)",
                                      window_.size() - position_));
         }
     }
@@ -104,7 +105,7 @@ void print_offset_index(Source& source, Report& report) {
         const auto relative = walk.field<int32_t>(0);
         const auto position = walk.field<int32_t>(4);
         const bool right = walk.expect(relative > last_relative && position > last_position,
-                                       "offset and position do not rise");
+                                       "offset or position does not increase");
         report.row({walk.number(), wrapping_sum(base, relative), int64_t{relative},
                     int64_t{position}, right});
         last_relative = relative;
@@ -126,7 +127,7 @@ void print_time_index(Source& source, Report& report) {
             return walk.end_in_zeros();
         }
         const bool right = walk.expect(timestamp > last_timestamp && relative >= last_relative,
-                                       "timestamp or offset falls");
+                                       "timestamp or offset decreases");
         report.row({walk.number(), time_cell(timestamp), wrapping_sum(base, relative),
                     int64_t{relative}, right});
         last_timestamp = timestamp;
@@ -144,10 +145,11 @@ void print_transaction_index(Source& source, Report& report) {
         const auto first = walk.field<int64_t>(10);
         const auto last = walk.field<int64_t>(18);
         const auto stable = walk.field<int64_t>(26);
-        const bool right = walk.expect(version == 0, fmt::format("version {}, not 0", version)) &&
+        const bool right = walk.expect(version == 0, fmt::format(
+            "unsupported version {}, expected 0", version)) &&
                            walk.expect(producer >= 0 && first >= 0 && first <= last && stable >= 0,
-                                       "an impossible transaction") &&
-                           walk.expect(last > last_marker, "the markers' offsets do not rise");
+                                       "invalid producer id or offsets") &&
+                           walk.expect(last > last_marker, "the last offset does not increase");
         report.row({walk.number(), int64_t{version}, producer, first, last, stable, right});
         last_marker = last;
     }

@@ -105,7 +105,7 @@ std::span<const std::byte> JournalWalk::bytes_of(const FoundGroup& group) {
     const size_t length = kGroupHeaderBytes + group.header.payload_bytes;
     const auto bytes = window_.view(group.position, length);
     if (bytes && storage::group_is_intact(*bytes, group.header)) return *bytes;
-    report_.note(group.position, "the group was overwritten while it was read");
+    report_.note(group.position, "the journal group was overwritten while it was being read");
     return {};
 }
 
@@ -119,11 +119,11 @@ void JournalWalk::report_hole(uint64_t position, uint64_t next_sequence) {
     if (filled && header->payload_bytes <= kMostGroupBytes) {
         const auto group = again.view(position, kGroupHeaderBytes + header->payload_bytes);
         if (group && storage::group_is_intact(*group, *header)) {
-            return report_.note(position, "the journal was written while it was read");
+            return report_.note(position, "the journal was modified while it was being read");
         }
     }
     report_.damage(position,
-                   fmt::format("no intact group, and group {} comes behind it", next_sequence));
+                   fmt::format("corrupt or missing journal group before group {}", next_sequence));
 }
 
 void JournalWalk::check_order() {
@@ -136,14 +136,16 @@ void JournalWalk::check_order() {
         } else if (last != nullptr && (group.header.sequence != last->header.sequence + 1 ||
                                        group.header.previous_crc != last->header.crc)) {
             report_.damage(group.position,
-                           fmt::format("group {} does not name group {} before it",
+                           fmt::format("journal group {} does not follow group {}: sequence number "
+                                       "or previous CRC mismatch",
                                        group.header.sequence, last->header.sequence));
         }
         last = &group;
         expected = group.position + group.header.blocks_bytes();
     }
     for (const uint64_t position : broken_) {
-        if (position == expected) report_.note(position, "a torn group ends the journal");
+        if (position == expected) report_.note(position,
+                                               "the journal ends with a partially written group");
     }
     if (groups_.empty() && broken_.empty()) check_unused();
 }
@@ -153,7 +155,7 @@ void JournalWalk::check_unused() {
     const auto block = window_.view(0, std::min<uint64_t>(window_.size(), kJournalBlockBytes));
     const auto is_zero = [](std::byte one) { return one == std::byte{0}; };
     if (!block || std::ranges::all_of(*block, is_zero)) return;
-    report_.damage(0, "no group is in this file, and it is not zeros either");
+    report_.damage(0, "the file contains data but no valid journal group");
 }
 
 std::string id_text(uint64_t id) { return fmt::format("{:016x}", id); }
@@ -213,7 +215,8 @@ private:
             last_offset = wrapping_sum(batch->base_offset().value(), batch->last_offset_delta());
         } else if (entry.kind == EntryKind::append) {
             report_.damage(group_.position,
-                           fmt::format("an append of no batch: {}", batch.error().detail));
+                           fmt::format("an append entry has no valid batch: {}",
+                                       batch.error().detail));
         }
         report_.row({number_cell(group_.header.sequence), number_cell(group_.position), state_,
                      std::string(name_of(entry.kind)), id_text(entry.instance), offset, last_offset,

@@ -27,9 +27,11 @@ struct Decoded {
 
 Result<Decoded> decode_message(std::string_view name, int16_t version, Buffer body) {
     const protocol::MessageRow* row = protocol::find_message(name);
-    if (row == nullptr) return fail(ErrorCode::malformed, fmt::format("no message {}", name));
+    if (row == nullptr) return fail(ErrorCode::malformed, fmt::format("unknown message type {}",
+                                                                      name));
     if (version < row->min_version || version > row->max_version) {
-        return fail(ErrorCode::unsupported_version, fmt::format("{} of version {}", name, version));
+        return fail(ErrorCode::unsupported_version, fmt::format("unsupported {} version {}",
+                                                                name, version));
     }
     TRY(const auto message, protocol::AnyMessage::decode(*row, version, std::move(body)));
     return Decoded{name, version, message.json(version)};
@@ -47,17 +49,18 @@ Result<Decoded> decode_control(const Record& record) {
         case ControlType::kraft_voters: name = "VotersRecord"; break;
         default:
             return fail(ErrorCode::unsupported_version,
-                        fmt::format("a control record of type {}", static_cast<int>(control.type)));
+                        fmt::format("unsupported control record type {}",
+                                    static_cast<int>(control.type)));
     }
     if (control.value.size() < sizeof(int16_t)) {
-        return fail(ErrorCode::malformed, fmt::format("{} without a version", name));
+        return fail(ErrorCode::malformed, fmt::format("{} has no version", name));
     }
     const auto version = load_be<int16_t>(control.value.data());
     return decode_message(name, version, Buffer::copy_of(control.value));
 }
 
 Result<Decoded> decode_data(const Record& record) {
-    if (!record.value) return fail(ErrorCode::malformed, "a metadata record without a value");
+    if (!record.value) return fail(ErrorCode::malformed, "the metadata record has no value");
     TRY(const auto framed, protocol::decode_metadata_record(Buffer::copy_of(*record.value)));
     return std::visit(
         [&framed]<class R>(const R& one) {

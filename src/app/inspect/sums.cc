@@ -60,7 +60,8 @@ void print_segment_sums(std::span<const std::byte> bytes, Report& report) {
 void print_sums(Source& source, Report& report) {
     Window window(source);
     if (source.size() > kMostBytes) {
-        return report.damage(0, fmt::format("{} bytes are too many for checksums: the limit is {}",
+        return report.damage(0, fmt::format("the file has {} bytes, too large for a checksum file: "
+                                            "the limit is {}",
                                             source.size(), kMostBytes));
     }
     const auto bytes = window.view(0, static_cast<size_t>(source.size()));

@@ -94,21 +94,25 @@ void judge(const Result<T>& parsed, Report& report) {
 /// Version 0, a count, then lines of N words, of which the last Numbers are numbers.
 template <size_t N, class PrintRow>
 void print_counted_lines(std::string_view text, Report& report, PrintRow print_row) {
-    if (text.empty()) return report.note(0, "empty, as Kafka makes it before it has an entry");
+    if (text.empty()) return report.note(0,
+                                         "the file is empty, which is normal before Kafka writes "
+                                         "the first entry");
     LineWalk lines(text);
     if (!lines.next() || number(lines.line()) != 0) {
-        return report.damage(lines.position(), "the first line is no version 0");
+        return report.damage(lines.position(), "the first line must be the version, 0");
     }
     const auto count = lines.next() ? number(lines.line()) : std::nullopt;
-    if (!count) return report.damage(lines.position(), "the second line is no count");
+    if (!count) return report.damage(lines.position(),
+                                     "the second line must be the number of entries");
     while (lines.next()) {
         if (lines.line().empty()) continue;
         const auto words = words_of<N>(lines.line());
-        if (!words || !print_row(*words)) report.damage(lines.position(), "a line cannot be read");
+        if (!words || !print_row(*words)) report.damage(lines.position(), "malformed line");
     }
     if (std::cmp_not_equal(report.rows(), *count) && report.is_intact()) {
         report.damage(text.size(),
-                      fmt::format("{} entries, the second line says {}", report.rows(), *count));
+                      fmt::format("found {} entries, but the second line declares {}",
+                                  report.rows(), *count));
     }
 }
 
@@ -144,7 +148,7 @@ void print_properties(std::string_view text, std::string_view separator, Report&
         if (line.empty() || line.starts_with('#') || line.starts_with('!')) continue;
         const size_t at = line.find(separator);
         if (at == std::string_view::npos) {
-            report.damage(lines.position(), "a line without a key");
+            report.damage(lines.position(), "the line has no key");
             continue;
         }
         report.row(
@@ -157,8 +161,9 @@ void print_clean_shutdown(std::string_view text, Report& report) {
     const Cell epoch = json_number(text, "brokerEpoch");
     if (std::holds_alternative<std::monostate>(epoch)) {
         // Kafka before 3.7 wrote an empty file.
-        return text.empty() ? report.note(0, "empty, as Kafka before 3.7 wrote it")
-                            : report.damage(0, "no JSON with a brokerEpoch");
+        return text.empty() ? report.note(0,
+                                          "the file is empty, which is normal for Kafka before 3.7")
+                            : report.damage(0, "expected a JSON object with brokerEpoch");
     }
     report.row({json_number(text, "version"), epoch});
 }
@@ -170,12 +175,12 @@ void print_retired(std::string_view text, Report& report) {
         const std::string_view line = lines.line();
         const auto [stop, error] = std::from_chars(line.data(), line.data() + line.size(), id, 16);
         if (error != std::errc{} || stop != line.data() + line.size()) {
-            report.damage(lines.position(), "no journal id in hex");
+            report.damage(lines.position(), "expected a hexadecimal journal id");
         } else {
             report.row({fmt::format("{:016x}", id)});
         }
     }
-    if (text.empty()) report.damage(0, "no journal id in hex");
+    if (text.empty()) report.damage(0, "expected a hexadecimal journal id");
 }
 
 void print_moved(std::string_view text, Report& report) {
@@ -185,7 +190,7 @@ void print_moved(std::string_view text, Report& report) {
     report.row({number_cell(mark->moves), to_string(mark->generation_id)});
     // A start believes the half that is sound.
     if (storage::move_count_text(mark->generation_id, mark->moves) != text) {
-        report.damage(0, "the two halves differ");
+        report.damage(0, "the two copies of the move count in the file differ");
     }
 }
 
@@ -194,7 +199,7 @@ void print_incarnation(std::string_view text, Report& report) {
     const std::string_view line = text.substr(0, text.rfind(' '));
     const auto words = words_of<4>(line);
     if (!words || text != fmt::format("{} {:08x}\n", line, crc32c(0, as_bytes(line)))) {
-        return report.damage(0, "not four words and their checksum");
+        return report.damage(0, "expected four fields and a matching checksum");
     }
     const auto& [version, incarnation, previous, boot_id] = *words;
     report.row({std::string(incarnation), number(previous).value_or(-1), std::string(boot_id)});
@@ -217,7 +222,8 @@ std::optional<TextKind> guess_kind(std::string_view text) {
 std::optional<std::string> read_text(Source& source, Report& report) {
     Window window(source);
     if (source.size() > kMostTextBytes) {
-        report.damage(0, fmt::format("{} bytes are no checkpoint: the limit is {}", source.size(),
+        report.damage(0, fmt::format("the file has {} bytes, too large for a checkpoint file: the "
+                                     "limit is {}", source.size(),
                                      kMostTextBytes));
         return std::nullopt;
     }

@@ -136,7 +136,7 @@ private:
                                 entries_of(rules), pattern));
         std::string answer;
         if (!std::getline(std::cin, answer))
-            return bad("nobody answered: --force removes without asking");
+            return bad("no confirmation on standard input: use --force to remove without a prompt");
         return answer == "y" || answer == "Y";
     }
 };
@@ -295,7 +295,8 @@ Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& argu
     TRY_STATUS(roles.check(resources));
     const bool by_role = roles.produces || roles.consumes;
     if (by_role && !(words.empty() && whom.back().principals.empty())) {
-        return bad("--producer and --consumer go with neither --operation nor --deny-principal");
+        return bad("--producer and --consumer cannot be combined with --operation or "
+                   "--deny-principal");
     }
     std::vector<std::pair<Acl, std::vector<Acl>>> rules;
     for (const Acl& resource : resources) {
@@ -304,7 +305,7 @@ Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& argu
         for (const Operation operation : what) {
             const int32_t possible = security::operations_on(resource.resource);
             if (operation == Operation::all || (possible & security::bits_of({operation})) != 0) continue;
-            return bad(fmt::format("{} is nothing that can be done with {}",
+            return bad(fmt::format("operation {} is not valid for {}",
                                    security::name_of(operation), kafka_pattern(resource)));
         }
         rules.emplace_back(resource, rules_for(resource, what, whom));
@@ -331,7 +332,7 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
         return remove;
     }
     if (pattern != PatternType::literal && pattern != PatternType::prefixed) {
-        return bad("--resource-pattern-type must be literal or prefixed when rules are added");
+        return bad("--resource-pattern-type must be literal or prefixed when adding ACLs");
     }
     auto add = std::make_unique<Add>();
     for (const auto& [resource, some] : rules) {

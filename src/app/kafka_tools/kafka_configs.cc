@@ -78,11 +78,12 @@ Result<Entity> take_entity(Arguments& arguments) {
     if (arguments.flag("--broker-defaults")) named.push_back({&kTypes[1], ""});
     if (named.size() != 1) {
         return fail(ErrorCode::invalid_argument,
-                    "what it is about must be said once: --entity-type TYPE, or --topic, --broker, "
+                    "specify exactly one entity type: --entity-type TYPE, or --topic, --broker, "
                     "--broker-defaults, --broker-logger, --client-metrics or --group");
     }
     if (named.front().name == "" && named.front().type->what != ConfigOf::broker) {
-        return fail(ErrorCode::invalid_argument, "only brokers have defaults");
+        return fail(ErrorCode::invalid_argument,
+                    "this entity type has no default config; use --entity-name");
     }
     return named.front();
 }
@@ -97,7 +98,7 @@ Task<Result<std::vector<std::string>>> configured_names(Session session, ConfigO
     CO_TRY(const auto answer, co_await connection->call(std::move(request), session.deadline()));
     const auto code = static_cast<ErrorCode>(answer.error_code);
     if (code != ErrorCode::none) {
-        co_return fail(code, fmt::format("listing what has configs: {}", name_of(code)));
+        co_return fail(code, fmt::format("cannot list config resources: {}", name_of(code)));
     }
     std::vector<std::string> names;
     for (const auto& resource : answer.config_resources) names.push_back(resource.resource_name);
@@ -229,7 +230,7 @@ Result<std::vector<client::ConfigChange>> take_changes(Arguments& arguments) {
 Result<std::unique_ptr<Command>> read_alter(Arguments& arguments, Entity entity) {
     if (!entity.name) {
         return fail(ErrorCode::invalid_argument,
-                    fmt::format("--alter of {} needs a name", entity.type->plural));
+                    fmt::format("--alter for {} requires an entity name", entity.type->plural));
     }
     auto alter = std::make_unique<Alter>();
     alter->entity = std::move(entity);
@@ -243,7 +244,8 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
     TRY(const auto whose, take_quota_entities(arguments));
     if (whose && action == "--describe") return describe_user_configs(*whose);
     if (whose) {
-        if (whose->is_all) return fail(ErrorCode::invalid_argument, "--alter needs a name");
+        if (whose->is_all) return fail(ErrorCode::invalid_argument,
+                                       "--alter requires an entity name");
         TRY(const auto changes, take_changes(arguments));
         return alter_user_configs(whose->entity, changes);
     }

@@ -59,7 +59,7 @@ Result<GroupChoice> take_groups(Arguments& arguments) {
     TRY(choice.names, arguments.options("--group"));
     if (arguments.flag("--all-groups") != choice.names.empty()) {
         return fail(ErrorCode::invalid_argument,
-                    "which groups must be said: --group GROUP, once or more, or --all-groups");
+                    "specify the groups: one or more --group GROUP, or --all-groups");
     }
     return choice;
 }
@@ -302,7 +302,8 @@ public:
         }
         if (!last_failure && planned_.empty()) co_return last_failure;
         print(exports ? offset_csv(planned_, !choice.only_one()) : planned_table());
-        if (!wish.execute) print_error("Nothing was changed: --execute does what is shown.\n");
+        if (!wish.execute) print_error("Dry run, nothing was changed: add --execute to apply this "
+                                       "plan.\n");
         co_return last_failure;
     }
 
@@ -313,7 +314,7 @@ private:
             const auto found = from_file->find(group);
             if (found == from_file->end()) {
                 co_return fail(ErrorCode::not_found,
-                               fmt::format("--from-file has no offsets of group {}", group));
+                               fmt::format("--from-file has no offsets for group {}", group));
             }
             own.listed = found->second;
         }
@@ -325,7 +326,7 @@ private:
         for (const PlannedOffset& one : plan) {
             planned_[group][one.partition] = one.to;
             if (one.note.empty()) continue;
-            print_error(fmt::format("{}-{}: {} is taken\n", one.partition.topic,
+            print_error(fmt::format("{}-{}: {}\n", one.partition.topic,
                                     one.partition.partition.value(), one.note));
         }
         co_return Status{};
@@ -362,7 +363,8 @@ public:
             lines.push_back({partition.topic, std::to_string(partition.partition.value()),
                              is_done ? "Successful" : fmt::format("Error: {}", name_of(code))});
             if (is_done || !done) continue;
-            done = fail(code, fmt::format("some offsets of group {} are still there: {}", group,
+            done = fail(code, fmt::format("some offsets of group {} could not be deleted: {}",
+                                          group,
                                           name_of(code)));
         }
         if (done)
@@ -380,7 +382,7 @@ Result<std::unique_ptr<Command>> read_describe(Arguments& arguments) {
     const bool state = arguments.flag("--state");
     if (int{offsets} + int{members} + int{state} > 1) {
         return fail(ErrorCode::invalid_argument,
-                    "--offsets, --members and --state exclude each other");
+                    "--offsets, --members and --state cannot be used together");
     }
     if (members) describe->aspect = Aspect::members;
     if (state) describe->aspect = Aspect::state;

@@ -82,7 +82,7 @@ Result<std::unique_ptr<Command>> read_api_versions(Arguments&) {
 
 Result<std::unique_ptr<Command>> read_cluster(Arguments& arguments) {
     if (arguments.word() == "cluster-id") return std::make_unique<ClusterId>();
-    return fail(ErrorCode::invalid_argument, "of kafka-cluster only cluster-id is there");
+    return fail(ErrorCode::invalid_argument, "kafka-cluster supports only the cluster-id command");
 }
 
 }  // namespace

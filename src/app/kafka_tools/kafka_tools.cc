@@ -59,7 +59,7 @@ std::string unknown_kafka_tool(std::string_view program) {
     std::vector<std::string_view> known;
     for (const KafkaTool& tool : kTools) known.push_back(tool.name);
     return fmt::format(
-        "{} is none of the names that ottla answers to ({}); Apache Kafka's own tool of that name "
+        "ottla does not implement {} (it implements {}); Apache Kafka's own tool of that name "
         "works with Ottla",
         name, fmt::join(known, ", "));
 }

@@ -56,7 +56,7 @@ public:
         } catch (const std::regex_error&) {
             return fail(
                 ErrorCode::invalid_argument,
-                fmt::format("--topic {}: neither a topic nor a regular expression", *text_));
+                fmt::format("--topic {}: not a valid topic name or regular expression", *text_));
         }
     }
     /// Of what must be there.
@@ -295,7 +295,8 @@ Result<std::unique_ptr<Command>> read_create(Arguments& arguments, std::string n
     auto& topic = create->topic.topic;
     if (!assignment.empty() && (topic.num_partitions != -1 || topic.replication_factor != -1)) {
         return fail(ErrorCode::invalid_argument,
-                    "--replica-assignment excludes --partitions and --replication-factor");
+                    "--replica-assignment cannot be combined with --partitions or "
+                    "--replication-factor");
     }
     for (const auto& brokers : assignment) {
         topic.assignments.push_back({static_cast<int32_t>(topic.assignments.size()), brokers});

@@ -202,7 +202,7 @@ Result<std::unique_ptr<Command>> alter_user_configs(QuotaEntity entity,
     alter->entity = std::move(entity);
     for (const client::ConfigChange& change : changes) {
         if (const auto mechanism = security::scram_mechanism_named(change.name)) {
-            if (!is_user) return bad("SCRAM credentials belong to one user: --user NAME");
+            if (!is_user) return bad("SCRAM credentials require a single user: --user NAME");
             TRY(Credential credential, parse_credential(*mechanism, change.value));
             alter->credentials.push_back(std::move(credential));
             continue;

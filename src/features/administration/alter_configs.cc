@@ -134,9 +134,9 @@ void log_change(const AdminContext& context, const Resource& resource, int16_t c
     }
     const std::string outcome =
         code == 0 ? "changed"
-                  : fmt::format("not changed, {}", name_of(static_cast<ErrorCode>(code)));
+                  : fmt::format("not altered ({})", name_of(static_cast<ErrorCode>(code)));
     context.log(LogLevel::info,
-                fmt::format("settings of {} {} {} for {}: {}", kind_of(resource.resource_type),
+                fmt::format("configs of {} {} {} by {}: {}", kind_of(resource.resource_type),
                             quoted(resource.resource_name), outcome, client_of(context),
                             quoted(fmt::format("{}", fmt::join(names, ", ")))));
 }

@@ -45,7 +45,8 @@ void log_voter_change(const Context& context,
                       const Response& response) {
     const bool is_done = response.error_code == 0;
     context.log(LogLevel::info,
-                fmt::format("node {} {}{} the voters of the metadata quorum for {}{}", voter,
+                fmt::format("node {} {}{} the voters of the metadata quorum, requested by {}{}",
+                            voter,
                             is_done ? "" : "not ", done, client_of(context),
                             is_done ? "" : ": " + response.error_message.value_or("")));
 }
@@ -62,7 +63,7 @@ Task<protocol::DescribeClusterResponse> handle_describe_cluster(
         response.error_code = to_wire(known ? ErrorCode::mismatched_endpoint_type
                                             : ErrorCode::unsupported_endpoint_type);
         response.error_message =
-            fmt::format("this listener describes {}, not type {}",
+            fmt::format("This listener describes {}, but the request is for endpoint type {}.",
                         context.office != nullptr ? "controllers (type 2)" : "brokers (type 1)",
                         request.endpoint_type);
         co_return response;
@@ -110,7 +111,8 @@ Task<protocol::UnregisterBrokerResponse> handle_unregister_broker(
                                     ? "unregistered"
                                     : "not unregistered: " + response.error_message.value_or("");
     context.log(LogLevel::info,
-                fmt::format("broker {} for {} {}", request.broker_id, client_of(context), outcome));
+                fmt::format("broker {0} {2}, requested by {1}",
+                            request.broker_id, client_of(context), outcome));
     co_return response;
 }
 
@@ -125,7 +127,7 @@ Task<protocol::UpdateFeaturesResponse> handle_update_features(
                               update.max_version_level);
     }
     const std::string outcome = response.error_code == 0 ? "finalized" : "not finalized";
-    context.log(LogLevel::info, fmt::format("feature levels {} for {}: {}", outcome,
+    context.log(LogLevel::info, fmt::format("feature levels {}, requested by {}: {}", outcome,
                                             client_of(context), quoted(wanted)));
     co_return response;
 }

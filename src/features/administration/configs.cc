@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "base/listener_settings.h"
+#include "base/printable.h"
 #include "base/resource_settings.h"
 #include "base/settings/access.h"
 #include "controller/refusal.h"
@@ -151,11 +152,13 @@ void describe_topic(const Context& context,
                     const Resource& resource,
                     ResourceAnswer& answer) {
     if (!is_valid_topic_name(resource.resource_name)) {
-        refuse(answer, ErrorCode::invalid_topic_exception, "this is no topic name");
+        refuse(answer, ErrorCode::invalid_topic_exception,
+               fmt::format("Topic name {} is invalid.", quoted(resource.resource_name)));
         return;
     }
     if (!context.image().topic(resource.resource_name)) {
-        refuse(answer, ErrorCode::unknown_topic_or_partition, "there is no such topic");
+        refuse(answer, ErrorCode::unknown_topic_or_partition,
+               fmt::format("Topic {} does not exist.", quoted(resource.resource_name)));
         return;
     }
     const auto& overrides =
@@ -193,7 +196,8 @@ void describe_broker(const Context& context,
     }
     if (resource.resource_name != fmt::to_string(self)) {
         refuse(answer, ErrorCode::invalid_request,
-               fmt::format("this is broker {}, not {}: ask that broker, or the empty name", self,
+               fmt::format("Unexpected broker id, expected {} or an empty name, but received {}. "
+                           "Send the request to that broker.", self,
                            resource.resource_name));
         return;
     }
@@ -313,7 +317,8 @@ Task<DescribeConfigsResponse> handle_describe_configs(Context context,
         const bool takes_any_name =
             type == metadata::ResourceType::group || type == metadata::ResourceType::client_metrics;
         if (takes_any_name && ++of_any_name > kMostOfAnyName) {
-            refuse(answer, ErrorCode::invalid_request, "too many groups or subscriptions at once");
+            refuse(answer, ErrorCode::invalid_request,
+                   "Too many groups or client metrics subscriptions in a single request.");
             continue;
         }
         switch (type) {

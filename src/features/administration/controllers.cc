@@ -21,13 +21,14 @@ Result<controller::Asker> read_asker(const EnvelopeRequest& envelope,
     controller::Asker asker;
     asker.client_id = header.client_id.value_or("");
     asker.host = ip_address_text(envelope.client_host_address.span());
-    if (asker.host.empty()) return fail(ErrorCode::invalid_request, "an envelope has to say from where it comes");
+    if (asker.host.empty()) return fail(ErrorCode::invalid_request,
+                                        "the Envelope request has no valid client host address");
     if (!envelope.request_principal) return asker;
     protocol::Reader in(*envelope.request_principal);
     const int16_t version = in.int16();
     if (version != kPrincipalVersion) {
         return fail(ErrorCode::malformed,
-                    fmt::format("a principal of version {} is unknown", version));
+                    fmt::format("unsupported principal version {}", version));
     }
     protocol::DefaultPrincipalData principal;
     TRY_STATUS(protocol::decode(in, version, principal));
@@ -45,11 +46,13 @@ Result<controller::ControllerAsk> open_envelope(const ApiTable& apis,
     const auto key = static_cast<protocol::ApiKey>(header.request_api_key);
     const ApiHandler* const api = apis.find(header.request_api_key);
     if (api == nullptr || !peers::is_forwarded(key)) {
-        return fail(ErrorCode::invalid_request, "this request is not passed on by brokers");
+        return fail(ErrorCode::invalid_request,
+                    "this request type cannot be forwarded in an Envelope");
     }
     const int16_t version = header.request_api_version;
     if (version < api->min_version || version > api->max_version) {
-        return fail(ErrorCode::unsupported_version, "this version is not served");
+        return fail(ErrorCode::unsupported_version,
+                    "the version of the forwarded request is not supported");
     }
     TRY(controller::Asker asker, read_asker(envelope, header));
     return controller::ControllerAsk{

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // FindCoordinator: whoever leads the partition that a group or a transactional id falls into. The first
 // question creates its topic; until that is there the answer is "not available", and clients ask again.
-// Its presence in ApiVersions also tells librdkafka that lz4 is supported (docs/adr/0031).
+// Version 0 must stay advertised: librdkafka (up to 2.15 at least) infers lz4 support from it, and
+// otherwise sends "lz4" batches uncompressed with only a debug line.
 #include <fmt/format.h>
 
 #include "config/internal_topic_names.h"
@@ -39,7 +40,7 @@ Coordinator find_leader(const Context& context, std::string_view topic, const st
     if (!found) {
         context.services().topic_creator.create(name);
         return refuse(key, ErrorCode::coordinator_not_available,
-                      fmt::format("{} is being created", name));
+                      fmt::format("topic {} is being created", name));
     }
     const auto count = static_cast<int32_t>(found->partitions.size());
     const PartitionIndex index = coordinator::partition_of(key, count);
@@ -51,7 +52,8 @@ Coordinator find_leader(const Context& context, std::string_view topic, const st
     if (!endpoint) {
         return refuse(
             key, ErrorCode::coordinator_not_available,
-            fmt::format("{}-{} has no leader that this listener reaches", name, index.value()));
+            fmt::format("{}-{} has no leader with an endpoint on this listener",
+                        name, index.value()));
     }
     return {.key = key,
             .node_id = leader->id.value(),
@@ -71,7 +73,7 @@ Coordinator find(const Context& context, int8_t type, const std::string& key) {
     if (type == kGroupKey) return find_leader(context, broker::kGroupTopic, key);
     if (type == kTransactionKey) return find_leader(context, broker::kTransactionTopic, key);
     return refuse(key, ErrorCode::invalid_request,
-                  fmt::format("no coordinator has keys of type {} here", type));
+                  fmt::format("unsupported coordinator key type {}", type));
 }
 
 }  // namespace

@@ -29,12 +29,13 @@ Result<LogLevel> level_in(const Config& config) {
         return fail(ErrorCode::invalid_request,
                     removes ? fmt::format("Removing the log level of the {} logger is not allowed",
                                           kRootLogger)
-                            : "A log level can be set, and nothing else");
+                            : "Only the SET operation is allowed for log levels");
     }
     if (config.name != kRootLogger) {
         return fail(
             ErrorCode::invalid_config,
-            fmt::format("Logger {} does not exist! There is one, {}", config.name, kRootLogger));
+            fmt::format("Logger {} does not exist! The only logger is {}",
+                        config.name, kRootLogger));
     }
     if (!config.value) return fail(ErrorCode::invalid_request, "A log level must not be null");
     const auto* const found = std::ranges::find(kLevels, *config.value, &Level::name);
@@ -62,7 +63,7 @@ Status alter_loggers(Logger& logger,
         TRY(const LogLevel level, level_in(config));
         if (validate_only) continue;
         logger.write(LogLevel::warning,
-                     fmt::format("the log level is {} now, it was {}", level_name(level),
+                     fmt::format("changed the log level from {1} to {0}", level_name(level),
                                  level_name(logger.threshold())));
         logger.set_threshold(level);
     }

@@ -30,7 +30,8 @@ Task<CreatePartitionsResponse> handle_create_partitions(Context context,
     CreatePartitionsResponse response = answer ? *answer : controller::refuse(request, answer.error());
     for (const auto& result : response.results) {
         if (result.error_code == 0) continue;
-        context.log(LogLevel::info, fmt::format("more partitions of topic {} refused for {}: {} {}",
+        context.log(LogLevel::info, fmt::format("CreatePartitions for topic {} from {} failed: {} "
+                                                "{}",
                                                 quoted(result.name), client_of(context),
                                                 name_of(static_cast<ErrorCode>(result.error_code)),
                                                 result.error_message.value_or("")));

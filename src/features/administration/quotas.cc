@@ -60,7 +60,8 @@ Status add(const DescribeClientQuotasRequest::ComponentData& component, Filter& 
         return bad(fmt::format("Unknown match type {}", component.match_type));
     }
     if (is_exact != component.match.has_value()) {
-        return bad("A name goes with the match of exactly that name, and with no other.");
+        return bad("A match name is required for the exact match type, and must be null for the "
+                   "other match types.");
     }
     if (component.match_type == kAny) {
         filter.any.insert(type);

@@ -27,13 +27,13 @@ void log_refusals(const Context& context, std::string_view what, const Results& 
         if (result.error_code == 0 || ++refused > kMostNamed) continue;
         context.log(
             LogLevel::info,
-            fmt::format("{} {} by {} refused: {} {}", what,
+            fmt::format("{} {} requested by {} failed: {} {}", what,
                         topic_text(context, name_in(result.name), result.topic_id),
                         client_of(context), name_of(static_cast<ErrorCode>(result.error_code)),
                         result.error_message.value_or("")));
     }
     if (refused <= kMostNamed) return;
-    context.log(LogLevel::info, fmt::format("{} by {} refused for {} more", what,
+    context.log(LogLevel::info, fmt::format("{} requested by {} failed for {} more topics", what,
                                             client_of(context), refused - kMostNamed));
 }
 
@@ -49,7 +49,7 @@ void log_deletions(const Context& context, const protocol::DeleteTopicsResponse&
     if (deleted == 0) return;
     if (deleted > kMostNamed) topics += fmt::format(" and {} more", deleted - kMostNamed);
     context.log(LogLevel::info,
-                fmt::format("deleted for {}: topic {}", client_of(context), topics));
+                fmt::format("deleted topic {1}, requested by {0}", client_of(context), topics));
 }
 
 /// Trap 23: what a new topic is like is told to who may see its settings.
@@ -85,7 +85,9 @@ Task<protocol::DeleteTopicsResponse> handle_delete_topics(Context context,
     if (!context.node().settings.flag(setting::kDeleteTopicEnable)) {
         const ErrorCode code =
             context.version() < 3 ? ErrorCode::invalid_request : ErrorCode::topic_deletion_disabled;
-        co_return controller::refuse(request, {code, "delete.topic.enable is false"});
+        co_return controller::refuse(request, {code,
+                                               "Topic deletion is disabled "
+                                               "(delete.topic.enable=false)."});
     }
     auto deleting = context.ask_controller(request);
     const auto answer = co_await std::move(deleting);

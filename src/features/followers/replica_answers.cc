@@ -91,7 +91,8 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
             return rest(key, longest);
         default:
             complain(key,
-                     fmt::format("broker {} cannot give what {} lacks: {}", leader_.value(),
+                     fmt::format("failed to fetch {1} from leader {0}, retrying: {2}",
+                                 leader_.value(),
                                  partition->log().path(), name_of(ErrorCode{data.error_code})));
             return rest(key, longest);
     }
@@ -116,7 +117,8 @@ void ReplicaFetcher::take_records(const PartitionKey& key,
     data.records.reset();
     session_.rests(key);
     if (!taken && taken.error().code != ErrorCode::would_block) {
-        complain(key, fmt::format("what broker {} sent for {} cannot be kept: {}", leader_.value(),
+        complain(key, fmt::format("failed to append the records fetched from leader {} to {}: {}",
+                                  leader_.value(),
                                   partition.log().path(), taken.error().detail));
         const int64_t longest = metadata_.settings().number(setting::kReplicaFetchBackoffMs);
         return rest(key, std::chrono::milliseconds(longest));
@@ -163,8 +165,8 @@ Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
     if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
         needs_new_log(*partition, node_.id, parting.leaders.end)) {
         log_.write(LogLevel::warning,
-                   fmt::format("{} is deleted and copied again: it differs from its leader "
-                               "from offset {} on, before its own start",
+                   fmt::format("deleting {} to replicate it again: it diverges from the leader at "
+                               "offset {}, before its own log start offset",
                                partition->log().path(), parting.leaders.end.value()));
         leave(parting.key);
         co_return co_await controller_.recreate_log(parting.key, parting.epoch);
@@ -177,7 +179,8 @@ Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
         if (done && after != nullptr && after->log().log_end() < before) {
             log_.write(
                 LogLevel::info,
-                fmt::format("{} gave up {} record(s) from {} on, which its leader does not have",
+                fmt::format("truncated {0} to offset {2}: removed {1} record(s) that the leader "
+                            "does not have",
                             after->log().path(), before - after->log().log_end(),
                             after->log().log_end().value()));
         }
@@ -207,7 +210,7 @@ Task<Result<std::map<PartitionKey, Offset>>> ReplicaFetcher::list_offsets(
     const Duration patience =
         std::chrono::milliseconds(metadata_.settings().number(setting::kReplicaSocketTimeoutMs));
     client::Connection* const connection = connections_.active();
-    if (connection == nullptr) co_return fail(ErrorCode::cancelled, "the connection has ended");
+    if (connection == nullptr) co_return fail(ErrorCode::cancelled, "the connection was closed");
     auto asking = connection->call(std::move(request), runtime_.now() + patience);
     CO_TRY(const auto response, co_await std::move(asking));
     std::map<PartitionKey, Offset> found;
@@ -302,7 +305,8 @@ Task<Status> ReplicaFetcher::begin_one(Anew& one) {
     replication::Partition* const partition = find(one.key);
     if (partition != nullptr) {
         log_.write(LogLevel::info,
-                   fmt::format("{} starts over at offset {}: its leader has deleted what is before",
+                   fmt::format("fully truncated {} to restart at offset {}: the leader has deleted "
+                               "all earlier records",
                                partition->log().path(), one.start.value()));
         auto beginning = partition->begin_anew(one.epoch, one.start, std::move(one.records));
         const Status begun = co_await std::move(beginning);

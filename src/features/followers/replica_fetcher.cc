@@ -204,7 +204,7 @@ Task<> ReplicaFetcher::fail_for_now(Error why) {
     note_loss();
     if (!std::exchange(has_failed_, true) && !is_closing_) {
         log_.write(LogLevel::warning,
-                   fmt::format("shard {} cannot replicate from broker {} and tries again: {}",
+                   fmt::format("shard {} cannot replicate from broker {}, retrying: {}",
                                runtime_.shard().value(), leader_.value(), why.detail));
     }
     connections_.disconnect();
@@ -222,7 +222,8 @@ Task<Status> ReplicaFetcher::connect() {
         broker == nullptr ? nullptr : broker->endpoint(listener);
     if (at == nullptr) {
         co_return fail(ErrorCode::broker_not_available,
-                       fmt::format("it is not known on listener {}", listener));
+                       fmt::format("the broker has no registered endpoint for listener {}",
+                                   listener));
     }
     if (auto error = connections_.take_error()) co_return std::unexpected(*std::move(error));
     session_.broke();
@@ -295,7 +296,7 @@ Task<Status> ReplicaFetcher::fetch_once() {
     lost_at_.reset();
     CO_TRY(const int16_t version, connections_.active()->version_of(FetchRequest::kApiKey));
     if (version < kFirstWithIds) {
-        co_return fail(ErrorCode::unsupported_version, "it is older than Kafka 3.1");
+        co_return fail(ErrorCode::unsupported_version, "the broker is older than Kafka 3.1");
     }
     const Settings& settings = metadata_.settings();
     const Instant now = runtime_.now();
@@ -313,7 +314,7 @@ Task<Status> ReplicaFetcher::fetch_once() {
     if (!answer) co_return Status();
     CO_TRY(FetchResponse response, *std::move(answer));
     if (std::exchange(has_failed_, false)) {
-        log_.write(LogLevel::info, fmt::format("shard {} replicates from broker {} again",
+        log_.write(LogLevel::info, fmt::format("shard {} resumed replicating from broker {}",
                                                runtime_.shard().value(), leader_.value()));
     }
     const auto code = static_cast<ErrorCode>(response.error_code);
@@ -321,7 +322,7 @@ Task<Status> ReplicaFetcher::fetch_once() {
                                   code == ErrorCode::invalid_fetch_session_epoch ||
                                   code == ErrorCode::fetch_session_topic_id_error;
     if (code != ErrorCode::none && !is_about_session) {
-        co_return fail(code, fmt::format("it answers {}", name_of(code)));
+        co_return fail(code, fmt::format("the Fetch response has error {}", name_of(code)));
     }
     size_t bytes = 0;
     for (const auto& topic : response.responses) {

@@ -157,8 +157,8 @@ Task<bool> ReplicaRepairs::give_way(PartitionKey key, std::string topic) {
     const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return true;
     log_.write(LogLevel::warning,
-               fmt::format("the replica of {}-{} is offline: unless it only lacks space, "
-                           "mend or delete its folder, and start this node again",
+               fmt::format("the replica of {}-{} is offline: unless the disk is just full, repair "
+                           "or delete its directory and restart this node",
                            topic, key.index.value()));
     co_return true;  // Its log may have opened meanwhile.
 }
@@ -175,7 +175,7 @@ Task<> ReplicaRepairs::report_gathered() {
     };
     if (const size_t count = leaving_.size(); count > 0) {
         const bool is_reported = co_await report_lost(std::exchange(leaving_, {}));
-        if (is_reported) say(count, "offline until there is space");
+        if (is_reported) say(count, "offline until disk space is freed");
     }
     if (const size_t count = returning_.size(); count > 0) {
         const Status assigned =
@@ -199,7 +199,8 @@ Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
     entry.repair.going_offline();
     const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return;
-    log_.write(LogLevel::warning, fmt::format("repair: {} is damaged and has left the ISR", path));
+    log_.write(LogLevel::warning, fmt::format("repair: {} is corrupt and was removed from the ISR",
+                                              path));
 }
 
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
@@ -221,7 +222,7 @@ Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
         co_return;
     }
     entry.repair.truncated(damage);
-    log_.write(LogLevel::info, fmt::format("repair: {} is copied again from offset {} on",
+    log_.write(LogLevel::info, fmt::format("repair: replicating {} again from offset {}",
                                            log.path(), log.log_end().value()));
 }
 
@@ -242,8 +243,9 @@ Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
     if (!assigned) co_return;
     if (entry.repair.damage()) {
         log_.write(LogLevel::warning,
-                   fmt::format("repair: {} stays damaged for now; it is copied again when "
-                               "two other replicas, and min.insync.replicas, are in sync",
+                   fmt::format("repair: {} remains corrupt; it will be replicated again when at "
+                               "least two other replicas, and at least min.insync.replicas, are in "
+                               "sync",
                                path));
     } else {
         log_.write(LogLevel::info, fmt::format("repair: {} is online again", path));

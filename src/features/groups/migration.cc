@@ -23,7 +23,7 @@ Result<ConsumerMember> to_consumer(const ClassicMember& classic,
     TRY(const auto assignment, read_assignment(classic.assignment));
     if (assignment.user_data && assignment.user_data->size() > 0) {
         return fail(ErrorCode::unsupported_version,
-                    "its own assignor adds data to assignments, which would be lost");
+                    "its assignor stores user data in assignments, which would be lost");
     }
     ConsumerMember member(classic.id);
     member.epoch = group.generation();
@@ -107,7 +107,8 @@ Result<std::vector<StateRecord>> downgraded(const ConsumerGroup& group,
     std::set<std::string_view> names;
     for (const auto& one : classic.members().begin()->second.protocols) names.insert(one.name);
     if (!all_know_one_of(group, std::move(names))) {
-        return fail(ErrorCode::inconsistent_group_protocol, "its members share no protocol");
+        return fail(ErrorCode::inconsistent_group_protocol,
+                    "its members have no protocol in common");
     }
     const std::string protocol = classic.select_protocol();
     protocol::GroupMetadataValue value = classic.to_record(nullptr);

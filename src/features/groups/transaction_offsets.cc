@@ -13,7 +13,7 @@ using protocol::TxnOffsetCommitResponse;
 namespace {
 
 Error not_here() {
-    return {ErrorCode::not_coordinator, "this broker does not coordinate the group"};
+    return {ErrorCode::not_coordinator, "this broker is not the coordinator for the group"};
 }
 
 /// Has the coordinator of the transaction to be asked first?
@@ -23,7 +23,8 @@ Result<bool> begins_here(const MetadataView& metadata,
                          coordinator::ProducerIdentity producer) {
     const auto known = partition.log().producers().find(producer.id);
     if (known && producer.epoch < known->epoch) {
-        return fail(ErrorCode::invalid_producer_epoch, "a newer producer has written there");
+        return fail(ErrorCode::invalid_producer_epoch,
+                    "the producer is fenced by a newer producer epoch");
     }
     const bool is_open = known && known->transaction_start && known->epoch == producer.epoch;
     const bool is_verified =
@@ -47,7 +48,8 @@ Task<Result<TxnOffsetCommitResponse>> GroupCoordinators::commit_in_transaction(
         const ErrorCode code = admissions.front().code;
         if (code != ErrorCode::none) {
             end_admissions(partitions_, producer.id, admissions);
-            co_return fail(code, "the coordinator of the transaction did not let the group in");
+            co_return fail(code, "the transaction coordinator did not add or verify the group's "
+                                 "offsets partition for the transaction");
         }
     }
     auto decide = [version, &request](coordinator::Groups& groups, coordinator::Ticket ticket,

@@ -34,14 +34,15 @@ void add_shards(const std::vector<ShardView>& views, Exposition& out) {
         gauge("ottla_leaders", "Partitions that this node leads.", view.leaders);
         gauge("ottla_followers", "Partitions that this node follows.", view.followers);
         gauge("ottla_under_replicated_partitions",
-              "Partitions led here with fewer replicas in sync than there are.",
+              "Under-replicated partitions that this node leads.",
               view.under_replicated);
         gauge("ottla_under_min_isr_partitions",
-              "Partitions led here with too few replicas in sync for acks=all.",
+              "Partitions that this node leads whose ISR is below min.insync.replicas.",
               view.under_min_isr);
         for (const auto& [log_dir, bytes] : view.bytes) {
             out.gauge("ottla_log_directory_used_bytes",
-                      "Bytes of the partitions in a log directory.", static_cast<double>(bytes),
+                      "Size of the partitions in a log directory, in bytes.",
+                      static_cast<double>(bytes),
                       label("directory", log_dir));
         }
     }
@@ -56,7 +57,7 @@ void add_replica_lag(const std::vector<ShardView>& views, Exposition& out) {
     }
     for (const auto& [follower, lag] : worst) {
         out.gauge("ottla_replica_lag_records",
-                  "Records that a follower lacks in the worst of the partitions led here.",
+                  "Largest follower lag, in records, among the partitions that this node leads.",
                   static_cast<double>(lag), label("follower", std::to_string(follower.value())));
     }
 }
@@ -72,10 +73,10 @@ void add_rebalances(const ShardView& shard, Exposition& out) {
 void add_group_lag(const Lags& lags, Exposition& out) {
     for (const auto& [whose, lag] : lags) {
         const std::string labels = label("group", whose.first) + "," + label("topic", whose.second);
-        out.gauge("ottla_group_lag_records", "Records of a topic that a group has not read yet.",
+        out.gauge("ottla_group_lag_records", "Consumer lag of a group on a topic, in records.",
                   static_cast<double>(lag.records), labels);
         out.gauge("ottla_group_lag_seconds",
-                  "How long the oldest record that a group has not read has been there.",
+                  "Age of the oldest record that a group has not consumed, in seconds.",
                   seconds(lag.age), labels);
     }
 }
@@ -102,7 +103,7 @@ Status Admin::listen() {
     const auto parsed = broker::parse_listeners("ADMIN://" + text);
     if (!parsed || parsed->size() != 1) {
         return fail(ErrorCode::invalid_config,
-                    fmt::format("{}={}: must be one address, host:port", kSetting, text));
+                    fmt::format("{}={}: must be a single host:port", kSetting, text));
     }
     auto bound = server_.listen({parsed->front().host, parsed->front().port});
     if (bound) {
@@ -112,7 +113,7 @@ Status Admin::listen() {
     const std::string why = fmt::format("{}={}: {}", kSetting, text, bound.error().detail);
     if (settings.is_set(kSetting)) return fail(bound.error().code, why);
     // Several nodes on one machine: the first has it.
-    log_.write(LogLevel::info, why + "; no metrics and no health checks of this node");
+    log_.write(LogLevel::info, why + "; this node serves no metrics or health checks");
     return {};
 }
 
@@ -123,13 +124,14 @@ Task<> Admin::close() {
 
 Task<HttpResponse> Admin::page(HttpRequest request) {
     if (request.method != "GET" && request.method != "HEAD") {
-        co_return HttpResponse{.status = 405, .body = "there is nothing to change here\n"};
+        co_return HttpResponse{.status = 405, .body = "only GET and HEAD are allowed\n"};
     }
     if (request.path == "/health/live") co_return co_await live();
     if (request.path == "/health/ready") co_return co_await ready();
     if (request.path == "/metrics") co_return co_await metrics();
     co_return HttpResponse{.status = 404,
-                           .body = "there are /health/live, /health/ready and /metrics\n"};
+                           .body = "not found; available paths: /health/live, /health/ready and "
+                                   "/metrics\n"};
 }
 
 /// A shard that is stuck never answers, and so does this page: the probe gives up.
@@ -210,23 +212,23 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
           static_cast<int64_t>(image.brokers.size()));
     gauge("ottla_cluster_live_brokers", "Brokers that are not fenced.",
           static_cast<int64_t>(image.live_brokers().size()));
-    gauge("ottla_cluster_topics", "Topics of the cluster.",
+    gauge("ottla_cluster_topics", "Topics in the cluster.",
           static_cast<int64_t>(image.topics.size()));
-    gauge("ottla_cluster_partitions", "Partitions of the cluster.", cluster.partitions);
-    gauge("ottla_cluster_offline_partitions", "Partitions that nobody leads.", cluster.offline);
+    gauge("ottla_cluster_partitions", "Partitions in the cluster.", cluster.partitions);
+    gauge("ottla_cluster_offline_partitions", "Partitions without a leader.", cluster.offline);
     gauge("ottla_cluster_under_replicated_partitions",
-          "Partitions of the cluster with fewer replicas in sync than there are.",
+          "Under-replicated partitions in the cluster.",
           cluster.under_replicated);
-    gauge("ottla_cluster_reassigning_partitions", "Partitions on their way to other brokers.",
+    gauge("ottla_cluster_reassigning_partitions", "Partitions with a reassignment in progress.",
           cluster.reassigning);
-    gauge("ottla_replicas_not_in_sync", "Replicas of this node that are not in sync.",
+    gauge("ottla_replicas_not_in_sync", "Replicas on this node that are not in the ISR.",
           cluster.behind);
     const BrokerId active = node_view_.active_controller();
     gauge("ottla_active_controller", "1 on the node that leads the metadata quorum.",
           active == node_.id ? 1 : 0);
     gauge("ottla_controller_known", "1 while this node knows an active controller.",
           active == kNoBroker ? 0 : 1);
-    gauge("ottla_metadata_end_offset", "How far this node has applied the metadata log.",
+    gauge("ottla_metadata_end_offset", "Offset up to which this node has applied the metadata log.",
           image.end.value());
     gauge("ottla_quorum_epoch", "Epoch of the last metadata record that was applied.",
           image.epoch.value());
@@ -239,7 +241,7 @@ Task<HttpResponse> Admin::metrics() {
     }
     auto asking = view_health();
     const Health health = co_await std::move(asking);
-    out.gauge("ottla_ready", "1 while /health/ready says so.",
+    out.gauge("ottla_ready", "1 while /health/ready reports that the node is ready.",
               health.why_not_ready().empty() ? 1 : 0);
     add_cluster(health.cluster, out);
     auto looking = view_shards();
@@ -253,9 +255,11 @@ Task<HttpResponse> Admin::metrics() {
         out.gauge("ottla_log_directory_offline", "1 for a log directory that failed.",
                   disk.is_offline ? 1 : 0, labels);
         if (!disk.space) continue;
-        out.gauge("ottla_log_directory_free_bytes", "Free space of the disk of a log directory.",
+        out.gauge("ottla_log_directory_free_bytes",
+                  "Free space on the disk of a log directory, in bytes.",
                   static_cast<double>(disk.space->free), labels);
-        out.gauge("ottla_log_directory_size_bytes", "Size of the disk of a log directory.",
+        out.gauge("ottla_log_directory_size_bytes",
+                  "Size of the disk of a log directory, in bytes.",
                   static_cast<double>(disk.space->size), labels);
     }
     std::vector<broker::GroupPosition> positions;

@@ -12,7 +12,7 @@ Status Acknowledgements::check_not_isolated(const Partition& partition) const {
     const bool needs_followers = partition.leadership().in_sync_replicas.size() > 1;
     if (!needs_followers || !isolation_.is_isolated()) return {};
     return fail(ErrorCode::not_leader_or_follower,
-                "this broker hears neither the controllers nor its followers");
+                "this broker has lost contact with the controllers and with its followers");
 }
 
 // The partition may be removed during any wait, so it is looked up again after each.
@@ -43,7 +43,7 @@ Task<Status> Acknowledgements::wait(PartitionKey key,
         if (until == deadline && acks == 1) {
             co_return fail(code,
                            "this broker has no contact with a controller, so acks=1 waits for the "
-                           "whole ISR, and a follower has not copied the records");
+                           "whole ISR, and a follower has not replicated the records");
         }
         if (until == deadline) co_return done;
         isolation_.produce_stalled(runtime_.now());

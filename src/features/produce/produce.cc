@@ -90,7 +90,7 @@ AppendOutcome Produce::append_now(const AppendItem& item, const AppendOptions& o
         return append_error(std::move(reached).error());
     }
     if (replicas_.is_going_offline(*partition)) {
-        return append_error({ErrorCode::not_leader_or_follower, "this replica is damaged"});
+        return append_error({ErrorCode::not_leader_or_follower, "this replica is corrupt"});
     }
     replication::AppendAsk params{item.records, options.acks, options.zstd_allowed};
     params.must_be_admitted = metadata_.verifies_transactions();
@@ -138,7 +138,9 @@ void Produce::refuse_entry(const EnteringItem& entering, ErrorCode code) const {
     if (partition != nullptr) {
         partition->log().note_refused(BatchView(entering.item.records->span()));
     }
-    Error why{code, "the coordinator of the transaction did not let the partition in"};
+    Error why{code,
+              "the transaction coordinator did not add or verify the partition for the "
+              "transaction"};
     entering.outcome = std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
 }
 

@@ -63,11 +63,11 @@ broker::TransactionTermsPtr transaction_of(const Context& context, const Produce
 Error refusal_of_all(const Context& context, const ProduceRequest& request) {
     if (request.acks < -1 || request.acks > 1) {
         return {ErrorCode::invalid_required_acks,
-                fmt::format("acks is -1, 0 or 1, not {}", request.acks)};
+                fmt::format("acks must be -1, 0 or 1, not {}", request.acks)};
     }
     if (!request.transactional_id && has_transactional_records(request)) {
         return {ErrorCode::transactional_id_authorization_failed,
-                "records of a transaction need its transactional id"};
+                "transactional records require a transactional id in the request"};
     }
     using enum security::ResourceType;
     if (request.transactional_id && has_transactional_records(request) &&
@@ -91,7 +91,7 @@ Error topic_refusal(const Context& context,
         return {by_id ? ErrorCode::unknown_topic_id : ErrorCode::unknown_topic_or_partition, {}};
     }
     if (broker::is_internal_topic(topic->name) && context.client_id() != kAdminClient) {
-        return {ErrorCode::invalid_topic_exception, "clients do not write to internal topics"};
+        return {ErrorCode::invalid_topic_exception, "clients cannot produce to internal topics"};
     }
     return {ErrorCode::none, {}};
 }
@@ -139,7 +139,8 @@ void log_refusals(const Context& context, const ProduceResponse& response) {
     if (first == nullptr) return;
     context.log(
         LogLevel::info,
-        fmt::format("produce of {} refused for {} partition(s), first {} of topic {}: {} {}",
+        fmt::format("Produce from {} failed for {} partition(s), first for partition {} of topic "
+                    "{}: {} {}",
                     client_of(context), refused, first->index, topic,
                     name_of(static_cast<ErrorCode>(first->error_code)),
                     first->error_message.value_or("")));

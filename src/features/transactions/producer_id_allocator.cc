@@ -32,8 +32,9 @@ Task<Result<int64_t>> ProducerIdAllocator::take_from_block() {
         Result<Block> block = co_await allocate_block();
         if (!block || block->count == 0) {
             lock_.give_back(1);
-            co_return fail(ErrorCode::coordinator_not_available,
-                           block ? "the controller gave no producer ids" : block.error().detail);
+            co_return fail(
+                ErrorCode::coordinator_not_available,
+                block ? "the controller did not allocate producer ids" : block.error().detail);
         }
         block_ = *block;
     }

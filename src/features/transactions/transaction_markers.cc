@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kCommitTimeout = std::chrono::seconds(5);
 
 Error not_here() {
-    return {ErrorCode::not_leader_or_follower, "this broker does not lead the partition"};
+    return {ErrorCode::not_leader_or_follower, "this broker is not the leader of the partition"};
 }
 
 /// As a coordinator of transactions expects it, which knows partitions, not groups.

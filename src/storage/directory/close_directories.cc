@@ -22,10 +22,10 @@ struct Opened {
 Task<Result<Opened>> open_to_close(Ports ports, std::string path, StorageSettings settings) {
     const auto entries = co_await ports.files.list(path);
     const bool absent = !entries && entries.error().code == ErrorCode::not_found;
-    if (absent) co_return fail(ErrorCode::not_found, "there is no such directory");
+    if (absent) co_return fail(ErrorCode::not_found, "the directory does not exist");
     if (!entries) co_return std::unexpected(entries.error());
     if (std::ranges::none_of(*entries, tells_of_logs)) {
-        co_return fail(ErrorCode::not_found, "this is no log directory");
+        co_return fail(ErrorCode::not_found, "not a log directory");
     }
     CO_TRY(auto directory, co_await LogDirectory::open(ports, path, settings));
     const BrokerEpoch epoch = directory->previous_broker_epoch();

@@ -74,19 +74,19 @@ std::string to_text(const DirectorySums& sums) {
 
 Result<DirectorySums> parse_directory_sums(std::string_view text) {
     if (text.size() < kVersion.size() + kCrcLine || !text.starts_with(kVersion)) {
-        return fail(ErrorCode::corrupt, "sums without a version or checksum");
+        return fail(ErrorCode::corrupt, "the checksum file has no valid version or CRC line");
     }
     std::string_view lines = text.substr(0, text.size() - kCrcLine);
     const std::string expected = fmt::format("crc {:08x}\n", crc32c(0, as_bytes(lines)));
     if (text.substr(lines.size()) != expected) {
-        return fail(ErrorCode::corrupt, "the checksum of the sums is wrong");
+        return fail(ErrorCode::corrupt, "CRC mismatch in the checksum file");
     }
     lines.remove_prefix(kVersion.size());
     DirectorySums sums;
     while (!lines.empty()) {
         const size_t end = lines.find('\n');
         if (!take_line(sums, lines.substr(0, end))) {
-            return fail(ErrorCode::corrupt, "a line of the sums cannot be read");
+            return fail(ErrorCode::corrupt, "malformed line in the checksum file");
         }
         lines = end == std::string_view::npos ? std::string_view{} : lines.substr(end + 1);
     }

@@ -130,7 +130,8 @@ Task<Status> LogDirectory::read_topic_id(FoundLog& found) {
     const auto id = parse_partition_metadata(text->text());
     if (!id && clean_) {
         damage_.push_back({Damage::Kind::state, metadata, 0,
-                           fmt::format("{}: {}; the log is that of the topic of its name", metadata,
+                           fmt::format("{}: {}; identifying the topic by the directory name "
+                                       "instead", metadata,
                                        id.error().detail)});
     }
     found.topic_id = id.value_or(Uuid{});

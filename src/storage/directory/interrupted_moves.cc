@@ -21,8 +21,9 @@ struct Place {
 
 Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
     return {ErrorCode::corrupt,
-            fmt::format("{} is in {} and in {}, and nothing says which of them is the log: a move "
-                        "between them was cut off; keep the newer folder, move the other away",
+            fmt::format("{} exists in both {} and {} after an interrupted move, and the current "
+                        "copy cannot be determined; keep the newer directory and move the other "
+                        "one away",
                         log_directory_name(name), one.directory->path(), other.directory->path())};
 }
 

@@ -66,7 +66,7 @@ Task<Result<std::unique_ptr<LogDirectory>>> LogDirectory::open(Ports ports,
     std::unique_ptr<LogDirectory> directory(new LogDirectory(ports, std::move(path), settings));
     auto lock = co_await ports.files.lock(directory->file(kLockFile));
     if (!lock && lock.error().code == ErrorCode::locked) {
-        co_return fail(ErrorCode::locked, fmt::format("in use: {}", lock.error().detail));
+        co_return fail(ErrorCode::locked, fmt::format("already in use: {}", lock.error().detail));
     }
     if (!lock) co_return std::unexpected(lock.error());
     directory->lock_ = *std::move(lock);
@@ -120,7 +120,7 @@ Task<Status> LogDirectory::read_sums(std::string_view meta, std::string_view shu
         CO_TRY(const FileStatus stop, co_await ports_.files.status(file(kCleanShutdownFile)));
         const bool is_untouched = stop.modified == *parsed->stopped;
         ours_ = is_untouched && parsed->agrees(kCleanShutdownFile, shutdown);
-        if (is_untouched && !ours_) note_damage(kCleanShutdownFile, "it is not what was written there");
+        if (is_untouched && !ours_) note_damage(kCleanShutdownFile, "checksum mismatch");
         if (ours_) metadata_end_ = parsed->metadata;
     }
     ours_ = parsed && (ours_ || guarded_);
@@ -135,8 +135,8 @@ Task<Status> LogDirectory::read_sums(std::string_view meta, std::string_view shu
     if (!meta_ || sums_.agrees(kMetaPropertiesFile, meta)) co_return Status();
     co_return fail(
         ErrorCode::corrupt,
-        fmt::format("{}: it is not what was written there (checksum in {}): damaged, or "
-                    "edited by hand; remove {} to accept it as it is",
+        fmt::format("{}: checksum mismatch (recorded in {}): the file is corrupt or was edited by "
+                    "hand; remove {} to accept it as it is",
                     file(kMetaPropertiesFile), kDirectorySumsFile, file(kDirectorySumsFile)));
 }
 
@@ -176,8 +176,8 @@ Task<Result<OffsetCheckpoint>> LogDirectory::read_checkpoint(std::string_view na
     const bool agrees = !clean_ || sums_.agrees(name, text->text());
     if (parsed && agrees) co_return *std::move(parsed);
     if (clean_) {
-        note_damage(name, parsed ? "it is not what was written there: ignored"
-                                 : parsed.error().detail + ": ignored");
+        note_damage(name, parsed ? "checksum mismatch; ignoring the file"
+                                 : parsed.error().detail + "; ignoring the file");
     }
     co_return OffsetCheckpoint{};
 }
@@ -275,13 +275,14 @@ Status LogDirectory::check_journals(const FoundJournals& found) const {
     for (const uint64_t id : found.retired) newest[id] = std::numeric_limits<uint64_t>::max();
     const auto shortened = known_.find_shortened(newest);
     if (!shortened) return {};
-    const std::string there = shortened->end == 0 ? std::string("none of it is there")
-                                                  : fmt::format("it ends at {}", shortened->end);
+    const std::string there = shortened->end == 0 ? std::string("it is now missing")
+                                                  : fmt::format("it now ends at group {}",
+                                                                shortened->end);
     return fail(
         ErrorCode::corrupt,
-        fmt::format("{}*: journal {:016x} had group {} when its catalogue was written, and {}: "
-                    "records that were acknowledged are missing; put its files back, or remove {}* "
-                    "to go on with what the segments have",
+        fmt::format("{}*: journal {:016x} had reached group {} when its catalogue was written, but "
+                    "{}: acknowledged records are missing; restore the journal files, or remove "
+                    "{}* to continue with the records in the segments",
                     file(kJournalPrefix), shortened->journal_id, shortened->group, there,
                     file(kCataloguePrefix)));
 }
@@ -328,12 +329,13 @@ Task<Status> LogDirectory::read_catalogues(std::vector<std::string> names) {
         const bool said =
             guarded_ || (sums_.files.contains(name) && sums_.agrees(name, bytes.text()));
         if (parsed && said && parsed->directory_id == served().directory_id) {
-            if (parsed->damage) note_damage(name, *parsed->damage + "; its logs are read");
+            if (parsed->damage) note_damage(name, *parsed->damage +
+                "; loading its logs from their segments");
             known_.add(*std::move(parsed));
             continue;
         }
-        note_damage(name, parsed ? "it is not what was written there: ignored"
-                                 : parsed.error().detail + ": ignored");
+        note_damage(name, parsed ? "checksum mismatch; ignoring the file"
+                                 : parsed.error().detail + "; ignoring the file");
         known_ = KnownLogs(settings_.faults);
         known_.give_up();
         co_return Status();

@@ -23,13 +23,13 @@ Result<MetaProperties> parse_meta_properties(std::string_view text) {
         meta.cluster_id = id->substr(0, id->find_last_not_of(' ') + 1);
     }
     if (meta.cluster_id.empty()) {
-        return fail(ErrorCode::corrupt, "meta.properties: no cluster.id");
+        return fail(ErrorCode::corrupt, "meta.properties: cluster.id is missing");
     }
     const std::string node = value("node.id");
     int32_t id = -1;
     auto [stop, error] = std::from_chars(node.data(), node.data() + node.size(), id);
     if (error != std::errc{} || stop != node.data() + node.size() || id < 0) {
-        return fail(ErrorCode::corrupt, fmt::format("meta.properties: node.id is '{}'", node));
+        return fail(ErrorCode::corrupt, fmt::format("meta.properties: invalid node.id '{}'", node));
     }
     meta.node_id = BrokerId{id};
     const std::string directory = value("directory.id");
@@ -37,7 +37,7 @@ Result<MetaProperties> parse_meta_properties(std::string_view text) {
         const auto uuid = parse_uuid(directory);
         if (!uuid) {
             return fail(ErrorCode::corrupt,
-                        fmt::format("meta.properties: directory.id is '{}'", directory));
+                        fmt::format("meta.properties: invalid directory.id '{}'", directory));
         }
         meta.directory_id = *uuid;
     }

@@ -31,13 +31,14 @@ size_t first_foreign(std::span<const std::byte> there, std::span<const std::byte
 Status is_one_batch(std::span<const std::byte> bytes) {
     TRY(const BatchView batch, parse_batch(bytes));
     if (batch.size() == bytes.size()) return {};
-    return fail(ErrorCode::corrupt, "a journal entry does not hold one batch");
+    return fail(ErrorCode::corrupt, "a journal entry does not contain exactly one batch");
 }
 
 Error foreign(const std::string& path, uint64_t position) {
     return {ErrorCode::corrupt,
-            fmt::format("{} at {}: other bytes than the journal's: somebody else has written this "
-                        "directory since; remove the .ottla-journal-* files to accept that",
+            fmt::format("{} at byte {}: the data differs from the journal, so another program has "
+                        "written to this directory; remove the .ottla-journal-* files to accept "
+                        "the segments as they are",
                         path, position)};
 }
 
@@ -51,8 +52,9 @@ bool holds_batch(std::span<const std::byte> bytes) {
 Error forgotten(const std::string& path, uint64_t position) {
     return {ErrorCode::corrupt,
             fmt::format(
-                "{} at {}: a batch that the journal does not have: a part of the journal is gone; "
-                "remove the .ottla-journal-* files to go on with what the segments have",
+                "{} at byte {}: found a batch that is not in the journal, so part of the journal "
+                "is missing; remove the .ottla-journal-* files to continue with the records in the "
+                "segments",
                 path, position)};
 }
 
@@ -153,7 +155,7 @@ Status Recovery::note(const JournalEntry& entry, const Stand& stand) {
     Instance& log = logs_[entry.instance];
     const bool names = entry.kind == EntryKind::declare || entry.kind == EntryKind::rename;
     if (names && !is_log_directory(entry.directory_name)) {
-        return fail(ErrorCode::corrupt, "a journal entry names a folder that no log can have");
+        return fail(ErrorCode::corrupt, "a journal entry has an invalid partition directory name");
     }
     if (entry.kind == EntryKind::declare) {
         log.journal_id = stand.journal_id;
@@ -163,7 +165,7 @@ Status Recovery::note(const JournalEntry& entry, const Stand& stand) {
         return {};
     }
     if (log.path.empty()) {
-        return fail(ErrorCode::corrupt, "a journal entry of a log that was not declared");
+        return fail(ErrorCode::corrupt, "a journal entry refers to an undeclared log");
     }
     switch (entry.kind) {
         case EntryKind::create:
@@ -252,7 +254,8 @@ Task<Status> Recovery::prepare(Instance& log) {
     const bool there = directories_.contains(log.directory_name);
     if (!there && !log.created) {
         co_return fail(ErrorCode::corrupt,
-                       log.path + ": the journal has records of this log, but it is not there");
+                       log.path + ": the journal has records for this log, but its directory is "
+                                  "missing");
     }
     if (!there) CO_TRY_STATUS(co_await files_.make_directory(log.path));
     if (log.created) {
@@ -268,7 +271,7 @@ Task<Status> Recovery::rename(Instance& log) {
     if (log.former_name.empty() || !directories_.contains(log.former_name)) co_return Status();
     if (directories_.contains(log.directory_name)) {
         co_return fail(ErrorCode::corrupt,
-                       fmt::format("{}: it was to be renamed to {}, which is there too",
+                       fmt::format("cannot replay the rename of {} to {}: both directories exist",
                                    join_path(directory_, log.former_name), log.directory_name));
     }
     CO_TRY_STATUS(co_await files_.rename(join_path(directory_, log.former_name), log.path));
@@ -582,8 +585,8 @@ Task<Status> Recovery::end_segment(Instance& log, Offset base, uint64_t position
     CO_TRY_STATUS(co_await file.open());
     if (file.size() < position) {
         co_return fail(ErrorCode::corrupt,
-                       fmt::format("{} has {} bytes, the journal begins behind them and ends at "
-                                   "{}: bytes that were synced are gone",
+                       fmt::format("{} has only {} bytes, but the journal expects {} and does not "
+                                   "hold the rest: data that was synced to disk is missing",
                                    file.path(), file.size(), position));
     }
     CO_TRY_STATUS(co_await look_behind(log, file, position));

@@ -183,7 +183,7 @@ Result<std::optional<JournalEntry>> EntryCursor::next() {
         case EntryKind::erase:
         case EntryKind::erased: break;
         default:
-            return fail(ErrorCode::corrupt, fmt::format("a journal entry of unknown kind {}",
+            return fail(ErrorCode::corrupt, fmt::format("a journal entry has the unknown kind {}",
                                                         static_cast<int>(entry.kind)));
     }
     if (!body.ok) return fail(ErrorCode::corrupt, "a journal entry is too short for its kind");

@@ -110,7 +110,8 @@ private:
         std::ranges::copy(rest.span(), block->data());
         CO_TRY(const size_t got, co_await file_->read(from, wanted, block, rest.size()));
         if (rest.size() + got < length) {
-            co_return fail(ErrorCode::io_error, "a journal file became shorter");
+            co_return fail(ErrorCode::io_error,
+                           "a journal file was truncated while it was being read");
         }
         window_ = Buffer{std::move(block), 0, rest.size() + got};
         window_at_ = position;
@@ -135,8 +136,8 @@ Error broken(const JournalChain& chain, size_t at, uint64_t group, std::string_v
         where = fmt::format("{} or {}", chain.paths[chain.groups[at - 1].file], where);
     }
     return {ErrorCode::corrupt,
-            fmt::format("{}: journal group {} {}, although group {} is there at byte {}; the "
-                        "directory stays offline",
+            fmt::format("{}: journal group {} {}, although the later group {} exists at byte {}; "
+                        "the directory stays offline",
                         where, group, why, next.header.sequence, next.position)};
 }
 
@@ -151,9 +152,9 @@ Status check_files(const JournalChain& chain) {
         if (std::ranges::find(chain.paths, path) != chain.paths.end()) continue;
         return fail(
             ErrorCode::corrupt,
-            fmt::format("{} is missing, which group {} in {} has seen: it may have held records "
-                        "that were acknowledged; put it back, or make an empty file of that name "
-                        "to go on without it",
+            fmt::format("{} is missing, although journal group {} in {} refers to it: it may have "
+                        "held acknowledged records; restore it, or create an empty file of that "
+                        "name to continue without it",
                         path, witness.header.sequence, seen_in));
     }
     return {};
@@ -180,10 +181,11 @@ Status order_groups(JournalChain& chain, TestFaults faults) {
     uint64_t expected = newest.header.oldest_needed;
     for (size_t i = 0; i < groups.size(); ++i, ++expected) {
         if (groups[i].header.sequence != expected) {
-            return std::unexpected(broken(chain, i, expected, "is damaged or missing"));
+            return std::unexpected(broken(chain, i, expected, "is corrupt or missing"));
         }
         if (i > 0 && groups[i].header.previous_crc != groups[i - 1].header.crc) {
-            return std::unexpected(broken(chain, i, expected, "does not follow the one before it"));
+            return std::unexpected(broken(chain, i, expected,
+                                          "does not follow the previous group"));
         }
     }
     if (faults.forget_last_journal_group) groups.pop_back();
@@ -332,11 +334,12 @@ Status check_owner(const JournalChain& chain, const Uuid& directory_id) {
         const std::string& path = chain.paths[group.file];
         if (header.directory_id != directory_id || header.shard != chain.shard.value()) {
             return fail(ErrorCode::corrupt,
-                        fmt::format("{} is the journal of another directory", path));
+                        fmt::format("{} is the journal of another log directory", path));
         }
         if (header.journal_id != chain.journal_id) {
             return fail(ErrorCode::corrupt,
-                        fmt::format("{} and {} belong to two journals", path, chain.paths.front()));
+                        fmt::format("{} and {} belong to different journals",
+                                    path, chain.paths.front()));
         }
     }
     return {};
@@ -444,7 +447,8 @@ Task<Result<Buffer>> read_group(FileSystem& files, std::string path, ReplayGroup
     const size_t bytes = kGroupHeaderBytes + group.header.payload_bytes;
     BlockRef block = make_block(bytes);
     CO_TRY(const size_t got, co_await file->read(group.position, bytes, block));
-    if (got != bytes) co_return fail(ErrorCode::io_error, path + " became shorter");
+    if (got != bytes) co_return fail(ErrorCode::io_error, path +
+        " was truncated while it was being read");
     co_return Buffer{std::move(block), 0, bytes};
 }
 
@@ -481,7 +485,8 @@ Task<Status> GroupReader::read_ahead() {
     }
     BlockRef block = make_block(end - first.position, kDirectAlignment);
     CO_TRY(const size_t got, co_await file_->read(first.position, end - first.position, block));
-    if (got != end - first.position) co_return fail(ErrorCode::io_error, path + " became shorter");
+    if (got != end - first.position) co_return fail(ErrorCode::io_error, path +
+        " was truncated while it was being read");
     held_ = Buffer{std::move(block), 0, got};
     held_from_ = first.position;
     co_return Status();

@@ -57,7 +57,8 @@ LogSlice slice_of(const Buffer& bytes, const Piece& piece, const Wanted& wanted)
 }
 
 std::string wrong_entry(const OffsetIndex::Entry& entry) {
-    return fmt::format("no batch at {} leads to {}", entry.position, entry.offset.value());
+    return fmt::format("the index points to byte {} for offset {}, but no matching batch is there",
+                       entry.position, entry.offset.value());
 }
 
 }  // namespace
@@ -183,7 +184,7 @@ PieceVerdict ColdRead::check(std::span<const std::byte> bytes, uint64_t room) co
     PieceVerdict verdict = check_piece(bytes.first(heads.right), known);
     if (verdict.damage || verdict.sound < heads.right) return verdict;
     if (heads.wrong_end) {
-        verdict.damage = "the batch headers do not match its checksums";
+        verdict.damage = "the batch headers do not match the segment's checksums";
         verdict.damage_end = *heads.wrong_end;
     } else {
         verdict.needed = heads.needed == 0 ? 0 : heads.needed - heads.right;
@@ -199,7 +200,7 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
         CO_TRY_STATUS(co_await doubt_index());
         co_return std::nullopt;
     }
-    if (!whole && !verdict.damage) verdict.damage = "shorter than it was";
+    if (!whole && !verdict.damage) verdict.damage = "the file is shorter than expected";
     check_doubt(verdict);
     const Piece piece = pick_batches(bytes.span().first(verdict.sound), wanted_);
     if (piece.found) {

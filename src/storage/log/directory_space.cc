@@ -34,9 +34,9 @@ void DirectorySpace::wake() {
 
 Error DirectorySpace::full_disk() const {
     return {ErrorCode::no_space,
-            fmt::format("{}: the disk is full: of {} bytes that are free, {} are kept back "
-                        "(ottla.disk.reserve.bytes); this shard may write {} of the rest, and has "
-                        "promised {} to records that are not in their files yet",
+            fmt::format("{}: the disk is full: {} bytes are free, of which {} are reserved "
+                        "(ottla.disk.reserve.bytes); this shard may use {} of the rest, and needs "
+                        "{} for records not yet flushed to segments",
                         home_.path(), disk_.free_bytes(), disk_.reserve_bytes(), disk_.share(),
                         disk_.claimed())};
 }

@@ -60,7 +60,8 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     const Offset base = leads ? log.ends.end() : sent.base_offset();
     if (base < log.ends.end()) {
         return fail(ErrorCode::invalid_request,
-                    fmt::format("{}: a batch at {} below the log end {}", path(), base.value(),
+                    fmt::format("{}: batch offset {} is below the log end offset {}",
+                                path(), base.value(),
                                 log.ends.end().value()));
     }
     // A marker has no sequence: its coordinator is fenced by epochs.
@@ -73,7 +74,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
         }
     }
     if (log.move.holds_appends)
-        return fail(ErrorCode::would_block, "its copy is about to take its place");
+        return fail(ErrorCode::would_block, "the log is being switched to another log directory");
     const Offset last = base + sent.last_offset_delta();
     const WallTime timestamp =
         request.restamp ? request.restamp->max_timestamp : sent.max_timestamp();
@@ -86,7 +87,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     switch (from_reserve ? DirectorySpace::Room::yes : log.home.space().admits(sent.size(), cost)) {
         case DirectorySpace::Room::yes: break;
         case DirectorySpace::Room::wait:
-            return fail(ErrorCode::would_block, "there is no room yet");
+            return fail(ErrorCode::would_block, "waiting for buffered records to be flushed");
         case DirectorySpace::Room::disk_full: return refuse_for_space(log, sent);
     }
     // At the batch, not at the log's end: a follower of a compacted log may have to leap further than
@@ -137,7 +138,8 @@ Status Log::delete_before(Offset offset) {
     TRY_STATUS(log.usable());
     if (offset > log.ends.durable()) {
         return fail(ErrorCode::offset_out_of_range,
-                    fmt::format("{}: {} is above the durable end {}", path(), offset.value(),
+                    fmt::format("{}: offset {} is above the last synced offset {}",
+                                path(), offset.value(),
                                 log.ends.durable().value()));
     }
     if (offset <= log.ends.start()) return {};
@@ -153,7 +155,8 @@ Result<Offset> Log::delete_records(Offset before) {
     const Offset wanted = before == kNoOffset ? log.ends.high_watermark() : before;
     if (wanted < Offset{0} || wanted > log.ends.high_watermark()) {
         return fail(ErrorCode::offset_out_of_range,
-                    fmt::format("{}: records below {} cannot be deleted, the high watermark is {}",
+                    fmt::format("{}: cannot delete records before offset {}, which is above the "
+                                "high watermark {}",
                                 path(), wanted.value(), log.ends.high_watermark().value()));
     }
     TRY_STATUS(delete_before(wanted));

@@ -120,10 +120,10 @@ Task<Result<std::optional<Offset>>> take_grown(LogParts& log, GrownSegment grown
     CO_TRY(const SegmentEnd end, co_await segment->catch_up(&successor, grown.bytes));
     if (end.damage) co_return std::unexpected(*end.damage);
     if (successor.went_back) {
-        co_return std::unexpected(misfit(log, "knows a later leader than a batch behind it"));
+        co_return std::unexpected(misfit(log, "has a newer leader epoch than a later batch"));
     }
     if (segment->size() != grown.bytes) {
-        co_return std::unexpected(misfit(log, "and the journal know another size"));
+        co_return std::unexpected(misfit(log, "and the journal disagree on a segment size"));
     }
     if (log.epochs.table().latest() != latest) log.epochs.file_outdated();
     co_return end.offset;
@@ -154,12 +154,12 @@ Task<Result<Offset>> load_segments(LogParts& log,
     for (const GrownSegment& one : entry->grown) {
         if (one.base > bases[at]) ++at;
         if (at + 1 < bases.size() && bases[at + 1] <= log_start) {
-            co_return std::unexpected(misfit(log, "knows a segment that is gone since"));
+            co_return std::unexpected(misfit(log, "lists a segment that no longer exists"));
         }
         CO_TRY(const auto end, co_await take_grown(log, one));
         log_end = std::max(log_end, end.value_or(log_end));
     }
-    if (log.segments.empty()) co_return std::unexpected(misfit(log, "leaves no segment"));
+    if (log.segments.empty()) co_return std::unexpected(misfit(log, "has no remaining segment"));
     co_return log_end;
 }
 
@@ -174,11 +174,13 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     if (entry.producers) {
         CO_TRY_STATUS(log.producers.load_image(*entry.producers));
     } else if (!entry.grown.empty()) {
-        co_return std::unexpected(misfit(log, "does not know the producers of a log that grew"));
+        co_return std::unexpected(misfit(log, "has no producer state for a log that has grown"));
     }
     // A copy, or a follower that starts over, never gets what the log's start has passed: the marker perhaps.
     if (found.log_start > entry.end && log.producers.first_open_transaction()) {
-        co_return std::unexpected(misfit(log, "knows a transaction whose end may be gone"));
+        co_return std::unexpected(misfit(log,
+                                         "has an open transaction whose marker may have been "
+                                         "deleted"));
     }
     // Nor the batches there: sequences have gone on.
     if (found.log_start > entry.end) log.producers.forget_below(found.log_start);
@@ -187,7 +189,7 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     if (!active.has_indexes()) CO_TRY_STATUS(co_await active.load_indexes());
     log_end = std::max({log_end, active.base(), found.log_start});
     if (found.end && log_end != std::max(*found.end, found.log_start)) {
-        co_return std::unexpected(misfit(log, "and a batch behind it know another end"));
+        co_return std::unexpected(misfit(log, "and the next batch disagree on the log end offset"));
     }
     set_loaded_ends(log, found, log_end);
     const std::vector<EpochStart> before = epochs.entries();

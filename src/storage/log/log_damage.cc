@@ -43,7 +43,8 @@ std::optional<Offset> offset_behind(const Buffer& head, PieceRules rules) {
 }  // namespace
 
 Error DamagedRange::error() const {
-    return {ErrorCode::corrupt, fmt::format("{} at {}: {}; the records [{}, {}) cannot be read",
+    return {ErrorCode::corrupt, fmt::format("{} at byte {}: {}; the records at offsets [{}, {}) "
+                                            "cannot be read",
                                             path, position, why, first.value(), end.value())};
 }
 
@@ -124,7 +125,8 @@ Task<Result<Buffer>> SoundWalk::next() {
         const size_t asked = std::min<uint64_t>(length, rules.room);
         CO_TRY(Buffer bytes, co_await segment_->read(next_position_, asked));
         PieceVerdict verdict = check_piece(bytes.span(), rules);
-        if (bytes.size() < asked && !verdict.damage) verdict.damage = "shorter than it was";
+        if (bytes.size() < asked && !verdict.damage) verdict.damage =
+            "the file is shorter than expected";
         if (verdict.sound > 0) {
             entry_.reset();
             position_ = next_position_;
@@ -192,7 +194,7 @@ void LogDamage::note_unreadable(const Segment& segment, const Error& why) {
     if (unreadable_.size() >= kMostNotes || !unreadable_.insert(why.detail).second) return;
     log_.home.report(
         {Damage::Kind::file, segment.log_path(), 0,
-         fmt::format("{} or an index of it cannot be read; its records are not served: {}",
+         fmt::format("cannot read {} or one of its indexes, so its records are unavailable: {}",
                      segment.log_path(), why.detail)});
 }
 

@@ -44,7 +44,7 @@ Task<Result<IndexPin>> LogIndexes::ensure(std::shared_ptr<Segment> segment) {
         if (log_.deleted) co_return std::unexpected(log_.usable().error());
         if (!log_.segments.holds(*segment)) {
             co_return fail(ErrorCode::offset_out_of_range,
-                           fmt::format("{} is gone meanwhile", segment->log_path()));
+                           fmt::format("{} was deleted in the meantime", segment->log_path()));
         }
         if (rebuilding_.contains(base)) {
             CO_TRY_STATUS(co_await rebuilding_ended_.wait());
@@ -62,7 +62,7 @@ Task<Result<IndexPin>> LogIndexes::ensure(std::shared_ptr<Segment> segment) {
         log_.home.report(
             {Damage::Kind::index, segment->log_path(), 0,
              fmt::format(
-                 "an index of {} cannot be used ({}): all indexes of the segment are rebuilt",
+                 "an index of {} cannot be loaded ({}): rebuilding all indexes of the segment",
                  segment->log_path(), loaded.error().detail)});
         const Status done = co_await rebuild(segment);
         end_rebuilding(base);
@@ -90,7 +90,8 @@ Task<Result<OffsetIndex::Entry>> LogIndexes::search_start(std::shared_ptr<Segmen
     CO_TRY(const bool right, co_await leads_right(segment, entry));
     if (right) co_return entry;
     distrust(segment,
-             fmt::format("no batch at {} leads to {}", entry.position, entry.offset.value()));
+             fmt::format("the index points to byte {} for offset {}, but no matching batch is "
+                         "there", entry.position, entry.offset.value()));
     // Who cuts the log cuts its index too: the right one.
     while (rebuilding_.contains(segment->base())) {
         CO_TRY_STATUS(co_await rebuilding_ended_.wait());
@@ -127,7 +128,7 @@ void LogIndexes::distrust(std::shared_ptr<Segment> segment, std::string why) {
     if (!open || !rebuilding_.insert(base).second) return;
     log_.home.report(
         {Damage::Kind::index, segment->log_path(), 0,
-         fmt::format("an index of {} is wrong ({}): all indexes of the segment are rebuilt",
+         fmt::format("an index of {} is corrupt ({}): rebuilding all indexes of the segment",
                      segment->log_path(), why)});
     auto building = rebuild_in_background(std::move(segment), std::move(alive), std::move(inside));
     log_.home.runtime().spawn(std::move(building));

@@ -196,7 +196,7 @@ private:
         log_.epochs.file_outdated();
         std::optional<std::string> hurt;
         if (end.damage && end.offset < keep_below_) hurt = end.damage->detail;
-        if (!end.damage && epochs.went_back) hurt = "a leader epoch goes back";
+        if (!end.damage && epochs.went_back) hurt = "the leader epoch decreases";
         if (!end.damage && end.offset > limit_of(index))
             hurt = "its last batch does not belong in this segment";
         if (hurt) {
@@ -233,7 +233,7 @@ private:
         const bool last = index + 1 == log_.segments.size();
         log_.home.report(
             {Damage::Kind::index, segment->log_path(), 0,
-             fmt::format("the indexes of {} are rebuilt: {}", segment->log_path(), why)});
+             fmt::format("rebuilding the indexes of {}: {}", segment->log_path(), why)});
         Segment scratch(log_.home.files(), log_.identity.path, segment->base(), log_.limits(),
                         WallTime{0});
         EpochFeeder epochs(log_.epochs.loading(), in_doubt, log_start_);
@@ -278,7 +278,7 @@ private:
                co_await segment->walk(entry.position, BatchCursor::Crc::check, nothing));
         end_ = known_end_.value_or(end.offset);
         if (!end.damage && end.offset > entry.offset && end.offset <= end_) co_return Status();
-        std::string why = "they lead to no batch";
+        std::string why = "they do not point to a valid batch";
         if (end.damage) why = end.damage->detail;
         co_return co_await rebuild(log_.segments.size() - 1, std::move(why), false);
     }
@@ -329,7 +329,7 @@ Task<Status> rewrite_topic_id(LogParts& log) {
     Buffer text = Buffer::copy_of(partition_metadata_text(log.identity.topic_id));
     const std::string path = log.path_of(kPartitionMetadataFile);
     log.home.report({Damage::Kind::state, path, 0,
-                     fmt::format("{} named no topic of this name: written again", path)});
+                     fmt::format("{} did not contain the id of this topic: rewriting it", path)});
     co_return co_await replace_file(log.home.files(), path, text);
 }
 
@@ -419,7 +419,8 @@ Task<Status> read_files(LogParts& log, FoundLog found) {
     set_loaded_ends(log, found, log_end);
     if (epochs_lost) {
         log.home.report({Damage::Kind::state, epochs_path, 0,
-                         fmt::format("{} cannot be read: rebuilt from the batches", epochs_path)});
+                         fmt::format("{} cannot be read: rebuilt it from the record batches",
+                                     epochs_path)});
     }
     // A crash may have taken the file: then the segments that were walked know theirs, closed ones do not.
     const LogEnds& ends = log.ends;

@@ -24,7 +24,7 @@ constexpr Duration kGiveWay = 5ms;
 /// Appends are not held longer than that before the commit.
 constexpr Duration kMostHeld = 1s;
 
-Error not_yet() { return {ErrorCode::would_block, "the copy does not catch up"}; }
+Error not_yet() { return {ErrorCode::would_block, "the future replica is not catching up"}; }
 
 /// The folder of a copy has that name now. The caller holds the lane, and nobody else reads it.
 void take_name(LogParts& copy, std::string directory_name) {
@@ -74,7 +74,7 @@ void LogMove::log_was_cut(Offset end) {
 }
 
 Status LogMove::may_go_on() {
-    if (stop_ != Stop::no) return fail(ErrorCode::cancelled, "the move is not wanted any more");
+    if (stop_ != Stop::no) return fail(ErrorCode::cancelled, "the move was cancelled");
     TRY_STATUS(from().usable());
     return to().usable();
 }
@@ -115,7 +115,7 @@ Task<Status> LogMove::begin() {
     if (!taken && taken.error().code == ErrorCode::not_found) co_return may_go_on();
     if (!taken) co_return std::unexpected(taken.error());
     co_return fail(ErrorCode::already_exists,
-                   own + " exists already: a log of that name that this process does not serve");
+                   own + " already exists and is not a log that this broker serves");
 }
 
 /// Until the copy is nearly level and the swap is permitted.

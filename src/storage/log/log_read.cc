@@ -27,7 +27,7 @@ Result<LogSlice> Log::read(Offset from, size_t max_bytes, Offset upper, bool at_
     TRY_STATUS(log.usable());
     if (from < log.ends.start() || from > log.ends.end()) {
         return fail(ErrorCode::offset_out_of_range,
-                    fmt::format("{}: {} is not in [{}, {}]", path(), from.value(),
+                    fmt::format("{}: offset {} is out of range [{}, {}]", path(), from.value(),
                                 log.ends.start().value(), log.ends.end().value()));
     }
     LogSlice slice;
@@ -128,7 +128,7 @@ Task<Result<CommittedSlice>> Log::read_committed(Offset from,
         if (overtaken) continue;
         if (!aborted) co_return std::unexpected(aborted.error());
         co_return fail(ErrorCode::kafka_storage_error,
-                       fmt::format("{} is truncated again and again", path()));
+                       fmt::format("{} was truncated repeatedly during the read", path()));
     }
 }
 

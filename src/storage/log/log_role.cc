@@ -35,7 +35,8 @@ void LogParts::leap_to(Offset offset) {
 Task<Status> Log::restart_at(Offset offset) {
     if (offset < log_end()) {
         co_return fail(ErrorCode::offset_out_of_range,
-                       fmt::format("{}: it ends at {}, and cannot begin anew at {}", path(),
+                       fmt::format("{0}: cannot restart the log at offset {2}, below its log end "
+                                   "offset {1}", path(),
                                    log_end().value(), offset.value()));
     }
     const Gate::Pass inside = parts_->users.enter();

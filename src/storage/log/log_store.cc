@@ -33,7 +33,8 @@ struct StoreParts {
     [[nodiscard]] Result<ShardDirectory*> directory(const std::string& path) const {
         const auto at = directories.find(path);
         if (at == directories.end()) {
-            return fail(ErrorCode::not_found, fmt::format("{} is not served", path));
+            return fail(ErrorCode::not_found, fmt::format(
+                "{} is not an online log directory of this broker", path));
         }
         return at->second.get();
     }
@@ -189,7 +190,7 @@ Task<Status> LogStore::delete_log(Log& log) {
         // Without this one nothing would tell the next start that it is not the log.
         co_return fail(
             ErrorCode::kafka_storage_error,
-            fmt::format("{} has moved from {}, which failed before the old copy could be deleted",
+            fmt::format("{} was moved from {}, which failed before the old copy could be deleted",
                         own.identity.path, rest->log_dir()));
     }
     FileSystem& files = own.home.files();
@@ -222,14 +223,16 @@ Status LogStore::move_log(Log& log, NewMove wanted) {
     if (home->error()) return std::unexpected(*home->error());
     if (parts_->closing) return fail(ErrorCode::cancelled, "the store is closing");
     if (home == &own.home || parts_->moves.contains(log.name())) {
-        return fail(ErrorCode::already_exists, own.identity.path + " is there, or moves already");
+        return fail(ErrorCode::already_exists, own.identity.path +
+            " is already in that log directory, or is already being moved");
     }
     const uint64_t high = home->runtime().random();
     const uint64_t low = home->runtime().random();
     auto name = future_directory_name(log.name(), high, low);
     if (!name) {
         return fail(ErrorCode::invalid_argument,
-                    fmt::format("{}: the name is too long for a copy's folder", own.identity.path));
+                    fmt::format("{}: the name is too long for the directory of a future replica",
+                                own.identity.path));
     }
     // At the segment's base: the first batch may begin below the log's start.
     auto copy = make_log(identity_of(log.name(), own.identity.topic_id, *home, *std::move(name)),

@@ -42,7 +42,8 @@ void LogParts::cut(const BatchPlace& place) {
 
 Error LogParts::passed_by_start(Offset offset) const {
     return {ErrorCode::offset_out_of_range,
-            fmt::format("{}: the log start passed {} meanwhile", identity.path, offset.value())};
+            fmt::format("{}: the log start offset has advanced past {} in the meantime",
+                        identity.path, offset.value())};
 }
 
 Task<Status> LogParts::truncate(Offset offset) {
@@ -51,7 +52,8 @@ Task<Status> LogParts::truncate(Offset offset) {
     if (offset >= ends.end()) co_return Status();
     if (offset < ends.start()) {
         co_return fail(ErrorCode::offset_out_of_range,
-                       fmt::format("{}: truncation to {} below the log start {}", identity.path,
+                       fmt::format("{}: cannot truncate to offset {}, below the log start offset "
+                                   "{}", identity.path,
                                    offset.value(), ends.start().value()));
     }
     auto located = co_await locate(*this, offset);

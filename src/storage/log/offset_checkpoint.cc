@@ -50,7 +50,7 @@ Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text) {
         return fail(ErrorCode::malformed, "line 1: the version is not 0");
     }
     const auto count = number<size_t>(take_until(rest, '\n'));
-    if (!count) return fail(ErrorCode::malformed, "line 2: no count");
+    if (!count) return fail(ErrorCode::malformed, "line 2: expected the number of entries");
     for (size_t line = 3; !rest.empty(); ++line) {
         std::string_view words = take_until(rest, '\n');
         if (words.empty()) continue;
@@ -59,13 +59,14 @@ Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text) {
         const auto offset = number<int64_t>(words);
         if (topic.empty() || !partition || !offset) {
             return fail(ErrorCode::malformed,
-                        fmt::format("line {}: not topic, partition, offset", line));
+                        fmt::format("line {}: expected topic, partition and offset", line));
         }
         entries[{std::string(topic), PartitionIndex{*partition}}] = Offset{*offset};
     }
     if (entries.size() != *count) {
         return fail(ErrorCode::malformed,
-                    fmt::format("{} entries, line 2 says {}", entries.size(), *count));
+                    fmt::format("found {} entries, but line 2 declares {}",
+                                entries.size(), *count));
     }
     return entries;
 }

@@ -85,12 +85,13 @@ void ShardDirectory::stop_waiting_for_space() {
 }
 
 void ShardDirectory::give_up_on_journal() {
-    fail_with({ErrorCode::no_space, served_.path + ": there was never space for its journal"});
+    fail_with({ErrorCode::no_space, served_.path + ": not enough disk space for the journal"});
 }
 
 Task<Status> ShardDirectory::close() {
     stop_waiting_for_space();
-    if (!writing_) fail_with({ErrorCode::no_space, served_.path + ": its journal never began"});
+    if (!writing_) fail_with({ErrorCode::no_space, served_.path +
+        ": the journal was never started"});
     Status done = co_await checkpointer_.checkpoint(true);
     // The workers end before their events and lanes do; an offline directory just lets go.
     auto closing = gate_.close();

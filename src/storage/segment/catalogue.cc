@@ -250,11 +250,11 @@ bool is_intact(const Buffer& part) {
 /// Whatever lies behind it is not looked at.
 Result<Catalogue> parse_part(const Buffer& bytes) {
     if (bytes.size() < kHeadBytes + kCrcBytes || load_be<uint64_t>(bytes.data()) != kMagic) {
-        return fail(ErrorCode::corrupt, "not a catalogue");
+        return fail(ErrorCode::corrupt, "not a catalogue file");
     }
     const auto version = load_be<int16_t>(bytes.data() + 8);
     if (version != kVersion) {
-        return fail(ErrorCode::corrupt, fmt::format("a catalogue of version {}", version));
+        return fail(ErrorCode::corrupt, fmt::format("unsupported catalogue version {}", version));
     }
     Catalogue found;
     std::memcpy(found.directory_id.bytes.data(), bytes.data() + 10,
@@ -270,10 +270,10 @@ Result<Catalogue> parse_part(const Buffer& bytes) {
     const size_t covered = kHeadBytes + in.position();
     const Buffer crc = in.raw(kCrcBytes);
     if (!in.is_good()) {
-        return fail(ErrorCode::corrupt, "an entry of a catalogue is not valid");
+        return fail(ErrorCode::corrupt, "invalid catalogue entry");
     }
     if (load_be<uint32_t>(crc.data()) != crc32c(0, bytes.span().first(covered))) {
-        return fail(ErrorCode::corrupt, "the checksum of a catalogue is wrong");
+        return fail(ErrorCode::corrupt, "catalogue checksum mismatch");
     }
     return found;
 }
@@ -327,7 +327,7 @@ Result<Catalogue> parse_catalogue(const Buffer& bytes) {
     auto found = parse_part(bytes);
     if (found) {
         if (!is_intact(plain))
-            found->damage = "the part of a catalogue without pictures is damaged";
+            found->damage = "the offsets section of the catalogue is corrupt";
         return found;
     }
     auto ends = parse_part(plain);

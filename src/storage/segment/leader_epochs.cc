@@ -97,7 +97,7 @@ Result<LeaderEpochs> LeaderEpochs::parse(std::string_view text) {
     int64_t count = -1;
     if (!take_number(text, '\n', version) || version != 0 || !take_number(text, '\n', count) ||
         count < 0) {
-        return fail(ErrorCode::corrupt, "leader-epoch-checkpoint has a bad head");
+        return fail(ErrorCode::corrupt, "leader-epoch-checkpoint has an invalid header");
     }
     LeaderEpochs epochs;
     for (int64_t i = 0; i < count; ++i) {
@@ -105,7 +105,7 @@ Result<LeaderEpochs> LeaderEpochs::parse(std::string_view text) {
         int64_t start = 0;
         if (!take_number(text, ' ', epoch) || !take_number(text, '\n', start) || epoch < 0 ||
             start < 0) {
-            return fail(ErrorCode::corrupt, "leader-epoch-checkpoint has a bad line");
+            return fail(ErrorCode::corrupt, "leader-epoch-checkpoint has a malformed line");
         }
         const EpochStart entry{LeaderEpoch{epoch}, Offset{start}};
         if (!epochs.entries_.empty() && (entry.epoch <= epochs.entries_.back().epoch ||
@@ -115,7 +115,8 @@ Result<LeaderEpochs> LeaderEpochs::parse(std::string_view text) {
         epochs.entries_.push_back(entry);
     }
     if (!text.empty())
-        return fail(ErrorCode::corrupt, "leader-epoch-checkpoint has more than it says");
+        return fail(ErrorCode::corrupt,
+                    "leader-epoch-checkpoint has more entries than it declares");
     return epochs;
 }
 

@@ -57,7 +57,8 @@ Buffer OffsetIndex::bytes(size_t first) const {
 
 Status OffsetIndex::load(std::span<const std::byte> bytes, uint64_t log_bytes) {
     if (bytes.size() % kEntryBytes != 0) {
-        return fail(ErrorCode::corrupt, "an offset index is not a multiple of 8 bytes");
+        return fail(ErrorCode::corrupt,
+                    "the size of the offset index is not a multiple of 8 bytes");
     }
     std::vector<Packed> found;
     for (size_t at = 0; at < bytes.size(); at += kEntryBytes) {
@@ -67,7 +68,8 @@ Status OffsetIndex::load(std::span<const std::byte> bytes, uint64_t log_bytes) {
         const bool rises =
             found.empty() || (relative > found.back().relative && position > found.back().position);
         if (!rises || relative > INT32_MAX || position >= log_bytes) {
-            return fail(ErrorCode::corrupt, fmt::format("offset index entry {} is {} -> {}",
+            return fail(ErrorCode::corrupt, fmt::format("invalid offset index entry {}: relative "
+                                                        "offset {}, position {}",
                                                         at / kEntryBytes, relative, position));
         }
         found.push_back({relative, position});

@@ -17,13 +17,15 @@ Status check_offsets(std::span<const std::byte> head, const PieceRules& rules) {
     const bool outside = base < rules.floor || base < Offset{0} || base >= rules.limit;
     if (outside || delta < 0 || rules.limit - base <= delta) {
         return fail(ErrorCode::corrupt_message,
-                    fmt::format("a batch of [{}, {} + {}] where only [{}, {}) can be", base.value(),
+                    fmt::format("the batch offsets [{}, {} + {}] are outside the expected range "
+                                "[{}, {})", base.value(),
                                 base.value(), delta, rules.floor.value(), rules.limit.value()));
     }
     const LeaderEpoch epoch{field<int32_t>(head, batch_layout::kLeaderEpoch)};
     if (rules.epochs != nullptr && !rules.epochs->allows(epoch, base + delta)) {
         return fail(ErrorCode::corrupt_message,
-                    fmt::format("the batch at {} has leader epoch {}, which was never there",
+                    fmt::format("the batch at offset {} has leader epoch {}, which does not match "
+                                "the leader epoch history",
                                 base.value(), epoch.value()));
     }
     return {};
@@ -89,12 +91,13 @@ Result<size_t> check_head(std::span<const std::byte> head, const PieceRules& rul
     const auto magic = field<int8_t>(head, batch_layout::kMagic);
     const auto length = field<int32_t>(head, batch_layout::kLength);
     if (magic != kBatchMagic) {
-        return fail(ErrorCode::corrupt_message, fmt::format("magic {} instead of 2", magic));
+        return fail(ErrorCode::corrupt_message, fmt::format(
+            "unsupported batch magic {}, expected 2", magic));
     }
     const uint64_t size = kBatchPrefixBytes + static_cast<uint64_t>(std::max(length, 0));
     if (size < kBatchHeaderBytes || size > kLargestBatch || size > rules.room) {
-        return fail(ErrorCode::corrupt_message, fmt::format("a batch length of {}, {} bytes before "
-                                                            "the end",
+        return fail(ErrorCode::corrupt_message, fmt::format(
+            "invalid batch length {} with {} bytes remaining",
                                                             length, rules.room));
     }
     TRY_STATUS(check_offsets(head, rules));
@@ -111,7 +114,7 @@ PieceVerdict check_piece(std::span<const std::byte> bytes, const PieceRules& rul
         const std::span<const std::byte> rest = bytes.subspan(at);
         here.room = rules.room - at;
         if (here.room < kBatchHeaderBytes) {
-            damaged("a torn batch");
+            damaged("incomplete batch");
             break;
         }
         if (rest.size() < kBatchHeaderBytes) {
@@ -137,7 +140,8 @@ PieceVerdict check_piece(std::span<const std::byte> bytes, const PieceRules& rul
             }
         }
         if (!knows_epoch(rules, last) && stands_out(epoch, epoch_of(rest), rest.subspan(*size))) {
-            damaged(fmt::format("the batch at {} has leader epoch {} among others", base.value(),
+            damaged(fmt::format("the batch at offset {} has leader epoch {}, which is inconsistent "
+                                "with the adjacent batches", base.value(),
                                 epoch_of(rest).value()));
             break;
         }
@@ -153,7 +157,8 @@ PieceVerdict check_piece(std::span<const std::byte> bytes, const PieceRules& rul
             break;
         }
         if (!*fits) {
-            damaged(fmt::format("a batch of [{}, {}], and a smaller offset behind it", base.value(),
+            damaged(fmt::format("the batch with offsets [{}, {}] is followed by a smaller offset",
+                                base.value(),
                                 last.value()));
             const auto next_end = stated_end(bytes, at + *size, rules.room);
             // Unless the next one leads on, nobody can tell which of the two is wrong.

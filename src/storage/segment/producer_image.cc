@@ -71,7 +71,7 @@ Status ProducerState::load_image(const Buffer& bytes) {
     }
     if (in.is_good() && in.at_end()) return {};
     clear();
-    return fail(ErrorCode::corrupt, "the image of a producer state is not valid");
+    return fail(ErrorCode::corrupt, "the stored producer state is invalid");
 }
 
 }  // namespace ottla::storage

@@ -84,7 +84,8 @@ Result<std::optional<DuplicateBatch>> ProducerState::check(const ProducerBatch& 
     if (batch.epoch < producer.epoch) {
         return fail(
             ErrorCode::invalid_producer_epoch,
-            fmt::format("producer {} has epoch {}, the batch has {}", batch.producer.value(),
+            fmt::format("producer {} is at epoch {}, but the batch has epoch {}",
+                        batch.producer.value(),
                         producer.epoch.value(), batch.epoch.value()));
     }
     if (batch.first_sequence == kNoSequence) return std::nullopt;
@@ -93,7 +94,8 @@ Result<std::optional<DuplicateBatch>> ProducerState::check(const ProducerBatch& 
     TRY(const auto duplicate, std::move(sequence));
     if (!duplicate && producer.transaction_start && !batch.transactional) {
         return fail(ErrorCode::invalid_txn_state,
-                    fmt::format("producer {} has an open transaction, the batch belongs to none",
+                    fmt::format("producer {} has an ongoing transaction, but the batch is not "
+                                "transactional",
                                 batch.producer.value()));
     }
     return duplicate;
@@ -104,7 +106,7 @@ Result<std::optional<DuplicateBatch>> ProducerState::check_sequence(
     if (batch.epoch > producer.epoch) {
         if (batch.first_sequence == 0 || producer.epoch == kNoProducerEpoch) return std::nullopt;
         return fail(ErrorCode::out_of_order_sequence_number,
-                    fmt::format("producer {} starts epoch {} with sequence {}, not 0",
+                    fmt::format("producer {} must start epoch {} with sequence 0, not {}",
                                 batch.producer.value(), batch.epoch.value(), batch.first_sequence));
     }
     for (const StoredBatch& stored : producer.window.batches()) {
@@ -118,13 +120,15 @@ Result<std::optional<DuplicateBatch>> ProducerState::check_sequence(
     if (batch.first_sequence == expected) return std::nullopt;
     return fail(
         ErrorCode::out_of_order_sequence_number,
-        fmt::format("producer {} epoch {}: expected sequence {}, the batch has {}",
+        fmt::format("out of order sequence number for producer {} epoch {}: expected {}, but the "
+                    "batch has {}",
                     batch.producer.value(), batch.epoch.value(), expected, batch.first_sequence));
 }
 
 Status ProducerState::check_marker(const TransactionMarker& marker) const {
     if (marker.producer.value() < 0) {
-        return fail(ErrorCode::invalid_producer_epoch, "a marker needs a producer id");
+        return fail(ErrorCode::invalid_producer_epoch,
+                    "a transaction marker requires a producer id");
     }
     const auto found = producers_.find(marker.producer);
     if (found == producers_.end()) return {};
@@ -136,13 +140,15 @@ Status ProducerState::check_marker(const TransactionMarker& marker) const {
     if (!is_new && !is_again) {
         return fail(
             ErrorCode::invalid_producer_epoch,
-            fmt::format("producer {} has epoch {}, a marker of transaction version {} has {}",
+            fmt::format("producer {} is at epoch {}, but the marker (transaction version {}) has "
+                        "epoch {}",
                         marker.producer.value(), producer.epoch.value(), marker.version,
                         marker.epoch.value()));
     }
     if (marker.end.coordinator_epoch < producer.coordinator_epoch) {
         return fail(ErrorCode::transaction_coordinator_fenced,
-                    fmt::format("a coordinator of epoch {} has written here, the marker is of {}",
+                    fmt::format("the marker has coordinator epoch {1}, older than the current "
+                                "coordinator epoch {0}",
                                 producer.coordinator_epoch, marker.end.coordinator_epoch));
     }
     return {};
@@ -162,8 +168,8 @@ Result<std::optional<DuplicateBatch>> ProducerState::check_first(const ProducerB
     return fail(
         batch.transactional ? ErrorCode::out_of_order_sequence_number
                             : ErrorCode::kafka_storage_error,
-        fmt::format("producer {} epoch {}: sequence {} was refused and has to come first, the "
-                    "batch has {}",
+        fmt::format("producer {} epoch {}: the batch with sequence {} was rejected and must be "
+                    "retried before sequence {}",
                     batch.producer.value(), batch.epoch.value(), refused->first_sequence,
                     batch.first_sequence));
 }
@@ -340,7 +346,7 @@ Status ProducerState::load_snapshot(std::span<const std::byte> bytes) {
         return fail(ErrorCode::corrupt, "producer snapshot has an unknown version");
     }
     if (load_be<uint32_t>(at + 2) != crc32c(0, bytes.subspan(6))) {
-        return fail(ErrorCode::corrupt, "producer snapshot has a wrong checksum");
+        return fail(ErrorCode::corrupt, "producer snapshot has a checksum mismatch");
     }
     const int32_t count = load_be<int32_t>(at + 6);
     const size_t room = (bytes.size() - kSnapshotHeader) / kSnapshotEntry;

@@ -367,7 +367,7 @@ bool Segment::belongs_behind(const SegmentEnd& before, const BatchView& batch) c
 
 Error Segment::stray(uint64_t position, const BatchView& batch) const {
     return {ErrorCode::corrupt,
-            fmt::format("{} at {}: a batch of offset {}, which does not belong in this segment",
+            fmt::format("{} at byte {}: batch offset {} does not belong in this segment",
                         log_path(), position, batch.base_offset().value())};
 }
 
@@ -415,9 +415,11 @@ Task<Result<SegmentEnd>> Segment::walk(uint64_t from,
                 continue;
             }
         }
-        const std::string why = step == BatchStep::torn ? "a torn batch" : cursor.error().detail;
+        const std::string why = step == BatchStep::torn ? "incomplete batch"
+                                                          : cursor.error().detail;
         end.damage =
-            Error{ErrorCode::corrupt, fmt::format("{} at {}: {}", log_path(), end.position, why)};
+            Error{ErrorCode::corrupt, fmt::format("{} at byte {}: {}",
+                                                  log_path(), end.position, why)};
         co_return end;
     }
 }
@@ -465,7 +467,7 @@ Task<Status> Segment::load_indexes(std::optional<SegmentSums> sums) {
                                       sums->times == sum_of(times.span()) &&
                                       sums->transactions == sum_of(aborted.span()));
         if (fits && !summed)
-            fits = fail(ErrorCode::corrupt, "they do not match the segment's checksums");
+            fits = fail(ErrorCode::corrupt, "the indexes do not match the segment's checksums");
         if (!fits) {
             clear_indexes();
             co_return fits;

@@ -99,7 +99,7 @@ Task<Result<Buffer>> Segment::vouched_entries(std::string_view suffix, size_t by
     CO_TRY(const size_t got, co_await file->read(0, bytes, block));
     Buffer entries{std::move(block), 0, got};
     if (got != bytes || crc32c(0, entries.span()) != crc) {
-        co_return fail(ErrorCode::corrupt, name + " does not have the entries that were synced");
+        co_return fail(ErrorCode::corrupt, name + " is missing entries that were synced to disk");
     }
     co_return entries;
 }
@@ -121,7 +121,7 @@ Task<Status> Segment::restore(SegmentEntry from) {
     const IndexFiles& files = from.in_files;
     const uint64_t most = static_cast<uint64_t>(limits_.index_bytes);
     if (files.offsets > most || files.times > most) {
-        co_return fail(ErrorCode::corrupt, "more index entries than there can be");
+        co_return fail(ErrorCode::corrupt, "too many index entries");
     }
     CO_TRY(const Buffer offsets,
            co_await vouched_entries(kOffsetIndexSuffix, files.offsets * OffsetIndex::kEntryBytes,

@@ -83,18 +83,18 @@ Buffer sums_bytes(const SegmentSums& sums) {
 Result<SegmentSums> parse_sums(std::span<const std::byte> bytes) {
     const std::byte* const at = bytes.data();
     if (bytes.size() < kHeaderBytes || load_be<uint32_t>(at) != kMagic) {
-        return fail(ErrorCode::corrupt, "no sums of a segment");
+        return fail(ErrorCode::corrupt, "not a segment checksum file");
     }
     if (load_be<uint32_t>(at + 4) != kVersion) {
-        return fail(ErrorCode::corrupt, "sums of an unknown version");
+        return fail(ErrorCode::corrupt, "the segment checksum file has an unknown version");
     }
     if (load_be<uint32_t>(at + kCrcAt) != crc32c(0, bytes.subspan(kCoveredFrom))) {
-        return fail(ErrorCode::corrupt, "sums with a wrong checksum");
+        return fail(ErrorCode::corrupt, "the segment checksum file has a CRC mismatch");
     }
     const size_t room = (bytes.size() - kHeaderBytes) / kChunkEntry;
     const bool fits = bytes.size() == kHeaderBytes + room * kChunkEntry;
     if (!fits || load_be<uint32_t>(at + 76) != room) {
-        return fail(ErrorCode::corrupt, "sums of a wrong length");
+        return fail(ErrorCode::corrupt, "the segment checksum file has an invalid length");
     }
     SegmentSums sums;
     sums.has_gaps = (load_be<uint32_t>(at + 68) & kHasGaps) != 0;
@@ -109,11 +109,15 @@ Result<SegmentSums> parse_sums(std::span<const std::byte> bytes) {
     sums.chunks.reserve(room);
     for (size_t i = 0; i < room; ++i) {
         const FileSum entry = take(at + kHeaderBytes + i * kChunkEntry);
-        if (entry.size <= before) return fail(ErrorCode::corrupt, "sums whose chunks do not rise");
+        if (entry.size <= before) return fail(ErrorCode::corrupt,
+                                              "the chunks in the segment checksum file are out of "
+                                              "order");
         before = entry.size;
         sums.chunks.push_back({entry.size, entry.crc});
     }
-    if (before != sums.log_bytes) return fail(ErrorCode::corrupt, "sums of a part of a segment");
+    if (before != sums.log_bytes) return fail(ErrorCode::corrupt,
+                                              "the segment checksum file covers only part of the "
+                                              "segment");
     return sums;
 }
 

@@ -62,7 +62,7 @@ static bool next_is_zero(std::span<const std::byte> bytes) {
 
 Status TimeIndex::load(std::span<const std::byte> bytes) {
     if (bytes.size() % kEntryBytes != 0) {
-        return fail(ErrorCode::corrupt, "a time index is not a multiple of 12 bytes");
+        return fail(ErrorCode::corrupt, "the size of the time index is not a multiple of 12 bytes");
     }
     std::vector<Packed> found;
     for (size_t at = 0; at < bytes.size(); at += kEntryBytes) {
@@ -72,7 +72,8 @@ Status TimeIndex::load(std::span<const std::byte> bytes) {
         const bool rises = found.empty() || (timestamp > found.back().timestamp &&
                                              relative >= found.back().relative);
         if (!rises || relative > INT32_MAX || timestamp < 0) {
-            return fail(ErrorCode::corrupt, fmt::format("time index entry {} is {} -> {}",
+            return fail(ErrorCode::corrupt, fmt::format("invalid time index entry {}: timestamp "
+                                                        "{}, relative offset {}",
                                                         at / kEntryBytes, timestamp, relative));
         }
         found.push_back({timestamp, relative});

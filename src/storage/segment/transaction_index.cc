@@ -56,7 +56,7 @@ Buffer TransactionIndex::bytes() const {
 
 Status TransactionIndex::load(std::span<const std::byte> bytes, Offset base) {
     if (bytes.size() % kEntryBytes != 0) {
-        return fail(ErrorCode::corrupt, "a transaction index ends inside an entry");
+        return fail(ErrorCode::corrupt, "the transaction index ends with an incomplete entry");
     }
     std::vector<AbortedTransaction> entries;
     entries.reserve(bytes.size() / kEntryBytes);

@@ -63,7 +63,7 @@ ActiveProducers active_producers(const LogParts& log,
 }
 
 Error given_up(const LogParts& log) {
-    return {ErrorCode::cancelled, fmt::format("{}: the cleaning was abandoned", log.identity.path)};
+    return {ErrorCode::cancelled, fmt::format("{}: log cleaning was aborted", log.identity.path)};
 }
 
 }  // namespace
@@ -173,7 +173,8 @@ Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
     CO_TRY_STATUS(co_await read_keys(cleaning));
     if (cleaning.end <= plan.first_dirty) {
         co_return fail(ErrorCode::no_space,
-                       fmt::format("{}: the map is too small for one batch", log.identity.path));
+                       fmt::format("{}: the log cleaner's offset map is too small for one batch "
+                                   "(log.cleaner.dedupe.buffer.size)", log.identity.path));
     }
     cleaning.producers = active_producers(log, cleaning.end, cleaning.last_data);
     CleaningRules rules;

@@ -188,7 +188,8 @@ Task<Status> Scrubber::compare(LogParts& log,
     if (before && wrong != before->chunks.end()) {
         const uint64_t position = before->chunk_begin(wrong->end - 1);
         home_.report({Damage::Kind::batch, segment->log_path(), position,
-                      fmt::format("{} at {}: the batch headers do not match its checksums",
+                      fmt::format("{} at byte {}: the batch headers do not match the segment's "
+                                  "checksums",
                                   segment->log_path(), position)});
         // From here on its readers look at the sums too.
         segment->take_sums(std::make_shared<const SegmentSums>(*before));
@@ -198,7 +199,7 @@ Task<Status> Scrubber::compare(LogParts& log,
         !before || (before->offsets == found.offsets && before->times == found.times &&
                     before->transactions == found.transactions);
     if (!indexes_right || !as_before) {
-        log.indexes.distrust(segment, "a scrub found other batches than it lists");
+        log.indexes.distrust(segment, "the background scrub found batches that do not match it");
         // Its sums are made when a later pass finds it right.
         co_return co_await drop_sums(log, segment);
     }

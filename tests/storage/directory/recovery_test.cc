@@ -208,7 +208,7 @@ TEST(Recovery, ABatchThatTheJournalHasLostIsNotCutFromItsSegment) {
     bench.bench.disk().put(journal, bytes);
     const Status booted = bench.bench.run(bench.boot());
     ASSERT_FALSE(booted);
-    EXPECT_TRUE(booted.error().detail.contains("the journal does not have"))
+    EXPECT_TRUE(booted.error().detail.contains("is not in the journal"))
         << booted.error().detail;
 }
 
@@ -224,7 +224,7 @@ TEST(Recovery, AWholeJournalThatIsGoneIsMissedByTheCatalogue) {
     const Status booted = bench.bench.run(bench.boot());
     ASSERT_FALSE(booted);
     EXPECT_EQ(booted.error().code, ErrorCode::corrupt);
-    EXPECT_TRUE(booted.error().detail.contains("none of it is there")) << booted.error().detail;
+    EXPECT_TRUE(booted.error().detail.contains("it is now missing")) << booted.error().detail;
     // Whoever accepts that goes on with what the segments have.
     bench.kill();
     ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(kDirectory + "/.ottla-catalogue-0")));

@@ -271,7 +271,7 @@ TEST(Damage, IsToldOnceWithFileAndOffsetAndEverythingElseGoesOn) {
         const auto read = bench.bench.run(bench.read_one(log, segment->base(), 100));
         ASSERT_FALSE(read);
         EXPECT_EQ(read.error().code, ErrorCode::corrupt);
-        EXPECT_TRUE(read.error().detail.starts_with(path + " at 0: ")) << read.error().detail;
+        EXPECT_TRUE(read.error().detail.starts_with(path + " at byte 0: ")) << read.error().detail;
     }
     ASSERT_EQ(bench.damages.size(), 1U);
     EXPECT_EQ(bench.damages[0].kind, Damage::Kind::batch);

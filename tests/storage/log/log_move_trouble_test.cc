@@ -270,7 +270,8 @@ TEST(LogMove, ALogThatSomebodyCopiedIntoBothDirectoriesIsRefusedByName) {
     const Status booted = bench.bench.run(bench.boot());
     ASSERT_FALSE(booted);
     EXPECT_EQ(booted.error().code, ErrorCode::corrupt);
-    EXPECT_NE(booted.error().detail.find("t-0 is in /data/a and in /data/b"), std::string::npos)
+    EXPECT_NE(booted.error().detail.find("t-0 exists in both /data/a and /data/b"),
+              std::string::npos)
         << booted.error().detail;
 }
 

@@ -151,7 +151,7 @@ TEST(Segment, RecoverStopsAtAFlippedBit) {
     const auto end = bench.bench.run(again.recover(nullptr));
     ASSERT_TRUE(end);
     EXPECT_EQ(end->offset, Offset{1});
-    EXPECT_NE(end->damage->detail.find(fmt::format("at {}", second)), std::string::npos);
+    EXPECT_NE(end->damage->detail.find(fmt::format("at byte {}", second)), std::string::npos);
 }
 
 TEST(Segment, RecoverStopsWhereAnOffsetIsNoneOfTheSegment) {

@@ -227,7 +227,8 @@ TEST(Scrubber, FindsADamagedBatchThatNobodyReads) {
     ASSERT_TRUE(bench.flip(log.parts().segments[2]->log_path(), 80 * 8));
     bench.scrub(log);
     ASSERT_EQ(bench.found(Damage::Kind::batch), 1U);
-    EXPECT_TRUE(bench.damages[0].what.starts_with(log.parts().segments[2]->log_path() + " at 0: "))
+    EXPECT_TRUE(
+        bench.damages[0].what.starts_with(log.parts().segments[2]->log_path() + " at byte 0: "))
         << bench.damages[0].what;
     bench.scrub(log);
     EXPECT_EQ(bench.found(Damage::Kind::batch), 1U) << "told once";

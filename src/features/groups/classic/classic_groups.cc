@@ -172,7 +172,7 @@ void ClassicGroups::finish_downgrade(const std::string& id, const std::string& w
     if (why.empty()) return;
     rebalance(group,
               {RebalanceKind::coordinator,
-               fmt::format("all its members speak the classic protocol now ({})", why)},
+               fmt::format("the group was downgraded to the classic protocol ({})", why)},
               step);
 }
 

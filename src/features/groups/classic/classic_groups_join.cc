@@ -170,7 +170,7 @@ void ClassicGroups::join_again(Ticket ticket,
     RebalanceCause cause = {
         says_the_same ? RebalanceKind::member_rejoined : RebalanceKind::subscription_changed,
         fmt::format("member {} {}{}", member.id,
-                    says_the_same ? "joined again" : "changed what it subscribes to or owns",
+                    says_the_same ? "rejoined" : "changed its subscription or owned partitions",
                     reason_of(request))};
     rebalance_or_complete(group, std::move(cause), turn);
 }
@@ -236,7 +236,8 @@ void ClassicGroups::replace_static(Ticket ticket,
     rebalance_or_complete(
         group,
         {RebalanceKind::member_rejoined,
-         fmt::format("static member {} came back as {}{}", request.group_instance_id.value_or(""),
+         fmt::format("static member {} rejoined with member id {}{}",
+                     request.group_instance_id.value_or(""),
                      new_id, reason_of(request))},
         turn);
 }

@@ -72,7 +72,7 @@ void ClassicGroups::take_assignment(ClassicGroup& group,
     }
     if (write.assignments.size() < group.members().size()) {
         turn.effects.notes.push_back(
-            fmt::format("group {}: leader {} assigned nothing to {} of {} members", group.id(),
+            fmt::format("group {}: leader {} sent no assignment for {} of {} members", group.id(),
                         request.member_id, group.members().size() - write.assignments.size(),
                         group.members().size()));
     }
@@ -94,7 +94,7 @@ void ClassicGroups::assignment_written(const AssignmentWrite& write,
         send_assignments(*group, code, turn);
         rebalance(*group,
                   {RebalanceKind::coordinator,
-                   fmt::format("its assignment could not be written ({})", outcome.error().detail)},
+                   fmt::format("the assignment could not be stored ({})", outcome.error().detail)},
                   turn);
         return;
     }

@@ -37,7 +37,8 @@ void ClassicGroups::rebalance_or_complete(ClassicGroup& group, RebalanceCause ca
 }
 
 void ClassicGroups::rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn) {
-    turn.effects.notes.push_back(fmt::format("group {}: generation {} ends because {}", group.id(),
+    turn.effects.notes.push_back(fmt::format("group {}: rebalancing after generation {} because {}",
+                                             group.id(),
                                              group.generation(), cause.text));
     group.causes.add(cause, turn.moment.wall);
     if (group.is(State::completing_rebalance)) {
@@ -87,7 +88,8 @@ void ClassicGroups::complete_join(ClassicGroup& group, Turn turn) {
     }
     for (const std::string& member : late) drop_member(group, member, turn);
     if (!late.empty()) {
-        turn.effects.notes.push_back(fmt::format("group {}: removed for not joining in time: {}",
+        turn.effects.notes.push_back(fmt::format("group {}: removed members that did not rejoin "
+                                                 "within the rebalance timeout: {}",
                                                  group.id(), join_names(late)));
     }
     if (!group.elect_joined_leader() && !group.members().empty()) {
@@ -106,7 +108,8 @@ void ClassicGroups::complete_join(ClassicGroup& group, Turn turn) {
 }
 
 void ClassicGroups::tell_generation(ClassicGroup& group, Turn turn) {
-    turn.effects.notes.push_back(fmt::format("group {}: generation {} with {} members, led by {}",
+    turn.effects.notes.push_back(fmt::format("group {}: stabilized at generation {} with {} "
+                                             "members, leader {}",
                                              group.id(), group.generation(), group.members().size(),
                                              *group.leader()));
     std::vector<std::string> ids;
@@ -178,7 +181,8 @@ void ClassicGroups::expire_member(ClassicGroup& group, const std::string& member
     // Who waits for an answer of ours cannot send heartbeats.
     if (!found->is_new && (found->is_joining() || found->syncing)) return;
     remove_member(group, member,
-                  {RebalanceKind::session_timeout, fmt::format("member {} sent nothing for {} ms",
+                  {RebalanceKind::session_timeout, fmt::format(
+                      "member {} sent no heartbeat within the session timeout of {} ms",
                                                                member, found->session_timeout_ms)},
                   turn);
 }
@@ -191,7 +195,7 @@ void ClassicGroups::expire_sync(ClassicGroup& group, Turn turn) {
     for (const std::string& member : silent) drop_member(group, member, turn);
     rebalance(group,
               {RebalanceKind::rebalance_timeout,
-               fmt::format("no SyncGroup came from {}", join_names(silent))},
+               fmt::format("no SyncGroup request was received from {}", join_names(silent))},
               turn);
 }
 

@@ -15,7 +15,7 @@ Result<int16_t> read(const Buffer& bytes, Blob& blob) {
     protocol::Reader in{bytes};
     const int16_t version = in.int16();
     TRY_STATUS(in.status());
-    if (version < 0) return fail(ErrorCode::malformed, "a version below 0");
+    if (version < 0) return fail(ErrorCode::malformed, "the consumer protocol version is negative");
     TRY_STATUS(protocol::decode(in, std::min(version, Blob::kMaxVersion), blob));
     return version;
 }

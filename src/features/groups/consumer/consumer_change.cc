@@ -49,7 +49,7 @@ Result<ConsumerMember> ConsumerChange::advance(const Asker& who,
         const bool is_new = group_.find(after.id) == nullptr && !replaced_;
         note({is_new ? RebalanceKind::member_joined : RebalanceKind::subscription_changed,
               fmt::format("member {} {}", after.id,
-                          is_new ? "joined" : "subscribes to other topics")});
+                          is_new ? "joined" : "changed its subscription")});
     }
     if (says_more || group_.topics_seen != cluster_.topics_version()) {
         topic_subscribers_ = group_.subscribers();
@@ -118,7 +118,8 @@ Status ConsumerChange::resolve_expressions(const Asker& who, const ConsumerMembe
                                            terms_.now};
         records_.push_back(expression_record(group_.id(), expression, resolved));
         expressions().insert_or_assign(expression, std::move(resolved));
-        note({RebalanceKind::topics_changed, fmt::format("`{}` matches other topics", expression)});
+        note({RebalanceKind::topics_changed, fmt::format("the topics that match `{}` changed",
+                                                         expression)});
     }
     return {};
 }
@@ -131,7 +132,7 @@ void ConsumerChange::compare_topics() {
     }
     const int64_t hash = cluster_.hash_of(topics);
     if (hash != group_.metadata_hash())
-        note({RebalanceKind::topics_changed, "its topics have changed"});
+        note({RebalanceKind::topics_changed, "the metadata of the subscribed topics changed"});
     if (cause_.empty()) return;
     ++epoch_;
     records_.push_back(group_epoch_record(group_.id(), epoch_, hash));

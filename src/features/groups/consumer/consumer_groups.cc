@@ -231,7 +231,7 @@ Result<HeartbeatResponse> ConsumerGroups::leave(const HeartbeatRequest& request,
             for (auto& [partition, epoch] : partitions) epoch = 0;
         }
         change.records().push_back(current_record(group.id(), away));
-        turn.effects.notes.push_back(fmt::format("group {}: static member {} left for a while",
+        turn.effects.notes.push_back(fmt::format("group {}: static member {} left temporarily",
                                                  group.id(), *request.instance_id));
         return response;
     }
@@ -314,7 +314,8 @@ void ConsumerGroups::changed(const std::string& id, const RebalanceCause& why, T
     const auto group = groups_.find(id);
     if (group == groups_.end()) return;
     if (!why.empty()) group->second.causes.add(why, turn.moment.wall);
-    downgrade_if_classic(group->second, why.empty() ? "found at a join" : why.text, turn);
+    downgrade_if_classic(group->second, why.empty() ? "detected when a member joined"
+                                                      : why.text, turn);
 }
 
 void ConsumerGroups::finish(const ConsumerGroup& group,
@@ -322,7 +323,8 @@ void ConsumerGroups::finish(const ConsumerGroup& group,
                             Write write,
                             Turn turn) {
     if (!change.cause().empty()) {
-        turn.effects.notes.push_back(fmt::format("group {}: epoch {} begins because {}", group.id(),
+        turn.effects.notes.push_back(fmt::format("group {}: rebalancing to epoch {} because {}",
+                                                 group.id(),
                                                  change.group_epoch(), change.cause().text));
     }
     std::ranges::move(change.records(), std::back_inserter(write.records));

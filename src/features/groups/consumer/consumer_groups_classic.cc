@@ -76,9 +76,10 @@ Result<ConsumerMember> ConsumerGroups::classic_member_for(const JoinGroupRequest
     if (request.member_id.empty()) {
         return holder == nullptr ? ConsumerMember(id) : change.replace(*holder, id);
     }
-    if (holder == nullptr) return fail(ErrorCode::unknown_member_id, "no such instance");
+    if (holder == nullptr) return fail(ErrorCode::unknown_member_id,
+                                       "the group instance id is unknown");
     if (holder->id != id)
-        return fail(ErrorCode::fenced_instance_id, "another member took its place");
+        return fail(ErrorCode::fenced_instance_id, "another member has the same group instance id");
     return *holder;
 }
 
@@ -88,7 +89,7 @@ Result<JoinGroupResponse> ConsumerGroups::join_member(const Asker& who,
                                                       ConsumerChange& change,
                                                       Turn turn) {
     if (settings_.consumer.migration.is_disabled() || !supports(group, request)) {
-        return fail(ErrorCode::inconsistent_group_protocol, "it is a consumer group");
+        return fail(ErrorCode::inconsistent_group_protocol, "the group uses the consumer protocol");
     }
     TRY_STATUS(check_room(group, request.member_id, request.group_instance_id));
     const std::string id = request.member_id.empty() ? to_string(who.fresh_id) : request.member_id;
@@ -264,7 +265,8 @@ void ConsumerGroups::downgrade_if_classic(const ConsumerGroup& group,
     if (!is_classic || members > settings_.max_size) return;
     auto records = downgraded(group, cluster_, turn.moment.wall);
     if (!records) {
-        turn.effects.notes.push_back(fmt::format("group {}: cannot become a classic group: {}",
+        turn.effects.notes.push_back(fmt::format("group {}: cannot downgrade to a classic group: "
+                                                 "{}",
                                                  group.id(), records.error().detail));
         return;
     }

@@ -203,7 +203,7 @@ void ConsumerGroups::loaded(Turn turn) {
             watch_revocation(id, member, turn);
         }
         // The coordinator before may have written the last departure, and not what follows from it.
-        downgrade_if_classic(group, "found when it was loaded", turn);
+        downgrade_if_classic(group, "detected when the group was loaded", turn);
     }
 }
 
@@ -227,9 +227,9 @@ void ConsumerGroups::note_stall(const ConsumerGroup& group,
                                 const ConsumerMember& member,
                                 Turn turn) const {
     turn.effects.notes.push_back(
-        fmt::format("group {}: member {} ({} at {}) still reads {}, which others wait for; it is "
-                    "removed if it does "
-                    "not stop within {} ms of being asked (the client's max.poll.interval.ms)",
+        fmt::format("group {}: member {} ({} at {}) has not yet revoked {}, which other members "
+                    "are waiting for; it will be removed if that takes more than {} ms (the "
+                    "client's max.poll.interval.ms)",
                     group.id(), member.id, member.told.client_id, member.told.client_host,
                     names_of(member.revoking), member.told.rebalance_timeout_ms));
 }
@@ -240,16 +240,16 @@ std::string ConsumerGroups::reason_of(const DueKey& due, const ConsumerMember& m
         case Due::session: {
             const auto& classic = member.told.classic_member_metadata;
             return fmt::format(
-                "member {} sent nothing for {} ms", member.id,
+                "member {} sent no heartbeat within the session timeout of {} ms", member.id,
                 classic ? classic->session_timeout_ms : session_timeout_ms(due.group));
         }
         case Due::join:
-            return fmt::format("member {} did not join again within {} ms", member.id, timeout);
-        case Due::sync: return fmt::format("no SyncGroup came from {}", member.id);
+            return fmt::format("member {} did not rejoin within {} ms", member.id, timeout);
+        case Due::sync: return fmt::format("no SyncGroup request was received from {}", member.id);
         case Due::stall:
         case Due::revocation: break;
     }
-    return fmt::format("member {} did not give up {} within {} ms", member.id,
+    return fmt::format("member {} did not revoke {} within {} ms", member.id,
                        names_of(member.revoking), timeout);
 }
 

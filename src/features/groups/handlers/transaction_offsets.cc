@@ -23,9 +23,10 @@ broker::TransactionEntry entry_of(int16_t version) {
 }
 
 Task<Result<TxnOffsetCommitResponse>> commit(GroupContext context, TxnOffsetCommitRequest request) {
-    if (request.group_id.empty()) co_return fail(ErrorCode::invalid_group_id, "no group is named");
+    if (request.group_id.empty()) co_return fail(ErrorCode::invalid_group_id,
+                                                 "the group id is empty");
     if (request.transactional_id.empty()) {
-        co_return fail(ErrorCode::invalid_request, "no transactional id is named");
+        co_return fail(ErrorCode::invalid_request, "the transactional id is empty");
     }
     CO_TRY(const CoordinatorPlace place, coordinator_of(context, request.group_id));
     auto terms = std::make_shared<const broker::TransactionTerms>(request.transactional_id,

@@ -332,7 +332,7 @@ void Groups::clean_up(Turn turn) {
     }
     if (write.records.empty()) return;
     turn.effects.notes.push_back(
-        fmt::format("{} records of groups and offsets have expired", write.records.size()));
+        fmt::format("removed {} expired group and offset records", write.records.size()));
     turn.effects.writes.push_back(std::move(write));
 }
 

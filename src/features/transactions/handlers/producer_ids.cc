@@ -79,7 +79,7 @@ Task<InitProducerIdResponse> handle_init_producer_id(TransactionContext context,
     if (refused != ErrorCode::none) {
         context.log(
             LogLevel::info,
-            fmt::format("producer id for {} (transactional id {}, time-out {} ms) refused: {}",
+            fmt::format("InitProducerId from {} (transactional id {}, timeout {} ms) failed: {}",
                         client_of(context), quoted(request.transactional_id.value_or("")),
                         request.transaction_timeout_ms, name_of(refused)));
         response.error_code = to_wire(refused);

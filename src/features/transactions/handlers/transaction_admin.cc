@@ -186,13 +186,13 @@ Task<DescribeProducersResponse> handle_describe_producers(TransactionContext con
             const PartitionIndex index{partition};
             if (!allowed) {
                 answer.error_code = to_wire(ErrorCode::topic_authorization_failed);
-                answer.error_message = "Reading the topic is not allowed.";
+                answer.error_message = "Not authorized to read the topic.";
             } else if (!is_name) {
                 answer.error_code = to_wire(ErrorCode::invalid_topic_exception);
-                answer.error_message = "This is not a valid topic name.";
+                answer.error_message = "The topic name is invalid.";
             } else if (!topic || topic->partition(index) == nullptr) {
                 answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
-                answer.error_message = "There is no such topic or partition.";
+                answer.error_message = "The topic or partition does not exist.";
             } else {
                 const broker::PartitionKey key{topic->id, index};
                 asked.add(context.router().owner_of(key), key, {t, answers.partitions.size() - 1});

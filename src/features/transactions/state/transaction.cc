@@ -72,7 +72,7 @@ Result<Transaction> read_transaction(const Buffer& value) {
     if (said.transaction_status < 0 ||
         static_cast<size_t>(said.transaction_status) >= kNames.size()) {
         return fail(ErrorCode::corrupt,
-                    fmt::format("a transaction in state {}", said.transaction_status));
+                    fmt::format("unknown transaction state {}", said.transaction_status));
     }
     Transaction transaction;
     transaction.state = static_cast<TransactionState>(said.transaction_status);

@@ -165,8 +165,8 @@ void Transactions::abort_overdue(const std::string& id, Turn turn) {
     const Transaction* open = find(id);
     if (open == nullptr || !open->is(ongoing)) return;
     turn.effects.notes.push_back(fmt::format(
-        "the transaction of {} (producer {}, epoch {}) is aborted: it was open for "
-        "longer than its transaction.timeout.ms, {} ms",
+        "aborting the transaction of {} (producer {}, epoch {}): it was open for longer than its "
+        "transaction.timeout.ms of {} ms",
         quoted(id), open->producer.id.value(), open->producer.epoch.value(), open->timeout_ms));
     Decision decision;
     decision.next = abort_by_coordinator(*open, settings_.version, turn.moment.wall);
