@@ -32,7 +32,7 @@ bool Context::may(security::Operation operation,
                                               "certificate (ssl.client.auth=required)"
                                             : "add its principal to super.users";
         log(LogLevel::warning,
-            fmt::format("refused a {} request of {} from {} on listener {}: a node needs "
+            fmt::format("denied a {} request of {} from {} on listener {}: a node needs "
                         "CLUSTER_ACTION on the cluster; {}",
                         protocol::find_api(header.request_api_key)->name, quoted(session.identity),
                         session.peer.host, session.listener, remedy));
