@@ -8,25 +8,25 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding to scrapes"
       - alert: OttlaNoController
         expr: max by (job) (ottla_controller_known) == 0
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "The controllers have no majority: nothing can be created, changed or elected"
+          summary: "The controller quorum has no majority: metadata changes and leader elections are blocked"
       - alert: OttlaPartitionsOffline
         expr: max by (job) (ottla_cluster_offline_partitions) > 0
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} partitions have no leader: nobody can read or write them"
+          summary: "{{ $value }} partitions are offline: they have no leader and cannot be read or written"
       - alert: OttlaTooFewInSync
         expr: sum by (job) (ottla_under_min_isr_partitions) > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} partitions refuse writes with acks=all: fewer in sync than min.insync.replicas"
+          summary: "{{ $value }} partitions reject writes with acks=all: their ISR is below min.insync.replicas"
       - alert: OttlaDirectoryOffline
         expr: ottla_log_directory_offline == 1
         labels: {severity: page}
@@ -49,35 +49,35 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} partitions have fewer replicas in sync than they should"
+          summary: "{{ $value }} partitions are under-replicated"
       - alert: OttlaNotReady
         expr: ottla_ready == 0
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} runs and is not ready; /health/ready says why"
+          summary: "{{ $labels.instance }} is running but not ready; see /health/ready for the reason"
       - alert: OttlaSyncsAreSlow
         expr: >
           histogram_quantile(0.99, sum by (instance, le) (rate(ottla_journal_sync_duration_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "One sync in a hundred takes {{ $value | humanizeDuration }} on {{ $labels.instance }}: its disk is slow or busy"
+          summary: "The p99 of disk syncs is {{ $value | humanizeDuration }} on {{ $labels.instance }}: its disk is slow or busy"
       - alert: OttlaDamageFound
         expr: >
           increase(ottla_storage_damaged_batches_total[1h]) + increase(ottla_storage_damaged_indexes_total[1h])
           + increase(ottla_storage_damaged_states_total[1h]) + increase(ottla_storage_unreadable_files_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} found damaged files: its disk loses data"
+          summary: "{{ $labels.instance }} found corrupt files: check its disk"
       - alert: OttlaCertificateEnds
         expr: (ottla_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: "A certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: OttlaGroupFallsBehind
         expr: ottla_group_lag_seconds > 600 and deriv(ottla_group_lag_seconds[10m]) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, and it grows"
+          summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, and its lag is growing"

@@ -110,8 +110,9 @@ Status Verifier::check(std::string_view line) {
         if (chain.recent_hashes.size() > kRecentLines) chain.recent_hashes.pop_front();
     }
     if (hash_of(line.substr(0, line.size() - kUnhashedBytes), options_.key) != link->hash) {
-        return broken(*link, "hash mismatch: the line was modified, or written with a different "
-                             "key");
+        return broken(*link,
+                      "hash mismatch: the line was modified, or written with a different "
+                      "key");
     }
     options_.expected.erase(link->hash);
     return order;
@@ -123,9 +124,9 @@ Status Verifier::check_order(const Progress& chain, const Link& link) const {
         return broken(link, "all earlier lines are missing (use --partial if they have expired)");
     }
     if (link.sequence != chain.last + 1) {
-        return broken(
-            link, fmt::format("the previous line has seq {}: lines are missing or out of order",
-                              chain.last));
+        return broken(link,
+                      fmt::format("the previous line has seq {}: lines are missing or out of order",
+                                  chain.last));
     }
     if (link.previous == chain.recent_hashes.back()) return {};
     return broken(link, "the previous line was replaced");

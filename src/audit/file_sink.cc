@@ -59,8 +59,7 @@ Task<Result<Resumed>> FileSink::open() {
     } else if (size_ == 0 && may_be_first_write) {
         CO_TRY(resumed.head, co_await head_of_rotated());
     } else {
-        co_return fail(ErrorCode::invalid_config,
-                       "the file exists and is not an audit log");
+        co_return fail(ErrorCode::invalid_config, "the file exists and is not an audit log");
     }
     CO_TRY_STATUS(co_await file_->truncate(size_));
     CO_TRY_STATUS(co_await file_->sync());

@@ -58,7 +58,7 @@ Result<std::map<std::string, std::string>> parse_protocol_map(std::string_view t
     std::map<std::string, std::string> protocols;
     for (const auto& [name, written] : as_written) {
         const std::string protocol = ascii_upper(written);
-        if (!is_protocol(protocol)) return bad_entry(name + ":" + written);
+        if (!is_protocol(protocol)) return bad_entry(fmt::format("{}:{}", name, written));
         const auto at = protocols.try_emplace(ascii_upper(name), protocol).first;
         if (at->second == protocol) continue;
         // In Kafka the order of a hash table decides.
@@ -70,7 +70,7 @@ Result<std::map<std::string, std::string>> parse_protocol_map(std::string_view t
 }
 
 Result<std::string> listener_protocol(const Settings& settings, std::string_view listener) {
-    const std::string name = ascii_upper(listener);
+    std::string name = ascii_upper(listener);
     TRY(const auto protocols,
         parse_protocol_map(settings.text(setting::kListenerSecurityProtocolMap)));
     if (const auto found = protocols.find(name); found != protocols.end()) return found->second;

@@ -19,7 +19,7 @@ bool has_sign(std::string_view text) { return text.starts_with('+') || text.star
 std::optional<double> whole_double(std::string_view text, std::chars_format format) {
     double value = 0;
     const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, value, format);
+    const auto [stop, error] = std::from_chars(text.begin(), end, value, format);
     if (has_sign(text) || error != std::errc{} || stop != end) return std::nullopt;
     return value;
 }

@@ -50,16 +50,15 @@ Task<Result<Quorum>> Administration::quorum(Instant deadline) {
     protocol::DescribeQuorumRequest request;
     request.topics.push_back({std::string(kMetadataTopic), {{0}}});
     CO_TRY(auto answer, co_await connection->call(std::move(request), deadline));
-    CO_TRY_STATUS(refused("cannot describe the metadata quorum",
-                          answer.error_code, answer.error_message));
+    CO_TRY_STATUS(
+        refused("cannot describe the metadata quorum", answer.error_code, answer.error_message));
     if (answer.topics.empty() || answer.topics[0].partitions.empty()) {
         co_return fail(ErrorCode::malformed,
                        "the DescribeQuorum response does not contain the metadata partition");
     }
     Quorum quorum{std::move(answer.topics[0].partitions[0]), std::move(answer.nodes)};
-    CO_TRY_STATUS(
-        refused("cannot describe the metadata quorum",
-                quorum.state.error_code, quorum.state.error_message));
+    CO_TRY_STATUS(refused("cannot describe the metadata quorum", quorum.state.error_code,
+                          quorum.state.error_message));
     co_return quorum;
 }
 

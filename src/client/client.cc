@@ -56,9 +56,8 @@ Task<Result<Connection*>> Client::any(Instant deadline) {
         last = connection.error();
         ++turn_;
     }
-    last.detail =
-        fmt::format("cannot reach any bootstrap server (first: {}): {}",
-                    to_string(bootstrap_.front()), last.detail);
+    last.detail = fmt::format("cannot reach any bootstrap server (first: {}): {}",
+                              to_string(bootstrap_.front()), last.detail);
     co_return std::unexpected(last);
 }
 

@@ -125,10 +125,10 @@ Task<Result<Duration>> Connection::run_login(SaslLogin& login,
     auto choosing = call_version<protocol::SaslHandshakeRequest>(choice, kWithHeaders, deadline);
     CO_TRY(const auto chosen, co_await std::move(choosing));
     if (chosen.error_code != 0) {
-        co_return fail(static_cast<ErrorCode>(chosen.error_code),
-                       fmt::format("{} does not enable SASL mechanism {}; enabled mechanisms: {}",
-                                   to_string(peer()),
-                                   choice.mechanism, fmt::join(chosen.mechanisms, ", ")));
+        co_return fail(
+            static_cast<ErrorCode>(chosen.error_code),
+            fmt::format("{} does not enable SASL mechanism {}; enabled mechanisms: {}",
+                        to_string(peer()), choice.mechanism, fmt::join(chosen.mechanisms, ", ")));
     }
     std::optional<std::string> token = std::move(first_token);
     std::chrono::milliseconds lifetime{};
@@ -193,9 +193,9 @@ Result<int16_t> Connection::version_of(ApiKey key, int16_t at_most) const {
         if (version >= std::max(ours->min_version, theirs.min_version)) return version;
         break;
     }
-    return fail(ErrorCode::unsupported_version,
-                fmt::format("the broker supports no {} version that this client supports",
-                            ours->name));
+    return fail(
+        ErrorCode::unsupported_version,
+        fmt::format("the broker supports no {} version that this client supports", ours->name));
 }
 
 Connection::Queue& Connection::post(Chain frame, bool is_sasl) {
@@ -218,8 +218,8 @@ Task<Result<Buffer>> Connection::exchange(Chain frame, int32_t id, Instant deadl
 
 Status Connection::read_header(protocol::Reader& in, ApiKey key, int16_t version, int32_t id) {
     TRY(const int32_t answered, protocol::decode_response_header(in, key, version));
-    if (answered != id) return fail(ErrorCode::malformed,
-                                    "the response has an unexpected correlation id");
+    if (answered != id)
+        return fail(ErrorCode::malformed, "the response has an unexpected correlation id");
     return {};
 }
 
@@ -249,11 +249,11 @@ void Connection::answered(Buffer frame) {
     const bool its_own =
         frame.size() >= 4 && protocol::Reader(frame.slice(0, 4)).int32() == oldest.id;
     oldest.frame = std::move(frame);
-    if (!its_own) oldest.set_error({ErrorCode::malformed,
-                                    "the response has an unexpected correlation id"});
+    if (!its_own)
+        oldest.set_error({ErrorCode::malformed, "the response has an unexpected correlation id"});
     ports_.runtime.ready(oldest);
-    if (!its_own) end({ErrorCode::malformed,
-                       "responses are out of order: correlation id mismatch"});
+    if (!its_own)
+        end({ErrorCode::malformed, "responses are out of order: correlation id mismatch"});
 }
 
 Task<> Connection::read_loop() {

@@ -70,9 +70,8 @@ Task<Result<std::vector<ListedGroup>>> Groups::list(Instant deadline) {
         const auto code = static_cast<ErrorCode>(answer.error_code);
         if (code != ErrorCode::none) {
             // A list with holes would be taken for the whole truth.
-            co_return fail(
-                code, fmt::format("cannot list the groups on broker {}: {}",
-                                  broker.value(), name_of(code)));
+            co_return fail(code, fmt::format("cannot list the groups on broker {}: {}",
+                                             broker.value(), name_of(code)));
         }
         for (const auto& group : answer.groups) {
             groups.push_back({.id = group.group_id,

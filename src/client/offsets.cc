@@ -80,9 +80,9 @@ Task<Result<Found>> ask_once(Client& client,
     }
     for (const TopicPartition& wanted : partitions) {
         if (found.contains(wanted)) continue;
-        co_return fail(ErrorCode::malformed, fmt::format(
-            "the ListOffsets response does not contain {}-{}",
-                                                         wanted.topic, wanted.partition.value()));
+        co_return fail(ErrorCode::malformed,
+                       fmt::format("the ListOffsets response does not contain {}-{}", wanted.topic,
+                                   wanted.partition.value()));
     }
     co_return found;
 }

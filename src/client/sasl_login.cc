@@ -47,9 +47,9 @@ Task<Result<std::string>> access_token(Ports ports,
     const Result<AccessToken> fresh = co_await fetch_token(ports, external, login, deadline);
     if (fresh) kept = *fresh;
     if (fresh || ports.runtime.wall_time() < kept.expires) co_return kept.text;
-    co_return fail(ErrorCode::sasl_authentication_failed,
-                   fmt::format("cannot get an OAuth token from {}: {}",
-                               login.url, fresh.error().detail));
+    co_return fail(
+        ErrorCode::sasl_authentication_failed,
+        fmt::format("cannot get an OAuth token from {}: {}", login.url, fresh.error().detail));
 }
 
 }  // namespace

@@ -79,8 +79,8 @@ Task<Result<WallTime>> move_expiry(Client& client,
                                    Request request,
                                    Instant deadline) {
     const auto bytes = from_base64(hmac);
-    if (!bytes) co_return fail(ErrorCode::invalid_argument,
-                               "the token HMAC must be base64-encoded");
+    if (!bytes)
+        co_return fail(ErrorCode::invalid_argument, "the token HMAC must be base64-encoded");
     request.hmac = Buffer::copy_of(*bytes);
     CO_TRY(const auto answer, co_await ask(client, std::move(request), deadline));
     co_return WallTime{answer.expiry_timestamp_ms};

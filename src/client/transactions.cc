@@ -89,8 +89,8 @@ Task<Result<std::vector<ListedTransaction>>> Transactions::list(std::vector<int6
         CO_TRY(Connection * connection, co_await client_.broker(broker, deadline));
         CO_TRY(const auto answer, co_await connection->call(request, deadline));
         CO_TRY_STATUS(
-            check(fmt::format("cannot list the transactions on broker {}",
-                              broker.value()), answer.error_code));
+            check(fmt::format("cannot list the transactions on broker {}", broker.value()),
+                  answer.error_code));
         for (const auto& one : answer.transaction_states) {
             listed.push_back(
                 {one.transactional_id, one.producer_id, one.transaction_state, broker});

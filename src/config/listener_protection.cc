@@ -72,9 +72,8 @@ Result<std::optional<JaasModule>> find_module(const Settings& settings,
     auto module = security::parse_jaas_entry(settings.text(TextKey(name)));
     if (!module) return bad(fmt::format("{}: {}", name, module.error().detail));
     if (!module->is(login_module_of(mechanism))) {
-        return bad(fmt::format("{}: mechanism {} requires the login module {}, not {}",
-                               name, mechanism,
-                               login_module_of(mechanism), module->name));
+        return bad(fmt::format("{}: mechanism {} requires the login module {}, not {}", name,
+                               mechanism, login_module_of(mechanism), module->name));
     }
     return *std::move(module);
 }

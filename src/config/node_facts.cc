@@ -57,8 +57,8 @@ Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text) {
     for (const std::string& item : split_list(text)) {
         TRY(ListenerConfig one, parse_one(item));
         for (const ListenerConfig& other : listeners) {
-            if (other.name == one.name) TRY_STATUS(bad(item,
-                                                       "the listener name is used more than once"));
+            if (other.name == one.name)
+                TRY_STATUS(bad(item, "the listener name is used more than once"));
         }
         listeners.push_back(std::move(one));
     }

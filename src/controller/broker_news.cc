@@ -28,8 +28,11 @@ Lost lost_by(BrokerId id, const metadata::MetadataChanges& changes) {
 
 std::string leadership(const Lost& lost) {
     std::string text;
-    if (lost.moved > 0) text += fmt::format("; leadership of {} partition(s) moved to other "
-                                            "brokers", lost.moved);
+    if (lost.moved > 0)
+        text += fmt::format(
+            "; leadership of {} partition(s) moved to other "
+            "brokers",
+            lost.moved);
     if (lost.leaderless > 0) {
         text += fmt::format("; {} partition(s) have no leader until an in-sync replica returns",
                             lost.leaderless);
@@ -83,15 +86,14 @@ std::vector<BrokerNews> broker_news(const metadata::MetadataImage& before,
                                                         leadership(lost))});
         } else if (was_live && now->in_controlled_shutdown &&
                    !before.broker(id)->in_controlled_shutdown) {
-            news.push_back({LogLevel::info, fmt::format("broker {} is in controlled shutdown{}",
-                                                        id.value(),
-                                                        leadership(lost_by(id, changes)))});
+            news.push_back(
+                {LogLevel::info, fmt::format("broker {} is in controlled shutdown{}", id.value(),
+                                             leadership(lost_by(id, changes)))});
         } else if (was_live && !is_live) {
             const bool is_wanted = before.broker(id)->in_controlled_shutdown;
-            news.push_back(
-                {is_wanted ? LogLevel::info : LogLevel::warning,
-                 fmt::format("broker {} was fenced{}",
-                             id.value(), leadership(lost_by(id, changes)))});
+            news.push_back({is_wanted ? LogLevel::info : LogLevel::warning,
+                            fmt::format("broker {} was fenced{}", id.value(),
+                                        leadership(lost_by(id, changes)))});
         }
     }
     tell_unclean_elections(changes, news);

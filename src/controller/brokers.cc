@@ -125,8 +125,7 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
     if (request.cluster_id != cluster_id_) {
         return fail(ErrorCode::inconsistent_cluster_id,
                     fmt::format("broker {} has cluster id {}, but the controller has cluster id {}",
-                                request.broker_id,
-                                request.cluster_id, cluster_id_));
+                                request.broker_id, request.cluster_id, cluster_id_));
     }
     if (request.log_dirs.empty()) {
         return fail(ErrorCode::invalid_registration,
@@ -138,17 +137,16 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
             if (std::ranges::find(broker->log_dirs, directory) == broker->log_dirs.end()) continue;
             return fail(ErrorCode::invalid_registration,
                         fmt::format("log directory {} is already registered by broker {}",
-                                    to_string(directory),
-                                    id.value()));
+                                    to_string(directory), id.value()));
         }
     }
     const metadata::Broker* known = image_.broker(BrokerId{request.broker_id});
     const bool another = known != nullptr && known->incarnation != request.incarnation_id;
     if (another && !known->fenced && old == OldIncarnation::may_live &&
         fate_of(*known, request) == OldIncarnation::may_live) {
-        return fail(ErrorCode::duplicate_broker_registration,
-                    fmt::format("broker {} is already registered by another process",
-                                request.broker_id));
+        return fail(
+            ErrorCode::duplicate_broker_registration,
+            fmt::format("broker {} is already registered by another process", request.broker_id));
     }
     for (const auto& [name, level] : image_.features) {
         const auto range =
@@ -214,10 +212,9 @@ Result<const metadata::Broker*> Controller::registered(int32_t broker, int64_t e
                     fmt::format("broker {} is not registered", broker));
     }
     if (known->epoch.value() != epoch) {
-        return fail(
-            ErrorCode::stale_broker_epoch,
-            fmt::format("broker {} has epoch {}, but the request has epoch {}",
-                        broker, known->epoch.value(), epoch));
+        return fail(ErrorCode::stale_broker_epoch,
+                    fmt::format("broker {} has epoch {}, but the request has epoch {}", broker,
+                                known->epoch.value(), epoch));
     }
     return known;
 }

@@ -233,10 +233,10 @@ private:
     [[nodiscard]] Status check_shared(std::string_view name, bool is_set) const {
         if (name == kCordonedDirectories &&
             image_.metadata_version() < metadata::kCordonedRecordsVersion) {
-            return bad_config(fmt::format("{} requires metadata.version {}, but the cluster is at "
-                                          "{}", name,
-                                          metadata::kCordonedRecordsVersion,
-                                          image_.metadata_version()));
+            return bad_config(
+                fmt::format("{} requires metadata.version {}, but the cluster is at "
+                            "{}",
+                            name, metadata::kCordonedRecordsVersion, image_.metadata_version()));
         }
         if (name != kMinInSync || !image_.keeps_eligible_replicas()) return {};
         if (!resource_.name.empty()) {

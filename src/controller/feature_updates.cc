@@ -47,8 +47,7 @@ Status check_served(std::string_view name, int16_t level) {
     }
     return refused(name, level,
                    fmt::format("This version of Ottla supports levels {} to {}.",
-                               feature->reads.min,
-                               feature->serves));
+                               feature->reads.min, feature->serves));
 }
 
 Status check_node(std::string_view node,

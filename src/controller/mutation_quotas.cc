@@ -18,10 +18,10 @@ int32_t milliseconds(Duration span) {
 template <class Result>
 void refuse(Result& result, Duration pause) {
     result.error_code = wire_code(ErrorCode::throttling_quota_exceeded);
-    result.error_message =
-        fmt::format("The controller_mutation_rate quota of this client is exceeded; retry in {} "
-                    "ms.",
-                    milliseconds(pause));
+    result.error_message = fmt::format(
+        "The controller_mutation_rate quota of this client is exceeded; retry in {} "
+        "ms.",
+        milliseconds(pause));
 }
 
 bool is_of(const protocol::MetadataRecord& record,

@@ -47,10 +47,9 @@ Result<int32_t> additional_partitions(
                                 additional, wanted.assignments->size()));
     }
     if (static_cast<size_t>(additional) > kMaxRecordsPerRequest) {
-        return fail(
-            ErrorCode::policy_violation,
-            fmt::format("Cannot create more than {} partitions in a single request.",
-                        kMaxRecordsPerRequest));
+        return fail(ErrorCode::policy_violation,
+                    fmt::format("Cannot create more than {} partitions in a single request.",
+                                kMaxRecordsPerRequest));
     }
     return additional;
 }
@@ -104,10 +103,9 @@ Decision<CreatePartitionsResponse> create_partitions(const metadata::MetadataIma
         Result<Records> made = fail(ErrorCode::invalid_request, "Duplicate topic name.");
         if (count == 1) made = new_partitions(image, topic);
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest) {
-            made = fail(
-                ErrorCode::policy_violation,
-                fmt::format("Cannot create more than {} partitions in a single request.",
-                            kMaxRecordsPerRequest));
+            made = fail(ErrorCode::policy_violation,
+                        fmt::format("Cannot create more than {} partitions in a single request.",
+                                    kMaxRecordsPerRequest));
         }
         auto& result = decision.response.results.emplace_back();
         result.name = topic.name;

@@ -113,9 +113,9 @@ Result<std::vector<NewPartition>> place_replicas(const metadata::MetadataImage& 
     }
     const auto wanted = static_cast<size_t>(replication_factor);
     if (live.empty()) {
-        return fail(ErrorCode::invalid_replication_factor,
-                    fmt::format("cannot place {} replica(s): no broker is live and unfenced",
-                                wanted));
+        return fail(
+            ErrorCode::invalid_replication_factor,
+            fmt::format("cannot place {} replica(s): no broker is live and unfenced", wanted));
     }
     if (wanted > live.size() + fenced.size()) {
         return fail(ErrorCode::invalid_replication_factor,
@@ -163,7 +163,8 @@ Result<std::vector<BrokerId>> check_replicas(const metadata::MetadataImage& imag
         if (std::ranges::find(replicas, broker) != replicas.end()) {
             return fail(ErrorCode::invalid_replica_assignment,
                         fmt::format("The manual partition assignment includes broker {} more than "
-                                    "once", number));
+                                    "once",
+                                    number));
         }
         replicas.push_back(broker);
     }

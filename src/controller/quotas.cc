@@ -136,10 +136,9 @@ Decision<AlterClientQuotasResponse> alter_client_quotas(const metadata::Metadata
             made = alter_one(image, *entity, entry);
         }
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest) {
-            made = fail(
-                ErrorCode::policy_violation,
-                fmt::format("Cannot alter more than {} quotas in a single request.",
-                            kMaxRecordsPerRequest));
+            made = fail(ErrorCode::policy_violation,
+                        fmt::format("Cannot alter more than {} quotas in a single request.",
+                                    kMaxRecordsPerRequest));
         }
         if (made) {
             std::ranges::move(*made, std::back_inserter(decision.records));

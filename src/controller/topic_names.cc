@@ -36,7 +36,8 @@ Status check_topic_characters(std::string_view name) {
     if (!std::ranges::all_of(name, is_name_character)) {
         return fail(ErrorCode::invalid_topic_exception,
                     fmt::format("Topic name is invalid: {} contains characters other than ASCII "
-                                "letters, digits, '.', '_' and '-'", quoted(name)));
+                                "letters, digits, '.', '_' and '-'",
+                                quoted(name)));
     }
     return {};
 }

@@ -159,10 +159,9 @@ Status Controller::add_placed(const NewTopic& topic, const Uuid& id, Records& re
                                  ? settings().number(setting::kDefaultReplicationFactor)
                                  : topic.replication_factor;
     if (partitions > static_cast<int64_t>(kMaxRecordsPerRequest)) {
-        return fail(
-            ErrorCode::policy_violation,
-            fmt::format("Cannot create more than {} partitions in a single request.",
-                        kMaxRecordsPerRequest));
+        return fail(ErrorCode::policy_violation,
+                    fmt::format("Cannot create more than {} partitions in a single request.",
+                                kMaxRecordsPerRequest));
     }
     TRY(const auto placed, place_replicas(image_, static_cast<int32_t>(partitions),
                                           static_cast<int16_t>(replicas), spread_of(id)));
@@ -261,12 +260,11 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
         result.name = one.name;
         result.topic_id = one.topic_id;
         if (one.name && !one.topic_id.is_zero()) {
-            set_error(result,
-                      {ErrorCode::invalid_request,
-                       "Specify either the topic name or the topic id, not both."});
-        } else if (!one.name && one.topic_id.is_zero()) {
             set_error(result, {ErrorCode::invalid_request,
-                               "Specify the topic name or the topic id."});
+                               "Specify either the topic name or the topic id, not both."});
+        } else if (!one.name && one.topic_id.is_zero()) {
+            set_error(result,
+                      {ErrorCode::invalid_request, "Specify the topic name or the topic id."});
         } else if (!enabled) {
             set_error(result, {ErrorCode::topic_deletion_disabled,
                                "Topic deletion is disabled (delete.topic.enable=false)."});

@@ -51,9 +51,8 @@ Task<Result<Buffer>> StatePartition::read(Offset from, size_t max_bytes) {
     auto reading = partition->fetch(ask);
     const replication::FetchAnswer answer = co_await std::move(reading);
     if (answer.error != ErrorCode::none) {
-        co_return fail(answer.error,
-                       fmt::format("the read at offset {} failed with {}",
-                                   from.value(), name_of(answer.error)));
+        co_return fail(answer.error, fmt::format("the read at offset {} failed with {}",
+                                                 from.value(), name_of(answer.error)));
     }
     co_return answer.records.flatten();
 }

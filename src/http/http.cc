@@ -70,8 +70,8 @@ std::expected<HttpRequest, HttpResponse> parse_head(std::string_view head) {
     std::string_view target = take_until(first, ' ');
     request.path = take_until(target, '?');
     const bool is_http = first == "HTTP/1.1" || first == "HTTP/1.0";
-    if (!is_http || !request.path.starts_with('/')) return refuse(400,
-        "malformed request: expected HTTP/1.1");
+    if (!is_http || !request.path.starts_with('/'))
+        return refuse(400, "malformed request: expected HTTP/1.1");
     request.keeps_open = first == "HTTP/1.1";
     while (!head.empty()) {
         std::string_view value = take_line(head);

@@ -37,8 +37,8 @@ Task<Result<T>> AuthThreads::Pool::run(IoHome& home,
     (void)co_await when_any(call, timer, stopped);
     --in_flight_;
     if (!call.failed()) co_return call.result();
-    co_return fail(ErrorCode::request_timed_out, fmt::format("{}: no response within the timeout",
-                                                             service_));
+    co_return fail(ErrorCode::request_timed_out,
+                   fmt::format("{}: no response within the timeout", service_));
 }
 
 class AuthThreads::Exchange final : public GssapiExchange {

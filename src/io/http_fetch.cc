@@ -225,19 +225,19 @@ Result<std::string> http_fetch(WebRequest request,
                                const WebDefaults& defaults,
                                Duration timeout,
                                const std::atomic<bool>& is_abandoned) {
-    static const Result<Curl> kCurl = load_curl();
-    if (!kCurl) return std::unexpected(kCurl.error());
+    static const Result<Curl> curl = load_curl();
+    if (!curl) return std::unexpected(curl.error());
     const auto deadline = std::chrono::steady_clock::now() + timeout;
     bool was_https = false;
     for (int redirects = 0; redirects <= kMaxRedirects; ++redirects) {
-        TRY(const Address address, parse_address(*kCurl, request.url));
+        TRY(const Address address, parse_address(*curl, request.url));
         if (std::exchange(was_https, address.is_https) && !address.is_https) {
             return failure("a redirect from https to http is not followed");
         }
         if (address.is_https && request.trusted.empty() && defaults.read_trusted) {
             TRY(request.trusted, defaults.read_trusted());
         }
-        Transfer transfer(*kCurl);
+        Transfer transfer(*curl);
         transfer.set_request(request);
         transfer.set_proxy(address, defaults);
         if (address.is_https) transfer.set_tls(request);

@@ -34,8 +34,8 @@ Result<std::vector<SocketAddress>> ask(const Endpoint& endpoint, int flags) {
         addresses.push_back(address);
     }
     ::freeaddrinfo(found);
-    if (addresses.empty()) return fail(ErrorCode::not_found, endpoint.host +
-        ": the host name resolves to no address");
+    if (addresses.empty())
+        return fail(ErrorCode::not_found, endpoint.host + ": the host name resolves to no address");
     return addresses;
 }
 

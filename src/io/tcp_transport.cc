@@ -87,7 +87,8 @@ Task<Status> TcpTransport::shake_hands(TlsSession& session, Socket& socket, Inst
         if (!reads && outcome.end != TlsOutcome::End::wants_write) {
             co_return fail(ErrorCode::connection_reset,
                            outcome.why.empty() ? "the peer closed the connection during the TLS "
-                                                 "handshake" : outcome.why);
+                                                 "handshake"
+                                               : outcome.why);
         }
         const Socket::wait_type what = reads ? Socket::wait_read : Socket::wait_write;
         CO_TRY_STATUS(co_await wait_until_ready(socket, what, deadline));

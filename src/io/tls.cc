@@ -56,15 +56,15 @@ Status use_own_key(SSL_CTX& context, const TlsProfile& profile) {
     const Bio certificates = reader(profile.certificates);
     const Certificate own(PEM_read_bio_X509(certificates.get(), nullptr, nullptr, nullptr));
     const Key key(PEM_read_bio_PrivateKey(reader(profile.key).get(), nullptr, nullptr, nullptr));
-    if (!own || SSL_CTX_use_certificate(&context, own.get()) != 1) return bad(
-        "cannot load the certificate");
+    if (!own || SSL_CTX_use_certificate(&context, own.get()) != 1)
+        return bad("cannot load the certificate");
     while (
         const Certificate more{PEM_read_bio_X509(certificates.get(), nullptr, nullptr, nullptr)}) {
         SSL_CTX_add1_chain_cert(&context, more.get());
     }
     ERR_clear_error();
-    if (!key || SSL_CTX_use_PrivateKey(&context, key.get()) != 1) return bad(
-        "cannot load the private key");
+    if (!key || SSL_CTX_use_PrivateKey(&context, key.get()) != 1)
+        return bad("cannot load the private key");
     if (SSL_CTX_check_private_key(&context) != 1) return bad("cannot load the private key");
     return {};
 }
@@ -72,9 +72,8 @@ Status use_own_key(SSL_CTX& context, const TlsProfile& profile) {
 Status trust(SSL_CTX& context, const std::string& certificates) {
     if (certificates.empty()) {
         return SSL_CTX_set_default_verify_paths(&context) == 1 ? Status()
-                                                               : bad(
-                                                                   "cannot load the system trust "
-                                                                   "store");
+                                                               : bad("cannot load the system trust "
+                                                                     "store");
     }
     // As in Java, every certificate of a trust store is an anchor, self-signed or not.
     X509_STORE_set_flags(SSL_CTX_get_cert_store(&context), X509_V_FLAG_PARTIAL_CHAIN);
@@ -135,8 +134,8 @@ Status limit_ciphers(SSL_CTX& context, const std::vector<std::string>& names) {
     }
     if (!old.empty() && SSL_CTX_set_cipher_list(&context, old.c_str()) != 1)
         return bad("cannot set the cipher suites");
-    if (SSL_CTX_set_ciphersuites(&context, current.c_str()) != 1) return bad(
-        "cannot set the cipher suites");
+    if (SSL_CTX_set_ciphersuites(&context, current.c_str()) != 1)
+        return bad("cannot set the cipher suites");
     // One protocol's ciphers alone are that protocol alone.
     if (old.empty()) SSL_CTX_set_min_proto_version(&context, TLS1_3_VERSION);
     if (current.empty()) SSL_CTX_set_max_proto_version(&context, TLS1_2_VERSION);
@@ -147,8 +146,9 @@ Status limit_ciphers(SSL_CTX& context, const std::vector<std::string>& names) {
 Status limit_groups(SSL_CTX& context) {
     constexpr const char* kGroups =
         OPENSSL_VERSION_PREREQ(3, 5) ? "X25519MLKEM768:X25519:P-256:P-384" : "X25519:P-256:P-384";
-    return SSL_CTX_set1_groups_list(&context, kGroups) == 1 ? Status() : bad(
-        "cannot set the key exchange groups");
+    return SSL_CTX_set1_groups_list(&context, kGroups) == 1
+               ? Status()
+               : bad("cannot set the key exchange groups");
 }
 
 int verify_mode(const TlsProfile& profile, TlsSide side) {

@@ -143,8 +143,8 @@ Status MetadataDelta::set_fenced(BrokerId id, BrokerEpoch epoch, bool fenced) {
     const Broker* known = after_.broker(id);
     if (known == nullptr || known->epoch != epoch) {
         return contradiction(
-            fmt::format("a record fences or unfences unknown broker {} with epoch {}",
-                        id.value(), epoch.value()));
+            fmt::format("a record fences or unfences unknown broker {} with epoch {}", id.value(),
+                        epoch.value()));
     }
     Broker broker = *known;
     broker.fenced = fenced;
@@ -206,8 +206,8 @@ void MetadataDelta::put_partition(const TopicPtr& topic,
 Status MetadataDelta::replay_one(const protocol::PartitionRecord& record) {
     const TopicPtr topic = after_.topic(record.topic_id);
     if (topic == nullptr) {
-        return contradiction(fmt::format("partition {} belongs to an unknown topic",
-                                         record.partition_id));
+        return contradiction(
+            fmt::format("partition {} belongs to an unknown topic", record.partition_id));
     }
     Partition partition;
     partition.replicas = broker_ids(record.replicas);
@@ -280,8 +280,7 @@ Status MetadataDelta::replay_one(const protocol::RemoveTopicRecord& record) {
 Status MetadataDelta::replay_one(const protocol::ClearElrRecord& record) {
     if (!record.topic_name.empty() && after_.topic(record.topic_name) == nullptr) {
         return contradiction(
-            fmt::format("a record clears the ELR of unknown topic '{}'",
-                        record.topic_name));
+            fmt::format("a record clears the ELR of unknown topic '{}'", record.topic_name));
     }
     const auto topics = after_.topics;
     for (const auto& [name, topic] : topics) {

@@ -27,8 +27,7 @@ const Setting* row_of(std::string_view name) {
 Status check_dynamic(Scope scope, std::string_view name, std::string_view value) {
     const Setting* setting = row_of(name);
     if (setting == nullptr) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("{}: unknown setting", name));
+        return fail(ErrorCode::invalid_config, fmt::format("{}: unknown setting", name));
     }
     if (setting->update == Update::read_only) {
         return fail(ErrorCode::invalid_config,
@@ -37,9 +36,9 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
                                 name));
     }
     if (setting->update == Update::per_broker && scope == Scope::all_brokers) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("{} can be updated only per broker, not as a cluster-wide default",
-                                name));
+        return fail(
+            ErrorCode::invalid_config,
+            fmt::format("{} can be updated only per broker, not as a cluster-wide default", name));
     }
     if (name == kCordonedDirectories && !split_list(value).empty()) {
         // Whoever sets it is about to take a disk away.
@@ -50,9 +49,8 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
     if (is_listener_store_setting(name)) return check_value(*setting, value);
     if (const std::string own = fmt::format("listener.name.NAME.{}", name);
         setting->honoured() && is_listener_store_setting(own)) {
-        return fail(
-            ErrorCode::invalid_config,
-            fmt::format("{} can be updated only per listener: use {}", name, own));
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("{} can be updated only per listener: use {}", name, own));
     }
     const bool is_of_listener = name != setting->name;
     if (is_of_listener || (setting->update == Update::per_broker && setting->honoured())) {
@@ -106,8 +104,8 @@ void EffectiveSettings::take(Scope scope, const ConfigValues& found, const Confi
             const bool stays = old != before.end();
             ignored_.push_back(fmt::format(
                 "{}; {}", may.error().detail,
-                stays ? fmt::format("the previous value {} remains in effect",
-                                    old->second) : "it has no effect"));
+                stays ? fmt::format("the previous value {} remains in effect", old->second)
+                      : "it has no effect"));
             if (!stays) continue;
             text = old->second;
         }

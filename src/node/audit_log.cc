@@ -41,9 +41,9 @@ Status check_audit_settings(const Settings& settings) {
                     "ottla.audit.file and ottla.audit.topic are both set: set only one");
     }
     if (controller::check_topic_characters(topic) && !broker::is_internal_topic(topic)) return {};
-    return fail(ErrorCode::invalid_config,
-                fmt::format("ottla.audit.topic={}: must be a valid name of a non-internal topic",
-                            topic));
+    return fail(
+        ErrorCode::invalid_config,
+        fmt::format("ottla.audit.topic={}: must be a valid name of a non-internal topic", topic));
 }
 
 AuditLog::AuditLog(server::Frontend& first, broker::Produce& produce)
@@ -112,9 +112,10 @@ Task<> AuditLog::stop() {
         log_head();
     } else {
         first_.services().log.write(
-            LogLevel::error, fmt::format("audit log {}: {} bytes could not be written before "
-                                         "shutdown: {}", destination_,
-                                         sink_->pending_bytes(), closed.error().detail));
+            LogLevel::error,
+            fmt::format("audit log {}: {} bytes could not be written before "
+                        "shutdown: {}",
+                        destination_, sink_->pending_bytes(), closed.error().detail));
     }
 }
 

@@ -184,8 +184,8 @@ Task<> Certificates::look(Place& place) {
     keep(place, *profile);
     log_.write(LogLevel::info,
                fmt::format("listener {}: reloaded the TLS key store and trust store for {} "
-                           "connections", place.listener,
-                           place.serves ? "incoming" : "outgoing"));
+                           "connections",
+                           place.listener, place.serves ? "incoming" : "outgoing"));
 }
 
 Result<TlsProfilePtr> Certificates::make_profile(const Place& place,

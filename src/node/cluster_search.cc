@@ -59,8 +59,9 @@ Task<Result<std::string>> learn_cluster_id(Ports ports,
             if (patience.is_over()) break;
         }
         const bool go_on = co_await patience.wait_for(awaited);
-        if (!go_on) co_return fail(ErrorCode::cancelled,
-                                   "the node was stopped before it learned the cluster id");
+        if (!go_on)
+            co_return fail(ErrorCode::cancelled,
+                           "the node was stopped before it learned the cluster id");
     }
 }
 

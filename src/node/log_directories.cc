@@ -166,8 +166,8 @@ Task<Result<std::vector<std::string>>> LogDirectories::format_added(std::vector<
     }
     for (const std::string& path : added) {
         lines.push_back(
-            fmt::format("log directory {} was empty: formatted it for node {} of cluster {}",
-                        path, facts_.id.value(), identity_.cluster_id));
+            fmt::format("log directory {} was empty: formatted it for node {} of cluster {}", path,
+                        facts_.id.value(), identity_.cluster_id));
     }
     co_return lines;
 }

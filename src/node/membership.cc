@@ -137,8 +137,8 @@ Task<> Membership::register_again() {
     const Status registered = co_await register_now(again_);
     registering_ = false;
     if (registered || closed_) co_return;
-    log_.write(LogLevel::error, fmt::format("{}; continuing to send heartbeats",
-                                            registered.error().detail));
+    log_.write(LogLevel::error,
+               fmt::format("{}; continuing to send heartbeats", registered.error().detail));
 }
 
 Task<Status> Membership::wait_until_live(Patience& patience) {

@@ -260,7 +260,8 @@ Task<> PartitionManager::recreate(std::map<broker::PartitionKey, LeaderEpoch> lo
         const metadata::TopicPtr topic = image_->topic(key.topic_id);
         plan_removal(*topic, key.index,
                      {ErrorCode::not_leader_or_follower,
-                      "this replica is being deleted and replicated again"}, plan);
+                      "this replica is being deleted and replicated again"},
+                     plan);
         plan_partition(*image_, *topic, key.index, plan);
     }
     co_await change_roles_of(plan, image_);

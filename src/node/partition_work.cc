@@ -102,7 +102,7 @@ Task<> remove(broker::Shard& shard, FileWork& work) {
     const Status deleted = co_await shard.store().delete_log(*log);
     if (!deleted)
         say(shard, work.name, "was removed from this broker, but its files cannot be deleted",
-                              deleted.error());
+            deleted.error());
 }
 
 Task<Status> work_on(broker::Shard& shard, FileWork& work) {
@@ -111,9 +111,9 @@ Task<Status> work_on(broker::Shard& shard, FileWork& work) {
         case FileWork::Kind::remove: co_await remove(shard, work); break;
         case FileWork::Kind::discard: {
             const Status gone = co_await discard(shard, *std::move(work.found));
-            if (!gone) say(shard, work.name,
-                           "belongs to a deleted topic, but its files cannot be deleted",
-                           gone.error());
+            if (!gone)
+                say(shard, work.name, "belongs to a deleted topic, but its files cannot be deleted",
+                    gone.error());
             break;
         }
     }

@@ -244,9 +244,8 @@ Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, L
         }
         Status usable;
         if (external == nullptr && (rules.gssapi || !rules.saslauthd_socket.empty())) {
-            usable =
-                fail(ErrorCode::invalid_config,
-                     "Kerberos and saslauthd are not available in this process");
+            usable = fail(ErrorCode::invalid_config,
+                          "Kerberos and saslauthd are not available in this process");
         } else if (rules.gssapi) {
             usable = external->check_acceptor(rules.gssapi->login);
         }

@@ -47,8 +47,8 @@ Result<raft::VoterSet> parse_voters(const Settings& settings) {
             return other.key.id == voter.key.id;
         };
         if (std::ranges::any_of(set.voters, same_id)) {
-            return refuse(fmt::format("{} lists node {} more than once",
-                                      kVoters, voter.key.id.value()));
+            return refuse(
+                fmt::format("{} lists node {} more than once", kVoters, voter.key.id.value()));
         }
         set.voters.push_back(std::move(voter));
     }
@@ -67,9 +67,10 @@ Status check_voters(const broker::NodeFacts& facts, const raft::VoterSet& set) {
             kVoters, facts.settings.text(setting::kControllerQuorumVoters), self));
     }
     if (!facts.is_controller && votes) {
-        return refuse(fmt::format("{} lists this node ({}), but process.roles does not include "
-                                  "controller",
-                                  kVoters, self));
+        return refuse(
+            fmt::format("{} lists this node ({}), but process.roles does not include "
+                        "controller",
+                        kVoters, self));
     }
     if (votes && set.voters.size() > 1 && facts.controller_listeners.empty()) {
         return refuse(fmt::format(

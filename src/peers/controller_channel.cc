@@ -222,11 +222,10 @@ Task<ControllerChannel::Attempt> ControllerChannel::forward(client::Connection& 
     const Result<protocol::EnvelopeResponse> envelope = co_await std::move(calling);
     if (!envelope) {
         co_return Attempt{
-            fail(
-                ErrorCode::request_timed_out,
-                fmt::format("lost the connection to the controller while the request was in "
-                            "flight; it may have been applied: {}",
-                            envelope.error().detail)),
+            fail(ErrorCode::request_timed_out,
+                 fmt::format("lost the connection to the controller while the request was in "
+                             "flight; it may have been applied: {}",
+                             envelope.error().detail)),
             false};
     }
     Attempt attempt{unwrap(*envelope, ask), false};

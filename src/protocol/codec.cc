@@ -355,12 +355,14 @@ private:
                 in_.skip(size);
                 continue;
             }
-            if (size > in_.remaining()) in_.fail("a tagged field is larger than the remaining "
-                                                 "bytes");
+            if (size > in_.remaining())
+                in_.fail(
+                    "a tagged field is larger than the remaining "
+                    "bytes");
             const size_t end = in_.position() + size;
             if (in_.ok()) this->field(*field, place(*field, message));
-            if (in_.ok() && in_.position() != end) in_.fail(
-                "the size of a tagged field does not match its value");
+            if (in_.ok() && in_.position() != end)
+                in_.fail("the size of a tagged field does not match its value");
             if (!in_.ok()) return locate(layout, *field);
         }
         if (!in_.ok()) in_.locate(layout.name);

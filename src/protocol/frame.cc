@@ -80,9 +80,9 @@ Status FrameReader::begin(std::span<const std::byte, 4> prefix) {
         failed_ = true;
         std::string guess = looks_like(prefix);
         if (!guess.empty()) return fail(ErrorCode::malformed, std::move(guess));
-        return fail(ErrorCode::malformed,
-                    fmt::format("invalid message size {} bytes, the limit is {}",
-                                size, max_frame_bytes_));
+        return fail(
+            ErrorCode::malformed,
+            fmt::format("invalid message size {} bytes, the limit is {}", size, max_frame_bytes_));
     }
     size_ = static_cast<size_t>(size);
     return {};

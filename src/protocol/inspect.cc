@@ -48,8 +48,8 @@ Result<Buffer> bytes_of(std::string_view hex) {
         const int high = nibble(hex[i]);
         const int low = nibble(hex[i + 1]);
         if (high < 0 || low < 0) {
-            return fail(ErrorCode::invalid_argument, fmt::format("invalid hex digit at position {}",
-                                                                 i));
+            return fail(ErrorCode::invalid_argument,
+                        fmt::format("invalid hex digit at position {}", i));
         }
         block->data()[i / 2] = static_cast<std::byte>(high * 16 + low);
     }

@@ -39,14 +39,13 @@ Result<std::string> agreed_cluster(const std::vector<LogDirectory*>& directories
         if (!meta) continue;
         if (meta->node_id != options.node) {
             return refuse(fmt::format("{} belongs to node {} (meta.properties), but node.id is {}",
-                                      directory->path(),
-                                      meta->node_id.value(), options.node.value()));
+                                      directory->path(), meta->node_id.value(),
+                                      options.node.value()));
         }
         if (!cluster.empty() && cluster != meta->cluster_id) {
             return fail(ErrorCode::inconsistent_cluster_id,
                         fmt::format("{} belongs to cluster {}, but {} specifies {}",
-                                    directory->path(),
-                                    meta->cluster_id, source, cluster));
+                                    directory->path(), meta->cluster_id, source, cluster));
         }
         cluster = meta->cluster_id;
         source = directory->path();

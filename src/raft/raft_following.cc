@@ -131,9 +131,10 @@ void Raft::fetch_failed(ErrorCode code) {
 void Raft::lost_leader() {
     const bool was_reconnecting = std::exchange(resets_, 0) > 0;
     if (std::exchange(hears_leader_, false) || was_reconnecting) {
-        note(fmt::format("node {} is no longer the leader of the metadata quorum, or its process "
-                         "has exited",
-                         state_.leader.value()));
+        note(
+            fmt::format("node {} is no longer the leader of the metadata quorum, or its process "
+                        "has exited",
+                        state_.leader.value()));
     }
     const Duration before = may_stand() ? turn() : Duration{0};
     deadline_ = std::min(deadline_, now_ + before + pause(kScatter));

@@ -91,9 +91,10 @@ void Raft::check_majority() {
     const Duration patience = timeouts_.fetch * 3 / 2;
     deadline_ = followers_.heard_majority(voters(), self_, now_) + patience;
     if (now_ < deadline_) return;
-    note(fmt::format("resigning as leader: no majority of the metadata quorum has fetched for {} "
-                     "ms",
-                     patience / std::chrono::milliseconds(1)));
+    note(
+        fmt::format("resigning as leader: no majority of the metadata quorum has fetched for {} "
+                    "ms",
+                    patience / std::chrono::milliseconds(1)));
     resign(now_);
 }
 

@@ -23,8 +23,9 @@ Error too_early(std::string why) { return {ErrorCode::request_timed_out, std::mo
 }  // namespace
 
 Status Raft::may_change_voters() const {
-    if (!is_leader()) return fail(ErrorCode::not_leader_or_follower,
-                                  "this node is not the leader of the metadata quorum");
+    if (!is_leader())
+        return fail(ErrorCode::not_leader_or_follower,
+                    "this node is not the leader of the metadata quorum");
     if (high_watermark_ <= epoch_start_) {
         return std::unexpected(too_early("the leader has not yet committed a record in its epoch"));
     }
@@ -127,9 +128,9 @@ Result<Offset> Raft::update_voter(Instant now, WallTime wall, const Voter& voter
                     "a voter requires a directory id, endpoints and a valid kraft.version range");
     }
     if (!voters().has(voter.key)) {
-        return fail(ErrorCode::voter_not_found,
-                    fmt::format("node {} with this directory id is not a voter",
-                                voter.key.id.value()));
+        return fail(
+            ErrorCode::voter_not_found,
+            fmt::format("node {} with this directory id is not a voter", voter.key.id.value()));
     }
     if (is_static) {
         if (introduced_.find(voter.key.id) == nullptr) introduced_.voters.push_back(voter);
@@ -143,14 +144,14 @@ Result<Offset> Raft::update_voter(Instant now, WallTime wall, const Voter& voter
 
 Result<Offset> Raft::raise_kraft_version(Instant now, WallTime wall, int16_t level) {
     pass(now);
-    if (!is_leader()) return fail(ErrorCode::not_leader_or_follower,
-                                  "this node is not the leader of the metadata quorum");
+    if (!is_leader())
+        return fail(ErrorCode::not_leader_or_follower,
+                    "this node is not the leader of the metadata quorum");
     if (level == quorum_.kraft_version()) return log_end_;
     if (level < quorum_.kraft_version() || level > kMaxKraftVersion) {
         return fail(ErrorCode::invalid_update_version,
                     fmt::format("kraft.version cannot be changed from {} to {}",
-                                quorum_.kraft_version(),
-                                level));
+                                quorum_.kraft_version(), level));
     }
     VoterSet named = voters();
     for (const Voter& voter : voters().voters) {

@@ -22,13 +22,13 @@ Result<size_t> batch_size(std::span<const std::byte> bytes) {
     auto length = load_be<int32_t>(bytes.data() + kLength);
     auto magic = load_be<int8_t>(bytes.data() + kMagic);
     if (magic == 0 || magic == 1) {
-        return fail(ErrorCode::unsupported_for_message_format,
-                    fmt::format("message format v{} (magic) is not supported, as in Kafka 4",
-                                magic));
+        return fail(
+            ErrorCode::unsupported_for_message_format,
+            fmt::format("message format v{} (magic) is not supported, as in Kafka 4", magic));
     }
     if (magic != kBatchMagic) {
-        return fail(ErrorCode::corrupt_message, fmt::format(
-            "unsupported batch magic {}, expected 2", magic));
+        return fail(ErrorCode::corrupt_message,
+                    fmt::format("unsupported batch magic {}, expected 2", magic));
     }
     constexpr auto kLeast = static_cast<int32_t>(kBatchHeaderBytes - kBatchPrefixBytes);
     if (length < kLeast) {
@@ -70,10 +70,9 @@ bool crc_matches(const BatchView& batch) {
 Status check_crc(const BatchView& batch) {
     uint32_t computed = computed_crc(batch.bytes());
     if (computed == batch.stored_crc()) return {};
-    return fail(
-        ErrorCode::corrupt_message,
-        fmt::format("batch CRC mismatch: computed {:08x}, stored {:08x}",
-                    computed, batch.stored_crc()));
+    return fail(ErrorCode::corrupt_message,
+                fmt::format("batch CRC mismatch: computed {:08x}, stored {:08x}", computed,
+                            batch.stored_crc()));
 }
 
 int32_t sequence_after(int32_t sequence, int32_t records) {

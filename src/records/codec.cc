@@ -181,8 +181,8 @@ Status Codecs::gzip_compress(std::optional<int> level,
         // 8 is zlib's own default for its memory use.
         int started =
             deflateInit2(fresh.get(), strength, Z_DEFLATED, kGzipWindow, 8, Z_DEFAULT_STRATEGY);
-        if (started != Z_OK) return fail(ErrorCode::unknown_server_error,
-                                         "zlib initialization failed");
+        if (started != Z_OK)
+            return fail(ErrorCode::unknown_server_error, "zlib initialization failed");
         deflater_.reset(fresh.release());
         deflater_level_ = strength;
     }
@@ -196,8 +196,8 @@ Status Codecs::gzip_compress(std::optional<int> level,
     stream.avail_out = zlib_size(room);
     int ended = deflate(&stream, Z_FINISH);
     out.shrink_to(at + room - stream.avail_out);
-    if (ended != Z_STREAM_END) return fail(ErrorCode::unknown_server_error,
-                                           "gzip compression failed");
+    if (ended != Z_STREAM_END)
+        return fail(ErrorCode::unknown_server_error, "gzip compression failed");
     return {};
 }
 
@@ -305,8 +305,8 @@ Status Codecs::zstd_compress(std::optional<int> level,
                              std::span<const std::byte> plain,
                              GrowingBuffer& out) {
     if (!zstd_compressor_) zstd_compressor_.reset(ZSTD_createCCtx());
-    if (!zstd_compressor_) return fail(ErrorCode::unknown_server_error,
-                                       "zstd initialization failed");
+    if (!zstd_compressor_)
+        return fail(ErrorCode::unknown_server_error, "zstd initialization failed");
     int strength =
         std::clamp(level.value_or(ZSTD_CLEVEL_DEFAULT), ZSTD_minCLevel(), ZSTD_maxCLevel());
     size_t room = ZSTD_compressBound(plain.size());
@@ -326,8 +326,8 @@ Status Codecs::zstd_decompress(std::span<const std::byte> packed,
                                size_t max_bytes,
                                GrowingBuffer& out) {
     if (!zstd_decompressor_) zstd_decompressor_.reset(ZSTD_createDCtx());
-    if (!zstd_decompressor_) return fail(ErrorCode::unknown_server_error,
-                                         "zstd initialization failed");
+    if (!zstd_decompressor_)
+        return fail(ErrorCode::unknown_server_error, "zstd initialization failed");
     ZSTD_DCtx_reset(zstd_decompressor_.get(), ZSTD_reset_session_only);
     ZSTD_inBuffer in{packed.data(), packed.size(), 0};
     BoundedOutput output(out, max_bytes);
@@ -340,8 +340,8 @@ Status Codecs::zstd_decompress(std::span<const std::byte> packed,
         TRY_STATUS(output.within_bound());
         // 0: a frame is complete and flushed; another may follow.
         if (state == 0 && in.pos == in.size) return {};
-        if (state != 0 && in.pos == in.size && to.pos < to.size) return damaged(
-            "truncated zstd data");
+        if (state != 0 && in.pos == in.size && to.pos < to.size)
+            return damaged("truncated zstd data");
     }
 }
 

@@ -120,8 +120,8 @@ bool RecordIterator::next(Record& record) {
     int32_t size = 0;
     const std::byte* body = read_varint(at_, end_, size);
     if (body == nullptr) return malformed("fewer records than the batch declares");
-    if (size < 0 || size > end_ - body) return malformed(
-        "the record extends past the end of the batch");
+    if (size < 0 || size > end_ - body)
+        return malformed("the record extends past the end of the batch");
     const char* wrong = read_body(body, body + size, record);
     if (wrong != nullptr) return malformed(wrong);
     record.size = static_cast<size_t>(body + size - at_);

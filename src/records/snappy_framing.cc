@@ -30,8 +30,9 @@ Status decompress_block(std::span<const std::byte> block, size_t room, GrowingBu
         size / kMostExpansion > block.size()) {
         return fail(ErrorCode::corrupt_message, "invalid snappy block length");
     }
-    if (size > room) return fail(ErrorCode::message_too_large,
-                                 "the decompressed snappy data exceeds the size limit");
+    if (size > room)
+        return fail(ErrorCode::message_too_large,
+                    "the decompressed snappy data exceeds the size limit");
     size_t before = out.size();
     char* into = reinterpret_cast<char*>(out.extend(size));
     if (!snappy::RawUncompress(chars(block.data()), block.size(), into)) {

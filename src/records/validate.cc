@@ -32,15 +32,17 @@ Result<bool> starts_a_batch(std::span<const std::byte> bytes) {
 /// The field's one batch. Bytes behind it that are not a batch are dropped, as Kafka drops them.
 Result<BatchView> only_batch(std::span<const std::byte> bytes) {
     TRY(bool present, starts_a_batch(bytes));
-    if (!present) return fail(ErrorCode::invalid_record,
-                              "the request has no complete record batch for the partition");
+    if (!present)
+        return fail(ErrorCode::invalid_record,
+                    "the request has no complete record batch for the partition");
     if (load_be<int8_t>(bytes.data() + batch_layout::kMagic) != kBatchMagic) {
         return fail(ErrorCode::invalid_record, "only record batches with magic 2 are accepted");
     }
     TRY(BatchView batch, parse_batch(bytes));
     TRY(bool another, starts_a_batch(bytes.subspan(batch.size())));
-    if (another) return fail(ErrorCode::invalid_record,
-                             "the request has more than one record batch for the partition");
+    if (another)
+        return fail(ErrorCode::invalid_record,
+                    "the request has more than one record batch for the partition");
     return batch;
 }
 
@@ -48,17 +50,15 @@ Status check_message_size(size_t bytes, const ProduceRules& rules) {
     if (bytes <= rules.max_message_bytes) return {};
     return fail(ErrorCode::message_too_large,
                 fmt::format("the record batch has {} bytes, more than max.message.bytes ({})",
-                            bytes,
-                            rules.max_message_bytes));
+                            bytes, rules.max_message_bytes));
 }
 
 /// Of what will be stored: recompression may have made it fit.
 Status check_fits_segment(size_t bytes, const ProduceRules& rules) {
     if (bytes <= rules.segment_bytes) return {};
-    return fail(
-        ErrorCode::record_list_too_large,
-        fmt::format("the record batch has {} bytes, more than segment.bytes ({})",
-                    bytes, rules.segment_bytes));
+    return fail(ErrorCode::record_list_too_large,
+                fmt::format("the record batch has {} bytes, more than segment.bytes ({})", bytes,
+                            rules.segment_bytes));
 }
 
 Status check_client_header(const BatchView& batch) {
@@ -75,8 +75,7 @@ Status check_client_header(const BatchView& batch) {
     if (batch.has_producer() && batch.base_sequence() < 0) {
         return fail(ErrorCode::invalid_record,
                     fmt::format("producer {} sent the invalid sequence number {}",
-                                batch.producer_id().value(),
-                                batch.base_sequence()));
+                                batch.producer_id().value(), batch.base_sequence()));
     }
     return {};
 }
@@ -132,8 +131,8 @@ public:
     [[nodiscard]] int32_t max_timestamp_delta() const { return max_timestamp_delta_; }
     [[nodiscard]] bool refused() const { return refused_ > 0; }
     [[nodiscard]] Rejection rejection() && {
-        std::string detail = fmt::format("{} records were rejected; the first: {}",
-                                         refused_, records_[0].message);
+        std::string detail =
+            fmt::format("{} records were rejected; the first: {}", refused_, records_[0].message);
         return {{any_timestamp_ ? ErrorCode::invalid_timestamp : ErrorCode::invalid_record,
                  std::move(detail)},
                 std::move(records_),

@@ -90,14 +90,14 @@ Status Partition::check_epoch(LeaderEpoch asked) const {
     if (asked != kNoLeaderEpoch && asked < leadership_.epoch) {
         return fail(ErrorCode::fenced_leader_epoch,
                     fmt::format("the leader epoch {} in the request is older than the current "
-                                "epoch {}", asked.value(),
-                                leadership_.epoch.value()));
+                                "epoch {}",
+                                asked.value(), leadership_.epoch.value()));
     }
     if (asked != kNoLeaderEpoch && asked > leadership_.epoch) {
         return fail(ErrorCode::unknown_leader_epoch,
                     fmt::format("the leader epoch {} in the request is newer than this broker's "
-                                "epoch {}", asked.value(),
-                                leadership_.epoch.value()));
+                                "epoch {}",
+                                asked.value(), leadership_.epoch.value()));
     }
     return {};
 }
@@ -161,7 +161,8 @@ std::expected<void, AppendRefusal> Partition::check_append(int16_t acks) const {
         return std::unexpected(refusal(
             {ErrorCode::not_enough_replicas,
              fmt::format("the ISR is too small for acks=all: {} in-sync replicas are required "
-                         "(min.insync.replicas)", replicas_.effective_min_in_sync())}));
+                         "(min.insync.replicas)",
+                         replicas_.effective_min_in_sync())}));
     }
     return {};
 }

@@ -94,8 +94,10 @@ Result<TokenUser> check_token(std::string_view token,
     const auto header = Json::parse(head.value_or(""));
     if (!header || !body || !signature) return refuse("it is malformed");
     // What has to be understood and is not (RFC 7515, section 4.1.11).
-    if (header->find("crit") != nullptr) return refuse("it has a `crit` header, which is not "
-                                                       "supported");
+    if (header->find("crit") != nullptr)
+        return refuse(
+            "it has a `crit` header, which is not "
+            "supported");
     const std::string algorithm = header->text("alg").value_or("");
     if (rules.is_unsecured) {
         if (algorithm != "none" || !signature->empty())
@@ -118,12 +120,14 @@ Result<TokenUser> check_token(std::string_view token,
     if (from.value() - skew > now.value()) return refuse("it is not valid yet");
     if (!rules.issuer.empty() && claims->text("iss") != rules.issuer)
         return refuse("its `iss` claim does not match sasl.oauthbearer.expected.issuer");
-    if (!is_for(*claims, rules.audiences)) return refuse(
-        "its `aud` claim does not match sasl.oauthbearer.expected.audience");
+    if (!is_for(*claims, rules.audiences))
+        return refuse("its `aud` claim does not match sasl.oauthbearer.expected.audience");
     std::string name = claims->text(rules.user_claim).value_or("");
     if (!rules.is_unsecured) name = std::string(java_trim(name));
-    if (name.empty()) return refuse("its subject claim (sasl.oauthbearer.sub.claim.name) is "
-                                    "missing or empty");
+    if (name.empty())
+        return refuse(
+            "its subject claim (sasl.oauthbearer.sub.claim.name) is "
+            "missing or empty");
     return TokenUser{name, *until};
 }
 

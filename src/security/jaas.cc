@@ -69,8 +69,8 @@ public:
             return Token{std::string(1, first), true};
         }
         if (first == '"' || first == '\'') return quoted(first);
-        if (syntax_ == Syntax::java && !starts_java_word(first)) return bad(
-            "the value must be quoted");
+        if (syntax_ == Syntax::java && !starts_java_word(first))
+            return bad("the value must be quoted");
         const auto is_in_word = [this](char c) {
             return syntax_ == Syntax::java ? continues_java_word(c)
                                            : !is_blank(c) && !kSymbols.contains(c);

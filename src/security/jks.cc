@@ -83,8 +83,7 @@ bool is_jks(std::string_view bytes) {
 }
 
 Result<StoreEntries> parse_jks(std::string_view bytes, std::string_view password) {
-    if (!is_jks(bytes) || bytes.size() < kMagic.size() + kDigest)
-        return bad("not a JKS store");
+    if (!is_jks(bytes) || bytes.size() < kMagic.size() + kDigest) return bad("not a JKS store");
     const std::string_view content = bytes.substr(0, bytes.size() - kDigest);
     const std::string expected = sha1(wide(password) + "Mighty Aphrodite" + std::string(content));
     const bool is_whole = equal_in_constant_time(expected, bytes.substr(content.size()));
@@ -103,8 +102,10 @@ Result<StoreEntries> parse_jks(std::string_view bytes, std::string_view password
             store.trusted.push_back(certificate(fields, version == 2));
             continue;
         }
-        if (tag == 3) return bad("the store has a secret key entry, which is not supported: delete "
-                                 "that entry");
+        if (tag == 3)
+            return bad(
+                "the store has a secret key entry, which is not supported: delete "
+                "that entry");
         if (tag != 1) return bad("the JKS store has an entry of an unknown type");
         StoreEntries::Key key{alias, std::string(fields.take(fields.number(4))), {}};
         for (uint64_t more = fields.number(4); more > 0 && !fields.is_torn(); --more) {

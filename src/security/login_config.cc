@@ -76,8 +76,9 @@ Result<std::shared_ptr<BearerLogin>> read_bearer(const JaasModule& module,
     if (scheme == UrlScheme::file || (login->url.empty() && !login->unsecured_claims.empty()))
         return login;
     if (scheme == UrlScheme::other) {
-        return bad("OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url with a file, http or "
-                   "https URL");
+        return bad(
+            "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url with a file, http or "
+            "https URL");
     }
     if (login->client_id.empty() || login->client_secret.empty()) {
         return bad(

@@ -38,20 +38,20 @@ template <class Request>
 std::optional<Error> check_permission(const Context& context, const Request& request) {
     using enum security::ResourceType;
     const auto [operation, type] = context.api.needs;
-    constexpr bool has_error =
+    constexpr bool kHasError =
         requires(typename Request::Response response) { response.error_code; };
-    constexpr bool of_one_group =
-        has_error && requires { request.group_id; } && !requires { request.groups; };
-    constexpr bool of_one_id = has_error && requires { request.transactional_id.size(); };
+    constexpr bool kOfOneGroup =
+        kHasError && requires { request.group_id; } && !requires { request.groups; };
+    constexpr bool kOfOneId = kHasError && requires { request.transactional_id.size(); };
     std::string_view name = security::kCluster;
-    if constexpr (of_one_group) {
+    if constexpr (kOfOneGroup) {
         if (type == group) name = request.group_id;
     }
-    if constexpr (of_one_id) {
+    if constexpr (kOfOneId) {
         if (type == transactional_id) name = request.transactional_id;
     }
-    const bool is_whole = type == cluster || (of_one_group && type == group) ||
-                          (of_one_id && type == transactional_id);
+    const bool is_whole =
+        type == cluster || (kOfOneGroup && type == group) || (kOfOneId && type == transactional_id);
     if (!is_whole || context.may(operation, type, name)) return std::nullopt;
     return controller::not_authorized(type);
 }

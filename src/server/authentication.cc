@@ -118,7 +118,8 @@ Status Authentication::admit(ApiKey key) const {
     if (is_stranger() || is_under_way()) {
         return fail(ErrorCode::illegal_sasl_state,
                     fmt::format("unexpected {} request before authentication; check that the "
-                                "client is configured for SASL", name));
+                                "client is configured for SASL",
+                                name));
     }
     if (!expires_ || services_.ports.runtime.now() < *expires_) return {};
     return fail(ErrorCode::illegal_sasl_state,
@@ -161,8 +162,7 @@ Status Authentication::choose(const std::string& mechanism, bool raw) {
     if (!is_stranger() && mechanism != mechanism_) {
         return fail(ErrorCode::illegal_sasl_state,
                     fmt::format("{} authenticated with {} and cannot re-authenticate with {}",
-                                user_,
-                                mechanism_, mechanism));
+                                user_, mechanism_, mechanism));
     }
     if (mechanism == security::kGssapi) {
         gssapi_ = services_.node.external_auth->accept(services_.ports.runtime.shard(),
@@ -195,8 +195,7 @@ std::unexpected<Error> Authentication::conceal(const Error& why) const {
     constexpr size_t kMostOfReason = 500;
     if (why.code != ErrorCode::sasl_authentication_failed) return std::unexpected(why);
     services_.log.write(LogLevel::warning, fmt::format("{} authentication was rejected: {}",
-                                                       chosen_,
-                                                       quoted(why.detail, kMostOfReason)));
+                                                       chosen_, quoted(why.detail, kMostOfReason)));
     return security::wrong_credentials(chosen_);
 }
 

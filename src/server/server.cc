@@ -215,10 +215,9 @@ Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> strea
         runtime_.spawn(run_connection(id));
         co_return id;
     }
-    const Error why =
-        delay ? Error{ErrorCode::policy_violation,
-                      "the address exceeds its connection_creation_rate quota"}
-              : delay.error();
+    const Error why = delay ? Error{ErrorCode::policy_violation,
+                                    "the address exceeds its connection_creation_rate quota"}
+                            : delay.error();
     const bool is_refused = why.code != ErrorCode::would_block;
     if (is_refused && !(is_shared && may_be_broker_address(address))) {
         if (delay) runtime_.spawn(turn_away(std::move(stream), *delay));

@@ -17,14 +17,13 @@ Traffic::Traffic(Metrics& metrics, const ApiTable& apis, bool is_controller_list
         const std::string labels = fmt::format(
             "api=\"{}\",{}", protocol::find_api(static_cast<int16_t>(api.key))->name, side);
         by_key_.resize(std::max(by_key_.size(), key + 1));
-        by_key_[key] = {
-            .times =
-                &metrics.histogram("ottla_request_duration_seconds",
-                                   "Request latency, including the time spent waiting.", labels),
-            .received = &metrics.counter("ottla_request_bytes_total", "Bytes received in requests.",
-                                                                      labels),
-            .sent = &metrics.counter("ottla_response_bytes_total", "Bytes sent in responses.",
-                                                                   labels)};
+        by_key_[key] = {.times = &metrics.histogram(
+                            "ottla_request_duration_seconds",
+                            "Request latency, including the time spent waiting.", labels),
+                        .received = &metrics.counter("ottla_request_bytes_total",
+                                                     "Bytes received in requests.", labels),
+                        .sent = &metrics.counter("ottla_response_bytes_total",
+                                                 "Bytes sent in responses.", labels)};
     }
 }
 

@@ -71,10 +71,11 @@ Task<> RequestedMoves::assign_and_permit(TopicPartition name,
             store_.permit_swap(name);
             co_return;
         }
-        log_.write(LogLevel::warning,
-                   fmt::format("the move of {}-{} to {} is waiting for the controller to record "
-                               "the new directory: {}", name.topic,
-                               name.partition.value(), log_dir, assigned.error().detail));
+        log_.write(
+            LogLevel::warning,
+            fmt::format("the move of {}-{} to {} is waiting for the controller to record "
+                        "the new directory: {}",
+                        name.topic, name.partition.value(), log_dir, assigned.error().detail));
         const Status slept = co_await runtime_.sleep_for(kAskAgain);
         if (!slept) co_return;
     }
@@ -87,9 +88,8 @@ void RequestedMoves::move_ended(storage::Log& log, const std::string& log_dir, c
     } else {
         const bool wanted = how.error().code == ErrorCode::cancelled;
         log_.write(wanted ? LogLevel::info : LogLevel::error,
-                   fmt::format("{} stays in {}: its move to {} was aborted: {}",
-                               name, log.log_dir(),
-                               log_dir, how.error().detail));
+                   fmt::format("{} stays in {}: its move to {} was aborted: {}", name,
+                               log.log_dir(), log_dir, how.error().detail));
     }
     runtime_.spawn(assign(key_of(log), log.log_dir()));
 }

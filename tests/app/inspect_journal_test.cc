@@ -168,8 +168,7 @@ TEST(InspectJournal, AFileOfZerosWasNotUsedYetAndOneWithoutAnyGroupIsNoJournal) 
     EXPECT_EQ(unused.verdict, "");
     const Printed foreign = print_sample(journal(std::string(2 * kJournalBlockBytes, 'x')));
     EXPECT_FALSE(foreign.intact);
-    EXPECT_NE(foreign.verdict.find("no valid journal group"), std::string::npos)
-        << foreign.verdict;
+    EXPECT_NE(foreign.verdict.find("no valid journal group"), std::string::npos) << foreign.verdict;
 }
 
 TEST(InspectJournal, GroupThatDoesNotNameTheOneBeforeItIsDamage) {

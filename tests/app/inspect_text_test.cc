@@ -134,8 +134,7 @@ TEST(InspectText, BadLineIsReportedWithItsPlaceAndTheOthersShown) {
         checkpoint("log-start-offset-checkpoint", "0\n3\na 0 1\nb zero 2\nc 1 3\n");
     const Printed printed = print_sample(sample);
     EXPECT_EQ(printed.lines.size(), 2U);
-    EXPECT_EQ(printed.verdict,
-              "data/log-start-offset-checkpoint: position 10: malformed line\n");
+    EXPECT_EQ(printed.verdict, "data/log-start-offset-checkpoint: position 10: malformed line\n");
 }
 
 TEST(InspectText, CountIsComparedWithTheLines) {

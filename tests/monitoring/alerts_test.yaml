@@ -20,7 +20,7 @@ tests:
         alertname: OttlaNodeDown
         exp_alerts:
           - exp_labels: {job: ottla, instance: a, severity: page}
-            exp_annotations: {summary: "a does not answer"}
+            exp_annotations: {summary: "a is not responding to scrapes"}
       - eval_time: 4m
         alertname: OttlaPartitionsOffline
         exp_alerts: []
@@ -31,7 +31,7 @@ tests:
         alertname: OttlaUnderReplicated
         exp_alerts:
           - exp_labels: {job: ottla, severity: ticket}
-            exp_annotations: {summary: "7 partitions have fewer replicas in sync than they should"}
+            exp_annotations: {summary: "7 partitions are under-replicated"}
 
   - name: a group that stands still rings, one that catches up does not
     interval: 1m
@@ -45,7 +45,7 @@ tests:
         alertname: OttlaGroupFallsBehind
         exp_alerts:
           - exp_labels: {job: ottla, instance: a, group: stuck, topic: t, severity: ticket}
-            exp_annotations: {summary: "Group stuck is 30m 0s behind in t, and it grows"}
+            exp_annotations: {summary: "Group stuck is 30m 0s behind in t, and its lag is growing"}
 
   - name: a disk that fills up is told a day before, and at a tenth
     interval: 5m

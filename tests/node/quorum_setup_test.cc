@@ -70,9 +70,8 @@ TEST(QuorumSetup, WhatContradictsItselfIsRefusedInOneSentence) {
     EXPECT_TRUE(refusal({{voters, "1@a:9093,1@b:9093"}}).contains("node 1 more than once"));
     EXPECT_TRUE(refusal({{voters, "1@a:9093,b:9093"}}).contains("have the form 1@kafka-1:9093"));
     EXPECT_TRUE(refusal({{voters, "1@a:9093,2@b"}}).contains("has no address"));
-    EXPECT_TRUE(
-        refusal({{voters, "1@a:9093"}, {"process.roles", "broker"}})
-            .contains("does not include controller"));
+    EXPECT_TRUE(refusal({{voters, "1@a:9093"}, {"process.roles", "broker"}})
+                    .contains("does not include controller"));
     EXPECT_TRUE(refusal({{voters, "1@a:9093,2@b:9093"}, {"controller.listener.names", ""}})
                     .contains("and to controller.listener.names"));
     EXPECT_TRUE(refusal({{"process.roles", "broker"}}).contains("requires controllers"));

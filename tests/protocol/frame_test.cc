@@ -87,9 +87,9 @@ TEST(FrameReader, AClientOfAnotherProtocolIsCalledWhatItLooksLike) {
     EXPECT_NE(said("GET / HTTP/1.1").find("HTTP request"), std::string::npos);
     EXPECT_NE(said("HTTP/1.1 400").find("HTTP response"), std::string::npos);
     EXPECT_NE(said("PROXY TCP4 10.0.0.1").find("PROXY protocol"), std::string::npos);
-    EXPECT_NE(said("help\r\n")
-                  .find("looks like text, not the Kafka protocol: it begins with \"help\""),
-              std::string::npos);
+    EXPECT_NE(
+        said("help\r\n").find("looks like text, not the Kafka protocol: it begins with \"help\""),
+        std::string::npos);
     EXPECT_EQ(said("\x7f\xff\xff\xff"),
               "invalid message size 2147483647 bytes, the limit is 104857600");
 }

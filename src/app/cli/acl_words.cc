@@ -32,9 +32,10 @@ Result<Acl> parse_resource(std::string_view text) {
     }
     std::string_view name = text.substr(std::min(colon + 1, text.size()));
     if (!type || *type == ResourceType::any || name.empty()) {
-        return bad(fmt::format("invalid resource {}: must be topic:NAME, group:NAME, "
-                               "transactional-id:NAME or cluster; NAME* matches a prefix",
-                               text));
+        return bad(
+            fmt::format("invalid resource {}: must be topic:NAME, group:NAME, "
+                        "transactional-id:NAME or cluster; NAME* matches a prefix",
+                        text));
     }
     rule.resource = *type;
     if (name.size() > 1 && name.ends_with('*')) {
@@ -57,10 +58,11 @@ Result<std::vector<security::Operation>> parse_operations(std::string_view text)
     for (const std::string& word : split_list(text)) {
         const auto operation = security::operation_named(word);
         if (!operation || *operation == security::Operation::any) {
-            return bad(fmt::format("invalid operation {}: must be one of all, read, write, create, "
-                                   "delete, alter, describe, cluster-action, describe-configs, "
-                                   "alter-configs, idempotent-write",
-                                   word));
+            return bad(
+                fmt::format("invalid operation {}: must be one of all, read, write, create, "
+                            "delete, alter, describe, cluster-action, describe-configs, "
+                            "alter-configs, idempotent-write",
+                            word));
         }
         operations.push_back(*operation);
     }

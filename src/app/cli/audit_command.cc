@@ -36,9 +36,9 @@ public:
     int conclude() {
         if (const Status whole = verifier_.finish(); !whole) fault(whole.error().detail);
         if (faults_ != 0) {
-            return complain({ErrorCode::malformed,
-                             fmt::format("the audit log failed verification; problems found: {}",
-                                         faults_)});
+            return complain(
+                {ErrorCode::malformed,
+                 fmt::format("the audit log failed verification; problems found: {}", faults_)});
         }
         for (const auto& [node, chain] : verifier_.nodes()) {
             print(fmt::format("node {}: seq {} to {} intact, {} duplicates, last hash {}\n", node,

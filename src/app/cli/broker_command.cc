@@ -127,8 +127,7 @@ public:
 Result<int32_t> take_id(Arguments& arguments, std::string_view verb) {
     const auto id = parse_node_id(arguments.word().value_or(""));
     if (id) return *id;
-    return fail(ErrorCode::invalid_argument,
-                fmt::format("broker {} requires a broker id", verb));
+    return fail(ErrorCode::invalid_argument, fmt::format("broker {} requires a broker id", verb));
 }
 
 Result<std::unique_ptr<Command>> read_broker_command(Arguments& arguments) {

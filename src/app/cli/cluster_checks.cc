@@ -52,8 +52,8 @@ Check check_controller(const Quorum& quorum) {
     if (quorum.leader_id < 0)
         return {"controller", Verdict::broken, "the metadata quorum has no leader"};
     return {"controller", Verdict::good,
-            fmt::format("node {} is the active controller in epoch {}",
-                        quorum.leader_id, quorum.leader_epoch)};
+            fmt::format("node {} is the active controller in epoch {}", quorum.leader_id,
+                        quorum.leader_epoch)};
 }
 
 Check check_voters(const Quorum& quorum) {
@@ -98,8 +98,7 @@ Check check_replicas(const protocol::MetadataResponse& metadata) {
     });
     if (weak.empty()) return {"replicas", Verdict::good, "all replicas are in sync"};
     return {"replicas", Verdict::weak,
-            fmt::format("{} partitions are under-replicated: {}", weak.size(),
-                        named(weak))};
+            fmt::format("{} partitions are under-replicated: {}", weak.size(), named(weak))};
 }
 
 }  // namespace ottla::app

@@ -74,8 +74,9 @@ Status inspect_file(const Inspection& how, const std::string& path) {
     auto kind = how.kind ? how.kind : file_kind_of(path);
     if (!kind) {
         return fail(ErrorCode::not_found,
-                    path + ": cannot determine the file type from its name; specify it: ottla "
-                           "inspect KIND FILE");
+                    path +
+                        ": cannot determine the file type from its name; specify it: ottla "
+                        "inspect KIND FILE");
     }
     // The two kinds of snapshot are easily confused.
     if (kind == FileKind::snapshot && file_kind_of(path) == FileKind::metadata) {

@@ -123,8 +123,8 @@ Task<Result<Placed>> ask_destinations(Session session) {
     CO_TRY(const auto under_way, co_await connection->call(std::move(request), session.deadline()));
     if (under_way.error_code != 0) {
         const auto code = static_cast<ErrorCode>(under_way.error_code);
-        co_return fail(code, fmt::format("partition reassignment request failed: {}",
-                                         name_of(code)));
+        co_return fail(code,
+                       fmt::format("partition reassignment request failed: {}", name_of(code)));
     }
     CO_TRY(Placed placed, co_await ask_placement(session));
     for (PlacedPartition& partition : placed.partitions) {

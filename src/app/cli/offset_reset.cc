@@ -55,10 +55,9 @@ Result<ResetTo> take_reset_to(Arguments& arguments) {
         chosen.push_back({Kind::back, back.count()});
     }
     if (chosen.size() == 1) return chosen.front();
-    return fail(
-        ErrorCode::invalid_argument,
-        "specify exactly one of --to-earliest, --to-latest, --to-current, --to-offset N, "
-        "--shift-by N, --to-datetime TIME or --by-duration SPAN");
+    return fail(ErrorCode::invalid_argument,
+                "specify exactly one of --to-earliest, --to-latest, --to-current, --to-offset N, "
+                "--shift-by N, --to-datetime TIME or --by-duration SPAN");
 }
 
 Result<TopicChoice> parse_topic_choice(std::string_view text) {
@@ -101,9 +100,8 @@ Result<ResetWish> take_reset_wish(Arguments& arguments) {
     ResetWish wish;
     TRY(wish.topics, take_topic_choices(arguments));
     if (arguments.flag("--all-topics") != wish.topics.empty()) {
-        return fail(
-            ErrorCode::invalid_argument,
-            "specify the partitions: --all-topics, or one or more --topic TOPIC[:0,1,2]");
+        return fail(ErrorCode::invalid_argument,
+                    "specify the partitions: --all-topics, or one or more --topic TOPIC[:0,1,2]");
     }
     TRY(wish.to, take_reset_to(arguments));
     TRY(wish.execute, take_execute(arguments));

@@ -24,10 +24,9 @@ std::vector<int32_t> without(std::vector<int32_t> brokers, int32_t one) {
 Status too_few(const PlacedPartition& partition, size_t wanted, size_t there) {
     return fail(
         ErrorCode::invalid_replication_factor,
-        fmt::format(
-            "{}-{} needs {} brokers, but only {} are available: add brokers, or lower the "
-            "replication factor (ottla topic reassign {} --replication-factor {})",
-            partition.topic, partition.index, wanted, there, partition.topic, there));
+        fmt::format("{}-{} needs {} brokers, but only {} are available: add brokers, or lower the "
+                    "replication factor (ottla topic reassign {} --replication-factor {})",
+                    partition.topic, partition.index, wanted, there, partition.topic, there));
 }
 
 /// Whether one less here and one more there levels the topic, or the totals at no cost to the topic.
@@ -114,8 +113,8 @@ std::optional<int32_t> Placement::best(const std::string& topic,
 }
 
 bool Placement::can_move(const PlacedPartition& partition) {
-    if (!partition.has_leader) left_.push_back({partition,
-                                                "the partition has no leader to replicate from"});
+    if (!partition.has_leader)
+        left_.push_back({partition, "the partition has no leader to replicate from"});
     return partition.has_leader;
 }
 
@@ -148,8 +147,8 @@ Result<std::vector<Move>> Placement::drain(int32_t broker) {
         moved.push_back(&partition);
     }
     if (!is_known) {
-        return fail(ErrorCode::broker_not_available, fmt::format("broker {} is not registered",
-                                                                 broker));
+        return fail(ErrorCode::broker_not_available,
+                    fmt::format("broker {} is not registered", broker));
     }
     level_leaders(moved);
     return moves(broker);

@@ -32,8 +32,9 @@ int64_t now_of(const client::Quorum& quorum) {
 
 void warn_of_two(int64_t voters) {
     if (voters != 2) return;
-    print_error("ottla: a quorum of two voters cannot tolerate the failure of either; use one or "
-                "three\n");
+    print_error(
+        "ottla: a quorum of two voters cannot tolerate the failure of either; use one or "
+        "three\n");
 }
 
 class Describe final : public Command {

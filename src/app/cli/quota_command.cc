@@ -82,8 +82,7 @@ Result<std::pair<std::string, double>> parse_quota(const std::string& text) {
     if (equals == 0 || error != std::errc{} || stop != number.data() + number.size() || value < 0) {
         return fail(
             ErrorCode::invalid_argument,
-            fmt::format("{}: must be QUOTA=NUMBER, for example producer_byte_rate=1048576",
-                        text));
+            fmt::format("{}: must be QUOTA=NUMBER, for example producer_byte_rate=1048576", text));
     }
     return std::pair{text.substr(0, equals), value};
 }

@@ -71,7 +71,8 @@ public:
         if (token == listed.end()) {
             co_return fail(ErrorCode::delegation_token_not_found,
                            fmt::format("delegation token {} does not exist, or you are not "
-                                       "authorized to describe it", id));
+                                       "authorized to describe it",
+                                       id));
         }
         auto moving = renews ? tokens.renew(token->hmac, period_ms, session.deadline())
                              : tokens.expire(token->hmac, period_ms, session.deadline());

@@ -28,8 +28,7 @@ public:
             rows.rows.push_back(
                 {name, int64_t{topic->num_partitions}, int64_t{topic->replication_factor}});
         } else {
-            print_error(
-                fmt::format("ottla: topic {} already exists and was not changed\n", name));
+            print_error(fmt::format("ottla: topic {} already exists and was not changed\n", name));
         }
         if (topic || session.format == OutputFormat::json) print(render(rows, session.format));
         co_return Status{};

@@ -109,9 +109,8 @@ public:
         }
         print(render(rows, session.format));
         if (failed == 0) co_return Status();
-        co_return fail(
-            ErrorCode::leader_not_available,
-            fmt::format("leader election failed for {} partitions", failed));
+        co_return fail(ErrorCode::leader_not_available,
+                       fmt::format("leader election failed for {} partitions", failed));
     }
 };
 
@@ -120,9 +119,9 @@ Result<std::set<int32_t>> read_brokers(const std::string& text) {
     for (const std::string& word : split_list(text)) {
         const auto id = parse_node_id(word);
         if (!id) {
-            return fail(ErrorCode::invalid_argument,
-                        fmt::format("--brokers {}: must be a comma-separated list of broker ids",
-                                    text));
+            return fail(
+                ErrorCode::invalid_argument,
+                fmt::format("--brokers {}: must be a comma-separated list of broker ids", text));
         }
         brokers.insert(*id);
     }
@@ -174,8 +173,7 @@ Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
     elect->names = take_names(arguments);
     // Records are lost by it: nobody does that to all topics by a word too few.
     if (elect->type == client::ElectionType::unclean && elect->names.empty()) {
-        return fail(ErrorCode::invalid_argument,
-                    "--unclean requires explicit topic names");
+        return fail(ErrorCode::invalid_argument, "--unclean requires explicit topic names");
     }
     return elect;
 }

@@ -122,8 +122,8 @@ public:
         if (found.transaction_state != "Ongoing") {
             co_return fail(ErrorCode::invalid_txn_state,
                            fmt::format("transactional id {} has no transaction to abort: its state "
-                                       "is {}", id_,
-                                       found.transaction_state));
+                                       "is {}",
+                                       id_, found.transaction_state));
         }
         CO_TRY_STATUS(co_await transactions.fence(found, session.deadline()));
         const Rows rows{.columns = {"fenced", "partitions"},

@@ -131,8 +131,8 @@ private:
             if (std::ranges::any_of(prefixes, fits)) continue;
             configured_.warnings.push_back(
                 fmt::format("{} is ignored, because it matches no listener of this node (valid "
-                            "prefixes: {}*)", key,
-                            fmt::join(prefixes, "*, ")));
+                            "prefixes: {}*)",
+                            key, fmt::join(prefixes, "*, ")));
         }
     }
     void warn_unknown(std::string_view key, std::string_view from) {
@@ -158,11 +158,10 @@ Result<KeyValues> read_file_text(const Sources& sources) {
         return find_broker_setting(value.first) != nullptr;
     };
     if (std::ranges::any_of(*values, is_known)) return values;
-    return fail(
-        ErrorCode::invalid_config,
-        fmt::format("{}: not a configuration file: it contains no known setting (see "
-                    "docs/CONFIG.md); omit the file to use the defaults",
-                    name));
+    return fail(ErrorCode::invalid_config,
+                fmt::format("{}: not a configuration file: it contains no known setting (see "
+                            "docs/CONFIG.md); omit the file to use the defaults",
+                            name));
 }
 
 /// Replaces references to providers in the values of settings. Returns the keys that had one.

@@ -112,8 +112,9 @@ private:
         const auto has_semicolon = [](const std::string& item) { return item.contains(';'); };
         if (separator == ";" && (items.size() > 1 || node.IsMap()) &&
             std::ranges::any_of(items, has_semicolon)) {
-            return wrong(node, key, "has an item that contains ';', which is the separator of this "
-                                    "list");
+            return wrong(node, key,
+                         "has an item that contains ';', which is the separator of this "
+                         "list");
         }
         values.emplace_back(key, fmt::to_string(fmt::join(items, separator)));
         return {};

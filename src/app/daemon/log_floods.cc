@@ -91,8 +91,8 @@ std::vector<LogFloods::Line> LogFloods::due(Instant now) {
         if (!is_over && now - of.summed_up < kBetweenSums) continue;
         if (of.held != 0) {
             const std::string_view over = is_over ? "; suppression has ended" : "";
-            sums.push_back({of.level, fmt::format("{} [latest of {} similar lines{}]",
-                                                  of.newest, of.held, over)});
+            sums.push_back({of.level, fmt::format("{} [latest of {} similar lines{}]", of.newest,
+                                                  of.held, over)});
         }
         of.held = 0;
         of.summed_up = now;

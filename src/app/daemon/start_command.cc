@@ -69,8 +69,9 @@ void warn_of_settings_without_effect(const Configured& configured, Logger& log) 
                              const std::vector<std::string>& names) {
         if (!names.empty()) log.write(level, fmt::format("{}: {}", why, fmt::join(names, ", ")));
     };
-    tell(LogLevel::warning, "these settings have no effect, because the security feature that they "
-                            "configure is disabled",
+    tell(LogLevel::warning,
+         "these settings have no effect, because the security feature that they "
+         "configure is disabled",
          configured.without_effect);
     // Kafka's own files are full of them.
     tell(LogLevel::info, "these settings have no effect in this version", configured.not_yet);

@@ -41,15 +41,15 @@ bool BatchWalk::read_header() {
     }
     const auto length = load_be<int32_t>(bytes->data() + batch_layout::kLength);
     const auto magic = load_be<int8_t>(bytes->data() + batch_layout::kMagic);
-    if (magic != kBatchMagic) return stop(fmt::format("unsupported batch magic {}, expected 2",
-                                                      magic));
+    if (magic != kBatchMagic)
+        return stop(fmt::format("unsupported batch magic {}, expected 2", magic));
     const int64_t size = static_cast<int64_t>(kBatchPrefixBytes) + length;
     if (size < static_cast<int64_t>(kBatchHeaderBytes)) {
         return stop(fmt::format("batch length {} is smaller than a batch header", length));
     }
     if (static_cast<uint64_t>(size) > left) {
-        return stop(fmt::format("incomplete batch: its size is {} bytes, but only {} remain",
-                                size, left));
+        return stop(
+            fmt::format("incomplete batch: its size is {} bytes, but only {} remain", size, left));
     }
     size_ = static_cast<uint64_t>(size);
     std::ranges::copy(*bytes, header_bytes_.begin());
@@ -83,8 +83,7 @@ bool BatchWalk::check_crc() {
     crc_matches_ = crc == header_->stored_crc();
     if (!crc_matches_) {
         report_.damage(position_, fmt::format("batch CRC mismatch: computed {:08x}, stored {:08x}",
-                                              crc,
-                                              header_->stored_crc()));
+                                              crc, header_->stored_crc()));
     }
     return true;
 }
@@ -95,21 +94,18 @@ void BatchWalk::check_fields() {
     const int64_t base = header_->base_offset().value();
     const int64_t delta = header_->last_offset_delta();
     if (base < expected_) {
-        report_.damage(position_,
-                       fmt::format("base offset {} is below the expected minimum {}",
-                                   base, expected_));
+        report_.damage(position_, fmt::format("base offset {} is below the expected minimum {}",
+                                              base, expected_));
     } else if (delta < 0 || base > kMostOffset - delta - 1) {
-        report_.damage(position_,
-                       fmt::format("invalid last offset delta {1} for base offset {0}",
-                                   base, delta));
+        report_.damage(position_, fmt::format("invalid last offset delta {1} for base offset {0}",
+                                              base, delta));
     } else {
         expected_ = base + delta + 1;
     }
     const int32_t count = header_->record_count();
     if (count < 0 || count > delta + 1) {
-        report_.damage(position_, fmt::format("invalid record count {} for offsets {} to {}",
-                                              count, base,
-                                              last_offset()));
+        report_.damage(position_, fmt::format("invalid record count {} for offsets {} to {}", count,
+                                              base, last_offset()));
     }
 }
 
@@ -123,7 +119,7 @@ std::optional<BatchView> BatchWalk::whole() {
     const auto bytes = window_.view(position_, static_cast<size_t>(size_));
     if (!bytes || bytes->size() < size_) {
         report_.damage(position_, bytes ? "the file was truncated while it was being read"
-                                          : bytes.error().detail);
+                                        : bytes.error().detail);
         return std::nullopt;
     }
     return BatchView(*bytes);

@@ -55,7 +55,8 @@ public:
             report_.damage(position_, set.error().detail);
         } else if (*set < window_.size()) {
             report_.damage(position_, fmt::format("zeros instead of an entry; data resumes at "
-                                                  "position {}", *set));
+                                                  "position {}",
+                                                  *set));
         } else {
             report_.note(position_,
                          fmt::format("{} zero bytes up to the end of the file (preallocated space)",
@@ -145,11 +146,11 @@ void print_transaction_index(Source& source, Report& report) {
         const auto first = walk.field<int64_t>(10);
         const auto last = walk.field<int64_t>(18);
         const auto stable = walk.field<int64_t>(26);
-        const bool right = walk.expect(version == 0, fmt::format(
-            "unsupported version {}, expected 0", version)) &&
-                           walk.expect(producer >= 0 && first >= 0 && first <= last && stable >= 0,
-                                       "invalid producer id or offsets") &&
-                           walk.expect(last > last_marker, "the last offset does not increase");
+        const bool right =
+            walk.expect(version == 0, fmt::format("unsupported version {}, expected 0", version)) &&
+            walk.expect(producer >= 0 && first >= 0 && first <= last && stable >= 0,
+                        "invalid producer id or offsets") &&
+            walk.expect(last > last_marker, "the last offset does not increase");
         report.row({walk.number(), int64_t{version}, producer, first, last, stable, right});
         last_marker = last;
     }

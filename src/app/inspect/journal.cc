@@ -144,8 +144,8 @@ void JournalWalk::check_order() {
         expected = group.position + group.header.blocks_bytes();
     }
     for (const uint64_t position : broken_) {
-        if (position == expected) report_.note(position,
-                                               "the journal ends with a partially written group");
+        if (position == expected)
+            report_.note(position, "the journal ends with a partially written group");
     }
     if (groups_.empty() && broken_.empty()) check_unused();
 }
@@ -214,9 +214,8 @@ private:
             offset = batch->base_offset().value();
             last_offset = wrapping_sum(batch->base_offset().value(), batch->last_offset_delta());
         } else if (entry.kind == EntryKind::append) {
-            report_.damage(group_.position,
-                           fmt::format("an append entry has no valid batch: {}",
-                                       batch.error().detail));
+            report_.damage(group_.position, fmt::format("an append entry has no valid batch: {}",
+                                                        batch.error().detail));
         }
         report_.row({number_cell(group_.header.sequence), number_cell(group_.position), state_,
                      std::string(name_of(entry.kind)), id_text(entry.instance), offset, last_offset,

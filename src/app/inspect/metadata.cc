@@ -27,11 +27,11 @@ struct Decoded {
 
 Result<Decoded> decode_message(std::string_view name, int16_t version, Buffer body) {
     const protocol::MessageRow* row = protocol::find_message(name);
-    if (row == nullptr) return fail(ErrorCode::malformed, fmt::format("unknown message type {}",
-                                                                      name));
+    if (row == nullptr)
+        return fail(ErrorCode::malformed, fmt::format("unknown message type {}", name));
     if (version < row->min_version || version > row->max_version) {
-        return fail(ErrorCode::unsupported_version, fmt::format("unsupported {} version {}",
-                                                                name, version));
+        return fail(ErrorCode::unsupported_version,
+                    fmt::format("unsupported {} version {}", name, version));
     }
     TRY(const auto message, protocol::AnyMessage::decode(*row, version, std::move(body)));
     return Decoded{name, version, message.json(version)};
@@ -48,9 +48,9 @@ Result<Decoded> decode_control(const Record& record) {
         case ControlType::kraft_version: name = "KRaftVersionRecord"; break;
         case ControlType::kraft_voters: name = "VotersRecord"; break;
         default:
-            return fail(ErrorCode::unsupported_version,
-                        fmt::format("unsupported control record type {}",
-                                    static_cast<int>(control.type)));
+            return fail(
+                ErrorCode::unsupported_version,
+                fmt::format("unsupported control record type {}", static_cast<int>(control.type)));
     }
     if (control.value.size() < sizeof(int16_t)) {
         return fail(ErrorCode::malformed, fmt::format("{} has no version", name));

@@ -33,8 +33,8 @@ Result<uint32_t> crc_of(Window& window) {
     uint32_t crc = 0;
     for (uint64_t at = kCrcCoversFrom; at < window.size();) {
         TRY(const auto bytes, window.view(at, Window::kPiece));
-        if (bytes.empty()) return fail(ErrorCode::io_error,
-                                       "the file was truncated while it was being read");
+        if (bytes.empty())
+            return fail(ErrorCode::io_error, "the file was truncated while it was being read");
         crc = crc32c(crc, bytes);
         at += bytes.size();
     }
@@ -55,30 +55,28 @@ void print_producer_snapshot(Source& source, Report& report) {
     const auto version = load_be<int16_t>(head->data());
     const auto stored_crc = load_be<uint32_t>(head->data() + 2);
     const auto count = load_be<int32_t>(head->data() + 6);
-    if (version != 1) return report.damage(0, fmt::format("unsupported version {}, expected 1",
-                                                          version));
+    if (version != 1)
+        return report.damage(0, fmt::format("unsupported version {}, expected 1", version));
     const auto crc = crc_of(window);
     if (!crc) return report.damage(0, crc.error().detail);
     if (*crc != stored_crc) {
-        report.damage(2,
-                      fmt::format("CRC mismatch: computed {:08x}, stored {:08x}",
-                                  *crc, stored_crc));
+        report.damage(
+            2, fmt::format("CRC mismatch: computed {:08x}, stored {:08x}", *crc, stored_crc));
     }
     uint64_t at = kHeaderBytes;
     for (int32_t i = 0; i < count; ++i, at += kEntryBytes) {
         const auto entry = window.view(at, kEntryBytes);
         if (!entry || entry->size() < kEntryBytes) {
-            return report.damage(at, entry
-                                         ? fmt::format("found {} producers, but the header "
-                                                       "declares {}", i, count)
-                                         : entry.error().detail);
+            return report.damage(at, entry ? fmt::format("found {} producers, but the header "
+                                                         "declares {}",
+                                                         i, count)
+                                           : entry.error().detail);
         }
         print_entry(entry->data(), report);
     }
     if (at < window.size()) {
-        report.damage(
-            at, fmt::format("{} unexpected bytes after the last of {} producers",
-                            window.size() - at, count));
+        report.damage(at, fmt::format("{} unexpected bytes after the last of {} producers",
+                                      window.size() - at, count));
     }
 }
 

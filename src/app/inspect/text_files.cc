@@ -94,25 +94,25 @@ void judge(const Result<T>& parsed, Report& report) {
 /// Version 0, a count, then lines of N words, of which the last Numbers are numbers.
 template <size_t N, class PrintRow>
 void print_counted_lines(std::string_view text, Report& report, PrintRow print_row) {
-    if (text.empty()) return report.note(0,
-                                         "the file is empty, which is normal before Kafka writes "
-                                         "the first entry");
+    if (text.empty())
+        return report.note(0,
+                           "the file is empty, which is normal before Kafka writes "
+                           "the first entry");
     LineWalk lines(text);
     if (!lines.next() || number(lines.line()) != 0) {
         return report.damage(lines.position(), "the first line must be the version, 0");
     }
     const auto count = lines.next() ? number(lines.line()) : std::nullopt;
-    if (!count) return report.damage(lines.position(),
-                                     "the second line must be the number of entries");
+    if (!count)
+        return report.damage(lines.position(), "the second line must be the number of entries");
     while (lines.next()) {
         if (lines.line().empty()) continue;
         const auto words = words_of<N>(lines.line());
         if (!words || !print_row(*words)) report.damage(lines.position(), "malformed line");
     }
     if (std::cmp_not_equal(report.rows(), *count) && report.is_intact()) {
-        report.damage(text.size(),
-                      fmt::format("found {} entries, but the second line declares {}",
-                                  report.rows(), *count));
+        report.damage(text.size(), fmt::format("found {} entries, but the second line declares {}",
+                                               report.rows(), *count));
     }
 }
 
@@ -161,9 +161,9 @@ void print_clean_shutdown(std::string_view text, Report& report) {
     const Cell epoch = json_number(text, "brokerEpoch");
     if (std::holds_alternative<std::monostate>(epoch)) {
         // Kafka before 3.7 wrote an empty file.
-        return text.empty() ? report.note(0,
-                                          "the file is empty, which is normal for Kafka before 3.7")
-                            : report.damage(0, "expected a JSON object with brokerEpoch");
+        return text.empty()
+                   ? report.note(0, "the file is empty, which is normal for Kafka before 3.7")
+                   : report.damage(0, "expected a JSON object with brokerEpoch");
     }
     report.row({json_number(text, "version"), epoch});
 }
@@ -223,8 +223,8 @@ std::optional<std::string> read_text(Source& source, Report& report) {
     Window window(source);
     if (source.size() > kMostTextBytes) {
         report.damage(0, fmt::format("the file has {} bytes, too large for a checkpoint file: the "
-                                     "limit is {}", source.size(),
-                                     kMostTextBytes));
+                                     "limit is {}",
+                                     source.size(), kMostTextBytes));
         return std::nullopt;
     }
     const auto bytes = window.view(0, static_cast<size_t>(source.size()));

@@ -295,8 +295,9 @@ Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& argu
     TRY_STATUS(roles.check(resources));
     const bool by_role = roles.produces || roles.consumes;
     if (by_role && !(words.empty() && whom.back().principals.empty())) {
-        return bad("--producer and --consumer cannot be combined with --operation or "
-                   "--deny-principal");
+        return bad(
+            "--producer and --consumer cannot be combined with --operation or "
+            "--deny-principal");
     }
     std::vector<std::pair<Acl, std::vector<Acl>>> rules;
     for (const Acl& resource : resources) {
@@ -305,8 +306,8 @@ Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& argu
         for (const Operation operation : what) {
             const int32_t possible = security::operations_on(resource.resource);
             if (operation == Operation::all || (possible & security::bits_of({operation})) != 0) continue;
-            return bad(fmt::format("operation {} is not valid for {}",
-                                   security::name_of(operation), kafka_pattern(resource)));
+            return bad(fmt::format("operation {} is not valid for {}", security::name_of(operation),
+                                   kafka_pattern(resource)));
         }
         rules.emplace_back(resource, rules_for(resource, what, whom));
     }

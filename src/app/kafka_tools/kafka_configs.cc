@@ -244,8 +244,8 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
     TRY(const auto whose, take_quota_entities(arguments));
     if (whose && action == "--describe") return describe_user_configs(*whose);
     if (whose) {
-        if (whose->is_all) return fail(ErrorCode::invalid_argument,
-                                       "--alter requires an entity name");
+        if (whose->is_all)
+            return fail(ErrorCode::invalid_argument, "--alter requires an entity name");
         TRY(const auto changes, take_changes(arguments));
         return alter_user_configs(whose->entity, changes);
     }

@@ -302,8 +302,10 @@ public:
         }
         if (!last_failure && planned_.empty()) co_return last_failure;
         print(exports ? offset_csv(planned_, !choice.only_one()) : planned_table());
-        if (!wish.execute) print_error("Dry run, nothing was changed: add --execute to apply this "
-                                       "plan.\n");
+        if (!wish.execute)
+            print_error(
+                "Dry run, nothing was changed: add --execute to apply this "
+                "plan.\n");
         co_return last_failure;
     }
 
@@ -364,8 +366,7 @@ public:
                              is_done ? "Successful" : fmt::format("Error: {}", name_of(code))});
             if (is_done || !done) continue;
             done = fail(code, fmt::format("some offsets of group {} could not be deleted: {}",
-                                          group,
-                                          name_of(code)));
+                                          group, name_of(code)));
         }
         if (done)
             print(fmt::format("Request succeeded for deleting offsets from group {}.\n", group));

@@ -46,8 +46,7 @@ void log_voter_change(const Context& context,
     const bool is_done = response.error_code == 0;
     context.log(LogLevel::info,
                 fmt::format("node {} {}{} the voters of the metadata quorum, requested by {}{}",
-                            voter,
-                            is_done ? "" : "not ", done, client_of(context),
+                            voter, is_done ? "" : "not ", done, client_of(context),
                             is_done ? "" : ": " + response.error_message.value_or("")));
 }
 
@@ -110,9 +109,8 @@ Task<protocol::UnregisterBrokerResponse> handle_unregister_broker(
     const std::string outcome = response.error_code == 0
                                     ? "unregistered"
                                     : "not unregistered: " + response.error_message.value_or("");
-    context.log(LogLevel::info,
-                fmt::format("broker {0} {2}, requested by {1}",
-                            request.broker_id, client_of(context), outcome));
+    context.log(LogLevel::info, fmt::format("broker {0} {2}, requested by {1}", request.broker_id,
+                                            client_of(context), outcome));
     co_return response;
 }
 

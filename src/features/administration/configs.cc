@@ -197,8 +197,8 @@ void describe_broker(const Context& context,
     if (resource.resource_name != fmt::to_string(self)) {
         refuse(answer, ErrorCode::invalid_request,
                fmt::format("Unexpected broker id, expected {} or an empty name, but received {}. "
-                           "Send the request to that broker.", self,
-                           resource.resource_name));
+                           "Send the request to that broker.",
+                           self, resource.resource_name));
         return;
     }
     for (const Setting& setting : broker_settings()) {

@@ -21,14 +21,14 @@ Result<controller::Asker> read_asker(const EnvelopeRequest& envelope,
     controller::Asker asker;
     asker.client_id = header.client_id.value_or("");
     asker.host = ip_address_text(envelope.client_host_address.span());
-    if (asker.host.empty()) return fail(ErrorCode::invalid_request,
-                                        "the Envelope request has no valid client host address");
+    if (asker.host.empty())
+        return fail(ErrorCode::invalid_request,
+                    "the Envelope request has no valid client host address");
     if (!envelope.request_principal) return asker;
     protocol::Reader in(*envelope.request_principal);
     const int16_t version = in.int16();
     if (version != kPrincipalVersion) {
-        return fail(ErrorCode::malformed,
-                    fmt::format("unsupported principal version {}", version));
+        return fail(ErrorCode::malformed, fmt::format("unsupported principal version {}", version));
     }
     protocol::DefaultPrincipalData principal;
     TRY_STATUS(protocol::decode(in, version, principal));

@@ -50,10 +50,9 @@ Coordinator find_leader(const Context& context, std::string_view topic, const st
     const bool is_alive = leader != nullptr && context.image().is_alive(leader->id);
     const auto endpoint = is_alive ? endpoint_for(context, *leader) : std::nullopt;
     if (!endpoint) {
-        return refuse(
-            key, ErrorCode::coordinator_not_available,
-            fmt::format("{}-{} has no leader with an endpoint on this listener",
-                        name, index.value()));
+        return refuse(key, ErrorCode::coordinator_not_available,
+                      fmt::format("{}-{} has no leader with an endpoint on this listener", name,
+                                  index.value()));
     }
     return {.key = key,
             .node_id = leader->id.value(),

@@ -32,10 +32,9 @@ Result<LogLevel> level_in(const Config& config) {
                             : "Only the SET operation is allowed for log levels");
     }
     if (config.name != kRootLogger) {
-        return fail(
-            ErrorCode::invalid_config,
-            fmt::format("Logger {} does not exist! The only logger is {}",
-                        config.name, kRootLogger));
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("Logger {} does not exist! The only logger is {}", config.name,
+                                kRootLogger));
     }
     if (!config.value) return fail(ErrorCode::invalid_request, "A log level must not be null");
     const auto* const found = std::ranges::find(kLevels, *config.value, &Level::name);

@@ -60,8 +60,9 @@ Status add(const DescribeClientQuotasRequest::ComponentData& component, Filter& 
         return bad(fmt::format("Unknown match type {}", component.match_type));
     }
     if (is_exact != component.match.has_value()) {
-        return bad("A match name is required for the exact match type, and must be null for the "
-                   "other match types.");
+        return bad(
+            "A match name is required for the exact match type, and must be null for the "
+            "other match types.");
     }
     if (component.match_type == kAny) {
         filter.any.insert(type);

@@ -97,8 +97,10 @@ void IsrProposer::log_request(const Proposals& proposals) {
     logged_ = {key, first};
     const Partition& partition = *partitions_.find(key);
     std::vector<int32_t> current;
+    current.reserve(partition.leadership().in_sync_replicas.size());
     for (const BrokerId id : partition.leadership().in_sync_replicas) current.push_back(id.value());
     std::vector<int32_t> proposed;
+    proposed.reserve(first.members.size());
     for (const replication::IsrMember& one : first.members) proposed.push_back(one.id.value());
     const char* const purpose = proposed.size() > current.size() ? "expands the ISR"
                                 : proposed.size() < current.size()

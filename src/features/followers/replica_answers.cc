@@ -90,10 +90,9 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
             // One of us has not seen the newest metadata yet.
             return rest(key, longest);
         default:
-            complain(key,
-                     fmt::format("failed to fetch {1} from leader {0}, retrying: {2}",
-                                 leader_.value(),
-                                 partition->log().path(), name_of(ErrorCode{data.error_code})));
+            complain(key, fmt::format("failed to fetch {1} from leader {0}, retrying: {2}",
+                                      leader_.value(), partition->log().path(),
+                                      name_of(ErrorCode{data.error_code})));
             return rest(key, longest);
     }
     const LeaderEpoch epoch = asked->current_epoch;
@@ -118,8 +117,7 @@ void ReplicaFetcher::take_records(const PartitionKey& key,
     session_.rests(key);
     if (!taken && taken.error().code != ErrorCode::would_block) {
         complain(key, fmt::format("failed to append the records fetched from leader {} to {}: {}",
-                                  leader_.value(),
-                                  partition.log().path(), taken.error().detail));
+                                  leader_.value(), partition.log().path(), taken.error().detail));
         const int64_t longest = metadata_.settings().number(setting::kReplicaFetchBackoffMs);
         return rest(key, std::chrono::milliseconds(longest));
     }

@@ -221,9 +221,9 @@ Task<Status> ReplicaFetcher::connect() {
     const metadata::ListenerEndpoint* const at =
         broker == nullptr ? nullptr : broker->endpoint(listener);
     if (at == nullptr) {
-        co_return fail(ErrorCode::broker_not_available,
-                       fmt::format("the broker has no registered endpoint for listener {}",
-                                   listener));
+        co_return fail(
+            ErrorCode::broker_not_available,
+            fmt::format("the broker has no registered endpoint for listener {}", listener));
     }
     if (auto error = connections_.take_error()) co_return std::unexpected(*std::move(error));
     session_.broke();

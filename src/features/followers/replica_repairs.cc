@@ -199,8 +199,8 @@ Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
     entry.repair.going_offline();
     const bool is_reported = co_await report_lost({key});
     if (!is_reported) co_return;
-    log_.write(LogLevel::warning, fmt::format("repair: {} is corrupt and was removed from the ISR",
-                                              path));
+    log_.write(LogLevel::warning,
+               fmt::format("repair: {} is corrupt and was removed from the ISR", path));
 }
 
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {

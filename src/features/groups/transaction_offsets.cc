@@ -48,8 +48,9 @@ Task<Result<TxnOffsetCommitResponse>> GroupCoordinators::commit_in_transaction(
         const ErrorCode code = admissions.front().code;
         if (code != ErrorCode::none) {
             end_admissions(partitions_, producer.id, admissions);
-            co_return fail(code, "the transaction coordinator did not add or verify the group's "
-                                 "offsets partition for the transaction");
+            co_return fail(code,
+                           "the transaction coordinator did not add or verify the group's "
+                           "offsets partition for the transaction");
         }
     }
     auto decide = [version, &request](coordinator::Groups& groups, coordinator::Ticket ticket,

@@ -34,16 +34,14 @@ void add_shards(const std::vector<ShardView>& views, Exposition& out) {
         gauge("ottla_leaders", "Partitions that this node leads.", view.leaders);
         gauge("ottla_followers", "Partitions that this node follows.", view.followers);
         gauge("ottla_under_replicated_partitions",
-              "Under-replicated partitions that this node leads.",
-              view.under_replicated);
+              "Under-replicated partitions that this node leads.", view.under_replicated);
         gauge("ottla_under_min_isr_partitions",
               "Partitions that this node leads whose ISR is below min.insync.replicas.",
               view.under_min_isr);
         for (const auto& [log_dir, bytes] : view.bytes) {
             out.gauge("ottla_log_directory_used_bytes",
                       "Size of the partitions in a log directory, in bytes.",
-                      static_cast<double>(bytes),
-                      label("directory", log_dir));
+                      static_cast<double>(bytes), label("directory", log_dir));
         }
     }
 }
@@ -130,8 +128,9 @@ Task<HttpResponse> Admin::page(HttpRequest request) {
     if (request.path == "/health/ready") co_return co_await ready();
     if (request.path == "/metrics") co_return co_await metrics();
     co_return HttpResponse{.status = 404,
-                           .body = "not found; available paths: /health/live, /health/ready and "
-                                   "/metrics\n"};
+                           .body =
+                               "not found; available paths: /health/live, /health/ready and "
+                               "/metrics\n"};
 }
 
 /// A shard that is stuck never answers, and so does this page: the probe gives up.
@@ -217,8 +216,7 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
     gauge("ottla_cluster_partitions", "Partitions in the cluster.", cluster.partitions);
     gauge("ottla_cluster_offline_partitions", "Partitions without a leader.", cluster.offline);
     gauge("ottla_cluster_under_replicated_partitions",
-          "Under-replicated partitions in the cluster.",
-          cluster.under_replicated);
+          "Under-replicated partitions in the cluster.", cluster.under_replicated);
     gauge("ottla_cluster_reassigning_partitions", "Partitions with a reassignment in progress.",
           cluster.reassigning);
     gauge("ottla_replicas_not_in_sync", "Replicas on this node that are not in the ISR.",

@@ -12,8 +12,10 @@ std::vector<std::string> Health::why_not_ready() const {
     std::vector<std::string> reasons;
     if (active_controller == kNoBroker) reasons.emplace_back("there is no active controller");
     for (const std::string& listener : listeners_without_keys) {
-        reasons.push_back(fmt::format("listener {} has not fetched the keys of its OAuth issuer "
-                                      "yet", listener));
+        reasons.push_back(
+            fmt::format("listener {} has not fetched the keys of its OAuth issuer "
+                        "yet",
+                        listener));
     }
     if (!is_broker) return reasons;
     if (is_fenced) reasons.emplace_back("the broker is fenced");

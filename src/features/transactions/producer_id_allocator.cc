@@ -21,7 +21,7 @@ Task<Result<ProducerIdAllocator::Block>> ProducerIdAllocator::allocate_block() {
     protocol::AllocateProducerIdsRequest request;
     request.broker_id = node_.id.value();
     request.broker_epoch = controller_.broker_epoch().value();
-    CO_TRY(const auto response, co_await controller_.send(std::move(request)));
+    CO_TRY(const auto response, co_await controller_.send(request));
     if (response.error_code != 0) co_return fail(static_cast<ErrorCode>(response.error_code), {});
     co_return Block{response.producer_id_start, response.producer_id_len};
 }

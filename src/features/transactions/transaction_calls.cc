@@ -99,8 +99,8 @@ Task<TransactionAnswer> ask_until_free(TransactionCoordinators& local, Ask ask) 
 
 Result<PartitionKey> transaction_place(const TransactionCoordinators& local, std::string_view id) {
     const metadata::TopicPtr topic = local.metadata().image().topic(kTransactionTopic);
-    if (!topic) return fail(ErrorCode::not_coordinator,
-                            "topic __transaction_state does not exist yet");
+    if (!topic)
+        return fail(ErrorCode::not_coordinator, "topic __transaction_state does not exist yet");
     const auto partitions = static_cast<int32_t>(topic->partitions.size());
     return PartitionKey{topic->id, coordinator::partition_of(id, partitions)};
 }

@@ -131,8 +131,8 @@ Task<Status> LogDirectory::read_topic_id(FoundLog& found) {
     if (!id && clean_) {
         damage_.push_back({Damage::Kind::state, metadata, 0,
                            fmt::format("{}: {}; identifying the topic by the directory name "
-                                       "instead", metadata,
-                                       id.error().detail)});
+                                       "instead",
+                                       metadata, id.error().detail)});
     }
     found.topic_id = id.value_or(Uuid{});
     co_return Status();

@@ -275,9 +275,9 @@ Status LogDirectory::check_journals(const FoundJournals& found) const {
     for (const uint64_t id : found.retired) newest[id] = std::numeric_limits<uint64_t>::max();
     const auto shortened = known_.find_shortened(newest);
     if (!shortened) return {};
-    const std::string there = shortened->end == 0 ? std::string("it is now missing")
-                                                  : fmt::format("it now ends at group {}",
-                                                                shortened->end);
+    const std::string there = shortened->end == 0
+                                  ? std::string("it is now missing")
+                                  : fmt::format("it now ends at group {}", shortened->end);
     return fail(
         ErrorCode::corrupt,
         fmt::format("{}*: journal {:016x} had reached group {} when its catalogue was written, but "
@@ -329,8 +329,8 @@ Task<Status> LogDirectory::read_catalogues(std::vector<std::string> names) {
         const bool said =
             guarded_ || (sums_.files.contains(name) && sums_.agrees(name, bytes.text()));
         if (parsed && said && parsed->directory_id == served().directory_id) {
-            if (parsed->damage) note_damage(name, *parsed->damage +
-                "; loading its logs from their segments");
+            if (parsed->damage)
+                note_damage(name, *parsed->damage + "; loading its logs from their segments");
             known_.add(*std::move(parsed));
             continue;
         }

@@ -254,8 +254,9 @@ Task<Status> Recovery::prepare(Instance& log) {
     const bool there = directories_.contains(log.directory_name);
     if (!there && !log.created) {
         co_return fail(ErrorCode::corrupt,
-                       log.path + ": the journal has records for this log, but its directory is "
-                                  "missing");
+                       log.path +
+                           ": the journal has records for this log, but its directory is "
+                           "missing");
     }
     if (!there) CO_TRY_STATUS(co_await files_.make_directory(log.path));
     if (log.created) {

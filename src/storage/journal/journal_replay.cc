@@ -184,8 +184,8 @@ Status order_groups(JournalChain& chain, TestFaults faults) {
             return std::unexpected(broken(chain, i, expected, "is corrupt or missing"));
         }
         if (i > 0 && groups[i].header.previous_crc != groups[i - 1].header.crc) {
-            return std::unexpected(broken(chain, i, expected,
-                                          "does not follow the previous group"));
+            return std::unexpected(
+                broken(chain, i, expected, "does not follow the previous group"));
         }
     }
     if (faults.forget_last_journal_group) groups.pop_back();
@@ -337,9 +337,8 @@ Status check_owner(const JournalChain& chain, const Uuid& directory_id) {
                         fmt::format("{} is the journal of another log directory", path));
         }
         if (header.journal_id != chain.journal_id) {
-            return fail(ErrorCode::corrupt,
-                        fmt::format("{} and {} belong to different journals",
-                                    path, chain.paths.front()));
+            return fail(ErrorCode::corrupt, fmt::format("{} and {} belong to different journals",
+                                                        path, chain.paths.front()));
         }
     }
     return {};
@@ -447,8 +446,8 @@ Task<Result<Buffer>> read_group(FileSystem& files, std::string path, ReplayGroup
     const size_t bytes = kGroupHeaderBytes + group.header.payload_bytes;
     BlockRef block = make_block(bytes);
     CO_TRY(const size_t got, co_await file->read(group.position, bytes, block));
-    if (got != bytes) co_return fail(ErrorCode::io_error, path +
-        " was truncated while it was being read");
+    if (got != bytes)
+        co_return fail(ErrorCode::io_error, path + " was truncated while it was being read");
     co_return Buffer{std::move(block), 0, bytes};
 }
 
@@ -485,8 +484,8 @@ Task<Status> GroupReader::read_ahead() {
     }
     BlockRef block = make_block(end - first.position, kDirectAlignment);
     CO_TRY(const size_t got, co_await file_->read(first.position, end - first.position, block));
-    if (got != end - first.position) co_return fail(ErrorCode::io_error, path +
-        " was truncated while it was being read");
+    if (got != end - first.position)
+        co_return fail(ErrorCode::io_error, path + " was truncated while it was being read");
     held_ = Buffer{std::move(block), 0, got};
     held_from_ = first.position;
     co_return Status();

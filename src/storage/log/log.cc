@@ -60,9 +60,8 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     const Offset base = leads ? log.ends.end() : sent.base_offset();
     if (base < log.ends.end()) {
         return fail(ErrorCode::invalid_request,
-                    fmt::format("{}: batch offset {} is below the log end offset {}",
-                                path(), base.value(),
-                                log.ends.end().value()));
+                    fmt::format("{}: batch offset {} is below the log end offset {}", path(),
+                                base.value(), log.ends.end().value()));
     }
     // A marker has no sequence: its coordinator is fenced by epochs.
     if (leads && !sent.is_control()) {
@@ -138,9 +137,8 @@ Status Log::delete_before(Offset offset) {
     TRY_STATUS(log.usable());
     if (offset > log.ends.durable()) {
         return fail(ErrorCode::offset_out_of_range,
-                    fmt::format("{}: offset {} is above the last synced offset {}",
-                                path(), offset.value(),
-                                log.ends.durable().value()));
+                    fmt::format("{}: offset {} is above the last synced offset {}", path(),
+                                offset.value(), log.ends.durable().value()));
     }
     if (offset <= log.ends.start()) return {};
     log.ends.move_start(offset);

@@ -125,8 +125,8 @@ Task<Result<Buffer>> SoundWalk::next() {
         const size_t asked = std::min<uint64_t>(length, rules.room);
         CO_TRY(Buffer bytes, co_await segment_->read(next_position_, asked));
         PieceVerdict verdict = check_piece(bytes.span(), rules);
-        if (bytes.size() < asked && !verdict.damage) verdict.damage =
-            "the file is shorter than expected";
+        if (bytes.size() < asked && !verdict.damage)
+            verdict.damage = "the file is shorter than expected";
         if (verdict.sound > 0) {
             entry_.reset();
             position_ = next_position_;

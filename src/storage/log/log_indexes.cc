@@ -91,7 +91,8 @@ Task<Result<OffsetIndex::Entry>> LogIndexes::search_start(std::shared_ptr<Segmen
     if (right) co_return entry;
     distrust(segment,
              fmt::format("the index points to byte {} for offset {}, but no matching batch is "
-                         "there", entry.position, entry.offset.value()));
+                         "there",
+                         entry.position, entry.offset.value()));
     // Who cuts the log cuts its index too: the right one.
     while (rebuilding_.contains(segment->base())) {
         CO_TRY_STATUS(co_await rebuilding_ended_.wait());

@@ -418,9 +418,9 @@ Task<Status> read_files(LogParts& log, FoundLog found) {
     CO_TRY(const Offset log_end, co_await load_segments(log, files, found));
     set_loaded_ends(log, found, log_end);
     if (epochs_lost) {
-        log.home.report({Damage::Kind::state, epochs_path, 0,
-                         fmt::format("{} cannot be read: rebuilt it from the record batches",
-                                     epochs_path)});
+        log.home.report(
+            {Damage::Kind::state, epochs_path, 0,
+             fmt::format("{} cannot be read: rebuilt it from the record batches", epochs_path)});
     }
     // A crash may have taken the file: then the segments that were walked know theirs, closed ones do not.
     const LogEnds& ends = log.ends;

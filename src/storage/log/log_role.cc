@@ -36,8 +36,8 @@ Task<Status> Log::restart_at(Offset offset) {
     if (offset < log_end()) {
         co_return fail(ErrorCode::offset_out_of_range,
                        fmt::format("{0}: cannot restart the log at offset {2}, below its log end "
-                                   "offset {1}", path(),
-                                   log_end().value(), offset.value()));
+                                   "offset {1}",
+                                   path(), log_end().value(), offset.value()));
     }
     const Gate::Pass inside = parts_->users.enter();
     Status emptied;

@@ -33,8 +33,8 @@ struct StoreParts {
     [[nodiscard]] Result<ShardDirectory*> directory(const std::string& path) const {
         const auto at = directories.find(path);
         if (at == directories.end()) {
-            return fail(ErrorCode::not_found, fmt::format(
-                "{} is not an online log directory of this broker", path));
+            return fail(ErrorCode::not_found,
+                        fmt::format("{} is not an online log directory of this broker", path));
         }
         return at->second.get();
     }
@@ -223,8 +223,9 @@ Status LogStore::move_log(Log& log, NewMove wanted) {
     if (home->error()) return std::unexpected(*home->error());
     if (parts_->closing) return fail(ErrorCode::cancelled, "the store is closing");
     if (home == &own.home || parts_->moves.contains(log.name())) {
-        return fail(ErrorCode::already_exists, own.identity.path +
-            " is already in that log directory, or is already being moved");
+        return fail(
+            ErrorCode::already_exists,
+            own.identity.path + " is already in that log directory, or is already being moved");
     }
     const uint64_t high = home->runtime().random();
     const uint64_t low = home->runtime().random();

@@ -53,8 +53,8 @@ Task<Status> LogParts::truncate(Offset offset) {
     if (offset < ends.start()) {
         co_return fail(ErrorCode::offset_out_of_range,
                        fmt::format("{}: cannot truncate to offset {}, below the log start offset "
-                                   "{}", identity.path,
-                                   offset.value(), ends.start().value()));
+                                   "{}",
+                                   identity.path, offset.value(), ends.start().value()));
     }
     auto located = co_await locate(*this, offset);
     // Retention may have taken what was about to be read.

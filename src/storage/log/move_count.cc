@@ -37,8 +37,7 @@ Result<MoveCount> parse_once(std::string_view text) {
     const auto crc = take_line(text, "crc ");
     if (!generation_id || !moves || !crc) return fail(ErrorCode::malformed, "a line is missing");
     const auto sum = whole_number<uint32_t>(*crc, 16);
-    if (sum != crc32c(0, as_bytes(covered)))
-        return fail(ErrorCode::malformed, "checksum mismatch");
+    if (sum != crc32c(0, as_bytes(covered))) return fail(ErrorCode::malformed, "checksum mismatch");
     const auto id = parse_uuid(*generation_id);
     const auto count = whole_number<uint64_t>(*moves);
     if (!id || !count) return fail(ErrorCode::malformed, "malformed value");

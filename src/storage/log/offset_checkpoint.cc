@@ -64,9 +64,8 @@ Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text) {
         entries[{std::string(topic), PartitionIndex{*partition}}] = Offset{*offset};
     }
     if (entries.size() != *count) {
-        return fail(ErrorCode::malformed,
-                    fmt::format("found {} entries, but line 2 declares {}",
-                                entries.size(), *count));
+        return fail(ErrorCode::malformed, fmt::format("found {} entries, but line 2 declares {}",
+                                                      entries.size(), *count));
     }
     return entries;
 }

@@ -102,8 +102,8 @@ Task<Offset> load_snapshot(LogParts& log, ProducerState& fresh, Offset at_most) 
             // to know about it all the same.
             if (log.home.find(log.identity.instance) != nullptr) continue;
             log.home.report({Damage::Kind::state, path, 0,
-                             fmt::format("ignoring the producer snapshot {}: {}",
-                                         path, loaded.error().detail)});
+                             fmt::format("ignoring the producer snapshot {}: {}", path,
+                                         loaded.error().detail)});
             log.snapshots.forget(known[i]);
             continue;
         }
@@ -180,9 +180,9 @@ Task<Status> rebuild_producers(LogParts& log) {
     if (fresh.size() > 0) {
         CO_TRY(const Offset window, co_await window_start(log, from));
         if (log.ends.start() > from) {
-            co_return fail(ErrorCode::offset_out_of_range,
-                           fmt::format("{}: the log start offset changed in the meantime",
-                                       log.identity.path));
+            co_return fail(
+                ErrorCode::offset_out_of_range,
+                fmt::format("{}: the log start offset changed in the meantime", log.identity.path));
         }
         look_from = std::clamp(window, log.ends.start(), from);
     }

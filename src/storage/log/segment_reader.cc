@@ -26,9 +26,8 @@ Task<Result<Buffer>> SegmentReader::next() {
     }
     CO_TRY(Buffer bytes, co_await walk_.next());
     if (walk_.met_damage()) {
-        co_return fail(ErrorCode::corrupt,
-                       fmt::format("{} is corrupt and will not be compacted",
-                                   segment_->log_path()));
+        co_return fail(ErrorCode::corrupt, fmt::format("{} is corrupt and will not be compacted",
+                                                       segment_->log_path()));
     }
     if (sums_ == nullptr) co_return bytes;
     BatchCursor cursor(bytes.span());
@@ -43,9 +42,10 @@ Status SegmentReader::compare_sums() {
     const auto wrong = std::ranges::mismatch(known, found).in1;
     if (wrong == known.end() && known.size() == found.size()) return {};
     const uint64_t position = wrong == known.end() ? 0 : sums->chunk_begin(wrong->end - 1);
-    const std::string what = fmt::format("{} at byte {}: the batch headers do not match the "
-                                         "segment's checksums",
-                                         segment_->log_path(), position);
+    const std::string what = fmt::format(
+        "{} at byte {}: the batch headers do not match the "
+        "segment's checksums",
+        segment_->log_path(), position);
     log_.home.report({Damage::Kind::batch, segment_->log_path(), position, what});
     return fail(ErrorCode::corrupt, what);
 }

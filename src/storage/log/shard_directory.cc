@@ -90,8 +90,8 @@ void ShardDirectory::give_up_on_journal() {
 
 Task<Status> ShardDirectory::close() {
     stop_waiting_for_space();
-    if (!writing_) fail_with({ErrorCode::no_space, served_.path +
-        ": the journal was never started"});
+    if (!writing_)
+        fail_with({ErrorCode::no_space, served_.path + ": the journal was never started"});
     Status done = co_await checkpointer_.checkpoint(true);
     // The workers end before their events and lanes do; an offline directory just lets go.
     auto closing = gate_.close();

@@ -34,9 +34,9 @@ Task<Result<Buffer>> read_file(FileSystem& files, std::string path, uint64_t at_
     CO_TRY(std::unique_ptr<File> file, co_await files.open(path, OpenOptions{}));
     const uint64_t size = file->opened_size();
     if (size > at_most) {
-        co_return fail(ErrorCode::invalid_argument,
-                       fmt::format("{} has {} bytes, more than the limit of {}",
-                                   path, size, at_most));
+        co_return fail(
+            ErrorCode::invalid_argument,
+            fmt::format("{} has {} bytes, more than the limit of {}", path, size, at_most));
     }
     if (size == 0) co_return Buffer{};
     BlockRef block = make_block(size);

@@ -326,8 +326,7 @@ Result<Catalogue> parse_catalogue(const Buffer& bytes) {
     const Buffer plain = plain_part(bytes);
     auto found = parse_part(bytes);
     if (found) {
-        if (!is_intact(plain))
-            found->damage = "the offsets section of the catalogue is corrupt";
+        if (!is_intact(plain)) found->damage = "the offsets section of the catalogue is corrupt";
         return found;
     }
     auto ends = parse_part(plain);

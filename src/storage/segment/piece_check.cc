@@ -18,8 +18,9 @@ Status check_offsets(std::span<const std::byte> head, const PieceRules& rules) {
     if (outside || delta < 0 || rules.limit - base <= delta) {
         return fail(ErrorCode::corrupt_message,
                     fmt::format("the batch offsets [{}, {} + {}] are outside the expected range "
-                                "[{}, {})", base.value(),
-                                base.value(), delta, rules.floor.value(), rules.limit.value()));
+                                "[{}, {})",
+                                base.value(), base.value(), delta, rules.floor.value(),
+                                rules.limit.value()));
     }
     const LeaderEpoch epoch{field<int32_t>(head, batch_layout::kLeaderEpoch)};
     if (rules.epochs != nullptr && !rules.epochs->allows(epoch, base + delta)) {
@@ -91,14 +92,14 @@ Result<size_t> check_head(std::span<const std::byte> head, const PieceRules& rul
     const auto magic = field<int8_t>(head, batch_layout::kMagic);
     const auto length = field<int32_t>(head, batch_layout::kLength);
     if (magic != kBatchMagic) {
-        return fail(ErrorCode::corrupt_message, fmt::format(
-            "unsupported batch magic {}, expected 2", magic));
+        return fail(ErrorCode::corrupt_message,
+                    fmt::format("unsupported batch magic {}, expected 2", magic));
     }
     const uint64_t size = kBatchPrefixBytes + static_cast<uint64_t>(std::max(length, 0));
     if (size < kBatchHeaderBytes || size > kLargestBatch || size > rules.room) {
-        return fail(ErrorCode::corrupt_message, fmt::format(
-            "invalid batch length {} with {} bytes remaining",
-                                                            length, rules.room));
+        return fail(
+            ErrorCode::corrupt_message,
+            fmt::format("invalid batch length {} with {} bytes remaining", length, rules.room));
     }
     TRY_STATUS(check_offsets(head, rules));
     return static_cast<size_t>(size);
@@ -140,9 +141,10 @@ PieceVerdict check_piece(std::span<const std::byte> bytes, const PieceRules& rul
             }
         }
         if (!knows_epoch(rules, last) && stands_out(epoch, epoch_of(rest), rest.subspan(*size))) {
-            damaged(fmt::format("the batch at offset {} has leader epoch {}, which is inconsistent "
-                                "with the adjacent batches", base.value(),
-                                epoch_of(rest).value()));
+            damaged(
+                fmt::format("the batch at offset {} has leader epoch {}, which is inconsistent "
+                            "with the adjacent batches",
+                            base.value(), epoch_of(rest).value()));
             break;
         }
         epoch = epoch_of(rest);
@@ -158,8 +160,7 @@ PieceVerdict check_piece(std::span<const std::byte> bytes, const PieceRules& rul
         }
         if (!*fits) {
             damaged(fmt::format("the batch with offsets [{}, {}] is followed by a smaller offset",
-                                base.value(),
-                                last.value()));
+                                base.value(), last.value()));
             const auto next_end = stated_end(bytes, at + *size, rules.room);
             // Unless the next one leads on, nobody can tell which of the two is wrong.
             if (next_end && !leads_on(bytes, at + *size, *next_end, rules)) {

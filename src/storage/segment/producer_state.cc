@@ -85,8 +85,7 @@ Result<std::optional<DuplicateBatch>> ProducerState::check(const ProducerBatch& 
         return fail(
             ErrorCode::invalid_producer_epoch,
             fmt::format("producer {} is at epoch {}, but the batch has epoch {}",
-                        batch.producer.value(),
-                        producer.epoch.value(), batch.epoch.value()));
+                        batch.producer.value(), producer.epoch.value(), batch.epoch.value()));
     }
     if (batch.first_sequence == kNoSequence) return std::nullopt;
     auto sequence = check_sequence(producer, batch);

@@ -415,11 +415,10 @@ Task<Result<SegmentEnd>> Segment::walk(uint64_t from,
                 continue;
             }
         }
-        const std::string why = step == BatchStep::torn ? "incomplete batch"
-                                                          : cursor.error().detail;
-        end.damage =
-            Error{ErrorCode::corrupt, fmt::format("{} at byte {}: {}",
-                                                  log_path(), end.position, why)};
+        const std::string why =
+            step == BatchStep::torn ? "incomplete batch" : cursor.error().detail;
+        end.damage = Error{ErrorCode::corrupt,
+                           fmt::format("{} at byte {}: {}", log_path(), end.position, why)};
         co_return end;
     }
 }

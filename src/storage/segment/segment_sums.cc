@@ -109,15 +109,17 @@ Result<SegmentSums> parse_sums(std::span<const std::byte> bytes) {
     sums.chunks.reserve(room);
     for (size_t i = 0; i < room; ++i) {
         const FileSum entry = take(at + kHeaderBytes + i * kChunkEntry);
-        if (entry.size <= before) return fail(ErrorCode::corrupt,
-                                              "the chunks in the segment checksum file are out of "
-                                              "order");
+        if (entry.size <= before)
+            return fail(ErrorCode::corrupt,
+                        "the chunks in the segment checksum file are out of "
+                        "order");
         before = entry.size;
         sums.chunks.push_back({entry.size, entry.crc});
     }
-    if (before != sums.log_bytes) return fail(ErrorCode::corrupt,
-                                              "the segment checksum file covers only part of the "
-                                              "segment");
+    if (before != sums.log_bytes)
+        return fail(ErrorCode::corrupt,
+                    "the segment checksum file covers only part of the "
+                    "segment");
     return sums;
 }
 

@@ -174,7 +174,8 @@ Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
     if (cleaning.end <= plan.first_dirty) {
         co_return fail(ErrorCode::no_space,
                        fmt::format("{}: the log cleaner's offset map is too small for one batch "
-                                   "(log.cleaner.dedupe.buffer.size)", log.identity.path));
+                                   "(log.cleaner.dedupe.buffer.size)",
+                                   log.identity.path));
     }
     cleaning.producers = active_producers(log, cleaning.end, cleaning.last_data);
     CleaningRules rules;

@@ -25,10 +25,11 @@ std::string describe(const LogParts& log, const RetentionDecision& took) {
         rules += fmt::format("{}{} by retention.ms={}", rules.empty() ? "" : ", ", took.by_time,
                              log.config.retention_ms);
     }
-    return fmt::format("{0}-{1}: deleted {3} segments of {4} bytes ({5}); the log start offset is "
-                       "now {2}",
-                       log.identity.name.topic, log.identity.name.partition.value(),
-                       took.log_start.value(), took.segments, took.bytes, rules);
+    return fmt::format(
+        "{0}-{1}: deleted {3} segments of {4} bytes ({5}); the log start offset is "
+        "now {2}",
+        log.identity.name.topic, log.identity.name.partition.value(), took.log_start.value(),
+        took.segments, took.bytes, rules);
 }
 
 }  // namespace

@@ -208,8 +208,7 @@ TEST(Recovery, ABatchThatTheJournalHasLostIsNotCutFromItsSegment) {
     bench.bench.disk().put(journal, bytes);
     const Status booted = bench.bench.run(bench.boot());
     ASSERT_FALSE(booted);
-    EXPECT_TRUE(booted.error().detail.contains("is not in the journal"))
-        << booted.error().detail;
+    EXPECT_TRUE(booted.error().detail.contains("is not in the journal")) << booted.error().detail;
 }
 
 TEST(Recovery, AWholeJournalThatIsGoneIsMissedByTheCatalogue) {

@@ -58,9 +58,8 @@ TEST(RetentionWorker, ALogAboveItsSizeLosesItsOldestSegments) {
     EXPECT_EQ(log.log_start(), log.local_log_start());
     EXPECT_GE(log.size_bytes(), 3000U);
     ASSERT_FALSE(bench.retention.empty()) << "nobody was told";
-    EXPECT_TRUE(bench.retention.back().ends_with(
-        fmt::format(" by retention.bytes=3000); the log start offset is now {}",
-                    log.log_start().value())))
+    EXPECT_TRUE(bench.retention.back().ends_with(fmt::format(
+        " by retention.bytes=3000); the log start offset is now {}", log.log_start().value())))
         << bench.retention.back();
     EXPECT_TRUE(bench.retention.back().starts_with("t-0: deleted "));
     EXPECT_LT(log.size_bytes(), 3000U + 1200U);

@@ -237,8 +237,7 @@ void ClassicGroups::replace_static(Ticket ticket,
         group,
         {RebalanceKind::member_rejoined,
          fmt::format("static member {} rejoined with member id {}{}",
-                     request.group_instance_id.value_or(""),
-                     new_id, reason_of(request))},
+                     request.group_instance_id.value_or(""), new_id, reason_of(request))},
         turn);
 }
 

@@ -38,8 +38,7 @@ void ClassicGroups::rebalance_or_complete(ClassicGroup& group, RebalanceCause ca
 
 void ClassicGroups::rebalance(ClassicGroup& group, RebalanceCause cause, Turn turn) {
     turn.effects.notes.push_back(fmt::format("group {}: rebalancing after generation {} because {}",
-                                             group.id(),
-                                             group.generation(), cause.text));
+                                             group.id(), group.generation(), cause.text));
     group.causes.add(cause, turn.moment.wall);
     if (group.is(State::completing_rebalance)) {
         send_assignments(group, ErrorCode::rebalance_in_progress, turn);
@@ -88,9 +87,10 @@ void ClassicGroups::complete_join(ClassicGroup& group, Turn turn) {
     }
     for (const std::string& member : late) drop_member(group, member, turn);
     if (!late.empty()) {
-        turn.effects.notes.push_back(fmt::format("group {}: removed members that did not rejoin "
-                                                 "within the rebalance timeout: {}",
-                                                 group.id(), join_names(late)));
+        turn.effects.notes.push_back(
+            fmt::format("group {}: removed members that did not rejoin "
+                        "within the rebalance timeout: {}",
+                        group.id(), join_names(late)));
     }
     if (!group.elect_joined_leader() && !group.members().empty()) {
         const int32_t wait = std::max(group.rebalance_timeout_ms(), kLeastWaitMs);
@@ -108,10 +108,10 @@ void ClassicGroups::complete_join(ClassicGroup& group, Turn turn) {
 }
 
 void ClassicGroups::tell_generation(ClassicGroup& group, Turn turn) {
-    turn.effects.notes.push_back(fmt::format("group {}: stabilized at generation {} with {} "
-                                             "members, leader {}",
-                                             group.id(), group.generation(), group.members().size(),
-                                             *group.leader()));
+    turn.effects.notes.push_back(
+        fmt::format("group {}: stabilized at generation {} with {} "
+                    "members, leader {}",
+                    group.id(), group.generation(), group.members().size(), *group.leader()));
     std::vector<std::string> ids;
     for (const auto& [id, member] : group.members()) ids.push_back(id);
     for (const std::string& id : ids) {
@@ -181,9 +181,9 @@ void ClassicGroups::expire_member(ClassicGroup& group, const std::string& member
     // Who waits for an answer of ours cannot send heartbeats.
     if (!found->is_new && (found->is_joining() || found->syncing)) return;
     remove_member(group, member,
-                  {RebalanceKind::session_timeout, fmt::format(
-                      "member {} sent no heartbeat within the session timeout of {} ms",
-                                                               member, found->session_timeout_ms)},
+                  {RebalanceKind::session_timeout,
+                   fmt::format("member {} sent no heartbeat within the session timeout of {} ms",
+                               member, found->session_timeout_ms)},
                   turn);
 }
 

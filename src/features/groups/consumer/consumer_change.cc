@@ -118,8 +118,8 @@ Status ConsumerChange::resolve_expressions(const Asker& who, const ConsumerMembe
                                            terms_.now};
         records_.push_back(expression_record(group_.id(), expression, resolved));
         expressions().insert_or_assign(expression, std::move(resolved));
-        note({RebalanceKind::topics_changed, fmt::format("the topics that match `{}` changed",
-                                                         expression)});
+        note({RebalanceKind::topics_changed,
+              fmt::format("the topics that match `{}` changed", expression)});
     }
     return {};
 }

@@ -314,8 +314,8 @@ void ConsumerGroups::changed(const std::string& id, const RebalanceCause& why, T
     const auto group = groups_.find(id);
     if (group == groups_.end()) return;
     if (!why.empty()) group->second.causes.add(why, turn.moment.wall);
-    downgrade_if_classic(group->second, why.empty() ? "detected when a member joined"
-                                                      : why.text, turn);
+    downgrade_if_classic(group->second, why.empty() ? "detected when a member joined" : why.text,
+                         turn);
 }
 
 void ConsumerGroups::finish(const ConsumerGroup& group,
@@ -324,8 +324,8 @@ void ConsumerGroups::finish(const ConsumerGroup& group,
                             Turn turn) {
     if (!change.cause().empty()) {
         turn.effects.notes.push_back(fmt::format("group {}: rebalancing to epoch {} because {}",
-                                                 group.id(),
-                                                 change.group_epoch(), change.cause().text));
+                                                 group.id(), change.group_epoch(),
+                                                 change.cause().text));
     }
     std::ranges::move(change.records(), std::back_inserter(write.records));
     write.next = follow_up([this, id = group.id(), why = change.cause(),

@@ -76,8 +76,8 @@ Result<ConsumerMember> ConsumerGroups::classic_member_for(const JoinGroupRequest
     if (request.member_id.empty()) {
         return holder == nullptr ? ConsumerMember(id) : change.replace(*holder, id);
     }
-    if (holder == nullptr) return fail(ErrorCode::unknown_member_id,
-                                       "the group instance id is unknown");
+    if (holder == nullptr)
+        return fail(ErrorCode::unknown_member_id, "the group instance id is unknown");
     if (holder->id != id)
         return fail(ErrorCode::fenced_instance_id, "another member has the same group instance id");
     return *holder;
@@ -265,9 +265,10 @@ void ConsumerGroups::downgrade_if_classic(const ConsumerGroup& group,
     if (!is_classic || members > settings_.max_size) return;
     auto records = downgraded(group, cluster_, turn.moment.wall);
     if (!records) {
-        turn.effects.notes.push_back(fmt::format("group {}: cannot downgrade to a classic group: "
-                                                 "{}",
-                                                 group.id(), records.error().detail));
+        turn.effects.notes.push_back(
+            fmt::format("group {}: cannot downgrade to a classic group: "
+                        "{}",
+                        group.id(), records.error().detail));
         return;
     }
     // A static member that only changes its protocol disturbs nobody.

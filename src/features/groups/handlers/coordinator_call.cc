@@ -9,8 +9,8 @@ namespace ottla::server {
 
 Result<CoordinatorPlace> coordinator_of(const GroupContext& context, std::string_view group) {
     const metadata::TopicPtr topic = context.image().topic(broker::kGroupTopic);
-    if (!topic) return fail(ErrorCode::not_coordinator,
-                            "topic __consumer_offsets does not exist yet");
+    if (!topic)
+        return fail(ErrorCode::not_coordinator, "topic __consumer_offsets does not exist yet");
     const auto partitions = static_cast<int32_t>(topic->partitions.size());
     const broker::PartitionKey key{topic->id, coordinator::partition_of(group, partitions)};
     return CoordinatorPlace{context.router().owner_of(key), key};

@@ -23,8 +23,8 @@ broker::TransactionEntry entry_of(int16_t version) {
 }
 
 Task<Result<TxnOffsetCommitResponse>> commit(GroupContext context, TxnOffsetCommitRequest request) {
-    if (request.group_id.empty()) co_return fail(ErrorCode::invalid_group_id,
-                                                 "the group id is empty");
+    if (request.group_id.empty())
+        co_return fail(ErrorCode::invalid_group_id, "the group id is empty");
     if (request.transactional_id.empty()) {
         co_return fail(ErrorCode::invalid_request, "the transactional id is empty");
     }
