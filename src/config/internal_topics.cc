@@ -3,10 +3,8 @@
 
 #include <algorithm>
 
-#include "base/settings/groups.h"
+#include "base/coordinator_topics.h"
 #include "base/settings/quorum.h"
-#include "base/settings/transactions.h"
-#include "config/internal_topic_names.h"
 
 namespace ottla::broker {
 
@@ -15,33 +13,9 @@ namespace {
 using Topic = protocol::CreateTopicsRequest::CreatableTopic;
 
 /// Of an internal topic, in a cluster of so many brokers.
-int16_t replicas(std::string_view name, const Settings& settings, size_t brokers) {
-    const int64_t wanted = name == kGroupTopic
-                               ? settings.number(setting::kOffsetsTopicReplicationFactor)
-                               : settings.number(setting::kTransactionStateLogReplicationFactor);
+int16_t replicas(const CoordinatorTopic& internal, const Settings& settings, size_t brokers) {
+    const int64_t wanted = settings.number(internal.replication_factor);
     return static_cast<int16_t>(std::clamp<int64_t>(static_cast<int64_t>(brokers), 1, wanted));
-}
-
-void shape_offsets(Topic& topic, const Settings& settings, const metadata::MetadataImage& image) {
-    topic.num_partitions =
-        static_cast<int32_t>(settings.number(setting::kOffsetsTopicNumPartitions));
-    topic.replication_factor = replicas(kGroupTopic, settings, image.brokers.size());
-    topic.configs = {{"cleanup.policy", "compact"},
-                     {"segment.bytes", settings.text(setting::kOffsetsTopicSegmentBytes)},
-                     {"compression.type", "producer"}};
-}
-
-void shape_transactions(Topic& topic,
-                        const Settings& settings,
-                        const metadata::MetadataImage& image) {
-    topic.num_partitions =
-        static_cast<int32_t>(settings.number(setting::kTransactionStateLogNumPartitions));
-    topic.replication_factor = replicas(kTransactionTopic, settings, image.brokers.size());
-    topic.configs = {{"cleanup.policy", "compact"},
-                     {"segment.bytes", settings.text(setting::kTransactionStateLogSegmentBytes)},
-                     {"min.insync.replicas", settings.text(setting::kTransactionStateLogMinIsr)},
-                     {"unclean.leader.election.enable", "false"},
-                     {"compression.type", "uncompressed"}};
 }
 
 }  // namespace
@@ -53,18 +27,29 @@ Topic automatic_topic(const std::string& name,
     topic.name = name;
     topic.num_partitions = -1;
     topic.replication_factor = -1;
-    if (name == kGroupTopic) shape_offsets(topic, settings, image);
-    if (name == kTransactionTopic) shape_transactions(topic, settings, image);
+    const CoordinatorTopic* const internal = find_coordinator_topic(name);
+    if (internal == nullptr) return topic;
+    topic.num_partitions = static_cast<int32_t>(settings.number(internal->partitions));
+    topic.replication_factor = replicas(*internal, settings, image.brokers.size());
+    topic.configs = {{"cleanup.policy", "compact"},
+                     {"segment.bytes", settings.text(internal->segment_bytes)}};
+    if (internal->min_isr) {
+        topic.configs.push_back({"min.insync.replicas", settings.text(*internal->min_isr)});
+        topic.configs.push_back({"unclean.leader.election.enable", "false"});
+    }
+    topic.configs.push_back({"compression.type", std::string(internal->compression)});
     return topic;
 }
 
 bool expects_more_brokers(const std::string& name,
                           const Settings& settings,
                           const metadata::MetadataImage& image) {
-    if (name != kGroupTopic && name != kTransactionTopic) return false;
+    const CoordinatorTopic* const internal = find_coordinator_topic(name);
+    if (internal == nullptr) return false;
     size_t voters = settings.list(setting::kControllerQuorumVoters).size();
     if (voters == 0) voters = settings.list(setting::kControllerQuorumBootstrapServers).size();
-    return replicas(name, settings, image.brokers.size()) < replicas(name, settings, voters);
+    return replicas(*internal, settings, image.brokers.size()) <
+           replicas(*internal, settings, voters);
 }
 
 }  // namespace ottla::broker

@@ -8,6 +8,7 @@
 
 #include "base/settings/logs.h"
 #include "base/settings/transactions.h"
+#include "base/coordinator_topics.h"
 
 namespace ottla::broker {
 
@@ -125,8 +126,7 @@ bool is_relaxed(const TopicOverrides& overrides) {
 }
 
 bool is_internal_topic(std::string_view name) {
-    return name == "__consumer_offsets" || name == "__transaction_state" ||
-           name == "__share_group_state";
+    return find_coordinator_topic(name) != nullptr || name == "__share_group_state";
 }
 
 }  // namespace ottla::broker

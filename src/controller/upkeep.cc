@@ -6,24 +6,14 @@
 #include <string_view>
 
 #include "base/interval.h"
-#include "base/settings/groups.h"
 #include "base/settings/replication.h"
-#include "base/settings/transactions.h"
 #include "controller/placement.h"
+#include "base/coordinator_topics.h"
 
 namespace ottla::controller {
 namespace {
 
 using Records = std::vector<protocol::MetadataRecord>;
-
-struct InternalTopic {
-    std::string_view name;
-    NumberKey replication_factor;
-};
-constexpr InternalTopic kInternalTopics[] = {
-    {"__consumer_offsets", setting::kOffsetsTopicReplicationFactor},
-    {"__transaction_state", setting::kTransactionStateLogReplicationFactor},
-};
 
 Duration balance_interval(const Settings& settings) {
     return interval_of<std::chrono::seconds>(
@@ -108,7 +98,7 @@ Records grow_internal_topics(const ElectionView& view, const Settings& settings)
     size_t active = 0;
     for (const auto& [id, broker] : view.image.brokers) active += is_active(view.image, id) ? 1 : 0;
     Records records;
-    for (const InternalTopic& one : kInternalTopics) {
+    for (const CoordinatorTopic& one : kCoordinatorTopics) {
         const metadata::TopicPtr topic = view.image.topic(one.name);
         const auto configured = static_cast<size_t>(settings.number(one.replication_factor));
         if (topic != nullptr) grow(view, *topic, std::min(configured, active), records);

@@ -5,7 +5,7 @@
 // otherwise sends "lz4" batches uncompressed with only a debug line.
 #include <fmt/format.h>
 
-#include "config/internal_topic_names.h"
+#include "base/coordinator_topics.h"
 #include "controller/refusal.h"
 #include "coordinator/java_string.h"
 #include "features/administration/apis.h"
@@ -20,7 +20,6 @@ using protocol::FindCoordinatorRequest;
 using protocol::FindCoordinatorResponse;
 using Coordinator = FindCoordinatorResponse::Coordinator;
 
-constexpr int8_t kGroupKey = 0;
 constexpr int8_t kTransactionKey = 1;
 constexpr int16_t kFirstWithMany = 4;
 
@@ -69,8 +68,9 @@ Coordinator find(const Context& context, int8_t type, const std::string& key) {
         const Error why = controller::not_authorized(kind);
         return refuse(key, why.code, why.detail);
     }
-    if (type == kGroupKey) return find_leader(context, broker::kGroupTopic, key);
-    if (type == kTransactionKey) return find_leader(context, broker::kTransactionTopic, key);
+    for (const CoordinatorTopic& topic : kCoordinatorTopics) {
+        if (topic.key_type == type) return find_leader(context, topic.name, key);
+    }
     return refuse(key, ErrorCode::invalid_request,
                   fmt::format("unsupported coordinator key type {}", type));
 }

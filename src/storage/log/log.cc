@@ -10,6 +10,7 @@
 #include "storage/log/log_parts.h"
 #include "storage/log/producer_recovery.h"
 #include "storage/log/shard_directory.h"
+#include "base/coordinator_topics.h"
 
 namespace ottla::storage {
 
@@ -47,7 +48,7 @@ std::unexpected<Error> refuse_for_space(LogParts& log, const BatchView& batch) {
 }
 
 bool is_coordinator_log(const TopicPartition& name) {
-    return name.topic == "__consumer_offsets" || name.topic == "__transaction_state";
+    return find_coordinator_topic(name.topic) != nullptr;
 }
 }  // namespace
 
