@@ -162,8 +162,8 @@ class AnyAddress(unittest.TestCase):
     def test_responses_follow_a_half_close_of_tls_without_close_notify(self):
         broker = Broker()
         store = os.path.join(broker.directory, "broker.pem")
-        made = run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                    "-subj", "/CN=localhost", "-keyout", "-"])
+        made = run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                   "-subj", "/CN=localhost", "-keyout", "-")
         pathlib.Path(store).write_bytes(made.stdout)
         broker.overrides += [f"listeners=SSL://127.0.0.1:{broker.port}", "ssl.keystore.type=PEM",
                              f"ssl.keystore.location={store}"]

@@ -72,13 +72,13 @@ BAD = {
          "src/base/a.cc": unit('#include "base/a.h"\n#include "ottla/file.h"\n')},
     ],
     "settings": [
-        {"src/base/settings_topic.cc": unit('R r[] = {{"a.b", int32, "1", "", kStatic, {}}};\n'),
+        {"src/base/settings/topic.cc": unit('R r[] = {{"a.b", int32, "1", "", kStatic, {}}};\n'),
          "src/shard/x.cc": unit('auto x = settings.number("a.b");\n')},
-        {"src/base/settings_topic.cc": unit('R r[] = {{"a.b", int32, "1", "", kStatic, "Does it."}};\n')},
-        {"src/base/settings_topic.cc": unit('R r[] = {{"a", list, "", "", kStatic, {}}};\n'
+        {"src/base/settings/topic.cc": unit('R r[] = {{"a.b", int32, "1", "", kStatic, "Does it."}};\n')},
+        {"src/base/settings/topic.cc": unit('R r[] = {{"a", list, "", "", kStatic, {}}};\n'
                                             'S s[] = {{"t.a", {"x", "a"}}};\n'),
          "src/shard/x.cc": unit('auto x = topic_text(settings, overrides, "t.a");\n')},
-        {"src/base/settings_topic.cc": unit('R r[] = {{"a", list, "", "", kStatic, "Does it.", "Why?"}};\n'),
+        {"src/base/settings/topic.cc": unit('R r[] = {{"a", list, "", "", kStatic, "Does it.", "Why?"}};\n'),
          "src/shard/x.cc": unit('auto x = settings.list("a");\n')},
     ],
     "banned-word": [
