@@ -27,8 +27,9 @@ option(OTTLA_INLINE_LESS "Inlines only what is tiny: builds that are compiled mo
 if(OTTLA_INLINE_LESS AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
     target_compile_options(ottla_flags INTERFACE "SHELL:-mllvm -inline-threshold=20")
 endif()
-# For code that no record passes through, in optimized builds.
+# In optimized builds: for code that runs once per request or batch, and for code that no record passes through.
 if(CMAKE_CXX_FLAGS MATCHES "-O[23]" AND CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND NOT OTTLA_INLINE_LESS)
+    set(OTTLA_WARM_FLAGS -mllvm=-inline-threshold=50)
     set(OTTLA_COLD_FLAGS -O1 -mllvm=-inline-threshold=20)
 endif()
 if(OTTLA_WERROR)
@@ -61,7 +62,7 @@ endif()
 find_program(OTTLA_CCACHE ccache)
 if(OTTLA_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-        CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_PCH_EXTSUM=1
+        CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_PCH_EXTSUM=1 CCACHE_DEPEND=1
         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
         ${OTTLA_CCACHE})
 endif()

@@ -1,4 +1,4 @@
-ottla_module(base EXCEPTIONS
+ottla_module(base EXCEPTIONS HOT
     UNIT base64.cc buffer.cc check.cc dialer.cc file.cc frame_pool.cc growing_buffer.cc ip_address.cc java_text.cc
         json_string.cc metrics.cc name_cache.cc properties.cc protocol_map.cc rates.cc resource_settings.cc
         result.cc runtime.cc setting_values.cc settings/access.cc settings/groups.cc settings/quotas.cc

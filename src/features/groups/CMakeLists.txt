@@ -6,7 +6,9 @@ ottla_module(groups
         consumer/consumer_groups_rules.cc consumer/consumer_records.cc group_coordinators.cc
         handlers/transaction_offsets.cc offsets/groups_offsets.cc
     UNIT consumer/consumer_groups_classic.cc group_records.cc group_requests.cc groups_admin.cc groups_migration.cc
-        groups_replay.cc handlers/apis.cc handlers/consumer_groups.cc handlers/coordinator_call.cc
-        handlers/group_offsets.cc handlers/groups.cc migration.cc
+        groups_replay.cc migration.cc
     UNIT consumer/reconciliation.cc offsets/group_offsets.cc rebalance_causes.cc unserved_groups.cc
     LINK PkgConfig::xxhash)
+ottla_module(groups_handlers COLD
+    UNIT handlers/apis.cc handlers/consumer_groups.cc handlers/coordinator_call.cc handlers/group_offsets.cc
+        handlers/groups.cc)
