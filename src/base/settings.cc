@@ -70,6 +70,23 @@ bool fits_any(std::string_view bounds, std::string_view value) {
     }
 }
 
+/// "1.." is "at least 1", and "a|b" is "a or b".
+std::string bounds_text(std::string_view bounds) {
+    const size_t bar = bounds.find('|');
+    if (bar != std::string_view::npos) {
+        const std::string_view rest = bounds.substr(bar + 1);
+        return fmt::format("{}{} {}", bounds_text(bounds.substr(0, bar)),
+                           rest.contains('|') ? "," : " or", bounds_text(rest));
+    }
+    const size_t dots = bounds.find("..");
+    if (dots == std::string_view::npos) return bounds.empty() ? "empty" : std::string(bounds);
+    const std::string_view min = bounds.substr(0, dots);
+    const std::string_view max = bounds.substr(dots + 2);
+    if (max.empty()) return fmt::format("at least {}", min);
+    return min.empty() ? fmt::format("at most {}", max)
+                       : fmt::format("between {} and {}", min, max);
+}
+
 bool has_type(SettingType type, std::string_view value) {
     switch (type) {
         case SettingType::boolean: return value == "true" || value == "false";
@@ -167,8 +184,8 @@ Status check_value(const Setting& setting, std::string_view given) {
                                                            name_of_type(setting.type)));
     }
     const auto bad = [&setting](std::string_view item) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("{}={}: must be within {}", setting.name, item, setting.bounds));
+        return fail(ErrorCode::invalid_config, fmt::format("{}={}: must be {}", setting.name, item,
+                                                           bounds_text(setting.bounds)));
     };
     const bool is_list = setting.type == SettingType::list;
     for (const std::string& item : is_list ? split_list(value) : std::vector{value}) {

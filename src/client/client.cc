@@ -29,6 +29,10 @@ protocol::FindCoordinatorResponse::Coordinator first_of(
             .error_message = answer.error_message};
 }
 
+std::string_view request_key_kind(Coordinated what) {
+    return what == Coordinated::group ? "group" : "transactional id";
+}
+
 }  // namespace
 
 Client::Client(Ports ports, std::vector<Endpoint> bootstrap, ConnectionOptions options)
@@ -56,6 +60,11 @@ Task<Result<Connection*>> Client::any(Instant deadline) {
         last = connection.error();
         ++turn_;
     }
+    if (last.code == ErrorCode::sasl_authentication_failed) {
+        const Endpoint& tried = all[(turn_ - 1) % all.size()];
+        co_return fail(last.code,
+                       fmt::format("{} rejected the login: {}", to_string(tried), last.detail));
+    }
     last.detail = fmt::format("cannot reach any bootstrap server (first: {}): {}",
                               to_string(bootstrap_.front()), last.detail);
     co_return std::unexpected(last);
@@ -67,7 +76,10 @@ Task<Result<Connection*>> Client::broker(BrokerId id, Instant deadline) {
         co_return fail(ErrorCode::broker_not_available,
                        fmt::format("broker {} is not in the cluster metadata", id.value()));
     }
-    co_return co_await connections_.to(found->second, deadline);
+    auto connection = co_await connections_.to(found->second, deadline);
+    if (connection) co_return connection;
+    co_return fail(connection.error().code,
+                   fmt::format("broker {}: {}", id.value(), connection.error().detail));
 }
 
 void Client::learn(const protocol::MetadataResponse& metadata) {
@@ -169,8 +181,9 @@ Task<Result<Coordinator>> Client::find_coordinator(Coordinated what,
     const auto found = first_of(answer);
     const auto code = static_cast<ErrorCode>(found.error_code);
     if (code != ErrorCode::none) {
-        co_return fail(code, fmt::format("cannot find the coordinator for {}: {}", key,
-                                         found.error_message.value_or(std::string(name_of(code)))));
+        co_return fail(
+            code, fmt::format("cannot find the coordinator for {} {}: {}", request_key_kind(what),
+                              key, found.error_message.value_or(std::string(name_of(code)))));
     }
     Coordinator coordinator{.id = BrokerId{found.node_id},
                             .endpoint = {found.host, static_cast<uint16_t>(found.port)},

@@ -193,9 +193,10 @@ Result<int16_t> Connection::version_of(ApiKey key, int16_t at_most) const {
         if (version >= std::max(ours->min_version, theirs.min_version)) return version;
         break;
     }
-    return fail(
-        ErrorCode::unsupported_version,
-        fmt::format("the broker supports no {} version that this client supports", ours->name));
+    return fail(ErrorCode::unsupported_version,
+                fmt::format("{} supports no {} version that this client supports{}",
+                            to_string(peer()), ours->name,
+                            key == ApiKey::metadata ? "; it may be a controller listener" : ""));
 }
 
 Connection::Queue& Connection::post(Chain frame, bool is_sasl) {
@@ -211,7 +212,11 @@ Task<Result<Buffer>> Connection::exchange(Chain frame, int32_t id, Instant deadl
     Answer answer(*this, post(std::move(frame), is_sasl), id);
     Result<Buffer> result = co_await with_deadline(ports_.runtime, answer, deadline);
     if (!result && result.error().code == ErrorCode::request_timed_out) {
-        end({ErrorCode::request_timed_out, "the request timed out"});
+        const Error timeout{
+            ErrorCode::request_timed_out,
+            fmt::format("a request to {} timed out; it may still take effect", to_string(peer()))};
+        end(timeout);
+        co_return std::unexpected(timeout);
     }
     co_return result;
 }

@@ -4,13 +4,20 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 namespace ottla::controller {
 namespace {
 
 struct Lost {
     size_t moved = 0;
     size_t leaderless = 0;
+    size_t isrs = 0;
 };
+
+bool is_in_isr(const metadata::Partition& partition, BrokerId id) {
+    return std::ranges::find(partition.isr, id) != partition.isr.end();
+}
 
 Lost lost_by(BrokerId id, const metadata::MetadataChanges& changes) {
     Lost lost;
@@ -19,6 +26,7 @@ Lost lost_by(BrokerId id, const metadata::MetadataChanges& changes) {
         for (const PartitionIndex index : change.partitions) {
             const metadata::Partition* const old = change.before->partition(index);
             const metadata::Partition* const now = change.after->partition(index);
+            if (old != nullptr && is_in_isr(*old, id) && !is_in_isr(*now, id)) ++lost.isrs;
             if (old == nullptr || old->leader != id || now->leader == id) continue;
             ++(now->leader == kNoBroker ? lost.leaderless : lost.moved);
         }
@@ -37,6 +45,7 @@ std::string leadership(const Lost& lost) {
         text += fmt::format("; {} partition(s) have no leader until an in-sync replica returns",
                             lost.leaderless);
     }
+    if (lost.isrs > 0) text += fmt::format("; it left the ISR of {} partition(s)", lost.isrs);
     return text;
 }
 

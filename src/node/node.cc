@@ -324,10 +324,10 @@ std::string Node::missing_controllers() const {
     for (const Endpoint& one : setup_.others) names.push_back(to_string(one));
     if (names.empty()) return {};
     const bool joins = setup_.beginning == raft::Beginning::joins;
-    return fmt::format(
-        "{} {}",
-        joins ? "the controllers of this cluster:" : "a majority of the controllers: this one and",
-        fmt::join(names, ", "));
+    return fmt::format("{} {}",
+                       joins ? "the controllers of this cluster:"
+                             : "a majority of the controllers, which are this node and",
+                       fmt::join(names, ", "));
 }
 
 Task<Status> Node::register_controller() {

@@ -95,7 +95,8 @@ Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) c
                 "the log directory with directory.id={0} is missing; it holds {1} of this node's "
                 "replicas (first: {2}-{3}). Mount its disk and list it in log.dirs. If it is "
                 "permanently lost, start with --override ottla.lost.directories={0} to recreate "
-                "those replicas empty",
+                "those replicas; they are copied from their leaders, and stay empty if there is no "
+                "other replica",
                 id, logs.size(), logs.front().topic, logs.front().partition.value()));
     }
     return {};

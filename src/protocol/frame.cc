@@ -21,7 +21,7 @@ std::string looks_like(std::span<const std::byte, 4> prefix) {
                                                            "OPTI", "PATC", "CONN", "TRAC", "PRI "};
     const std::string_view text(reinterpret_cast<const char*>(prefix.data()), prefix.size());
     if (text.starts_with("\x16\x03")) {
-        return "this looks like a TLS handshake: this listener is PLAINTEXT";
+        return "this looks like a TLS handshake: this listener does not use TLS";
     }
     if (text.starts_with("\x15\x03")) {
         return "this looks like a TLS alert: the other side wants TLS, this connection is "

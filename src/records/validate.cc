@@ -132,7 +132,7 @@ public:
     [[nodiscard]] bool refused() const { return refused_ > 0; }
     [[nodiscard]] Rejection rejection() && {
         std::string detail =
-            fmt::format("{} records were rejected; the first: {}", refused_, records_[0].message);
+            fmt::format("{} record(s) were rejected; the first: {}", refused_, records_[0].message);
         return {{any_timestamp_ ? ErrorCode::invalid_timestamp : ErrorCode::invalid_record,
                  std::move(detail)},
                 std::move(records_),

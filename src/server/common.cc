@@ -17,7 +17,10 @@ bool is_valid_topic_name(std::string_view name) {
 }
 
 std::string client_of(const Context& context) {
-    return fmt::format("{} ({})", to_string(context.session.peer), quoted(context.client_id()));
+    const Session& session = context.session;
+    const std::string user =
+        session.principal == "ANONYMOUS" ? "" : " as " + quoted(session.identity);
+    return fmt::format("{} ({}){}", to_string(session.peer), quoted(context.client_id()), user);
 }
 
 std::string topic_text(const Context& context, std::string_view name, const Uuid& id) {

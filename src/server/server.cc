@@ -107,8 +107,8 @@ Task<Result<std::vector<BoundListener>>> ShardServer::listen(
             frontend_.services().ports.transport.listen(local, backlog, tls_of(one.name));
         if (!listener) {
             co_return fail(listener.error().code,
-                           fmt::format("cannot listen on {}: {}", to_string(endpoint),
-                                       listener.error().detail));
+                           fmt::format("cannot listen on {} for listener {}: {}",
+                                       to_string(endpoint), one.name, listener.error().detail));
         }
         const broker::ListenerProtectionPtr protection = protection_of(one.name);
         if (protection && protection->sasl.bearer &&

@@ -29,9 +29,9 @@ TEST(ClusterChecks, AVoterThatFellSilentIsNamedAndAMajorityIsEnough) {
     EXPECT_EQ(told(check_voters(quorum_of({{1, 100'000}, {2, 99'900}, {3, 99'500}}))),
               "good: 3 of 3 are caught up");
     EXPECT_EQ(told(check_voters(quorum_of({{1, 100'000}, {2, 99'900}, {3, 80'000}}))),
-              "weak: 2 of 3 are caught up; not: 3");
+              "weak: 2 of 3 are caught up; lagging or down: 3");
     EXPECT_EQ(told(check_voters(quorum_of({{1, 100'000}, {2, -1}, {3, 80'000}}))),
-              "broken: 1 of 3 are caught up; not: 2, 3");
+              "broken: 1 of 3 are caught up; lagging or down: 2, 3");
     Quorum orphaned = quorum_of({{1, -1}, {2, -1}});
     orphaned.leader_id = -1;
     EXPECT_EQ(told(check_controller(orphaned)), "broken: the metadata quorum has no leader");
@@ -41,7 +41,7 @@ TEST(ClusterChecks, AFencedBrokerIsWeakAndAPartitionWithoutALeaderIsBroken) {
     protocol::DescribeClusterResponse cluster;
     for (const int32_t id : {1, 2, 3})
         cluster.brokers.push_back({.broker_id = id, .is_fenced = id == 3});
-    EXPECT_EQ(told(check_brokers(cluster)), "weak: 2 of 3 are live; not: 3");
+    EXPECT_EQ(told(check_brokers(cluster)), "weak: 2 of 3 are live; fenced: 3");
 
     protocol::MetadataResponse metadata;
     auto& topic = metadata.topics.emplace_back();

@@ -40,7 +40,9 @@ TEST(Settings, AValueOutsideTypeOrBoundsIsRefusedInOneClearSentence) {
     EXPECT_EQ(wrong_type.error().detail, "num.partitions=many: must be a 32-bit integer");
     auto too_small = settings.set("log.segment.bytes", "100", Source::file);
     ASSERT_FALSE(too_small);
-    EXPECT_EQ(too_small.error().detail, "log.segment.bytes=100: must be within 1048576..");
+    EXPECT_EQ(too_small.error().detail, "log.segment.bytes=100: must be at least 1048576");
+    EXPECT_EQ(check_value(*find_topic_setting("cleanup.policy"), "shred").error().detail,
+              "cleanup.policy=shred: must be compact or delete");
     EXPECT_FALSE(settings.set("compression.type", "rar", Source::file));
     EXPECT_FALSE(settings.set("auto.create.topics.enable", "yes", Source::file));
     EXPECT_TRUE(settings.set("compression.gzip.level", "-1", Source::file));

@@ -77,7 +77,8 @@ class Overload(unittest.TestCase):
         self.assertEqual(bystander.errors.value, 0, "replicas were out of sync")
         self.assertGreater(bystander.done.value, 0)
         self.assertLess(bystander.slowest.value, 1, "seconds for ApiVersions or Metadata")
-        self.assertEqual([line for node in cluster.nodes for line in node.lines if "operation timed out" in line], [])
+        self.assertEqual([line for node in cluster.nodes for line in node.lines
+                          if "operation timed out" in line or "timed out; it may" in line], [])
 
     def sweep(self, make_producers, partitions=2 * COUNT, slow_consumers=0):
         with Cluster((BudgetedNode,) * COUNT) as cluster, contextlib.ExitStack() as clients:

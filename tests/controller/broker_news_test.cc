@@ -31,7 +31,8 @@ TEST_F(BrokerNewsTest, WhoGoesIsNamedWithWhatThatCosts) {
     create(assigned("alone", {{0, {2}}}));
     EXPECT_EQ(lines(beat(2, two, true).records),
               Lines{"broker 2 was fenced; leadership of 1 partition(s) moved to other brokers; "
-                    "1 partition(s) have no leader until an in-sync replica returns"});
+                    "1 partition(s) have no leader until an in-sync replica returns; "
+                    "it left the ISR of 2 partition(s)"});
     EXPECT_EQ(lines(beat(2, two).records), Lines{"broker 2 is live"});
     EXPECT_EQ(lines({}), Lines{});
 }
@@ -42,7 +43,7 @@ TEST_F(BrokerNewsTest, AStopIsNoAlarm) {
     create(assigned("t", {{0, {2, 1}}}));
     EXPECT_EQ(lines(beat(2, two, false, true).records),
               Lines{"broker 2 is in controlled shutdown; leadership of 1 partition(s) moved to "
-                    "other brokers"});
+                    "other brokers; it left the ISR of 1 partition(s)"});
 }
 
 TEST_F(BrokerNewsTest, AnUncleanElectionIsAnAlarm) {

@@ -66,7 +66,7 @@ class OperatorLog(unittest.TestCase):
 
         with Broker() as broker:
             said = "".join(self.lines_after(broker, tls, http, words))
-        self.assertIn("looks like a TLS handshake: this listener is PLAINTEXT", said)
+        self.assertIn("looks like a TLS handshake: this listener does not use TLS", said)
         self.assertIn("looks like an HTTP request", said)
         self.assertIn('looks like text, not the Kafka protocol: it begins with "help"', said)
 

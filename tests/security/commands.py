@@ -41,7 +41,7 @@ def run(checks, folder):
             ottla("acl allow uma read topic:orders.*")
             assert "orders.eu" in ottla(listing, at=door.address)
             assert "allowed by the rule: allow User:uma" in ottla("acl check uma read topic:orders.eu")
-            equal("denied: no rule allows it\n", ottla("acl check uma write topic:orders.eu"), "explanation")
+            equal("denied: no ACL allows it\n", ottla("acl check uma write topic:orders.eu"), "explanation")
             ottla("acl deny uma read topic:orders.eu")
             assert "denied by the rule: deny User:uma" in ottla("acl check uma read topic:orders.eu")
         with checks.check("a rule that can match nobody is refused"):
@@ -55,4 +55,4 @@ def run(checks, folder):
             ottla("acl remove --user uma")
             equal(0, ottla("acl list").count("uma"), "rules")
             ottla("user remove uma")
-            assert "Authentication failed" in ottla(listing, at=door.address)
+            assert "rejected the login: Authentication failed" in ottla(listing, at=door.address)

@@ -97,7 +97,7 @@ std::string explain(const security::Verdict& verdict) {
                                answer);
         case security::Verdict::Ground::no_rule_allows: break;
     }
-    return fmt::format("{}: no rule allows it", answer);
+    return fmt::format("{}: no ACL allows it", answer);
 }
 
 }  // namespace ottla::app

@@ -57,6 +57,30 @@ Task<> watch_signals(io::Backend& backend, Command& command, Event& over, Gate::
     }
 }
 
+/// Adds what only the command knows: how it logged in.
+Error with_advice(Error error, const client::ConnectionOptions& options) {
+    const security::SaslIdentity& sasl = options.sasl;
+    switch (error.code) {
+        case ErrorCode::topic_authorization_failed:
+        case ErrorCode::group_authorization_failed:
+        case ErrorCode::cluster_authorization_failed:
+        case ErrorCode::transactional_id_authorization_failed:
+            error.detail +=
+                fmt::format(" (the ACLs do not allow this for {}; see `ottla acl check`)",
+                            sasl.user.empty() ? "this client" : "user " + sasl.user);
+            break;
+        case ErrorCode::sasl_authentication_failed:
+            if (!sasl.user.empty()) error.detail += fmt::format(" (user {})", sasl.user);
+            break;
+        case ErrorCode::end_of_stream:
+            if (sasl.mechanism.empty())
+                error.detail += " (if the listener requires SASL or TLS, use --command-config)";
+            break;
+        default: break;
+    }
+    return error;
+}
+
 Task<int> run_command(io::Backend& backend, SessionOptions options, Command& command) {
     const Ports ports = backend.ports(ShardIndex{0});
     options.connection.client_id = "ottla-cli";
@@ -71,7 +95,7 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
     over.notify_all();
     co_await watching.close();
     co_await client.close();
-    co_return done ? 0 : complain(done.error());
+    co_return done ? 0 : complain(with_advice(done.error(), options.connection));
 }
 
 }  // namespace

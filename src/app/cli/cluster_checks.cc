@@ -70,7 +70,7 @@ Check check_voters(const Quorum& quorum) {
     if (silent.empty()) return {"voters", Verdict::good, counted};
     const bool has_majority = (all - silent.size()) * 2 > all;
     return {"voters", has_majority ? Verdict::weak : Verdict::broken,
-            fmt::format("{}; not: {}", counted, named(silent))};
+            fmt::format("{}; lagging or down: {}", counted, named(silent))};
 }
 
 Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
@@ -81,7 +81,7 @@ Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
     const size_t all = cluster.brokers.size();
     const std::string counted = fmt::format("{} of {} are live", all - fenced.size(), all);
     if (fenced.empty()) return {"brokers", Verdict::good, counted};
-    return {"brokers", Verdict::weak, fmt::format("{}; not: {}", counted, named(fenced))};
+    return {"brokers", Verdict::weak, fmt::format("{}; fenced: {}", counted, named(fenced))};
 }
 
 Check check_leaders(const protocol::MetadataResponse& metadata) {

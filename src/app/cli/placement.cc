@@ -22,6 +22,11 @@ std::vector<int32_t> without(std::vector<int32_t> brokers, int32_t one) {
 }
 
 Status too_few(const PlacedPartition& partition, size_t wanted, size_t there) {
+    if (there == 0) {
+        return fail(ErrorCode::invalid_replication_factor,
+                    fmt::format("no broker is available for {}-{}: add a broker first",
+                                partition.topic, partition.index));
+    }
     return fail(
         ErrorCode::invalid_replication_factor,
         fmt::format("{}-{} needs {} brokers, but only {} are available: add brokers, or lower the "

@@ -80,9 +80,10 @@ Result<std::pair<std::string, double>> parse_quota(const std::string& text) {
     double value = 0;
     const auto [stop, error] = std::from_chars(number.data(), number.data() + number.size(), value);
     if (equals == 0 || error != std::errc{} || stop != number.data() + number.size() || value < 0) {
-        return fail(
-            ErrorCode::invalid_argument,
-            fmt::format("{}: must be QUOTA=NUMBER, for example producer_byte_rate=1048576", text));
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("{}: must be QUOTA=NUMBER with a number that is not negative, for "
+                                "example producer_byte_rate=1048576",
+                                text));
     }
     return std::pair{text.substr(0, equals), value};
 }

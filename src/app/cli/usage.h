@@ -24,27 +24,36 @@ inline constexpr std::string_view kTopicUsage =
     "       ottla topic reassign NAME... [--brokers 1,2,3] [--replication-factor N]\n"
     "             [--execute [--at-once N]] | --cancel\n"
     "       ottla topic balance [NAME]... [--execute [--at-once N]]\n"
-    "       ottla topic elect-leaders [NAME]... [--unclean]";
+    "       ottla topic elect-leaders [NAME]... [--unclean]\n"
+    "       reassign and balance print a plan; --execute carries it out, --at-once N moves at a "
+    "time\n"
+    "       --unclean: also elect a replica outside the ISR, which can lose acknowledged records";
 inline constexpr std::string_view kClusterUsage = "usage: ottla cluster health";
 inline constexpr std::string_view kQuorumUsage =
     "usage: ottla quorum describe\n"
     "       ottla quorum add-voter ID HOST:PORT [--listener NAME]\n"
     "       ottla quorum remove-voter ID [--force]\n"
-    "       HOST:PORT: the address of the new voter's controller listener";
+    "       HOST:PORT: the address of the new voter's controller listener\n"
+    "       --force: remove a voter although it is still running";
 inline constexpr std::string_view kBrokerUsage =
     "usage: ottla broker list\n"
     "       ottla broker drain ID [--execute [--at-once N]]\n"
-    "       ottla broker unregister ID [--force]";
+    "       ottla broker unregister ID [--force]\n"
+    "       drain prints a plan; --execute carries it out, --at-once N moves at a time\n"
+    "       --force: unregister a broker although it still has replicas";
 inline constexpr std::string_view kGroupUsage =
     "usage: ottla group list | describe GROUP... | rebalances GROUP... | delete GROUP...\n"
     "       ottla group reset-offsets GROUP --all-topics | --topic TOPIC[:0,1,2]...\n"
     "             --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |\n"
-    "             --to-datetime TIME | --by-duration SPAN  [--execute]";
+    "             --to-datetime TIME | --by-duration SPAN  [--execute]\n"
+    "       TIME: 2026-01-31T12:00:00.000, in UTC unless it has a zone; SPAN: ISO 8601, such as "
+    "PT15M";
 inline constexpr std::string_view kTxnUsage =
     "usage: ottla txn list | describe ID... | find-hanging [TOPIC]...\n"
     "       ottla txn abort ID    (in all its partitions; the producer is fenced)\n"
     "       ottla txn abort --topic TOPIC --partition N --start-offset N    (a hanging "
-    "transaction)";
+    "transaction)\n"
+    "             [--force]    (although no coordinator lists its producer)";
 inline constexpr std::string_view kAuditUsage =
     "usage: ottla audit verify [FILE] [--key-file FILE] [--expect HASH]... [--partial]\n"
     "       FILE is read with its rotated files; the default is standard input\n"
@@ -53,7 +62,8 @@ inline constexpr std::string_view kProduceUsage =
     "usage: ottla produce TOPIC [--partition N] [--key-separator TEXT] [--compression CODEC]";
 inline constexpr std::string_view kConsumeUsage =
     "usage: ottla consume TOPIC [--group GROUP] [--from-beginning] [--max-messages N]\n"
-    "             [--idle-ms N] [--keys]";
+    "             [--idle-ms N] [--keys]\n"
+    "       --idle-ms: exit after N ms without a record; --keys: print keys too";
 inline constexpr std::string_view kQuotaUsage =
     "usage: ottla quota list [ENTITY] | set QUOTA=N... ENTITY | remove QUOTA... ENTITY\n"
     "       ENTITY: --user U | --default-user, --client-id C | --default-client-id,\n"

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -16,6 +17,10 @@ Result<std::string> read_text_file(const std::string& name) {
                     fmt::format("{}: is a directory, not a configuration file", name));
     }
     std::ifstream file(name, std::ios::binary);
+    if (!file) {
+        const std::string reason = std::generic_category().message(errno);
+        return fail(ErrorCode::not_found, fmt::format("{}: cannot be read: {}", name, reason));
+    }
     std::stringstream text;
     text << file.rdbuf();
     if (!file) return fail(ErrorCode::not_found, fmt::format("{}: cannot be read", name));

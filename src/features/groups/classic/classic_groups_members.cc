@@ -156,7 +156,8 @@ void ClassicGroups::leave(Ticket ticket, const protocol::LeaveGroupRequest& requ
         if (code == ErrorCode::none) {
             const std::string& who =
                 leaver.member_id.empty() ? leaver.group_instance_id.value_or("") : leaver.member_id;
-            gone.push_back(leaver.reason ? fmt::format("{} ({})", who, *leaver.reason) : who);
+            gone.push_back(leaver.reason ? fmt::format("{} (reason: {})", who, *leaver.reason)
+                                         : who);
         }
         response.members.push_back({leaver.member_id, leaver.group_instance_id, wire_code(code)});
     }
