@@ -52,6 +52,8 @@ Task<Answer> serve_within_quota(Context context,
     context.count_time_in(timer);
     auto answering = timer.run(context.runtime(), api.serve(context, std::move(body)));
     Answer answer = co_await std::move(answering);
+    // Charging may wait for another shard, and the next pipelined request must not run meanwhile.
+    if (answer.close) context.session.has_failed = true;
     if (timer.is_exempt() || !api.is_charged) co_return answer;
     const double percent_seconds = 100 * std::chrono::duration<double>(timer.spent()).count();
     auto charging = charge(context, QuotaType::request_time, std::move(share), percent_seconds);

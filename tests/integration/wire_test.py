@@ -9,7 +9,7 @@ import struct
 import time
 import unittest
 
-from harness import Broker, run
+from harness import Broker, cli, run
 from wire import Wire, batch
 
 
@@ -179,6 +179,27 @@ class AnyAddress(unittest.TestCase):
                 for number in range(5):
                     frame = responses.read(struct.unpack(">i", responses.read(4))[0])
                     self.assertEqual(struct.unpack_from(">i", frame)[0], number)
+
+
+class RequestQuota(unittest.TestCase):
+    def test_nothing_behind_a_malformed_produce_request_is_stored(self):
+        broker = Broker()
+        broker.overrides.append("ottla.shards=2")
+        with broker:
+            cli(broker, "topic", "create", "t")
+            cli(broker, "quota", "set", "request_percentage=1000", "--default-user")
+            # The quota must be metered on another shard than the connection's.
+            for _ in range(8):
+                wire = Wire(broker.port)
+                self.addCleanup(wire.close)
+                wire.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+                wire.send(0, 7, struct.pack(">hh", -1, 1))  # It ends behind acks.
+                wire.send_produce("t", batch([b"behind"]))
+                wire.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+                self.assertTrue(wire.is_closed_by_peer())
+            wire = Wire(broker.port)
+            self.addCleanup(wire.close)
+            self.assertEqual(wire.produce("t", batch([b"first"])), (0, 0))
 
 
 if __name__ == "__main__":
