@@ -122,7 +122,7 @@ Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
     if (id->size() <= kMaxBytes && printable(*id) == *id) return id;
     return fail(ErrorCode::invalid_config,
                 fmt::format("cluster.id={} (CLUSTER_ID): must be printable text of at most {} "
-                            "bytes; generate one with `kafka-storage random-uuid`",
+                            "bytes; generate one with `ottla cluster new-id`",
                             quoted(*id), kMaxBytes));
 }
 

@@ -183,7 +183,7 @@ Task<Status> Node::format_directories() {
 Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     CO_TRY_STATUS(partitions_.refuse_tiered_logs(*quorum_->image()));
     // Before the metadata forgets where they were.
-    CO_TRY_STATUS(partitions_.check_lost_logs(*quorum_->image()));
+    CO_TRY_STATUS(co_await wait_for_lost_logs());
     // A quorum that never knew this broker may have been founded anew: these logs may be the last copies.
     const bool is_known = quorum_->image()->broker(facts_.id) != nullptr;
     if (facts_.is_broker) CO_TRY_STATUS(co_await register_broker(std::move(listeners)));
@@ -196,6 +196,17 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     assign_misplaced();
     partitions_.report_strays();
     co_return Status();
+}
+
+/// The node keeps its place in the quorum meanwhile, which the election of other leaders may need.
+Task<Status> Node::wait_for_lost_logs() {
+    while (true) {
+        CO_TRY(std::string awaited, partitions_.check_lost_logs(*quorum_->image()));
+        if (awaited.empty()) co_return Status();
+        while (published_.size() > 1) published_.pop_front();  // load_image reads only the last.
+        const bool go_on = co_await patience_.wait_for(std::move(awaited));
+        if (!go_on) co_return fail(ErrorCode::cancelled, "the node was stopped before it joined");
+    }
 }
 
 void Node::start_finishing_recovery() {

@@ -117,6 +117,7 @@ private:
     Task<> start_quorum();
     [[nodiscard]] std::string missing_controllers() const;
     Task<Status> register_controller();
+    Task<Status> wait_for_lost_logs();
     Task<Status> register_broker(std::vector<AdvertisedListener> listeners);
     Task<Status> load_image();
     [[nodiscard]] Status check_not_replaced(const metadata::MetadataImage& image) const;

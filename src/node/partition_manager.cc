@@ -11,6 +11,7 @@
 #include "base/uuid.h"
 #include "config/topic_config.h"
 #include "metadata/directory_ids.h"
+#include "node/lost_replicas.h"
 #include "node/tiered_topics.h"
 #include "replication/partition_metadata.h"
 #include "storage/log/offset_checkpoint.h"
@@ -77,7 +78,7 @@ bool PartitionManager::is_lost(const TopicPartition& name, const Uuid& directory
     return !metadata::is_reserved_directory(directory) && !served && !unclaimed_.contains(name);
 }
 
-Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) const {
+Result<std::string> PartitionManager::check_lost_logs(const metadata::MetadataImage& image) const {
     const std::vector<std::string> given_up = facts_.settings.list(setting::kOttlaLostDirectories);
     std::map<Uuid, std::vector<TopicPartition>> lost;
     for (const auto& [name, topic] : image.topics) {
@@ -86,9 +87,19 @@ Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) c
             if (is_lost({name, index}, directory)) lost[directory].push_back({name, index});
         }
     }
+    std::vector<std::string> rebuilt;
     for (const auto& [directory, logs] : lost) {
         const std::string id = to_string(directory);
         if (std::ranges::find(given_up, id) != given_up.end()) continue;
+        if (facts_.settings.flag(setting::kOttlaRebuildLostDirectories)) {
+            TRY(std::string blocker, rebuild_blocker(image, facts_.id, directory, logs));
+            if (!blocker.empty()) return blocker;
+            rebuilt.push_back(
+                fmt::format("the log directory with directory.id={} is missing: copying its {} "
+                            "replica(s) from their leaders (ottla.rebuild.lost.directories=true)",
+                            id, logs.size()));
+            continue;
+        }
         return fail(
             ErrorCode::invalid_argument,
             fmt::format(
@@ -99,7 +110,8 @@ Status PartitionManager::check_lost_logs(const metadata::MetadataImage& image) c
                 "other replica",
                 id, logs.size(), logs.front().topic, logs.front().partition.value()));
     }
-    return {};
+    for (const std::string& line : rebuilt) log_.write(LogLevel::warning, line);
+    return std::string();
 }
 
 bool PartitionManager::report_missing(const metadata::MetadataImage& image,

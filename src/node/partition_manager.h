@@ -42,7 +42,8 @@ public:
                std::vector<storage::ServedDirectory> directories);
     /// invalid_argument when the metadata has logs of this node in a directory that is not served, and they
     /// are nowhere else: they would begin empty. ottla.lost.directories gives such a directory up.
-    [[nodiscard]] Status check_lost_logs(const metadata::MetadataImage& image) const;
+    /// With ottla.rebuild.lost.directories, it returns what to wait for instead (lost_replicas.h); empty: nothing.
+    [[nodiscard]] Result<std::string> check_lost_logs(const metadata::MetadataImage& image) const;
     /// Fails if a directory has a log of a topic that uses tiered storage (tiered_topics.h). Such logs stay closed.
     [[nodiscard]] Status refuse_tiered_logs(const metadata::MetadataImage& image);
     /// Before `load`: logs those of `absent` that the cluster counts on and no directory has. False: there is none.

@@ -148,6 +148,7 @@ controller::ControllerOptions quorum_options(const broker::NodeFacts& facts,
     raft.joins_by_itself = settings.flag(setting::kControllerQuorumAutoJoinEnable);
     raft.votes_without_log = settings.flag(setting::kOttlaVotesWithoutLog);
     raft.may_found = settings.flag(setting::kOttlaAllowNewCluster);
+    raft.founding_needs_all = settings.flag(setting::kOttlaNewClusterRequiresAllVoters);
     raft.limits.segment_bytes = settings.number(setting::kMetadataLogSegmentBytes);
     raft.limits.segment_ms = settings.number(setting::kMetadataLogSegmentMs);
     raft.retention = {settings.number(setting::kMetadataMaxRetentionBytes),

@@ -5,8 +5,9 @@
 
 namespace ottla::raft {
 
-Ballot::Ballot(const VoterSet& voters, BrokerId self) {
+Ballot::Ballot(const VoterSet& voters, BrokerId self, bool needs_all) {
     for (const Voter& voter : voters.voters) votes_.push_back({voter.key, std::nullopt, true});
+    needed_ = std::max(needs_all ? votes_.size() : 0, votes_.size() / 2 + 1);
     record(self, true);
 }
 
@@ -29,14 +30,15 @@ bool Ballot::is_reachable(BrokerId voter) const {
 
 bool Ballot::is_won() const {
     const auto granted = [](const Vote& vote) { return vote.granted == true; };
-    return static_cast<size_t>(std::ranges::count_if(votes_, granted)) > votes_.size() / 2;
+    return static_cast<size_t>(std::ranges::count_if(votes_, granted)) >= needed_;
 }
 
 bool Ballot::is_over() const {
     const auto refused = [](const Vote& vote) { return vote.granted == false; };
     const auto is_decided = [](const Vote& vote) { return vote.granted || !vote.reachable; };
     const auto refusals = static_cast<size_t>(std::ranges::count_if(votes_, refused));
-    return !is_won() && (2 * refusals >= votes_.size() || std::ranges::all_of(votes_, is_decided));
+    return !is_won() &&
+           (refusals + needed_ > votes_.size() || std::ranges::all_of(votes_, is_decided));
 }
 
 std::vector<VoterKey> Ballot::silent() const {

@@ -15,7 +15,7 @@ class Ballot {
 public:
     Ballot() = default;
     /// `self` votes for itself.
-    Ballot(const VoterSet& voters, BrokerId self);
+    Ballot(const VoterSet& voters, BrokerId self, bool needs_all = false);
 
     /// Who is no voter is not counted; of several answers the first one is.
     void record(BrokerId voter, bool granted);
@@ -24,7 +24,7 @@ public:
 
     [[nodiscard]] bool is_reachable(BrokerId voter) const;
 
-    /// A majority has granted.
+    /// A majority has granted, or with `needs_all` every voter.
     [[nodiscard]] bool is_won() const;
     /// Not won, and nobody is left who could change that soon.
     [[nodiscard]] bool is_over() const;
@@ -39,6 +39,7 @@ private:
         bool reachable = true;
     };
     std::vector<Vote> votes_;
+    size_t needed_ = 1;
 };
 
 }  // namespace ottla::raft

@@ -34,6 +34,7 @@ RaftStart start_of(const MetadataLog& log, const RaftOptions& options, Runtime& 
     start.joins_by_itself = options.joins_by_itself;
     start.votes_without_log = options.votes_without_log;
     start.may_found = options.may_found;
+    start.founding_needs_all = options.founding_needs_all;
     start.static_voters = options.static_voters;
     start.bootstrap_servers = unnamed(options.bootstrap_servers);
     start.own_endpoints = options.own_endpoints;

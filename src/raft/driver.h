@@ -85,6 +85,8 @@ struct RaftOptions {
     bool votes_without_log = false;
     /// ottla.allow.new.cluster
     bool may_found = true;
+    /// ottla.new.cluster.requires.all.voters
+    bool founding_needs_all = false;
     QuorumTimeouts timeouts;
     /// Null: there is nobody else. Outlives the driver.
     QuorumLink* link = nullptr;

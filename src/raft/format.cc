@@ -67,7 +67,7 @@ std::unexpected<Error> refuse_without_id(const FormatOptions& options) {
     return refuse(fmt::format(
         "{} is not formatted, and controller.quorum.voters lists several controllers: to create a "
         "new cluster, set the same cluster.id (CLUSTER_ID) on each; generate one with "
-        "`kafka-storage random-uuid`",
+        "`ottla cluster new-id`",
         options.metadata_dir));
 }
 

@@ -15,6 +15,7 @@ Raft::Raft(RaftStart start)
       joins_by_itself_(start.joins_by_itself),
       votes_without_log_(start.votes_without_log),
       may_found_(start.may_found),
+      founding_needs_all_(start.founding_needs_all),
       is_founded_(start.is_founded),
       static_voters_(std::move(start.static_voters)),
       bootstrap_servers_(std::move(start.bootstrap_servers)),

@@ -109,6 +109,8 @@ struct RaftStart {
     bool votes_without_log = false;
     /// ottla.allow.new.cluster. Without it, a candidate with an empty log is never this node, nor gets its vote.
     bool may_found = true;
+    /// ottla.new.cluster.requires.all.voters: with an empty log, this node needs every vote to win.
+    bool founding_needs_all = false;
     /// The first batch of the log is known to be committed.
     bool is_founded = false;
     /// Who may know the leader, when no voter is known.
@@ -313,6 +315,7 @@ private:
     bool joins_by_itself_;
     bool votes_without_log_;
     bool may_found_;
+    bool founding_needs_all_;
     bool is_founded_;
     VoterSet static_voters_;
     std::vector<VoterEndpoint> bootstrap_servers_;

@@ -24,6 +24,10 @@ void Raft::begin() {
         note(
             "the metadata log is empty and ottla.allow.new.cluster=false: waiting for a controller "
             "that has the cluster's metadata");
+    } else if (founding_needs_all_ && log_end_ == Offset{0} && is_voter() && !is_sole_voter()) {
+        note(
+            "the metadata log is empty and ottla.new.cluster.requires.all.voters=true: a new "
+            "cluster is created only when all voters are running and empty");
     }
     if (role_ == Role::follower) {
         deadline_ = now_ + timeouts_.fetch;
@@ -90,7 +94,7 @@ void Raft::become_unattached(LeaderEpoch epoch) {
 
 void Raft::become_prospective() {
     become(Role::prospective, state_);
-    ballot_ = Ballot(voters(), self_.id);
+    ballot_ = Ballot(voters(), self_.id, founding_needs_all_ && log_end_ == Offset{0});
     // Others give it up a moment later: a round that they refuse must not wait for its answer.
     ballot_.unreachable(silent_leader_);
     deadline_ = now_ + election_timeout();
@@ -99,7 +103,7 @@ void Raft::become_prospective() {
 void Raft::become_candidate() {
     leader_endpoints_.clear();
     become(Role::candidate, {LeaderEpoch{state_.epoch.value() + 1}, kNoBroker, self_});
-    ballot_ = Ballot(voters(), self_.id);
+    ballot_ = Ballot(voters(), self_.id, founding_needs_all_ && log_end_ == Offset{0});
     ballot_.unreachable(silent_leader_);  // Nor does a split vote wait for it.
     deadline_ = now_ + election_timeout();
 }

@@ -112,6 +112,29 @@ TEST_F(Founding, TheSettingKeepsEmptyControllersWaiting) {
     recover();
 }
 
+TEST_F(Founding, WithAllVotersRequiredAMajorityWaitsForTheLastOne) {
+    configure("ottla.new.cluster.requires.all.voters", "true");
+    boot_all({1, 2});
+    EXPECT_EQ(lines_with("leads the metadata quorum"), 0);
+    boot_all({3, kObserver});
+    create("payments", {3, 1, 2});
+    process(1).kill();
+    restart_voters({2, 3}, 1);  // Later elections need only a majority.
+    world_.run_for(15s);
+    create("orders", {3, 2});
+    EXPECT_EQ(write(3, "orders", {"a"}), 0);
+}
+
+TEST_F(Founding, WithAllVotersRequiredTwoEmptyDisksCreateNoSecondCluster) {
+    configure("ottla.new.cluster.requires.all.voters", "true");
+    found_first_cluster(0);
+    log_.lines.clear();
+    boot_all({1, 2});
+    boot_all({3});
+    EXPECT_EQ(lines_with("this node leads the metadata quorum"), 0);
+    recover();
+}
+
 TEST_F(Founding, TheSettingRefusesASoleControllerWithAnEmptyDirectory) {
     configure("ottla.allow.new.cluster", "false");
     const Status started = start();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Brokers that come back with less than they had, or to a cluster that has changed meanwhile.
 // covers base/interval
+#include <gtest/gtest-spi.h>
+
 #include "protocol/alter_partition_reassignments.h"
 #include "protocol/create_acls.h"
 #include "protocol/delete_records.h"
@@ -36,6 +38,15 @@ protected:
         configure_nodes("ottla.lost.directories", meta.substr(meta.find(kKey) + kKey.size(), 22));
         boot_on(add_machine(), id);
         world_.run_for(5s);
+    }
+    void come_back_empty(const Ids& ids) {
+        configure_nodes("ottla.rebuild.lost.directories", "true");
+        for (const int32_t id : ids) {
+            process(id).machine().power_cut();
+            disk(id).wipe("/data");
+        }
+        for (const int32_t id : ids) boot(id);
+        world_.run_for(30s);
     }
     void elect_unclean() {
         protocol::ElectLeadersRequest request;
@@ -109,6 +120,46 @@ TEST_F(ReturningBroker, TheLastLeaderIsNotElectedWithAnEmptyDisk) {
     EXPECT_EQ(state("t").leader_id, -1);
     elect_unclean();
     expect_complete(7, 3);
+}
+
+// covers node/lost_replicas
+TEST_F(ReturningBroker, WithTheRebuildSettingAnEmptyLeaderCopiesFromItsSuccessor) {
+    begin("1");
+    come_back_empty({5});
+    EXPECT_EQ(lines_with("copying its 1 replica(s) from their leaders"), 1);
+    EXPECT_EQ(state("t").leader_id, 6);
+    expect_complete(6, 3);
+    come_back_empty({6});
+    expect_complete(5, 3);
+}
+
+TEST_F(ReturningBroker, WithTheRebuildSettingTheLastCompleteReplicaWaitsForTheOperator) {
+    begin("1");
+    shut_down(6);
+    ASSERT_EQ(write(5, "t", {"d"}), 0);
+    come_back_empty({5});
+    come_back(6);
+    EXPECT_GE(lines_with("waiting for another broker to lead t-0"), 1);
+    EXPECT_EQ(state("t").leader_id, -1);
+    elect_unclean();
+    world_.run_for(15s);
+    expect_complete(6, 3);
+}
+
+TEST_F(ReturningBroker, WithTheRebuildSettingAPartitionThatLostAllDisksStaysOffline) {
+    begin("1");
+    come_back_empty({5, 6});
+    EXPECT_GE(lines_with("waiting for another broker to lead t-0"), 1);
+    EXPECT_EQ(state("t").leader_id, -1);
+}
+
+TEST_F(ReturningBroker, WithTheRebuildSettingASoleReplicaIsNotRecreated) {
+    begin("1");
+    create("solo", {5});
+    ASSERT_EQ(write(5, "solo", {"a"}), 0);
+    // The fixture reports a start that fails.
+    EXPECT_NONFATAL_FAILURE(come_back_empty({5}), "it had the only replica of solo-0");
+    EXPECT_EQ(state("solo").leader_id, -1);
 }
 
 TEST_F(ReturningBroker, ALogThatDivergesBelowItsStartIsCopiedAgain) {

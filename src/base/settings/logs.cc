@@ -152,6 +152,10 @@ constexpr Setting kLogsRows[] = {
     {kOttlaLostDirectories, list, "", "", kStatic,
      "The directory.id values of permanently lost log directories, as shown in the startup error. "
      "Their replicas are recreated empty."},
+    {kOttlaRebuildLostDirectories, boolean, "false", "", kStatic,
+     "Whether a broker that starts with an empty disk copies its replicas again without "
+     "ottla.lost.directories. It waits until other brokers lead all its partitions, and does not "
+     "start if one of them has no other replica."},
     {kOttlaScrubBytesPerSecond, int64, "8388608", "0..", kStatic,
      "The total rate at which closed segments are read in the background to verify their "
      "checksums; 0 disables scrubbing."},

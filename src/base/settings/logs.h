@@ -19,6 +19,7 @@ inline constexpr NumberKey kOttlaDiskReserveBytes{"ottla.disk.reserve.bytes"};
 inline constexpr NumberKey kOttlaDiskTimeoutMs{"ottla.disk.timeout.ms"};
 inline constexpr TextKey kOttlaDurability{"ottla.durability"};
 inline constexpr ListKey kOttlaLostDirectories{"ottla.lost.directories"};
+inline constexpr FlagKey kOttlaRebuildLostDirectories{"ottla.rebuild.lost.directories"};
 inline constexpr NumberKey kOttlaScrubBytesPerSecond{"ottla.scrub.bytes.per.second"};
 inline constexpr NumberKey kOttlaScrubIntervalMs{"ottla.scrub.interval.ms"};
 

@@ -71,6 +71,10 @@ constexpr Setting kQuorumRows[] = {
      "Whether controllers with empty log directories may create a new cluster. Set it to false "
      "once the cluster exists: a controller that has lost its disk then waits for one that has the "
      "metadata, and a sole controller refuses to start."},
+    {kOttlaNewClusterRequiresAllVoters, boolean, "false", "", kStatic,
+     "Whether creating a cluster needs the votes of all of controller.quorum.voters, instead of a "
+     "majority. Controllers that have lost their disks then cannot create a second cluster while "
+     "one that has the metadata is down."},
     {kOttlaVotesWithoutLog, boolean, "false", "", kStatic,
      "Whether a static voter with an empty or incomplete metadata log (after a disk replacement) "
      "may vote before it has caught up with a leader. Set it to true only if the other voters are "

@@ -33,6 +33,7 @@ inline constexpr NumberKey kMetadataMaxIdleIntervalMs{"metadata.max.idle.interva
 inline constexpr NumberKey kMetadataMaxRetentionBytes{"metadata.max.retention.bytes"};
 inline constexpr NumberKey kMetadataMaxRetentionMs{"metadata.max.retention.ms"};
 inline constexpr FlagKey kOttlaAllowNewCluster{"ottla.allow.new.cluster"};
+inline constexpr FlagKey kOttlaNewClusterRequiresAllVoters{"ottla.new.cluster.requires.all.voters"};
 inline constexpr FlagKey kOttlaVotesWithoutLog{"ottla.votes.without.log"};
 
 }  // namespace ottla::setting
