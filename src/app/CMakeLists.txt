@@ -8,7 +8,7 @@ ottla_module(app EXCEPTIONS COLD
     UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
         common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
         common/standard_streams.cc common/text_file.cc common/yaml.cc
-    UNIT common/mounted_secrets.cc
+    UNIT common/mounted_secrets.cc daemon/service_manager.cc
     UNIT daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc daemon/start_command.cc
     UNIT cli/cluster_checks.cc cli/placement.cc
     UNIT cli/consume_command.cc cli/produce_command.cc
@@ -16,7 +16,7 @@ ottla_module(app EXCEPTIONS COLD
         inspect/metadata.cc inspect/printers.cc inspect/report.cc inspect/source.cc inspect/sums.cc
     UNIT inspect/journal.cc inspect/segment.cc
     UNIT inspect/producer_snapshot.cc inspect/text_files.cc
-    LINK ${OTTLA_YAML} spdlog::spdlog)
+    LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
 ottla_module(app_commands UNOPTIMIZED
     UNIT cli/acl_command.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc
         cli/cluster_command.cc cli/config_changes.cc cli/config_command.cc cli/date_time.cc cli/group_command.cc
@@ -31,9 +31,13 @@ ottla_module(app_commands UNOPTIMIZED
 
 ottla_application(ottla SOURCES main.cc)
 target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands)
-target_compile_definitions(ottla PRIVATE OTTLA_VERSION="${PROJECT_VERSION}")
-# The names under which it is Kafka's own tools.
-foreach(tool kafka-acls kafka-delegation-tokens kafka-topics kafka-configs kafka-consumer-groups kafka-broker-api-versions kafka-cluster)
+# The names under which it is Kafka's own tools come from the program's table of them.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS kafka_tools/kafka_tools.cc)
+file(READ kafka_tools/kafka_tools.cc source)
+string(REGEX MATCHALL "KafkaTool{[ \n]*\"[a-z-]+" tools "${source}")
+list(TRANSFORM tools REPLACE ".*\"" "")
+set_property(GLOBAL PROPERTY OTTLA_KAFKA_TOOLS ${tools})
+foreach(tool ${tools})
     add_custom_command(TARGET ottla POST_BUILD
         COMMAND ${CMAKE_COMMAND} -E create_symlink ottla $<TARGET_FILE_DIR:ottla>/${tool})
 endforeach()

@@ -9,6 +9,7 @@
 #include "app/cli/usage.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "base/printable.h"
+#include "base/version.h"
 
 namespace ottla::app {
 
@@ -31,7 +32,7 @@ constexpr std::array kVerbs = {
          kProduceUsage},
     Verb{"consume", consume_command, "TOPIC [--group GROUP] [--from-beginning] [--max-messages N]",
          kConsumeUsage},
-    Verb{"cluster", cluster_command, "health: check the quorum, brokers, leaders and replicas",
+    Verb{"cluster", cluster_command, "health|new-id: check a cluster, or print an id for a new one",
          kClusterUsage},
     Verb{"broker", broker_command, "list|drain|unregister", kBrokerUsage},
     Verb{"quorum", quorum_command, "describe|add-voter|remove-voter: the metadata quorum",
@@ -66,7 +67,7 @@ std::string overview() {
 }
 
 int print_version() {
-    print(fmt::format("ottla {}\n", OTTLA_VERSION));
+    print(fmt::format("ottla {}\n", version()));
     return 0;
 }
 

@@ -10,4 +10,6 @@ ottla_module(base EXCEPTIONS HOT
     UNIT settings/topic.cc
     UNIT crc32c.cc
     UNIT json.cc
+    UNIT version.cc
     LINK OpenSSL::Crypto ${BOOST_JSON_LIBRARY})
+set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS OTTLA_VERSION="${PROJECT_VERSION}")

@@ -278,11 +278,12 @@ class Refusals(unittest.TestCase):
     def test_the_first_of_three_waits_for_a_second(self):
         """config/cluster.properties names the founders: one of them is no majority."""
         file = os.path.join(os.path.dirname(__file__), "../../config/cluster.properties")
+        cluster_id = run(OTTLA, "cluster", "new-id").stdout.decode().strip()
         ports = [free_port(following=1) for _ in range(3)]
         voters = ",".join(f"{node}@127.0.0.1:{port + 1}" for node, port in enumerate(ports, 1))
         with contextlib.ExitStack() as nodes:
             for node, port in enumerate(ports, 1):
-                broker = Broker(f"node.id={node}", f"controller.quorum.voters={voters}",
+                broker = Broker(f"node.id={node}", f"controller.quorum.voters={voters}", f"cluster.id={cluster_id}",
                                 f"listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{port + 1}")
                 broker.command = lambda words=broker.command(): [words[0], words[1], file, *words[2:]]
                 broker.port, broker.address = port, f"127.0.0.1:{port}"

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla cluster health
+// ottla cluster health | new-id
 #include "app/cli/cli.h"
 #include "app/cli/cluster_checks.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
+#include "base/uuid.h"
 #include "client/administration.h"
 
 namespace ottla::app {
@@ -39,8 +40,22 @@ public:
     }
 };
 
+class NewClusterId final : public Command {
+public:
+    Task<Status> run(Session session) override {
+        const uint64_t high = session.client.runtime().random();
+        const uint64_t low = session.client.runtime().random();
+        const std::string id = to_string(make_uuid(high, low));
+        const Rows rows{.columns = {"cluster_id"}, .rows = {{id}}};
+        print(session.format == OutputFormat::json ? render(rows, session.format) : id + "\n");
+        co_return Status{};
+    }
+};
+
 Result<std::unique_ptr<Command>> read_cluster_command(Arguments& arguments) {
-    if (arguments.word() == "health") return std::make_unique<Health>();
+    const auto action = arguments.word();
+    if (action == "health") return std::make_unique<Health>();
+    if (action == "new-id") return std::make_unique<NewClusterId>();
     return fail(ErrorCode::invalid_argument, std::string(kClusterUsage));
 }
 

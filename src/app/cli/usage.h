@@ -28,7 +28,10 @@ inline constexpr std::string_view kTopicUsage =
     "       reassign and balance print a plan; --execute carries it out, --at-once N moves at a "
     "time\n"
     "       --unclean: also elect a replica outside the ISR, which can lose acknowledged records";
-inline constexpr std::string_view kClusterUsage = "usage: ottla cluster health";
+inline constexpr std::string_view kClusterUsage =
+    "usage: ottla cluster health | new-id\n"
+    "       health: check the quorum, brokers, leaders and replicas\n"
+    "       new-id: print a random cluster.id for a new cluster; it needs no broker";
 inline constexpr std::string_view kQuorumUsage =
     "usage: ottla quorum describe\n"
     "       ottla quorum add-voter ID HOST:PORT [--listener NAME]\n"

@@ -15,8 +15,10 @@
 #include "app/common/text_file.h"
 #include "app/daemon/console_log.h"
 #include "app/daemon/machine_name.h"
+#include "app/daemon/service_manager.h"
 #include "base/settings/process.h"
 #include "base/settings/quorum.h"
+#include "base/version.h"
 #include "config/memory_plan.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
@@ -108,19 +110,24 @@ Task<int> run_broker(io::Backend& backend,
     Runtime& runtime = backend.ports(ShardIndex{0}).runtime;
     Ending ending(runtime);
     runtime.spawn(watch_signals(backend, broker, ending));
+    notify_service_manager("STATUS=Opening the logs and waiting for the controller quorum", log);
     const Status started = co_await broker.start();
     if (started) {
         runtime.spawn(watch_failure(broker, ending));
         log.write(LogLevel::info, fmt::format("node {} is ready, serving on {}",
                                               broker.id().value(), to_string(*broker.endpoint())));
         if (when_ready) log.write(LogLevel::info, *when_ready);
+        notify_service_manager("READY=1\nSTATUS=Serving", log);
         while (!ending.asked && !ending.failure) co_await ending.came.wait();
         if (!ending.failure) log.write(LogLevel::info, "stopping");  // The broker tells a failure.
     }
+    notify_service_manager("STOPPING=1\nSTATUS=Stopping", log);
     ending.over.notify_all();
     const Status stopped = co_await broker.stop();
     if (!started && !ending.asked) co_return complain(started.error());
-    co_return ending.failure || !stopped ? 1 : 0;
+    if (ending.failure || !stopped) co_return 1;
+    log.write(LogLevel::info, "shutdown complete");
+    co_return 0;
 }
 
 }  // namespace
@@ -133,6 +140,7 @@ int start_command(Arguments arguments) {
     if (!configured->settings.flag(setting::kOttlaCoreDumps)) disable_core_dumps();
     adopt_krb5_conf();
     const std::unique_ptr<Logger> log = make_console_log();
+    log->write(LogLevel::info, fmt::format("starting ottla {}", version()));
     for (const std::string& warning : configured->warnings) log->write(LogLevel::warning, warning);
 
     const Status limited = limit_open_files(configured->settings);

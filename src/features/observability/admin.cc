@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/settings/network.h"
+#include "base/version.h"
 #include "config/node_facts.h"
 #include "ottla/log.h"
 #include "shard/metadata_view.h"
@@ -239,6 +240,8 @@ Task<HttpResponse> Admin::metrics() {
     }
     auto asking = view_health();
     const Health health = co_await std::move(asking);
+    out.gauge("ottla_build_info", "Always 1; the label is the version of this node.", 1,
+              label("version", version()));
     out.gauge("ottla_ready", "1 while /health/ready reports that the node is ready.",
               health.why_not_ready().empty() ? 1 : 0);
     add_cluster(health.cluster, out);
