@@ -1,0 +1,69 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Starts the node of one pod. It adds to server.properties what depends on the pod's ordinal and on its Secrets.
+set -euo pipefail
+
+ordinal=${POD_NAME##*-}
+host=$POD_NAME.$POD_DOMAIN
+roles=broker
+listeners=CLIENT://:9092,INTERNAL://:9095
+advertised=CLIENT://$host:9092,INTERNAL://$host:9095
+
+if [[ -v EXTERNAL_ADDRESSES ]]; then
+    read -ra addresses <<<"$EXTERNAL_ADDRESSES"
+    address=${addresses[ordinal]}
+    if [[ $address == :* && $HOST_IP == *:* ]]; then address=[$HOST_IP]$address; fi
+    if [[ $address == :* ]]; then address=$HOST_IP$address; fi
+    listeners+=,EXTERNAL://:9094
+    advertised+=,EXTERNAL://$address
+fi
+if (( ordinal < CONTROLLERS )); then
+    roles+=,controller
+    listeners+=,CONTROLLER://:9093
+    advertised+=,CONTROLLER://$host:9093
+fi
+
+[[ ! -s /tmp/zone ]] || ZONE=$(</tmp/zone)
+if [[ -n ${ZONE:-} ]]; then
+    export KAFKA_BROKER_RACK=$ZONE
+elif [[ -v ZONE ]]; then
+    echo "this pod's zone is unknown, so it has no broker.rack; before Kubernetes 1.35, set rack.kubectlImage" >&2
+fi
+
+# The broker reads the key and the certificate from one file, and notices when that changes.
+update_keystore() {
+    local pem
+    pem=$(</etc/ottla/tls/tls.key)$'\n'$(</etc/ottla/tls/tls.crt)
+    [[ $pem != "${keystore:-}" ]] || return 0
+    (umask 077; printf '%s\n' "$pem" >/tmp/keystore.pem) && keystore=$pem
+}
+
+# Sets the users whose password has changed since the last call. It fails until the node serves.
+declare -A passwords
+update_users() {
+    local file user
+    (: <>/dev/tcp/127.0.0.1/9095) 2>/dev/null || return
+    for file in /etc/ottla/users/*; do
+        user=${file##*/}
+        [[ -s $file && $(<"$file") != "${passwords[$user]:-}" ]] || continue
+        local password; password=$(<"$file")
+        ottla user set "$user" --bootstrap-server "$host:9095" --command-config /mnt/shared/config/node-client.properties \
+            <<<"$password" && passwords[$user]=$password
+    done
+    return 0
+}
+
+follow_secrets() {
+    while :; do
+        [[ ! -d /etc/ottla/tls ]] || update_keystore || true
+        if [[ ! -d /etc/ottla/users ]] || update_users; then sleep 5; else sleep 0.2; fi
+    done
+}
+
+[[ ! -d /etc/ottla/tls ]] || update_keystore
+if [[ -d /etc/ottla/tls || -d /etc/ottla/users ]]; then follow_secrets & fi
+
+# The data is in a folder of the volume, beside its lost+found.
+exec ottla start /mnt/shared/config/server.properties --override "node.id=$ordinal" --override "process.roles=$roles" \
+    --override "listeners=$listeners" --override "advertised.listeners=$advertised" \
+    --override log.dirs=/var/lib/kafka/data/logs
