@@ -91,6 +91,7 @@ class DebianPackage(InContainer):
     def test_upgrade_removal_and_purge_keep_the_data(self):
         self.boot(BOOKWORM)
         self.install()
+        self.shell("dpkg --remove ottla; dpkg -i /packages/ottla_*.deb")
         self.assertEqual(
             self.shell("stat -c '%U:%G %a' /etc/ottla /var/lib/ottla"), "root:ottla 750\nottla:ottla 750\n"
         )
@@ -112,6 +113,23 @@ class DebianPackage(InContainer):
         self.boot(TRIXIE)
         self.install()
         self.assertEqual(self.shell("start as_service; write; read_back; stop"), "hello\n")
+
+    def test_three_machines_form_a_cluster_as_the_manual_says(self):
+        manual = (ROOT / "docs/DEPLOYING.md").read_text()
+        configure = re.search(r"(?s)node=1 cluster=THE-ID\n(.*?)```", manual)[1].replace("sudo ", "")
+        cluster = run(OTTLA, "cluster", "new-id").stdout.decode().strip()
+        network = "ottla-packages-test"
+        run("docker", "network", "create", network)
+        self.addCleanup(run, "docker", "network", "rm", network)
+        for node in (1, 2, 3):
+            name = f"kafka-{node}"
+            self.boot(BOOKWORM, "--network", network, "--hostname", name, "--network-alias", name)
+            self.install()
+            self.shell(f"node={node} cluster={cluster}\n{configure}\nas_service >/tmp/log 2>&1 &")
+        self.shell("timeout 120 sh -c 'until ottla cluster health | grep -q brokers.*good.*3; do sleep 0.2; done'")
+        self.assertEqual(self.shell("write; read_back"), "hello\n")
+        self.assertIn(f"cluster.id={cluster}\n", self.shell("cat /var/lib/ottla/data/meta.properties"))
+        self.assertRegex(self.shell("ottla topic describe orders"), r"\b\d,\d,\d\b")
 
     def test_systemd_runs_the_unit(self):
         # What systemd needs to manage its own part of the control groups, and to build the unit's sandbox.
