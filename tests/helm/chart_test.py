@@ -87,6 +87,20 @@ class Rendering(unittest.TestCase):
                     stdin=objects,
                 )
 
+    def test_the_service_monitor_selects_the_service_that_has_its_port(self):
+        def render(template):
+            values = {"serviceMonitor": {"enabled": True}, "external": {"enabled": True}}
+            objects = helm("template", "ottla", CHART, "-s", f"templates/{template}.yaml", values=values).stdout
+            # This converts YAML to a stream of JSON objects, without asking the server for the kind.
+            text = run("kubectl", "label", "--local", "-f", "-", "x-", "-o", "json", stdin=objects).stdout.decode()
+            return json.loads("[" + text.replace("}\n{", "},{") + "]")
+
+        spec = render("servicemonitor")[0]["spec"]
+        labels = spec["selector"]["matchLabels"].items()
+        (service,) = [one for one in render("services") if labels <= one["metadata"]["labels"].items()]
+        self.assertIn(spec["endpoints"][0]["port"], [port["name"] for port in service["spec"]["ports"]])
+        self.assertEqual(service["metadata"]["labels"][spec["jobLabel"]], "ottla")
+
     def test_the_versions_are_the_programs(self):
         version = run(OTTLA, "version").stdout.decode().split()[1]
         chart = run("helm", "show", "chart", CHART).stdout.decode()
@@ -277,6 +291,26 @@ class Operation(Release):
         yield
         for pid in pids:
             run("nsenter", "--net", "--target", pid, "iptables", "-D", *rule)
+
+    def test_an_upgrade_restarts_no_pod_while_another_is_down(self):
+        self.deploy("--wait")
+        KUBELET.unschedulable.add("ottla-0")
+        self.kubectl("delete", "pod", "ottla-0")
+        ready = ["get", "statefulset", "ottla", "-o", "jsonpath={.status.readyReplicas}"]
+        self.wait(lambda: self.kubectl(*ready).stdout == b"2")
+        self.deploy(podDisruptionBudget={"enabled": False})
+        self.assertIn(b"only 2 of 3 are ready", self.deploy(config={"num.partitions": 2}, check=False).stderr)
+        self.deploy(restartWhileDegraded=True)
+
+    def test_a_bad_setting_stops_one_pod_and_the_next_upgrade_repairs_it(self):
+        self.deploy("--wait")
+        self.write()
+        self.deploy(config={"num.partitions": "many"})
+        self.wait_logged("ottla-2", "num.partitions", 2)
+        self.assertEqual(self.ready(), PODS[:2])
+        self.deploy("--wait", config={"num.partitions": 2})
+        self.wait_ready()
+        self.assert_complete()
 
     def test_it_grows_from_one_node(self):
         self.deploy("--wait", replicas=1)

@@ -69,6 +69,9 @@ recovery:
   lostDirectories: []
   votesWithoutLog: false
 
+# Whether `helm upgrade` may restart pods while another one is not ready. That can interrupt the cluster.
+restartWhileDegraded: false
+
 podDisruptionBudget:
   enabled: true
 

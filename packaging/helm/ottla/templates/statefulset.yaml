@@ -1,11 +1,26 @@
 {{- $name := include "ottla.name" . }}
-{{- $readsNode := and .Values.rack.fromZone .Values.rack.kubectlImage }}
+{{- $pod := include "ottla.pod" . | trim }}
+{{- /*
+With parallel pod management, Kubernetes starts a rolling update even if another pod is down, which can cost the quorum.
+An update that repairs an unfinished one, or a cluster that is down anyway, goes ahead.
+*/}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- $ready := int .status.readyReplicas }}
+  {{- $isDegraded := and (gt $ready 0) (lt $ready (min .spec.replicas $.Values.replicas)) }}
+  {{- $isSettled := eq (toString .status.currentRevision) (toString .status.updateRevision) }}
+  {{- $restarts := ne (get .metadata.annotations "checksum/pod") (sha256sum $pod) }}
+  {{- if and $isDegraded $isSettled $restarts (not $.Values.restartWhileDegraded) }}
+    {{- fail (printf "this upgrade restarts the pods, but only %d of %d are ready: wait for them, or set restartWhileDegraded=true" $ready (int .spec.replicas)) }}
+  {{- end }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "ottla.labels" . | nindent 4 }}
+  annotations:
+    checksum/pod: {{ sha256sum $pod | quote }}
 spec:
   serviceName: {{ $name }}-headless
   replicas: {{ int .Values.replicas }}
@@ -15,135 +30,7 @@ spec:
     type: RollingUpdate
   selector:
     matchLabels: {{- include "ottla.selector" . | nindent 6 }}
-  template:
-    metadata:
-      labels:
-        {{- include "ottla.selector" . | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-      annotations:
-        checksum/config: {{ print (include "ottla.properties" .) (.Files.Get "files/start.sh") | sha256sum | quote }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
-    spec:
-      {{- include "ottla.podBasics" . | nindent 6 }}
-      serviceAccountName: {{ $name }}
-      automountServiceAccountToken: {{ not (empty $readsNode) }}
-      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with .Values.affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      topologySpreadConstraints:
-        {{- with .Values.topologySpreadConstraints }}
-        {{- toYaml . | nindent 8 }}
-        {{- else }}
-        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
-        - topologyKey: {{ . }}
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "ottla.selector" $ | nindent 14 }}
-        {{- end }}
-        {{- end }}
-      {{- if $readsNode }}
-      initContainers:
-        - name: zone
-          image: {{ .Values.rack.kubectlImage | quote }}
-          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          command:
-            - sh
-            - -c
-            - kubectl get node "$NODE_NAME" -o 'jsonpath={.metadata.labels.topology\.kubernetes\.io/zone}' >/tmp/zone
-          env:
-            - {name: HOME, value: /tmp}
-            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-          volumeMounts:
-            - {name: tmp, mountPath: /tmp}
-      {{- end }}
-      containers:
-        - name: ottla
-          image: {{ include "ottla.image" . | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          command: [bash, /mnt/shared/config/start.sh]
-          terminationMessagePolicy: FallbackToLogsOnError
-          envFrom:
-            - configMapRef: {name: {{ $name }}-startup}
-            {{- if not (kindIs "bool" .Values.allowNewCluster) }}
-            # The later one wins (creation-hooks.yaml).
-            - configMapRef: {name: {{ $name }}-created, optional: true}
-            {{- end }}
-          env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: POD_DOMAIN, value: {{ include "ottla.domain" . | quote }}}
-            - {name: CLUSTER_ID, value: {{ include "ottla.clusterId" . | quote }}}
-            - {name: CONTROLLERS, value: {{ include "ottla.controllers" . | quote }}}
-            - {name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: {{ include "ottla.voters" . | quote }}}
-            {{- if .Values.rack.fromZone }}
-            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
-            {{- end }}
-            {{- with .Values.external }}
-            {{- if .enabled }}
-            {{- if and (or .hosts (eq .type "LoadBalancer")) (lt (len .hosts) (int $.Values.replicas)) }}
-              {{- fail "external.hosts needs a name or address for each replica" }}
-            {{- end }}
-            {{- $addresses := list }}
-            {{- range $ordinal := until (int $.Values.replicas) }}
-              {{- $host := "" }}
-              {{- with $.Values.external.hosts }}{{ $host = index . $ordinal }}{{ end }}
-              {{- $port := eq $.Values.external.type "NodePort" | ternary (add $.Values.external.firstNodePort $ordinal) $.Values.external.port }}
-              {{- $addresses = printf "%s:%d" $host (int $port) | append $addresses }}
-            {{- end }}
-            - {name: EXTERNAL_ADDRESSES, value: {{ join " " $addresses | quote }}}
-            - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
-            {{- end }}
-            {{- end }}
-            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
-          ports:
-            - {name: client, containerPort: 9092}
-            - {name: controller, containerPort: 9093}
-            {{- if .Values.external.enabled }}
-            - {name: external, containerPort: 9094}
-            {{- end }}
-            - {name: internal, containerPort: 9095}
-            - {name: admin, containerPort: 9644}
-          # Live also while the node recovers its logs or waits for the quorum.
-          livenessProbe:
-            httpGet: {path: /health/live, port: admin}
-            periodSeconds: 10
-            timeoutSeconds: 10
-            failureThreshold: 6
-          # Ready only when all its replicas are in sync. Rolling updates and evictions wait for that.
-          readinessProbe:
-            httpGet: {path: /health/ready, port: admin}
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 2
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/kafka/data}
-            - {name: config, mountPath: /mnt/shared/config, readOnly: true}
-            - {name: tmp, mountPath: /tmp}
-            {{- if .Values.tls.secretName }}
-            - {name: tls, mountPath: /etc/ottla/tls, readOnly: true}
-            {{- end }}
-            {{- if .Values.auth.usersSecretName }}
-            - {name: users, mountPath: /etc/ottla/users, readOnly: true}
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
-      volumes:
-        - {name: config, configMap: {name: {{ $name }}}}
-        # In memory, because it holds the TLS key.
-        - {name: tmp, emptyDir: {medium: Memory, sizeLimit: 64Mi}}
-        {{- with .Values.tls.secretName }}
-        - {name: tls, secret: {secretName: {{ . | quote }}}}
-        {{- end }}
-        {{- with .Values.auth.usersSecretName }}
-        - {name: users, secret: {secretName: {{ . | quote }}}}
-        {{- end }}
-        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  template: {{- $pod | nindent 4 }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
