@@ -37,7 +37,9 @@ TARBALL_PREFIX = "/opt/ottla"
 
 
 def run(*words: str | Path, cwd: Path | None = None, env: dict[str, str] | None = None) -> str:
-    done = subprocess.run(words, cwd=cwd, env=os.environ | (env or {}), stdout=subprocess.PIPE, text=True, check=True)
+    done = subprocess.run(words, cwd=cwd, env=os.environ | (env or {}), capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        sys.exit(f"{done.stderr}package: {words[0]} failed with exit code {done.returncode}")
     return done.stdout.strip()
 
 
