@@ -10,10 +10,12 @@
 
 #include "base/settings/process.h"
 #include "base/settings/remote_storage.h"
+#include "base/settings/startup.h"
 #include "config/storage_settings.h"
 #include "features/observability/admin.h"
 #include "node/certificates.h"
 #include "node/features.h"
+#include "node/initial_topics.h"
 #include "node/listener_checks.h"
 #include "node/node.h"
 #include "node/protection.h"
@@ -81,7 +83,10 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
 
 class WholeBroker final : public Broker, private admin::NodeView {
 public:
-    WholeBroker(broker::NodeFacts facts, node::QuorumSetup setup, BrokerParts parts)
+    WholeBroker(broker::NodeFacts facts,
+                node::QuorumSetup setup,
+                std::vector<node::InitialTopic> topics,
+                BrokerParts parts)
         : facts_(std::move(facts)), ports_(std::move(parts.shards)), log_(parts.log) {
         std::vector<node::Features> features;
         for (const Ports& ports : ports_) {
@@ -98,6 +103,8 @@ public:
         const admin::NodeView& view = *this;
         admin_ = std::make_unique<admin::Admin>(services, first.monitor, view);
         certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
+        if (facts_.is_broker && !topics.empty())
+            initial_topics_.emplace(services, std::move(topics));
     }
 
     Task<Status> start() override {
@@ -113,6 +120,7 @@ public:
         co_await node_->hand_over();
         co_await node_->begin_leaving();
         co_await server_->stop();
+        if (initial_topics_) co_await initial_topics_->stop();
         co_await audit_->stop();
         co_await admin_->close();
         co_await certificates_->stop();
@@ -145,6 +153,7 @@ private:
         // Not before: a client that connects while the others are looked for would wait with this node.
         CO_TRY(bound_, co_await server_->listen(facts_.listeners));
         CO_TRY_STATUS(co_await node_->join(advertise()));
+        if (initial_topics_) co_await initial_topics_->start();
         co_await server_->serve();
         phase_ = admin::Phase::serving;
         node_->start_finishing_recovery();
@@ -186,6 +195,7 @@ private:
     std::unique_ptr<server::Server> server_;
     std::unique_ptr<admin::Admin> admin_;
     std::unique_ptr<node::Certificates> certificates_;
+    std::optional<node::InitialTopics> initial_topics_;
     admin::Phase phase_ = admin::Phase::starting;
     std::vector<server::BoundListener> bound_;
     std::vector<server::BoundListener> controllers_bound_;
@@ -199,7 +209,10 @@ Result<std::unique_ptr<Broker>> make_broker(BrokerParts parts) {
     TRY(node::QuorumSetup setup, node::read_quorum_setup(facts));
     TRY(const auto warnings, node::check_listeners(facts, !setup.others.empty()));
     for (const std::string& warning : warnings) parts.log.write(LogLevel::warning, warning);
-    return std::make_unique<WholeBroker>(std::move(facts), std::move(setup), std::move(parts));
+    auto topics = node::parse_initial_topics(facts.settings.text(setting::kOttlaCreateTopics));
+    if (!topics) return fail(topics.error().code, "ottla.create.topics: " + topics.error().detail);
+    return std::make_unique<WholeBroker>(std::move(facts), std::move(setup), *std::move(topics),
+                                         std::move(parts));
 }
 
 }  // namespace ottla

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/printable.h"
+#include "base/settings/startup.h"
 #include "base/uuid.h"
 
 namespace ottla::server {
@@ -43,8 +44,15 @@ std::optional<Endpoint> endpoint_for(const Context& context, const metadata::Bro
     const bool has_certificate =
         registered != nullptr && (registered->protocol == metadata::SecurityProtocol::ssl ||
                                   registered->protocol == metadata::SecurityProtocol::sasl_ssl);
-    const bool tells_dialled = facts.auto_advertise && is_alone && !has_certificate;
-    if (broker.id == facts.id && tells_dialled) return context.session.local;
+    const auto is_this_listener = [&context](const std::string& name) {
+        return broker::listener_name(name) == context.session.listener;
+    };
+    if (broker.id == facts.id && is_alone && !has_certificate &&
+        (facts.auto_advertise ||
+         std::ranges::any_of(facts.settings.list(setting::kOttlaDialledListeners),
+                             is_this_listener))) {
+        return context.session.local;
+    }
     if (registered == nullptr) return std::nullopt;
     return Endpoint{registered->host, registered->port};
 }

@@ -23,8 +23,8 @@ std::string topic_text(const Context& context, std::string_view name, const Uuid
 metadata::TopicPtr find_topic(const Context& context, const std::string& name, const Uuid& id);
 
 /// Where this client reaches a broker: the registered endpoint of the client's listener, or, for a
-/// broker that is alone and has no advertised.listeners, the address that the client dialled. Nothing:
-/// not on that listener.
+/// broker that is alone and has no advertised.listeners or lists the listener in
+/// ottla.dialled.listeners, the address that the client dialled. Nothing: not on that listener.
 std::optional<Endpoint> endpoint_for(const Context& context, const metadata::Broker& broker);
 
 /// For the answers that tell them; none to who may not even see the cluster.

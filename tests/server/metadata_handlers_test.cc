@@ -191,6 +191,13 @@ TEST_F(MetadataTest, WithoutAdvertisedListenersTheDialledAddressIsTold) {
     EXPECT_EQ(response.brokers[0].port, 9092);
 }
 
+TEST_F(MetadataTest, OnlyTheListedListenersAdvertiseTheDialledAddress) {
+    configure("ottla.dialled.listeners", "OTHER");
+    EXPECT_EQ(ask(9, for_topics({})).brokers.at(0).host, "advertised.test");
+    configure("ottla.dialled.listeners", "other,plaintext");
+    EXPECT_EQ(ask(9, for_topics({})).brokers.at(0).host, "dialled.test");
+}
+
 /// librdkafka drops a connection, with what is under way on it, whenever a broker's address changes.
 TEST_F(MetadataTest, AmongSeveralBrokersEachHasOneAddressWhoeverIsAsked) {
     facts_.auto_advertise = true;

@@ -2,6 +2,7 @@
 // Broker settings: listeners and connections.
 #include "base/settings/network.h"
 
+#include "base/settings/startup.h"
 #include "base/settings/tables.h"
 
 namespace ottla::setting {
@@ -35,6 +36,9 @@ constexpr Setting kNetworkRows[] = {
      "The maximum number of connections from one IP address; further ones are closed."},
     {kMaxConnectionsPerIpOverrides, string, "", "", kDynamic,
      "Overrides of max.connections.per.ip, as a list of address:limit."},
+    {kOttlaDialledListeners, list, "", "", kStatic,
+     "The listeners on which a single node without TLS advertises the address that the client "
+     "connected to, although advertised.listeners is set."},
     {kSecurityInterBrokerProtocol, string, "PLAINTEXT", "PLAINTEXT|SSL|SASL_PLAINTEXT|SASL_SSL",
      kStatic,
      "The security protocol between brokers, used if inter.broker.listener.name is not "

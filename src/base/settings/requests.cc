@@ -2,6 +2,7 @@
 // Broker settings: topics and requests.
 #include "base/settings/requests.h"
 
+#include "base/settings/startup.h"
 #include "base/settings/tables.h"
 
 namespace ottla::setting {
@@ -42,6 +43,9 @@ constexpr Setting kRequestsRows[] = {
     {kNumPartitions, int32, "1", "1..", kStatic,
      "The number of partitions of topics that are created automatically or with a partition count "
      "of -1."},
+    {kOttlaCreateTopics, string, "", "", kStatic,
+     "Topics that a broker creates at its start if they do not exist, as "
+     "NAME:PARTITIONS:REPLICAS[:CLEANUP_POLICY] with ';' between them."},
     {"producer.purgatory.purge.interval.requests",
      int32,
      "1000",
