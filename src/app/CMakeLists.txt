@@ -8,8 +8,9 @@ ottla_module(app EXCEPTIONS COLD
     UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
         common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
         common/standard_streams.cc common/text_file.cc common/yaml.cc
-    UNIT common/mounted_secrets.cc daemon/service_manager.cc
-    UNIT daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc daemon/start_command.cc
+    UNIT common/mounted_secrets.cc common/setting_entries.cc daemon/service_manager.cc
+    UNIT daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc daemon/node_configuration.cc
+        daemon/start_command.cc
     UNIT cli/cluster_checks.cc cli/placement.cc
     UNIT cli/consume_command.cc cli/produce_command.cc
     UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
@@ -27,10 +28,13 @@ ottla_module(app_commands UNOPTIMIZED
     UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc
         kafka_tools/offset_csv.cc
-    UNIT kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc)
+    UNIT kafka_tools/kafka_storage.cc kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc)
+ottla_module(app_container UNOPTIMIZED
+    UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
+        container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)
 
 ottla_application(ottla SOURCES main.cc)
-target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands)
+target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands ottla_app_container)
 # The names under which it is Kafka's own tools come from the program's table of them.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS kafka_tools/kafka_tools.cc)
 file(READ kafka_tools/kafka_tools.cc source)

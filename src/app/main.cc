@@ -61,7 +61,7 @@ std::string overview() {
            "\n"
            "Commands that connect to a broker accept --bootstrap-server HOST:PORT (default "
            "localhost:9092),\n"
-           "--command-config FILE, --output table|json and --timeout-ms N.\n"
+           "--command-config FILE, --output table|json, --timeout-ms N and --wait-ms N.\n"
            "`ottla VERB --help` shows the usage of a command; `ottla version` prints the "
            "version.\n";
 }

@@ -127,7 +127,8 @@ Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
 }
 
 Task<Status> LogDirectories::format(raft::Beginning beginning,
-                                    std::optional<std::string> cluster_id) {
+                                    std::optional<std::string> cluster_id,
+                                    std::vector<raft::VersionedRecord> first_records) {
     raft::FormatOptions options;
     options.beginning = beginning;
     if (are_new()) options.cluster_id = std::move(cluster_id);
@@ -136,6 +137,7 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
     options.controller_endpoints = voter_endpoints(facts_);
     for (const auto& level : metadata::levels_of_new_clusters())
         options.features.push_back({level, 0});
+    std::ranges::move(first_records, std::back_inserter(options.features));
     auto formatting = raft::format_if_empty(ports_, pointers(), std::move(options));
     auto formatted = co_await std::move(formatting);
     if (!formatted) {

@@ -39,6 +39,8 @@ Result<SessionOptions> take_session_options(Arguments& arguments) {
     TRY(options.format, parse_output_format(format));
     TRY(const auto timeout, arguments.number("--timeout-ms", 1, 86'400'000));
     if (timeout) options.timeout = std::chrono::milliseconds(*timeout);
+    TRY(const auto wait, arguments.number("--wait-ms", 0, 86'400'000));
+    options.wait = std::chrono::milliseconds(wait.value_or(0));
     return options;
 }
 
@@ -81,11 +83,27 @@ Error with_advice(Error error, const client::ConnectionOptions& options) {
     return error;
 }
 
+/// The command itself reports a broker that stays away, or that rejects the connection.
+Task<> wait_for_broker(client::Client& client, Duration wait) {
+    constexpr std::chrono::milliseconds kRetryInterval{100};
+    Runtime& runtime = client.runtime();
+    const Instant deadline = runtime.now() + wait;
+    while (runtime.now() < deadline) {
+        const auto connection = co_await client.any(deadline);
+        const ErrorCode code = connection ? ErrorCode::none : connection.error().code;
+        const bool is_absent = code == ErrorCode::connection_refused ||
+                               code == ErrorCode::not_found || code == ErrorCode::io_error;
+        if (!is_absent) co_return;
+        co_await runtime.sleep_for(kRetryInterval);
+    }
+}
+
 Task<int> run_command(io::Backend& backend, SessionOptions options, Command& command) {
     const Ports ports = backend.ports(ShardIndex{0});
     options.connection.client_id = "ottla-cli";
     options.connection.sasl.external = &backend.external_auth();
     client::Client client(ports, options.bootstrap, options.connection);
+    co_await wait_for_broker(client, options.wait);
     Event over(ports.runtime);
     Gate watching(ports.runtime);
     if (command.ends_itself()) {

@@ -30,6 +30,8 @@ struct SessionOptions {
     std::vector<Endpoint> bootstrap;
     OutputFormat format = OutputFormat::table;
     Duration timeout = std::chrono::seconds(30);
+    /// How long to retry until some broker accepts a connection.
+    Duration wait{};
     /// How brokers are reached: --command-config says so.
     client::ConnectionOptions connection{};
 };

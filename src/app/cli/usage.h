@@ -12,7 +12,8 @@ namespace ottla::app {
 inline constexpr std::string_view kUsage = "usage: ottla ";
 
 inline constexpr std::string_view kStartUsage =
-    "usage: ottla start [FILE] [--override key=value]... [--when-ready TEXT]\n"
+    "usage: ottla start [FILE] [--override key=value]... [--when-ready TEXT] [--container]\n"
+    "       --container: apply the rules of the container image (docs/DOCKER.md)\n"
     "       --when-ready: also log TEXT when the node is ready, for scripts that wait for that "
     "line";
 inline constexpr std::string_view kTopicUsage =
@@ -141,6 +142,11 @@ inline constexpr std::string_view kKafkaDelegationTokensUsage =
     "  --expire --hmac HMAC --expiry-time-period MS\n"
     "  --describe [--owner-principal P]...\n"
     "  P is User:NAME; -1 for MS means the cluster's default, or immediately with --expire";
+inline constexpr std::string_view kKafkaStorageUsage =
+    "usage: kafka-storage random-uuid\n"
+    "       kafka-storage format --cluster-id ID --config FILE [--ignore-formatted]\n"
+    "             [--standalone | --no-initial-controllers]\n"
+    "             [--add-scram 'SCRAM-SHA-256=[name=USER,password=SECRET]']...";
 inline constexpr std::string_view kKafkaAclsUsage =
     "usage: kafka-acls --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION\n"
     "  or with --bootstrap-controller HOST:PORT, which for changes must be the active controller\n"

@@ -20,29 +20,6 @@ namespace ottla::app {
 
 namespace {
 
-/// The value of a key that wins, and where it stands: a file's name, "environment", "--override".
-struct Entry {
-    std::string key;
-    std::string value;
-    Settings::Source source;
-    std::string_view from;
-};
-
-class Entries {
-public:
-    void add(const KeyValues& values, Settings::Source source, std::string_view from) {
-        for (const auto& [key, value] : values) {
-            const auto [at, is_new] = positions_.try_emplace(key, all.size());
-            if (is_new) all.emplace_back();
-            all[at->second] = {key, value, source, from};
-        }
-    }
-    std::vector<Entry> all;
-
-private:
-    std::map<std::string, size_t> positions_;
-};
-
 bool is_setting(std::string_view key) {
     return find_broker_setting(key) != nullptr || find_listener_setting(key) != nullptr;
 }
@@ -196,7 +173,7 @@ Result<std::pair<std::string, std::string>> parse_override(std::string_view text
     return std::pair{std::string(text.substr(0, equals)), std::string(text.substr(equals + 1))};
 }
 
-Result<Configured> configure(const Sources& sources) {
+Result<Collected> collect(const Sources& sources) {
     Entries entries;
     KeyValues of_file;
     if (!sources.file_name.empty()) {
@@ -211,11 +188,20 @@ Result<Configured> configure(const Sources& sources) {
         entries.add({pair}, Settings::Source::command_line, "--override");
     }
     TRY(std::set<std::string> provided, resolve(sources, entries.all));
-    Collector collector(std::move(environment.warnings));
-    for (const Entry& entry : entries.all) TRY_STATUS(collector.take(entry));
-    TRY_STATUS(collector.mark_sensitive(std::move(provided)));
+    return Collected{std::move(entries), std::move(provided), std::move(environment.warnings)};
+}
+
+Result<Configured> validate(Collected collected) {
+    Collector collector(std::move(collected.warnings));
+    for (const Entry& entry : collected.entries.all) TRY_STATUS(collector.take(entry));
+    TRY_STATUS(collector.mark_sensitive(std::move(collected.provided)));
     TRY_STATUS(collector.check_quorum());
     return std::move(collector).finish();
+}
+
+Result<Configured> configure(const Sources& sources) {
+    TRY(Collected collected, collect(sources));
+    return validate(std::move(collected));
 }
 
 }  // namespace ottla::app

@@ -10,11 +10,13 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "app/common/setting_entries.h"
 #include "base/properties.h"
 #include "ottla/result.h"
 #include "ottla/settings.h"
@@ -34,6 +36,8 @@ struct Configured {
     std::vector<std::string> without_effect;
     /// Settings that this version does not honour yet, where they ask for something else than the default.
     std::vector<std::string> not_yet;
+    /// What the container image has decided, for the log.
+    std::vector<std::string> notes;
 };
 
 /// What the sources say, in order of strength. `file_name` is for messages; empty without a file,
@@ -49,5 +53,15 @@ struct Sources {
     std::vector<std::string> overrides;
 };
 Result<Configured> configure(const Sources& sources);
+
+/// The two steps of `configure`, between which the container image applies its rules.
+struct Collected {
+    Entries entries;
+    /// Keys whose values came from config providers, and are therefore sensitive.
+    std::set<std::string> provided;
+    std::vector<std::string> warnings;
+};
+Result<Collected> collect(const Sources& sources);
+Result<Configured> validate(Collected collected);
 
 }  // namespace ottla::app

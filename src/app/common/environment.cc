@@ -126,6 +126,7 @@ Result<EnvironmentSettings> from_environment(const std::map<std::string, std::st
                 variable.name));
         }
         settings.values.emplace_back(key, *std::move(value));
+        settings.names.emplace(key, variable.name);
     }
     if (environment.contains("KAFKA_CFG_SSL_KEYSTORE_LOCATION") &&
         !chosen.contains("ssl.client.auth")) {

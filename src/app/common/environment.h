@@ -20,7 +20,8 @@
 namespace ottla::app {
 
 struct EnvironmentSettings {
-    KeyValues values;  ///< sorted by key
+    KeyValues values;                          ///< sorted by key
+    std::map<std::string, std::string> names;  ///< of the variables, by key
     std::vector<std::string> warnings;
 };
 

@@ -9,12 +9,13 @@
 #include "app/cli/cli.h"
 #include "app/common/configuration.h"
 #include "app/common/core_dumps.h"
-#include "app/common/environment.h"
 #include "app/common/java_web_options.h"
 #include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
+#include "app/container/image.h"
 #include "app/daemon/console_log.h"
 #include "app/daemon/machine_name.h"
+#include "app/daemon/node_configuration.h"
 #include "app/daemon/service_manager.h"
 #include "base/settings/process.h"
 #include "base/settings/quorum.h"
@@ -32,18 +33,11 @@ namespace {
 
 constexpr int64_t kMostShardsByDefault = 8;
 
-Result<Configured> read_configuration(Arguments& arguments) {
-    Sources sources;
-    sources.read_file = &read_text_file;
-    if (auto file = arguments.word()) {
-        sources.file_name = *std::move(file);
-        TRY(sources.file_text, read_text_file(sources.file_name));
-    }
-    TRY(sources.overrides, arguments.options("--override"));
+Result<Configured> read_configuration(Arguments& arguments, bool as_image) {
+    TRY(auto overrides, arguments.options("--override"));
+    std::string file = arguments.word().value_or("");
     TRY_STATUS(arguments.finish());
-    sources.environment = environment_variables();
-    TRY(sources.mounted, mounted_secrets(sources.environment, &read_text_file));
-    return configure(sources);
+    return read_node_configuration(std::move(file), std::move(overrides), as_image);
 }
 
 uint32_t shard_count(const Settings& settings) {
@@ -133,15 +127,17 @@ Task<int> run_broker(io::Backend& backend,
 }  // namespace
 
 int start_command(Arguments arguments) {
-    const auto when_ready = arguments.option("--when-ready");
+    auto when_ready = arguments.option("--when-ready");
     if (!when_ready) return complain(when_ready.error());
-    auto configured = read_configuration(arguments);
+    const bool as_image = arguments.flag("--container");
+    auto configured = read_configuration(arguments, as_image);
     if (!configured) return complain(configured.error());
     if (!configured->settings.flag(setting::kOttlaCoreDumps)) disable_core_dumps();
     adopt_krb5_conf();
     const std::unique_ptr<Logger> log = make_console_log();
     log->write(LogLevel::info, fmt::format("starting ottla {}", version()));
     for (const std::string& warning : configured->warnings) log->write(LogLevel::warning, warning);
+    for (const std::string& note : configured->notes) log->write(LogLevel::info, note);
 
     const Status limited = limit_open_files(configured->settings);
     if (!limited) return complain(limited.error());
@@ -169,6 +165,7 @@ int start_command(Arguments arguments) {
     auto broker = make_broker(std::move(parts));
     if (!broker) return complain(broker.error());
     warn_of_settings_without_effect(*configured, *log);
+    if (as_image && !*when_ready) *when_ready = container::ready_line((*broker)->id().value());
     return backend.run(run_broker(backend, **broker, *log, *when_ready));
 }
 

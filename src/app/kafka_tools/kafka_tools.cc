@@ -9,6 +9,8 @@
 
 #include "app/cli/client_file.h"
 #include "app/cli/usage.h"
+#include "app/common/environment.h"
+#include "app/container/this_container.h"
 
 namespace ottla::app {
 
@@ -22,16 +24,45 @@ constexpr std::array kTools = {
     KafkaTool{"kafka-consumer-groups", kafka_consumer_groups, kKafkaConsumerGroupsUsage},
     KafkaTool{"kafka-broker-api-versions", kafka_broker_api_versions, kKafkaBrokerApiVersionsUsage},
     KafkaTool{"kafka-cluster", kafka_cluster, kKafkaClusterUsage},
+    KafkaTool{"kafka-storage", kafka_storage, kKafkaStorageUsage},
 };
 
+/// Kafka's clients accept the syntax of a listener too: PLAINTEXT://kafka:9092.
+std::string without_listener_names(std::string_view servers) {
+    std::vector<std::string> addresses = split_list(servers);
+    for (std::string& address : addresses) {
+        const size_t scheme = address.find("://");
+        if (scheme != std::string::npos) address.erase(0, scheme + 3);
+    }
+    return fmt::to_string(fmt::join(addresses, ","));
+}
+
+/// In the container of a ZooKeeper-mode broker, --zookeeper means that broker.
+Result<std::optional<std::string>> take_servers(Arguments& arguments, std::string_view option) {
+    TRY(auto servers, arguments.option(option));
+    if (servers || !container::is_in_image()) return servers;
+    TRY(const auto zookeeper, arguments.option("--zookeeper"));
+    if (!zookeeper) return std::nullopt;
+    const auto variables = environment_variables();
+    if (!variables.contains("KAFKA_ZOOKEEPER_CONNECT") && !variables.contains("KAFKA_LISTENERS") &&
+        !variables.contains("KAFKA_CFG_ZOOKEEPER_CONNECT")) {
+        return fail(ErrorCode::invalid_argument,
+                    "--zookeeper works only in the broker's own container, because Ottla does not "
+                    "register in ZooKeeper; use --bootstrap-server HOST:PORT");
+    }
+    return container::local_broker_address();
+}
+
 Result<SessionOptions> take_options(Arguments& arguments, std::string_view bootstrap_option) {
-    TRY(const auto servers, arguments.option(bootstrap_option));
+    TRY(const auto servers, take_servers(arguments, bootstrap_option));
     if (!servers) {
         return fail(ErrorCode::invalid_argument,
                     fmt::format("{} HOST:PORT must be given", bootstrap_option));
     }
     SessionOptions options;
-    TRY(options.bootstrap, client::parse_bootstrap(*servers));
+    TRY(options.bootstrap, client::parse_bootstrap(without_listener_names(*servers)));
+    // Init containers start beside the broker, and rely on Java's default.api.timeout.ms.
+    if (container::is_in_image()) options.wait = std::chrono::seconds(60);
     TRY(const auto file, arguments.option("--command-config"));
     if (file) {
         TRY(options.connection, read_client_file(*file));

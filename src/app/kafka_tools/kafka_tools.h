@@ -34,6 +34,7 @@ int kafka_configs(Arguments arguments);
 int kafka_consumer_groups(Arguments arguments);
 int kafka_broker_api_versions(Arguments arguments);
 int kafka_cluster(Arguments arguments);
+int kafka_storage(Arguments arguments);
 
 /// As run_parsed, with the options of Kafka's tools: --bootstrap-server, which must be given, and --command-config
 /// FILE (client_file.h).

@@ -7,6 +7,7 @@
 #include <regex>
 
 #include "app/cli/topics.h"
+#include "app/container/this_container.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "base/uuid.h"
 #include "client/configs.h"
@@ -94,8 +95,18 @@ public:
     TopicToCreate topic;
 
     Task<Status> run(Session session) override {
-        CO_TRY(const auto created, co_await create_topic(session, std::move(topic)));
-        if (created) print(fmt::format("Created topic {}.\n", created->name));
+        // In a compose file, the last broker may register just after an init container has started.
+        Runtime& runtime = session.client.runtime();
+        const Instant deadline =
+            runtime.now() + std::chrono::seconds(container::is_in_image() ? 10 : 0);
+        auto created = co_await create_topic(session, topic);
+        while (!created && created.error().code == ErrorCode::invalid_replication_factor &&
+               runtime.now() < deadline) {
+            co_await runtime.sleep_for(std::chrono::milliseconds(200));
+            created = co_await create_topic(session, topic);
+        }
+        CO_TRY_STATUS(created);
+        if (*created) print(fmt::format("Created topic {}.\n", (*created)->name));
         co_return Status{};
     }
 };

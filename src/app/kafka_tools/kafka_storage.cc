@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+// kafka-storage random-uuid and format. A node formats empty directories itself, but start scripts
+// call these, and they choose the cluster id and the first SCRAM users.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <random>
+
+#include "app/container/this_container.h"
+#include "app/daemon/machine_name.h"
+#include "app/daemon/node_configuration.h"
+#include "app/kafka_tools/kafka_tools.h"
+#include "base/numbers.h"
+#include "base/settings/process.h"
+#include "base/settings/quorum.h"
+#include "base/uuid.h"
+#include "config/storage_settings.h"
+#include "io/backend.h"
+#include "node/log_directories.h"
+#include "node/quorum_setup.h"
+#include "security/scram.h"
+
+namespace ottla::app {
+namespace {
+
+std::unexpected<Error> usage_error(std::string why) {
+    return fail(ErrorCode::invalid_argument, std::move(why));
+}
+
+std::string random_uuid() {
+    std::random_device device;
+    const auto bits = [&device] { return (uint64_t{device()} << 32U) | device(); };
+    const uint64_t high = bits();
+    return to_string(make_uuid(high, bits()));
+}
+
+/// SCRAM-SHA-256=[name=alice,password=secret,iterations=8192], with optional quotes around values.
+Result<raft::VersionedRecord> parse_scram_user(std::string_view text) {
+    const size_t open = text.find("=[");
+    const auto mechanism = security::scram_mechanism_named(text.substr(0, open));
+    const auto malformed = usage_error(
+        "--add-scram must look like SCRAM-SHA-256=[name=alice,password=secret], with "
+        "optional iterations=N from 4096 to 16384");
+    if (open == std::string_view::npos || !mechanism || !text.ends_with(']')) return malformed;
+    std::map<std::string, std::string> fields{
+        {"name", ""}, {"password", ""}, {"iterations", "4096"}};
+    for (const std::string& field : split_list(text.substr(open + 2, text.size() - open - 3))) {
+        const size_t equals = field.find('=');
+        const auto known = fields.find(field.substr(0, equals));
+        if (equals == std::string::npos || known == fields.end()) return malformed;
+        std::string& value = known->second = field.substr(equals + 1);
+        if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"')) {
+            value = value.substr(1, value.size() - 2);
+        }
+    }
+    const int32_t iterations = whole_number<int32_t>(fields["iterations"]).value_or(0);
+    if (fields["name"].empty() || fields["password"].empty() ||
+        iterations < security::kLeastIterations || iterations > security::kMostIterations) {
+        return malformed;
+    }
+    const auto credential = security::make_credential(
+        *mechanism, fields["password"], security::make_salt(random_uuid()), iterations);
+    protocol::UserScramCredentialRecord record;
+    record.name = fields["name"];
+    record.mechanism = static_cast<int8_t>(*mechanism);
+    record.salt = Buffer::copy_of(credential.salt);
+    record.stored_key = Buffer::copy_of(credential.stored_key);
+    record.server_key = Buffer::copy_of(credential.server_key);
+    record.iterations = iterations;
+    return raft::VersionedRecord{std::move(record), 0};
+}
+
+struct FormatParams {
+    std::string file;
+    std::string cluster_id;
+    bool ignores_formatted = false;
+    /// Nothing: as the configuration implies.
+    std::optional<raft::Beginning> beginning;
+    std::vector<raft::VersionedRecord> users;
+};
+
+Result<std::vector<std::string>> values_of(Arguments& arguments,
+                                           std::string_view short_name,
+                                           std::string_view name) {
+    TRY(auto values, arguments.options(short_name));
+    TRY(auto more, arguments.options(name));
+    std::ranges::move(more, std::back_inserter(values));
+    return values;
+}
+
+Result<FormatParams> read_format(Arguments& arguments) {
+    const auto flag = [&arguments](std::string_view short_name, std::string_view name) {
+        const bool is_short = arguments.flag(short_name);
+        return arguments.flag(name) || is_short;
+    };
+    TRY(const auto ids, values_of(arguments, "-t", "--cluster-id"));
+    TRY(const auto files, values_of(arguments, "-c", "--config"));
+    if (ids.empty() || ids.back().empty() || files.empty()) {
+        return usage_error("format requires --cluster-id ID and --config FILE");
+    }
+    FormatParams params;
+    params.file = files.back();
+    params.cluster_id = ids.back();
+    params.ignores_formatted = flag("-g", "--ignore-formatted");
+    if (flag("-N", "--no-initial-controllers")) params.beginning = raft::Beginning::joins;
+    TRY(const auto controllers, values_of(arguments, "-I", "--initial-controllers"));
+    if (!controllers.empty() && split_list(controllers.back()).size() > 1) {
+        return usage_error(
+            "--initial-controllers with several controllers is not supported: list them in "
+            "controller.quorum.voters, or use --standalone on one and add the others later");
+    }
+    if (flag("-s", "--standalone") || !controllers.empty())
+        params.beginning = raft::Beginning::alone;
+    TRY(const auto users, values_of(arguments, "-S", "--add-scram"));
+    for (const std::string& user : users) {
+        TRY(params.users.emplace_back(), parse_scram_user(user));
+    }
+    TRY(const auto versions, values_of(arguments, "-r", "--release-version"));
+    if (!versions.empty()) {
+        print_error("ottla: --release-version is ignored: a new cluster gets the default levels\n");
+    }
+    TRY_STATUS(arguments.finish());
+    return params;
+}
+
+Task<Status> format_directories(Ports ports, const broker::NodeFacts& node, FormatParams params) {
+    auto opening =
+        node::LogDirectories::open(ports, node, broker::storage_settings(node.settings, node));
+    CO_TRY(const auto directories, co_await std::move(opening));
+    if (!directories->are_new()) {
+        co_await directories->leave_as_found();
+        if (!params.ignores_formatted) {
+            co_return fail(ErrorCode::already_exists,
+                           fmt::format("Log directory {} is already formatted. Use "
+                                       "--ignore-formatted to keep it as it is",
+                                       directories->paths().front()));
+        }
+        print("All of the log directories are already formatted.\n");
+        co_return Status();
+    }
+    CO_TRY(auto cluster_id, directories->wanted_cluster_id());
+    auto formatting = directories->format(params.beginning.value_or(raft::Beginning::alone),
+                                          std::move(cluster_id), std::move(params.users));
+    CO_TRY_STATUS(co_await std::move(formatting));
+    CO_TRY_STATUS(co_await directories->format_added({}));
+    for (const std::string& path : directories->paths()) {
+        print(fmt::format("Formatting {} for cluster {}.\n", path, params.cluster_id));
+    }
+    co_return Status();
+}
+
+Task<int> format_and_report(Ports ports, const broker::NodeFacts& node, FormatParams params) {
+    const Status formatted = co_await format_directories(ports, node, std::move(params));
+    co_return formatted ? 0 : complain(formatted.error());
+}
+
+Result<int> format_storage(Arguments& arguments) {
+    TRY(FormatParams params, read_format(arguments));
+    TRY(Configured configured,
+        read_node_configuration(params.file, {"cluster.id=" + params.cluster_id},
+                                container::is_in_image()));
+    broker::NodeFacts node;
+    node.settings = std::move(configured.settings);
+    const Settings& settings = node.settings;
+    const bool has_old_id =
+        settings.is_set(setting::kBrokerId) && !settings.is_set(setting::kNodeId);
+    node.id = BrokerId{
+        static_cast<int32_t>(settings.number(has_old_id ? setting::kBrokerId : setting::kNodeId))};
+    node.host_name = machine_name(settings.list(setting::kControllerQuorumBootstrapServers));
+    TRY_STATUS(node::read_roles(node));
+    if (node.is_controller) {
+        TRY(node.controller_listeners, broker::controller_listeners(settings));
+        TRY(node.controller_endpoints, broker::controller_endpoints(settings, node.host_name));
+    }
+    TRY(const node::QuorumSetup setup, node::read_quorum_setup(node));
+    // A static quorum or a broker's role leaves no choice.
+    if (!params.beginning || !setup.static_voters.voters.empty() || !node.is_controller) {
+        params.beginning = setup.beginning;
+    }
+    io::Backend backend({.shards = 1});
+    return backend.run(format_and_report(backend.ports(ShardIndex{0}), node, std::move(params)));
+}
+
+}  // namespace
+
+int kafka_storage(Arguments arguments) {
+    const std::string command = arguments.word().value_or("");
+    if (command == "random-uuid" && arguments.finish()) {
+        print(random_uuid() + "\n");
+        return 0;
+    }
+    const Result<int> done =
+        command == "format"
+            ? format_storage(arguments)
+            : usage_error("kafka-storage supports only the random-uuid and format commands");
+    return done ? *done : complain(done.error());
+}
+
+}  // namespace ottla::app
