@@ -11,7 +11,7 @@
 version: "3.9"
 
 x-node: &node
-  image: ottla:latest
+  image: ${OTTLA_IMAGE:-ottla:latest}
   build:
     context: ..
     dockerfile: docker/Dockerfile

@@ -1,0 +1,35 @@
+# One node that requires TLS and a SCRAM login, and enforces ACLs.
+#
+#   docker/secure/make-secrets
+#   docker compose -f docker/secure/compose.yaml up -d
+#   ottla topic list --command-config docker/secure/secrets/client.properties
+#
+# Clients on this machine connect to localhost:9092, and containers of the same network to ottla:19092.
+# docs/SECURITY.md describes how to add users and ACLs, and how to secure a cluster.
+version: "3.9"
+
+services:
+  ottla:
+    image: ${OTTLA_IMAGE:-ottla:latest}
+    build:
+      context: ../..
+      dockerfile: docker/Dockerfile
+    restart: unless-stopped
+    stop_grace_period: 30s
+    environment:
+      KAFKA_LISTENERS: HOST://:9092,NETWORK://:19092
+      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,NETWORK://ottla:19092
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: HOST:SASL_SSL,NETWORK:SASL_SSL
+      KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/broker.pem
+      KAFKA_SASL_ENABLED_MECHANISMS: SCRAM-SHA-512
+      KAFKA_OTTLA_FIRST_USERS_FILE: /etc/kafka/secrets/first-users
+      KAFKA_AUTHORIZER_CLASS_NAME: org.apache.kafka.metadata.authorizer.StandardAuthorizer
+      KAFKA_SUPER_USERS: User:admin
+    ports: ["127.0.0.1:9092:9092"]
+    volumes:
+      - data:/var/lib/kafka/data
+      - ./secrets/broker.pem:/etc/kafka/secrets/broker.pem:ro
+      - ./secrets/first-users:/etc/kafka/secrets/first-users:ro
+
+volumes:
+  data:
