@@ -8,6 +8,7 @@ start. Its probes are requested, and the results reported. A claim is a folder t
 import base64
 import contextlib
 import dataclasses
+import datetime
 import http.client
 import os
 import re
@@ -95,8 +96,9 @@ class Kubelet:
                 pods = self.request("GET", "/api/v1/pods")["items"]
                 for pod in pods:
                     self.sync(pod, pods)
-            except (OSError, AssertionError):
-                traceback.print_exc(limit=-1)
+            except (OSError, AssertionError) as error:
+                if getattr(error, "code", None) != http.HTTPStatus.CONFLICT:  # The pod has changed since the list.
+                    traceback.print_exc(limit=-1)
 
     def next_address(self):
         return f"{SUBNET}.{self.used_addresses // 250}.{self.used_addresses % 250 + 2}"
@@ -120,6 +122,8 @@ class Kubelet:
             elif not container.is_stopping:
                 signal = "TERM" if "hostname" in pod["spec"] else "KILL"
                 container.is_stopping = run("docker", "kill", "-s", signal, container.name, check=False).returncode == 0
+            elif time.time() > datetime.datetime.fromisoformat(meta["deletionTimestamp"]).timestamp():
+                run("docker", "kill", container.name, check=False)  # The grace period is over.
         elif "nodeName" not in pod["spec"]:
             if meta["name"] not in self.unschedulable:
                 ordinal = int(meta["labels"].get("apps.kubernetes.io/pod-index", 0))
@@ -139,7 +143,6 @@ class Kubelet:
 
     def report(self, pod, path, container, phase, is_ready):
         if container.status != (phase, is_ready):
-            container.status = (phase, is_ready)
             now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
             conditions = [{"type": "Ready", "status": str(is_ready), "lastTransitionTime": now}]
             status = {
@@ -149,6 +152,7 @@ class Kubelet:
                 "podIPs": [{"ip": container.address}],
             }
             self.request("PATCH", f"{path}/status", {"metadata": {"uid": pod["metadata"]["uid"]}, "status": status})
+            container.status = (phase, is_ready)
 
     def environment(self, pod, container):
         variables = {}

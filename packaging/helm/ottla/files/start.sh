@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Starts the node of one pod. It adds to server.properties what depends on the pod's ordinal and on its Secrets.
 set -euo pipefail
+trap 'exit 143' TERM  # Process 1 ignores a signal that it has no handler for.
 
 ordinal=${POD_NAME##*-}
 host=$POD_NAME.$POD_DOMAIN
