@@ -4,7 +4,7 @@
 #include "features/administration/administration.h"
 #include "features/fetch/fetch.h"
 #include "features/followers/replicas.h"
-#include "features/groups/group_coordinators.h"
+#include "features/groups/feature.h"
 #include "features/observability/shard_view.h"
 #include "features/produce/produce.h"
 #include "features/transactions/transaction_coordinators.h"
@@ -16,11 +16,12 @@ Features add_features(broker::Shard& shard) {
     auto& frontend = shard.add<server::Frontend>();
     auto& replicas = shard.add<broker::Replicas>();
     auto& transactions = shard.add<broker::TransactionCoordinators>(frontend);
-    auto& groups = shard.add<broker::GroupCoordinators>(frontend, transactions);
+    broker::GroupsFeature groups = broker::make_groups(shard.services(), frontend, transactions);
+    shard.add(std::move(groups.feature));
     auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);
     shard.add<broker::Fetch>(frontend, replicas);
     shard.add<broker::Administration>(frontend, replicas);
-    auto& monitor = shard.add<admin::ShardMonitor>(frontend, groups);
+    auto& monitor = shard.add<admin::ShardMonitor>(frontend, groups.reporter);
     return {frontend, produce, monitor};
 }
 

@@ -40,6 +40,8 @@ public:
         features_.push_back(std::make_unique<F>(services_, arguments...));
         return static_cast<F&>(*features_.back());
     }
+    /// One that was constructed from `services()`.
+    void add(std::unique_ptr<Feature> feature) { features_.push_back(std::move(feature)); }
     /// `shards`: all of the node by index. `controller` and `watcher` are called on shard 0.
     void join(std::span<Shard* const> shards,
               ControllerLink& controller,

@@ -26,17 +26,12 @@ ALLOWED = {
     "coordinator": {"base", "protocol", "records", "metadata", "replication", "storage", "config", "shard"},
     "server": _CORES | {"config", "shard"},
     "http": {"base"},
-    "features": _CORES | {"config", "shard", "coordinator", "server", "http"},  # the row of every features/NAME
-    "node": _CORES | {"config", "shard", "server", "features"},
+    "contracts": {"records", "replication", "shard", "coordinator"},
+    # The row of every features/NAME.
+    "features": _CORES | {"config", "shard", "coordinator", "server", "http", "contracts"},
+    "node": _CORES | {"config", "shard", "server", "contracts", "features"},
     "io": {"base"},
     "app": _CORES | {"config", "coordinator", "features", "node", "io"},
-}
-
-# All that one feature may include of another.
-INTERFACES = {
-    "features/followers/replica_status.h",
-    "features/groups/group_report.h",
-    "features/transactions/transaction_entry.h",
 }
 
 # Rooms of a module, from the ground up: each may include those before it.
@@ -54,7 +49,7 @@ EXTRA = {
 
 # Third-party headers and the only places that may include them (path prefixes).
 THIRD_PARTY = {
-    "boost/": ("src/io/", "src/base/json.cc", "tests/io/", "bench/"),
+    "boost/": ("src/base/json.cc",),
     "curl/": ("src/io/http_fetch.cc",),
     "pcre2.h": ("src/security/java_regex.cc",),
     "unicase.h": ("src/security/java_regex.cc",),
@@ -112,7 +107,7 @@ def layers(tree):
             target = module_of(name)
             if name == "shard/shard.h" and row not in ("shard", "node"):
                 yield source.path, line, "only node may include the Shard: take its services (shard/services.h)"
-            if target in ("ottla", module) or (row == "features" and name in INTERFACES):
+            if target in ("ottla", module):
                 continue
             if target.split("/")[0] not in allowed:
                 yield source.path, line, f"{module} may not include {target} (\"{name}\")"

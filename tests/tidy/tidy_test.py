@@ -33,7 +33,7 @@ BAD = {
         {"src/shard/x.h": header('#include "io/reactor.h"\n')},
         {"src/features/a/x.h": header('#include "shard/shard.h"\n')},
         {"src/features/a/x.h": header('#include "features/groups/groups.h"\n')},
-        {"src/server/x.h": header('#include "features/groups/group_report.h"\n')},
+        {"src/server/x.h": header('#include "contracts/group_report.h"\n')},
         {"src/newcomer/x.h": header("")},
     ],
     "unit": [

@@ -3,7 +3,7 @@
 // read the metadata or forward to the controller; this is what the others need on another shard.
 #pragma once
 
-#include "features/followers/replica_status.h"
+#include "contracts/replica_status.h"
 #include "shard/feature.h"
 
 namespace ottla::server {

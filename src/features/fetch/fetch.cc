@@ -3,8 +3,8 @@
 
 #include "base/settings/replication.h"
 #include "base/settings/requests.h"
+#include "contracts/replica_status.h"
 #include "features/fetch/apis.h"
-#include "features/followers/replica_status.h"
 #include "server/connection_memory.h"
 
 namespace ottla::broker {

@@ -14,10 +14,10 @@
 #include <memory>
 #include <set>
 
+#include "contracts/replica_status.h"
 #include "features/followers/departures.h"
 #include "features/followers/isr_proposer.h"
 #include "features/followers/replica_repairs.h"
-#include "features/followers/replica_status.h"
 #include "features/followers/replication_rates.h"
 #include "metadata/image.h"
 #include "ottla/settings.h"

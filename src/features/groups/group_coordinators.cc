@@ -4,6 +4,7 @@
 #include "base/setting_values.h"
 #include "base/settings/groups.h"
 #include "config/internal_topic_names.h"
+#include "features/groups/feature.h"
 #include "features/groups/handlers/apis.h"
 #include "ottla/check.h"
 
@@ -142,6 +143,14 @@ void GroupCoordinators::report(std::vector<GroupPosition>& positions,
             }
         });
     }
+}
+
+GroupsFeature make_groups(const Services& services,
+                          server::Frontend& frontend,
+                          TransactionAdmission& transactions) {
+    auto groups = std::make_unique<GroupCoordinators>(services, frontend, transactions);
+    GroupReporter& reporter = *groups;
+    return {std::move(groups), reporter};
 }
 
 }  // namespace ottla::broker

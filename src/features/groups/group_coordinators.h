@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 
+#include "contracts/group_report.h"
+#include "contracts/transaction_entry.h"
 #include "coordinator/coordinators.h"
-#include "features/groups/group_report.h"
 #include "features/groups/groups.h"
-#include "features/transactions/transaction_entry.h"
 #include "ottla/settings.h"
 
 namespace ottla::server {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "features/groups/group_report.h"
+#include "contracts/group_report.h"
 #include "server/frontend.h"
 #include "shard/feature.h"
 

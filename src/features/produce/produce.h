@@ -9,11 +9,11 @@
 #include <optional>
 #include <vector>
 
-#include "features/followers/replica_status.h"
+#include "contracts/replica_status.h"
+#include "contracts/transaction_entry.h"
 #include "features/produce/acknowledgements.h"
 #include "features/produce/follower_pacing.h"
 #include "features/produce/late_appends.h"
-#include "features/transactions/transaction_entry.h"
 #include "shard/feature.h"
 
 namespace ottla::server {

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "config/internal_topic_names.h"
+#include "contracts/transaction_entry.h"
 #include "coordinator/coordinators.h"
 #include "features/transactions/producer_id_allocator.h"
 #include "features/transactions/state/transactions.h"
-#include "features/transactions/transaction_entry.h"
 #include "features/transactions/transaction_peers.h"
 
 namespace ottla::server {

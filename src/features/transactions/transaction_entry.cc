@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "features/transactions/transaction_entry.h"
+#include "contracts/transaction_entry.h"
 
 #include "features/transactions/transaction_calls.h"
 #include "features/transactions/transaction_coordinators.h"

@@ -7,7 +7,7 @@
 #include <map>
 #include <vector>
 
-#include "features/transactions/transaction_entry.h"
+#include "contracts/transaction_entry.h"
 #include "ottla/result.h"
 #include "ottla/sync.h"
 #include "ottla/task.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// ReplicaStatus: what other features need to know about the replication of one shard's partitions. It is
-// the only header of this feature that they may include.
+// ReplicaStatus: what other features need to know about the replication of one shard's partitions.
+// Implemented by features/followers.
 #pragma once
 
 #include <vector>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// GroupReporter: the groups of one shard, for metrics. It is the only header of this feature that other
-// features may include.
+// GroupReporter: the groups of one shard, for metrics. Implemented by features/groups.
 #pragma once
 
 #include <string>

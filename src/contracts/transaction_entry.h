@@ -6,7 +6,7 @@
 // One question for all partitions of a request on this shard, one producer's questions in order
 // (EnteringAppends).
 //
-// This is the only header of this feature that other features may include.
+// Implemented by features/transactions.
 #pragma once
 
 #include <memory>
