@@ -27,7 +27,15 @@ class Block;
 /// Where a pooled block goes when its last reference drops, on whichever shard that happens.
 class BlockHome {
 public:
+    /// The place in an open file that a mapped block starts at.
+    struct FileOrigin {
+        int descriptor = -1;
+        uint64_t position = 0;
+    };
+
     virtual void take_back(Block* block) noexcept = 0;
+    /// Null unless the block maps a file (File::map_cached).
+    [[nodiscard]] virtual const FileOrigin* file_origin() const noexcept { return nullptr; }
 
 protected:
     ~BlockHome() = default;
@@ -38,11 +46,14 @@ public:
     /// Heap memory of `capacity` bytes, `alignment` a power of two; count 1 (adopt it with BlockRef).
     static Block* create(size_t capacity, size_t alignment = alignof(std::max_align_t),
                          BlockHome* home = nullptr);
-    /// Frees the memory; only for the block's home, once it is unreferenced.
+    /// Memory that `home` owns and frees; count 1.
+    static Block* borrow(std::span<std::byte> memory, BlockHome& home);
+    /// Frees the block and, unless borrowed, its memory; only for its home, once it is unreferenced.
     static void destroy(Block* block) noexcept;
 
     [[nodiscard]] std::byte* data() { return data_; }
     [[nodiscard]] size_t capacity() const { return capacity_; }
+    [[nodiscard]] const BlockHome* home() const { return home_; }
     void add_reference() noexcept { references_.fetch_add(1, std::memory_order_relaxed); }
     void drop_reference() noexcept {
         if (references_.fetch_sub(1, std::memory_order_acq_rel) == 1) last_reference_gone();
@@ -61,7 +72,7 @@ private:
     std::atomic<uint32_t> references_{1};
     std::byte* data_;
     size_t capacity_;
-    size_t alignment_;
+    size_t alignment_;  // 0: borrowed
     BlockHome* home_;
 };
 

@@ -18,6 +18,7 @@
 //     `check` asks one file for it, once a sync_all that began after its last write has completed: did all
 //     that was written there since it was opened, or checked or synced last, arrive? It makes nothing durable
 //     and costs next to nothing, where a sync that finds nothing to do still has the disk empty its cache.
+//     A write with WriteMode::syncs_only_itself makes its own bytes and the size durable, and perhaps no others.
 //  5. A failed sync or check: the dirty data it would have covered is gone (reads may still show it until the power cut) and the
 //     NEXT SYNC SUCCEEDS although the data is lost. So nothing in doubt may be acknowledged after one.
 //  6. A write may fail with no_space or io_error, having written any prefix. `allocate` reserves blocks
@@ -55,8 +56,14 @@ namespace ottla {
 inline constexpr size_t kDirectAlignment = 4096;
 inline constexpr size_t kSectorSize = 512;
 
-/// Which I/O threads serve a file: the journal's own, or the rest (flushes, cold reads, checkpoints).
-enum class IoLane : uint8_t { bulk, journal };
+inline constexpr size_t kHugePageBytes = 2UZ * 1024 * 1024;
+
+/// Which I/O threads serve a file.
+enum class IoLane : uint8_t {
+    bulk,     ///< flushes, cold reads, checkpoints
+    journal,  ///< the shard's own: acknowledgements wait for it
+    commit,   ///< the same threads, for a segment that is written as part of a journal group
+};
 
 struct OpenOptions {
     bool write = false;      ///< else read-only
@@ -76,6 +83,9 @@ class ReadWork {
 public:
     virtual ~ReadWork() = default;
     virtual void run(std::span<const std::byte> bytes) noexcept = 0;
+
+    bool bypassed_cache =
+        false;  ///< out: the bytes came from the disk and are not in the page cache
 };
 
 /// One operation on an open file. `transferred` is what a read or write moved.
@@ -92,10 +102,19 @@ public:
     struct WriteMode {
         bool then_sync = false;
         bool staged = false;
+        /// With then_sync: other writes to the file need not become durable. This is one request
+        /// to the kernel instead of two.
+        bool syncs_only_itself = false;
     };
     FileOp(File& file, uint64_t where, Chain what, WriteMode mode)
-        : kind(Kind::write), position(where), length(what.size()), bytes(std::move(what)),
-          then_sync(mode.then_sync), staged(mode.staged), file_(file) {}
+        : kind(Kind::write),
+          position(where),
+          length(what.size()),
+          bytes(std::move(what)),
+          then_sync(mode.then_sync),
+          staged(mode.staged),
+          syncs_only_itself(mode.syncs_only_itself),
+          file_(file) {}
     void start();
     /// Bytes moved: of a read, less than asked only at the end of the file; a write moves all or fails.
     Result<size_t> result() const {
@@ -112,6 +131,7 @@ public:
     Chain bytes;                ///< write
     const bool then_sync = false;  ///< write: and a sync that begins once the write completed
     const bool staged = false;     ///< write: `bytes` are not aligned in memory
+    const bool syncs_only_itself = false;
     size_t transferred = 0;
 
     /// For whoever performs a read, when all of it came.
@@ -131,6 +151,10 @@ public:
     /// Reads only what is cached (RWF_NOWAIT), on the spot; would_block if any byte is not. Less than
     /// asked only at the end of the file. Never for direct files.
     virtual Result<size_t> read_cached(uint64_t position, std::span<std::byte> into) = 0;
+    /// Cached bytes that a Stream without TLS sends straight from the page cache; would_block if any
+    /// byte is not cached. Nothing else may read them: they change with the file, and touching them
+    /// after a truncation ends the process.
+    virtual Result<Buffer> map_cached(uint64_t position, size_t length) = 0;
     virtual bool is_direct() const = 0;
     /// How many bytes it had when it was opened.
     virtual uint64_t opened_size() const = 0;
@@ -143,8 +167,11 @@ public:
     FileOp write(uint64_t position, Chain bytes) {
         return {*this, position, std::move(bytes), FileOp::WriteMode{}};
     }
-    /// A write whose bytes are copied into aligned memory of the I/O thread first, piece by piece, for direct
-    /// files. The pieces reach the disk in order.
+    FileOp write(uint64_t position, Chain bytes, FileOp::WriteMode mode) {
+        return {*this, position, std::move(bytes), mode};
+    }
+    /// A write to a direct file from anywhere in memory. Pieces whose address equals their file position
+    /// modulo kSectorSize are written from where they are; the others are copied first.
     FileOp write_staged(uint64_t position, Chain bytes) {
         return {*this, position, std::move(bytes), FileOp::WriteMode{.staged = true}};
     }
@@ -231,6 +258,8 @@ public:
     /// Memory of at least `bytes` for a large read that is gone soon; what is in it is undefined. The backend
     /// gives the same blocks again, because memory that is mapped anew costs as much as the read.
     virtual BlockRef read_block(size_t bytes) { return make_block(bytes); }
+    /// Memory for direct writes. The backend gives a huge page for kHugePageBytes.
+    virtual BlockRef write_block(size_t bytes) { return make_block(bytes, kDirectAlignment); }
 
     Task<Result<std::unique_ptr<File>>> open(std::string path, OpenOptions options);
     Task<Result<FileStatus>> status(std::string path);

@@ -61,6 +61,18 @@ struct TestFaults {
     OTTLA_FAULT copy_ignores_truncation = false;
     /// A start lets go of the journals before what it replayed is synced.
     OTTLA_FAULT drop_journals_before_sweep = false;
+    /// Replay does not verify the direct writes of the newest journal group.
+    OTTLA_FAULT trust_torn_direct_write = false;
+    /// A group counts as durable when its journal entry is, before its direct writes are synced.
+    OTTLA_FAULT journal_outruns_segment = false;
+    /// A segment takes direct writes before its name is durable.
+    OTTLA_FAULT direct_write_before_name = false;
+    /// A segment takes direct writes although the journal has not announced them.
+    OTTLA_FAULT direct_write_unannounced = false;
+    /// A range that was verified stays verified when its segment is truncated or replaced.
+    OTTLA_FAULT keep_verified_range = false;
+    /// A connection that moves to another shard loses the first request that it had already read.
+    OTTLA_FAULT move_drops_request = false;
     /// A coordinator answers when its records are in the log, not when they are committed.
     OTTLA_FAULT tell_before_committed = false;
     /// An offset commit counts whatever generation the member is in.

@@ -9,7 +9,7 @@
 // The peer's orderly end is end_of_stream; anything else is connection_reset. `write` takes all its
 // bytes or fails; it completes when the kernel took them, which says nothing about the peer.
 // `close` fails what is pending with `cancelled` and everything later; it may be called any time.
-// A Stream belongs to the shard that accepted or connected it.
+// A Stream belongs to the shard that accepted or connected it, until `detach`.
 #pragma once
 
 #include <cstdint>
@@ -81,6 +81,16 @@ private:
     Stream& stream_;
 };
 
+class Transport;
+
+/// A connection on its way from one shard to another. Destroying it closes the connection.
+class DetachedStream {
+public:
+    virtual ~DetachedStream() = default;
+    /// On the shard of `here`, once.
+    virtual std::unique_ptr<Stream> attach(Transport& here) = 0;
+};
+
 class Stream {
 public:
     virtual ~Stream() = default;  ///< Closed first, with nothing pending (simulation excepted).
@@ -95,6 +105,9 @@ public:
     virtual const Endpoint& peer() const = 0;
     /// Who the peer has proved to be: with TLS the name in its certificate. Empty: nobody.
     virtual std::string peer_principal() const { return {}; }
+    /// With no operation pending: takes the connection away, with its unread bytes and its TLS session,
+    /// and leaves this stream closed. Null if it cannot move; nothing has changed then.
+    virtual std::unique_ptr<DetachedStream> detach() { return nullptr; }
 
     ReadOp read() { return ReadOp{*this}; }
     FillOp read_into(BlockRef block, size_t offset, size_t size) {

@@ -14,8 +14,13 @@ Block* Block::create(size_t capacity, size_t alignment, BlockHome* home) {
     return new Block(data, capacity, alignment, home);
 }
 
+Block* Block::borrow(std::span<std::byte> memory, BlockHome& home) {
+    return new Block(memory.data(), memory.size(), 0, &home);
+}
+
 void Block::destroy(Block* block) noexcept {
-    ::operator delete(block->data_, std::align_val_t(block->alignment_));
+    if (block->alignment_ != 0)
+        ::operator delete(block->data_, std::align_val_t(block->alignment_));
     delete block;
 }
 

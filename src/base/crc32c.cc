@@ -167,7 +167,35 @@ StateFunction fastest_function() {
     return &table_state;
 }
 
+constexpr uint32_t kOne = 0x80000000U;
+
+/// a * b modulo the polynomial.
+constexpr uint32_t multiply(uint32_t a, uint32_t b) {
+    uint32_t product = 0;
+    for (; a != 0; a <<= 1U, b = times_x(b)) product ^= (a & kOne) != 0 ? b : 0U;
+    return product;
+}
+
+/// shifts[k][n] moves a checksum past n * 256^k bytes.
+constexpr auto kShifts = [] {
+    std::array<std::array<uint32_t, 256>, 4> shifts{};
+    uint32_t step = kOne >> 8U;  // x^8: one byte
+    for (auto& digit : shifts) {
+        digit[0] = kOne;
+        for (size_t n = 1; n < digit.size(); ++n) digit[n] = multiply(digit[n - 1], step);
+        step = multiply(digit.back(), step);
+    }
+    return shifts;
+}();
+
 }  // namespace
+
+uint32_t crc32c_combine(uint32_t of_a, uint32_t of_b, uint32_t size_of_b) {
+    for (size_t k = 0; size_of_b != 0; ++k, size_of_b >>= 8U) {
+        of_a = multiply(kShifts[k][size_of_b & 0xFFU], of_a);
+    }
+    return of_a ^ of_b;
+}
 
 namespace crc32c_parts {
 

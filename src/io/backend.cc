@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/backend.h"
 
+#include <sys/signalfd.h>
+#include <unistd.h>
+
 #include <atomic>
 #include <csignal>
 
-#include "io/asio.h"
 #include "io/auth_threads.h"
 #include "io/io_threads.h"
 #include "io/posix_file_system.h"
@@ -25,38 +27,60 @@ bool is_ignored(int signal) {
 
 }  // namespace
 
-class Signals final : public OpOwner {
+/// Every other thread has all signals blocked, so blocking them here leaves them to the signalfd.
+class Signals final : public OpOwner, private Reactor::Watcher {
 public:
-    explicit Signals(RuntimeLoop& loop) : loop_(loop), set_(loop.context()) {}
+    explicit Signals(RuntimeLoop& loop) : loop_(loop) {}
+    Signals(const Signals&) = delete;
+    Signals& operator=(const Signals&) = delete;
+    ~Signals() {
+        if (descriptor_ < 0) return;
+        while (next()) continue;  // A repeated signal must not end a process that is exiting.
+        loop_.reactor().remove(descriptor_, *this);
+        ::close(descriptor_);
+        ::pthread_sigmask(SIG_SETMASK, &mask_before_, nullptr);
+    }
     void start(SignalOp& op) {
         CHECK(pending_ == nullptr, "one wait for signals at a time");
         op.begin(*this);
         pending_ = &op;
-        if (!std::exchange(installed_, true)) {
-            asio_error ignored;
-            set_.add(SIGINT, ignored);
-            set_.add(SIGTERM, ignored);
-            if (!is_ignored(SIGHUP)) set_.add(SIGHUP, ignored);
-        }
-        set_.async_wait([this](const asio_error& error, int signal) { complete(error, signal); });
+        if (descriptor_ < 0) install();
+        on_events(0);
     }
-    void cancel(Op&) noexcept override {
-        asio_error ignored;
-        set_.cancel(ignored);
+    void cancel(Op& op) noexcept override {
+        pending_ = nullptr;
+        op.set_error({ErrorCode::cancelled, {}});
+        loop_.ready(op);
     }
 
 private:
-    void complete(const asio_error& error, int signal) {
-        if (pending_ == nullptr) return;
-        if (error) pending_->set_error({ErrorCode::cancelled, {}});
-        pending_->signal = signal;
+    void install() {
+        sigset_t set;
+        ::sigemptyset(&set);
+        ::sigaddset(&set, SIGINT);
+        ::sigaddset(&set, SIGTERM);
+        if (!is_ignored(SIGHUP)) ::sigaddset(&set, SIGHUP);
+        ::pthread_sigmask(SIG_BLOCK, &set, &mask_before_);
+        descriptor_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+        CHECK(descriptor_ >= 0, "a process has a descriptor for its signals");
+        loop_.reactor().add(descriptor_, *this, EPOLLIN);
+    }
+    [[nodiscard]] std::optional<int> next() const {
+        signalfd_siginfo signal{};
+        if (::read(descriptor_, &signal, sizeof signal) <= 0) return std::nullopt;
+        return static_cast<int>(signal.ssi_signo);
+    }
+    void on_events(uint32_t /*events*/) override {
+        const std::optional<int> signal = pending_ == nullptr ? std::nullopt : next();
+        if (!signal) return;
+        pending_->signal = *signal;
         loop_.ready(*std::exchange(pending_, nullptr));
     }
 
     RuntimeLoop& loop_;
-    asio::basic_signal_set<asio::io_context::executor_type> set_;
+    int descriptor_ = -1;
+    sigset_t mask_before_{};
     SignalOp* pending_ = nullptr;
-    bool installed_ = false;
 };
 
 void SignalOp::start() { signals_.start(*this); }
@@ -77,7 +101,11 @@ struct Backend::World {
     struct Shard final : Message {
         Shard(World& world, ShardIndex index)
             : loop(index, world.loops, world.origin, world.options.seed),
-              network(loop, *world.threads, home, world.options.receive_block_bytes),
+              network(loop,
+                      *world.threads,
+                      home,
+                      world.options.receive_block_bytes,
+                      world.options.sockets),
               home(loop) {}
         /// As a message: main has returned.
         void run(Runtime&) override { transport->shut_down(); }
@@ -121,7 +149,7 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
     acceptors.emplace(*loops.front(), options.warn);
     signals.emplace(*loops.front());
     for (auto& shard : shards) {
-        shard->files.emplace(*threads, shard->home, locks);
+        shard->files.emplace(*threads, shard->home, locks, options.files);
         shard->transport.emplace(shard->network, *acceptors, contexts, names, shard->home,
                                  shard == shards.front() ? options.warn : nullptr);
     }

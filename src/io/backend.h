@@ -19,6 +19,7 @@
 #include "base/external_auth.h"
 #include "base/tls_profile.h"
 #include "io/http_fetch.h"
+#include "io/options.h"
 #include "ottla/ports.h"
 
 namespace ottla::io {
@@ -28,6 +29,8 @@ struct BackendOptions {
     /// Of Runtime::random, for tests. Without one its values are unpredictable: they become nonces and token ids.
     std::optional<uint64_t> seed;
     size_t receive_block_bytes = size_t{256} * 1024;
+    SocketBuffers sockets;
+    FileSystemOptions files;
     Duration stop_grace = std::chrono::seconds(10);
     /// Told, on shard 0, what an operator should read.
     std::function<void(const std::string&)> warn;

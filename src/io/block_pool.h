@@ -18,6 +18,8 @@ public:
         size_t block_bytes = 0;
         size_t alignment = 0;
         size_t kept = 0;
+        /// Each block is a huge page (kHugePageBytes), where the kernel gives one.
+        bool is_huge = false;
     };
     struct Release {
         void operator()(BlockPool* pool) const noexcept { pool->drop(); }
@@ -34,6 +36,8 @@ private:
     explicit BlockPool(Shape shape) : shape_(shape) {}
     ~BlockPool();
     void drop() noexcept;
+    Block* create_block();
+    void destroy_block(Block* block) const noexcept;
 
     const Shape shape_;
     std::atomic<size_t> users_{1};  ///< The shard, and each block that is out.

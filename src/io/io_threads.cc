@@ -48,10 +48,13 @@ void IoHome::run(Runtime&) {
     }
 }
 
-IoQueue::IoQueue(std::string name, ThreadKind kind, size_t threads) {
-    for (size_t i = 0; i < threads; ++i) {
-        threads_.push_back(start_thread(name, kind, [this] { work(); }));
-    }
+IoQueue::IoQueue(std::string name, ThreadKind kind, size_t threads, size_t max_threads)
+    : name_(std::move(name)), kind_(kind), max_threads_(max_threads) {
+    for (size_t i = 0; i < threads; ++i) add_thread();
+}
+
+void IoQueue::add_thread() {
+    threads_.push_back(start_thread(name_, kind_, [this] { work(); }));
 }
 
 IoQueue::~IoQueue() {
@@ -67,6 +70,7 @@ void IoQueue::push(std::unique_ptr<IoJob> job) {
     {
         const std::lock_guard lock(mutex_);
         waiting_.push_back(*job.release());
+        if (++unfinished_ > threads_.size() && threads_.size() < max_threads_) add_thread();
     }
     not_empty_.notify_one();
 }
@@ -75,6 +79,7 @@ std::unique_ptr<IoJob> IoQueue::take_back(IoJob& job) {
     const std::lock_guard lock(mutex_);
     if (job.taken_) return nullptr;
     job.unlink();
+    --unfinished_;
     return std::unique_ptr<IoJob>(&job);
 }
 
@@ -88,15 +93,23 @@ void IoQueue::work() {
         job.taken_ = true;
         lock.unlock();
         job.perform(scratch);
+        // First, so that the job that follows from this one starts no further thread.
+        lock.lock();
+        --unfinished_;
+        lock.unlock();
         job.home_.deliver(job);
         lock.lock();
     }
 }
 
-IoQueue& IoThreads::journal(const std::string& directory) {
+IoQueue& IoThreads::journal(ShardIndex shard) {
+    // A group has at most nine writes, so several hung disks leave threads for the others.
+    constexpr size_t kMaxThreads = 64;
     const std::lock_guard lock(mutex_);
-    auto& queue = journals_[directory];
-    if (!queue) queue = std::make_unique<IoQueue>("ottla-journal", ThreadKind::prompt, 1);
+    auto& queue = journals_[shard];
+    if (!queue) {
+        queue = std::make_unique<IoQueue>("ottla-journal", ThreadKind::prompt, 0, kMaxThreads);
+    }
     return *queue;
 }
 

@@ -5,9 +5,10 @@
 //   IoQueue    jobs in order and the threads that take them
 //   IoHome     a shard's inbox of finished jobs: one message however many finished
 //   IoThreads  the queues of a process: bulk (two threads: flushes, names), reads (two: of everything but
-//              journals), sends (two: large writes to sockets), one thread per journal directory
+//              journals), sends (two: large writes to sockets), the metadata log (one), and for each shard
+//              those that commit its journal groups (started as they are needed)
 //
-// A journal's thread does nothing else, because 512 MiB of writes beside it would triple the latency
+// A journal's threads do nothing else, because 512 MiB of writes beside it would triple the latency
 // of a group (DESIGN 4). Reads have their own, because many consumers that read everything would keep
 // flushes waiting, and with them the writers once the journal's memory is full. What is in a queue can be
 // cancelled, what a thread has taken cannot. On destruction the queues run empty first.
@@ -77,7 +78,8 @@ private:
 
 class IoQueue {
 public:
-    IoQueue(std::string name, ThreadKind kind, size_t threads);
+    /// Starts `threads` at once, and more, up to `max_threads`, whenever a job finds none idle.
+    IoQueue(std::string name, ThreadKind kind, size_t threads, size_t max_threads = 0);
     ~IoQueue();
     /// The queue owns the job until it comes home.
     void push(std::unique_ptr<IoJob> job);
@@ -85,8 +87,13 @@ public:
     std::unique_ptr<IoJob> take_back(IoJob& job);
 
 private:
+    void add_thread();
     void work();
 
+    const std::string name_;
+    const ThreadKind kind_;
+    const size_t max_threads_;
+    size_t unfinished_ = 0;  // jobs
     std::mutex mutex_;
     std::condition_variable not_empty_;
     LinkList<IoJob> waiting_;
@@ -99,19 +106,22 @@ public:
     IoThreads()
         : bulk_("ottla-bulk", ThreadKind::bulk, 2),
           reads_("ottla-reads", ThreadKind::bulk, 2),
-          sends_("ottla-sends", ThreadKind::bulk, 2) {}
+          sends_("ottla-sends", ThreadKind::bulk, 2),
+          metadata_("ottla-metadata", ThreadKind::prompt, 0, 1) {}
     IoQueue& bulk() { return bulk_; }
     IoQueue& reads() { return reads_; }
     IoQueue& sends() { return sends_; }
-    /// The queue of the journals in `directory`; its thread starts with the first call.
-    IoQueue& journal(const std::string& directory);
+    IoQueue& metadata() { return metadata_; }
+    /// For the journals of `shard` and the segment writes of their groups.
+    IoQueue& journal(ShardIndex shard);
 
 private:
     IoQueue bulk_;
     IoQueue reads_;
     IoQueue sends_;
+    IoQueue metadata_;
     std::mutex mutex_;
-    std::map<std::string, std::unique_ptr<IoQueue>> journals_;
+    std::map<ShardIndex, std::unique_ptr<IoQueue>> journals_;
 };
 
 /// Starts a thread under a name, with every signal left to the thread that runs shard 0.

@@ -2,6 +2,7 @@
 #include "io/posix_file.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 
 #include "io/page_cache.h"
 #include "io/posix_error.h"
+#include "io/sector_alignment.h"
 #include "io/write_back.h"
 
 namespace ottla::io {
@@ -27,6 +29,26 @@ constexpr size_t kCopyStep = 256 * 1024;
 /// What one call asks of the disk: a journal's write has to wait for two of them. At 1.2 GB/s that is p50
 /// 0.7 ms with 256 KiB, and 10 ms with 1 MiB, for 0.06 CPU-s/GB.
 constexpr size_t kDiskStep = 288 * 1024;  // A mebibyte and what ColdRead adds take four.
+
+/// A staged write that has to copy more does so on its thread, through the thread's own memory.
+constexpr size_t kMaxCopiedBytes = 96UZ * 1024;
+
+/// The mapping behind a Buffer of File::map_cached. It owns itself.
+class MappedRange final : public BlockHome {
+public:
+    MappedRange(std::shared_ptr<const int> descriptor, uint64_t position)
+        : descriptor_(std::move(descriptor)), origin_{*descriptor_, position} {}
+    void take_back(Block* block) noexcept override {
+        ::munmap(block->data(), block->capacity());
+        Block::destroy(block);
+        delete this;
+    }
+    [[nodiscard]] const FileOrigin* file_origin() const noexcept override { return &origin_; }
+
+private:
+    const std::shared_ptr<const int> descriptor_;
+    const FileOrigin origin_;
+};
 
 class CloseJob final : public IoJob {
 public:
@@ -72,9 +94,66 @@ void PosixFile::start(FileOp& op) {
         op.complete_inline();
     } else if (moves && op.length == 0 && !op.then_sync) {
         op.complete_inline();
-    } else {
+    } else if (!start_on_ring(op)) {
         start_job(queue_of(op), home_, op, *this);
     }
+}
+
+/// A write on its way through the ring. It owns itself.
+class PosixFile::RingWrite final : public WriteRing::Write {
+public:
+    RingWrite(PosixFile& file, FileOp& op, Chain aligned)
+        : file_(file), op_(op), bytes_(std::move(aligned)) {
+        vectors_.reserve(bytes_.pieces().size());
+        for (const Buffer& piece : bytes_.pieces()) {
+            vectors_.push_back({const_cast<std::byte*>(piece.data()), piece.size()});
+        }
+        file.queues_.ring->add(file.descriptor_, op.position, vectors_, *this);
+    }
+
+    void completed(int32_t result) override {
+        const std::unique_ptr<RingWrite> self(this);
+        const bool is_whole = std::cmp_equal(result, op_.length);
+        // A thread repeats what was refused or cut short, and finds out why. Any other error may be
+        // that of the sync, which is never repeated.
+        if (!is_whole && (result >= 0 || is_refusal(-result))) {
+            return start_job(file_.queue_of(op_), file_.home_, op_, file_);
+        }
+        if (is_whole) {
+            op_.transferred = op_.length;
+        } else {
+            op_.set_error({ErrorCode::io_error, file_error("write", file_.path_, -result).detail});
+        }
+        file_.home_.loop().ready(op_);
+    }
+
+private:
+    static bool is_refusal(int error) {
+        constexpr std::array kRefusals = {EAGAIN, EINTR,  ECANCELED, EINVAL, EOPNOTSUPP,
+                                          ENOMEM, ENOSPC, EDQUOT,    EFBIG};
+        return std::ranges::count(kRefusals, error) != 0;
+    }
+
+    PosixFile& file_;
+    FileOp& op_;
+    const Chain bytes_;
+    std::vector<iovec> vectors_;
+};
+
+std::optional<Chain> PosixFile::without_staging(const FileOp& op) const {
+    if (!op.staged) return op.bytes;
+    if (needs_whole_blocks_.load(std::memory_order_relaxed)) return std::nullopt;
+    return align_to_sectors(op.bytes, kMaxCopiedBytes);
+}
+
+bool PosixFile::start_on_ring(FileOp& op) {
+    const WriteRing* const ring = queues_.ring;
+    if (!op.syncs_only_itself || !direct_ || ring == nullptr || !ring->has_capacity()) return false;
+    std::optional<Chain> aligned = without_staging(op);
+    if (!aligned || aligned->empty() || aligned->pieces().size() > kPiecesPerCall) return false;
+    op.owner_word = 0;
+    new RingWrite(*this, op, *std::move(aligned));
+    return true;
 }
 
 IoQueue& PosixFile::queue_of(const FileOp& op) const {
@@ -82,6 +161,7 @@ IoQueue& PosixFile::queue_of(const FileOp& op) const {
 }
 
 void PosixFile::cancel(Op& op) noexcept {
+    if (op.owner_word == 0) return;  // The ring has it.
     cancel_job<FileOp, PosixFile>(queue_of(static_cast<FileOp&>(op)), op);
 }
 
@@ -89,7 +169,7 @@ Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
     switch (op.kind) {
         case FileOp::Kind::read: return read(op);
         case FileOp::Kind::write: {
-            Status written = op.staged && direct_ ? write_staged(op, scratch.memory()) : write(op);
+            Status written = op.staged && direct_ ? write_direct(op, scratch) : write(op, op.bytes);
             return written && op.then_sync ? sync() : written;
         }
         case FileOp::Kind::allocate: return allocate(op.position, op.length);
@@ -102,6 +182,16 @@ Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
         case FileOp::Kind::check: return check();
     }
     return failure("unknown operation on", EINVAL);
+}
+
+Status PosixFile::write_direct(FileOp& op, IoScratch& scratch) {
+    if (const std::optional<Chain> aligned = without_staging(op)) {
+        const Status written = write(op, *aligned);
+        if (written || written.error().code != ErrorCode::invalid_argument) return written;
+        needs_whole_blocks_.store(true, std::memory_order_relaxed);
+        op.transferred = 0;
+    }
+    return write_staged(op, scratch.memory());
 }
 
 Status PosixFile::sync() const {
@@ -134,6 +224,7 @@ Status PosixFile::read_bytes(FileOp& op) const {
         if (past >= 0) {
             const Status done = read_through(past, true, op);
             ::close(past);
+            if (done && op.work) op.work->bypassed_cache = true;
             if (done) return done;
             op.transferred =
                 0;  // The file system wants another alignment, or the error comes again.
@@ -159,8 +250,8 @@ Status PosixFile::read_through(int descriptor, bool past_cache, FileOp& op) cons
     return {};
 }
 
-Status PosixFile::write(FileOp& op) const {
-    const std::vector<Buffer>& pieces = op.bytes.pieces();
+Status PosixFile::write(FileOp& op, const Chain& bytes) const {
+    const std::vector<Buffer>& pieces = bytes.pieces();
     std::array<iovec, kPiecesPerCall> vectors;
     size_t piece = 0;
     size_t written_of_piece = 0;
@@ -168,8 +259,8 @@ Status PosixFile::write(FileOp& op) const {
         const size_t count = std::min(pieces.size() - piece, vectors.size());
         for (size_t i = 0; i < count; ++i) {
             const size_t skip = i == 0 ? written_of_piece : 0;
-            const Buffer& bytes = pieces[piece + i];
-            vectors[i] = {const_cast<std::byte*>(bytes.data()) + skip, bytes.size() - skip};
+            const Buffer& next = pieces[piece + i];
+            vectors[i] = {const_cast<std::byte*>(next.data()) + skip, next.size() - skip};
         }
         const ssize_t written = ::pwritev(descriptor_, vectors.data(), static_cast<int>(count),
                                           to_off(op.position + op.transferred));
@@ -246,6 +337,27 @@ Status PosixFile::write_zeros(uint64_t position, uint64_t length) const {
         at += static_cast<uint64_t>(written);
     }
     return {};
+}
+
+Result<Buffer> PosixFile::map_cached(uint64_t position, size_t length) {
+    if (!is_cached(descriptor_, position, length)) return fail(ErrorCode::would_block);
+    std::shared_ptr<const int> sending = sending_descriptor_.lock();
+    if (!sending) {
+        const int copy = ::fcntl(descriptor_, F_DUPFD_CLOEXEC, 0);
+        if (copy < 0) return fail(ErrorCode::would_block);
+        sending.reset(new int(copy), [](const int* descriptor) {
+            ::close(*descriptor);
+            delete descriptor;
+        });
+        sending_descriptor_ = sending;
+    }
+    const size_t lead = position % static_cast<size_t>(::getpagesize());
+    void* const mapped =
+        ::mmap(nullptr, lead + length, PROT_READ, MAP_SHARED, *sending, to_off(position - lead));
+    if (mapped == MAP_FAILED) return fail(ErrorCode::would_block);
+    auto* const range = new MappedRange(std::move(sending), position - lead);
+    Block* const block = Block::borrow({static_cast<std::byte*>(mapped), lead + length}, *range);
+    return Buffer{BlockRef::adopt(block), lead, length};
 }
 
 Result<size_t> PosixFile::read_cached(uint64_t position, std::span<std::byte> into) {

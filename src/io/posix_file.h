@@ -6,11 +6,15 @@
 // Large aligned reads of a buffered file whose bytes are not all in the page cache go past it, through a
 // descriptor that lives for the one read: a consumer that reads everything then neither evicts what others use
 // nor has the kernel read ahead of it, which queues megabytes at the disk in front of the journal.
+// Direct writes that sync only themselves go through the shard's io_uring, if it has one.
 // Where fallocate is missing, `allocate` writes zeros from the end of the file on: then holes inside
 // it stay unreserved.
 #pragma once
 
+#include <atomic>
+
 #include "io/io_threads.h"
+#include "io/write_ring.h"
 #include "ottla/file.h"
 
 namespace ottla::io {
@@ -60,6 +64,7 @@ public:
         IoQueue& lane;
         IoQueue& reading;
         IoQueue& closing;
+        WriteRing* ring = nullptr;
     };
     struct Opened {
         int descriptor = -1;
@@ -77,6 +82,7 @@ public:
     void start(FileOp& op) override;
     void cancel(Op& op) noexcept override;
     Result<size_t> read_cached(uint64_t position, std::span<std::byte> into) override;
+    Result<Buffer> map_cached(uint64_t position, size_t length) override;
     bool is_direct() const override { return direct_; }
     uint64_t opened_size() const override { return opened_size_; }
 
@@ -84,12 +90,18 @@ public:
     Status perform(FileOp& op, IoScratch& scratch);
 
 private:
+    class RingWrite;
+
+    /// False: it is for the threads.
+    bool start_on_ring(FileOp& op);
+    [[nodiscard]] std::optional<Chain> without_staging(const FileOp& op) const;
+    Status write_direct(FileOp& op, IoScratch& scratch);
     Status read(FileOp& op) const;
     [[nodiscard]] Status read_bytes(FileOp& op) const;
     [[nodiscard]] IoQueue& queue_of(const FileOp& op) const;
     /// As many bytes as come, counted in op.transferred; `past_cache`: the descriptor is direct.
     [[nodiscard]] Status read_through(int descriptor, bool past_cache, FileOp& op) const;
-    Status write(FileOp& op) const;
+    Status write(FileOp& op, const Chain& bytes) const;
     Status write_staged(FileOp& op, std::span<std::byte> staging) const;
     [[nodiscard]] Status sync() const;
     [[nodiscard]] Status check() const;
@@ -102,6 +114,10 @@ private:
     const std::string path_;
     const uint64_t opened_size_;
     const bool direct_;
+    /// The device has larger sectors than kSectorSize.
+    std::atomic<bool> needs_whole_blocks_{false};
+    /// A second descriptor, for as long as ranges of the file are being sent.
+    std::weak_ptr<const int> sending_descriptor_;
     Queues queues_;
     IoHome& home_;
 };

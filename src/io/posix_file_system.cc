@@ -24,6 +24,10 @@ constexpr mode_t kDirectoryMode = 0755;
 /// or on the way out. Smaller ones than an eighth of it the heap serves as well.
 constexpr BlockPool::Shape kReadBlocks{
     .block_bytes = 1152UZ * 1024, .alignment = kDirectAlignment, .kept = 4};
+constexpr BlockPool::Shape kHugeReadBlocks{
+    .block_bytes = kReadBlocks.block_bytes, .kept = 16, .is_huge = true};
+/// The journal keeps its own spare blocks.
+constexpr BlockPool::Shape kWriteBlocks{.block_bytes = kHugePageBytes, .kept = 0, .is_huge = true};
 
 Status failure(std::string_view doing, std::string_view path) {
     return std::unexpected(file_error(doing, path, errno));
@@ -53,12 +57,6 @@ private:
     int value_ = -1;
 };
 
-std::string directory_of(const std::string& path) {
-    const size_t slash = path.rfind('/');
-    if (slash == std::string::npos) return ".";
-    return slash == 0 ? "/" : path.substr(0, slash);
-}
-
 /// The queue for everything but journals. The metadata log and the quorum's state have a thread of their
 /// own: behind flushes and checkpoints of an overloaded node their syncs would make elections and
 /// heartbeats time out. Snapshots are large and not urgent.
@@ -68,7 +66,7 @@ IoQueue& queue_for(IoThreads& threads, const std::string& path) {
     if (at == std::string::npos || path.find(".checkpoint", at) != std::string::npos) {
         return threads.bulk();
     }
-    return threads.journal(std::string(kMetadataLog));
+    return threads.metadata();
 }
 
 Status status_of(FileSystemOp& op) {
@@ -172,11 +170,21 @@ private:
 
 }  // namespace
 
-PosixFileSystem::PosixFileSystem(IoThreads& threads, IoHome& home, std::shared_ptr<LockTable> locks)
+PosixFileSystem::PosixFileSystem(IoThreads& threads,
+                                 IoHome& home,
+                                 std::shared_ptr<LockTable> locks,
+                                 FileSystemOptions options)
     : threads_(threads),
       home_(home),
       locks_(std::move(locks)),
-      read_blocks_(BlockPool::create(kReadBlocks)) {}
+      read_blocks_(
+          BlockPool::create(options.reads_into_huge_pages ? kHugeReadBlocks : kReadBlocks)),
+      write_blocks_(BlockPool::create(kWriteBlocks)),
+      may_create_ring_(options.uses_io_uring) {}
+
+BlockRef PosixFileSystem::write_block(size_t bytes) {
+    return bytes == kHugePageBytes ? write_blocks_->take() : make_block(bytes, kDirectAlignment);
+}
 
 BlockRef PosixFileSystem::read_block(size_t bytes) {
     const bool fits = bytes <= kReadBlocks.block_bytes && bytes >= kReadBlocks.block_bytes / 8;
@@ -185,6 +193,9 @@ BlockRef PosixFileSystem::read_block(size_t bytes) {
 
 void PosixFileSystem::start(FileSystemOp& op) {
     op.begin(*this);
+    if (op.options.lane != IoLane::bulk && std::exchange(may_create_ring_, false)) {
+        ring_ = WriteRing::create(home_.loop().reactor());
+    }
     start_job(queue_for(threads_, op.path), home_, op, *this);
 }
 
@@ -238,12 +249,12 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     // Set afterwards: open(O_CREAT | O_DIRECT) creates the file even where it then refuses
     // O_DIRECT.
     const bool direct = options.direct && ::fcntl(opened.get(), F_SETFL, O_DIRECT) == 0;
-    const bool journal = options.lane == IoLane::journal;
-    IoQueue& lane = journal ? threads_.journal(directory_of(op.path)) : queue_for(threads_, op.path);
+    const bool journal = options.lane != IoLane::bulk;
+    IoQueue& lane = journal ? threads_.journal(home_.loop().shard()) : queue_for(threads_, op.path);
     IoQueue& reading = &lane == &threads_.bulk() ? threads_.reads() : lane;
     const PosixFile::Opened file{opened.release(), static_cast<uint64_t>(about.st_size), direct};
-    op.file = std::make_unique<PosixFile>(file, op.path,
-                                          PosixFile::Queues{lane, reading, threads_.bulk()}, home_);
+    const PosixFile::Queues queues{lane, reading, threads_.bulk(), journal ? ring_.get() : nullptr};
+    op.file = std::make_unique<PosixFile>(file, op.path, queues, home_);
     return {};
 }
 

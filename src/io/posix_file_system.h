@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // PosixFileSystem: one shard's FileSystem. Names are handled on the bulk threads; an open file's lane
-// decides where its own operations run (a journal file: the thread of its directory).
+// decides where its own operations run (a journal file: the ring and the threads of its shard).
 //
 // Locks are fcntl's, so that a Kafka broker and we exclude each other. Such a lock belongs to the
 // process and is lost when ANY descriptor of the file is closed; hence LockTable, which knows what this
@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "io/block_pool.h"
+#include "io/options.h"
 #include "io/posix_file.h"
 
 namespace ottla::io {
@@ -43,9 +44,13 @@ private:
 
 class PosixFileSystem final : public FileSystem, public OpOwner {
 public:
-    PosixFileSystem(IoThreads& threads, IoHome& home, std::shared_ptr<LockTable> locks);
+    PosixFileSystem(IoThreads& threads,
+                    IoHome& home,
+                    std::shared_ptr<LockTable> locks,
+                    FileSystemOptions options);
     void start(FileSystemOp& op) override;
     BlockRef read_block(size_t bytes) override;
+    BlockRef write_block(size_t bytes) override;
     void cancel(Op& op) noexcept override;
     /// The call itself, on an I/O thread.
     Status perform(FileSystemOp& op, IoScratch& scratch);
@@ -58,6 +63,10 @@ private:
     IoHome& home_;
     std::shared_ptr<LockTable> locks_;
     BlockPool::Handle read_blocks_;
+    BlockPool::Handle write_blocks_;
+    bool may_create_ring_;
+    /// Made with the first journal file, so that tools have none.
+    std::unique_ptr<WriteRing> ring_;
 };
 
 }  // namespace ottla::io

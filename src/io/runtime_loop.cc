@@ -3,6 +3,9 @@
 
 #include <sys/eventfd.h>
 #include <sys/random.h>
+#include <unistd.h>
+
+#include <algorithm>
 
 namespace ottla::io {
 
@@ -34,38 +37,15 @@ RuntimeLoop::RuntimeLoop(ShardIndex shard,
                          const Shards& shards,
                          Clock::time_point origin,
                          std::optional<uint64_t> seed)
-    : shard_(shard),
-      shards_(shards),
-      origin_(origin),
-      stay_(context_.get_executor()),
-      bell_(context_) {
+    : shard_(shard), shards_(shards), origin_(origin) {
     if (seed) seed_ = *seed + uint64_t{shard.value()} * 0xd1342543de82ef95U;
     read_clock();
-    const int bell = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    CHECK(bell >= 0, "a process has a descriptor for each of its shards");
-    asio_error error;
-    bell_.assign(bell, error);
-    CHECK(!error, "epoll takes a fresh descriptor");
-    expect_wake();
+    bell_.descriptor = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    CHECK(bell_.descriptor >= 0, "a process has a descriptor for each of its shards");
+    reactor_.add(bell_.descriptor, bell_, EPOLLIN);
 }
 
-/// Reading at once finds nothing and leaves the descriptor armed: no system call to arm it.
-struct RuntimeLoop::Woken {
-    using allocator_type = HandlerAllocator<std::byte>;
-    [[nodiscard]] allocator_type get_allocator() const noexcept {
-        return allocator_type(self->bell_memory_);
-    }
-    void operator()(const asio_error& error, size_t) const {
-        if (!error) self->expect_wake();
-    }
-    RuntimeLoop* self;
-};
-
-void RuntimeLoop::expect_wake() {
-    bell_.async_read_some(asio::buffer(&rings_, sizeof(rings_)), Woken{this});
-}
-
-RuntimeLoop::~RuntimeLoop() = default;
+RuntimeLoop::~RuntimeLoop() { ::close(bell_.descriptor); }
 
 void RuntimeLoop::read_clock() { now_ = precise_now(); }
 
@@ -115,7 +95,7 @@ void RuntimeLoop::submit(ShardIndex target, Message& message) {
 }
 
 void RuntimeLoop::deliver(Message& message) {
-    if (mailbox_.push(message)) (void)::eventfd_write(bell_.native_handle(), 1);
+    if (mailbox_.push(message)) (void)::eventfd_write(bell_.descriptor, 1);
 }
 
 void RuntimeLoop::step(Duration at_most) {
@@ -140,20 +120,21 @@ void RuntimeLoop::run_batch() {
     while (!batch.empty()) batch.pop_front().finish();
 }
 
+int RuntimeLoop::timeout_ms(Duration at_most) {
+    const uint64_t tick = wheel_.next_tick();
+    const bool has_timer = tick != TimerWheel::kNoTick;
+    const Instant timer = has_timer ? Instant{kTick * static_cast<int64_t>(tick)} : kNever;
+    const Instant limit = at_most == kNever.since_start ? kNever : now_ + at_most;
+    const Instant until = std::min(timer, limit);
+    if (until == kNever) return -1;
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - precise_now());
+    return static_cast<int>(std::clamp<int64_t>(left.count(), 0, INT32_MAX));
+}
+
 void RuntimeLoop::wait(Duration at_most) {
-    if (!has_work() && mailbox_.prepare_to_sleep()) {
-        const uint64_t tick = wheel_.next_tick();
-        const bool has_timer = tick != TimerWheel::kNoTick;
-        const Instant timer = has_timer ? Instant{kTick * static_cast<int64_t>(tick)} : kNever;
-        const Instant limit = at_most == kNever.since_start ? kNever : now_ + at_most;
-        const Instant until = std::min(timer, limit);
-        if (until == kNever) {
-            context_.run_one();
-        } else {
-            context_.run_one_until(origin_ + until.since_start);
-        }
-    }
-    context_.poll();
+    reactor_.run_deferred();
+    const bool sleeps = !has_work() && !reactor_.has_deferred() && mailbox_.prepare_to_sleep();
+    reactor_.poll(sleeps ? timeout_ms(at_most) : 0);
 }
 
 }  // namespace ottla::io

@@ -15,8 +15,8 @@
 #include <optional>
 #include <vector>
 
-#include "io/asio.h"
 #include "io/mailbox.h"
+#include "io/reactor.h"
 #include "io/timer_wheel.h"
 #include "ottla/precise_clock.h"
 #include "ottla/runtime.h"
@@ -56,14 +56,13 @@ public:
 
     /// Waits for something to do, `at_most` so long (kNever's span: without limit); then one turn.
     void step(Duration at_most);
-    asio::io_context& context() { return context_; }
+    Reactor& reactor() { return reactor_; }
 
 private:
     void run_turn();
     void run_batch();
-    struct Woken;
     void wait(Duration at_most);
-    void expect_wake();
+    [[nodiscard]] int timeout_ms(Duration at_most);
     void read_clock();
     [[nodiscard]] bool has_work() { return !ready_[filling_].empty() || !own_messages_.empty(); }
 
@@ -74,13 +73,13 @@ private:
     std::optional<uint64_t> seed_;
     std::array<uint64_t, 32> entropy_{};
     size_t entropy_left_ = 0;
-    HandlerMemory bell_memory_;
-    asio::io_context context_{1};
-    asio::executor_work_guard<asio::io_context::executor_type> stay_;
-    /// Rung by whoever finds us asleep. (A post to the context would ring while it holds the context's lock,
-    /// and we would wake only to sleep again on that lock.)
-    asio::posix::basic_stream_descriptor<asio::io_context::executor_type> bell_;
-    uint64_t rings_ = 0;
+    Reactor reactor_;
+    /// An eventfd that other threads write to when this one sleeps. Every write is an edge, so it is never read.
+    struct Bell final : Reactor::Watcher {
+        void on_events(uint32_t /*events*/) override {}
+        int descriptor = -1;
+    };
+    Bell bell_;
     Mailbox mailbox_;
     LinkList<Message> own_messages_;
     TimerWheel wheel_;

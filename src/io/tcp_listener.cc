@@ -10,7 +10,7 @@
 #include "io/net_address.h"
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
-#include "io/socket_wait.h"
+#include "io/watched_descriptor.h"
 
 namespace ottla::io {
 
@@ -52,13 +52,19 @@ private:
     const Warn& warn_;
 };
 
-Result<int> open_listening(const SocketAddress& address, int backlog, const std::string& name) {
+Result<int> open_listening(const SocketAddress& address,
+                           int backlog,
+                           const SocketBuffers& buffers,
+                           const std::string& name) {
     const int descriptor =
         ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (descriptor < 0) return std::unexpected(socket_error("listen on " + name, errno));
     const int on = 1;
     const int off = 0;
     ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+    // Accepted sockets inherit them. The receive window is agreed on before accept returns.
+    set_socket_buffer(descriptor, SO_SNDBUF, buffers.accepted_send);
+    set_socket_buffer(descriptor, SO_RCVBUF, buffers.accepted_receive);
     if (address.family() == AF_INET6) {  // "::" takes IPv4 too, as a Java server socket does.
         ::setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
     }
@@ -71,19 +77,19 @@ Result<int> open_listening(const SocketAddress& address, int backlog, const std:
     return descriptor;
 }
 
-Result<int> open_listening(const Endpoint& endpoint, int backlog) {
+Result<int> open_listening(const Endpoint& endpoint, int backlog, const SocketBuffers& buffers) {
     TRY(const auto addresses, resolve(endpoint));
     const std::string name = to_string(endpoint);
     if (to_endpoint(addresses.front()).host == "0.0.0.0" && !endpoint.host.contains(':')) {
         // Java binds this address as "::", so Kafka accepts IPv6 on it too.
         TRY(const auto both, parse_literal({"::", endpoint.port}));
-        if (auto dual_stack = open_listening(both, backlog, name)) return dual_stack;
+        if (auto dual_stack = open_listening(both, backlog, buffers, name)) return dual_stack;
     }
-    auto opened = open_listening(addresses.front(), backlog, name);
+    auto opened = open_listening(addresses.front(), backlog, buffers, name);
     const bool any_address = endpoint.host.empty() || endpoint.host == "::";
     if (opened || !any_address || opened.error().code != ErrorCode::invalid_argument) return opened;
     TRY(const auto v4, parse_literal({"0.0.0.0", endpoint.port}));  // A machine without IPv6.
-    return open_listening(v4, backlog, name);
+    return open_listening(v4, backlog, buffers, name);
 }
 
 }  // namespace
@@ -214,15 +220,13 @@ Acceptor::Burst Acceptor::accept_burst(std::string& problem) {
 }
 
 Task<> Acceptor::serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const Warn& warn) {
-    Socket socket(home.context());
-    asio_error error;
-    socket.assign(asio::ip::tcp::v4(), self->descriptor_, error);
-    CHECK(!error, "epoll takes a fresh descriptor");
+    WatchedDescriptor socket(home);
+    socket.reset(self->descriptor_);
     while (!self->is_closing()) {
         std::string problem;
         const Burst burst = self->accept_burst(problem);
         if (burst == Burst::drained) {
-            SocketWait wait(home, socket, Socket::wait_read);
+            auto wait = socket.readable();
             (void)co_await wait;
         } else if (burst == Burst::go_on) {
             co_await home.yield();
@@ -233,7 +237,6 @@ Task<> Acceptor::serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const 
             (void)co_await home.sleep_for(kResourcePause);
         }
     }
-    socket.close(error);
 }
 
 // ---- Acceptors --------------------------------------------------------------------------------
@@ -251,7 +254,7 @@ Result<std::unique_ptr<Listener>> Acceptors::listen(ShardNetwork& network,
             return std::make_unique<TcpListener>(acceptor, std::move(queue));
         }
     }
-    TRY(const int descriptor, open_listening(endpoint, backlog));
+    TRY(const int descriptor, open_listening(endpoint, backlog, network.buffers));
     const Endpoint bound = local_endpoint(descriptor);
     const Endpoint local{endpoint.host.empty() ? bound.host : endpoint.host, bound.port};
     auto acceptor = std::make_shared<Acceptor>(descriptor, endpoint, local);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/tcp_send.h"
 
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -26,12 +27,36 @@ void advance(const Pieces& pieces, SendPlace& place, size_t sent) {
     place.of_piece = sent;
 }
 
+const BlockHome::FileOrigin* file_origin_of(const Buffer& piece) {
+    const BlockHome* const home = piece.block()->home();
+    return home == nullptr ? nullptr : home->file_origin();
+}
+
+ssize_t send_from_file(int descriptor, const Buffer& piece, size_t skip, size_t at_most) {
+    const BlockHome::FileOrigin& file = *file_origin_of(piece);
+    auto position =
+        static_cast<off_t>(file.position + skip) + (piece.data() - piece.block()->data());
+    const ssize_t sent =
+        ::sendfile(descriptor, file.descriptor, &position, std::min(piece.size() - skip, at_most));
+    if (sent != 0) return sent;
+    errno = EIO;  // The file was truncated.
+    return -1;
+}
+
 ssize_t send_once(int descriptor, const Pieces& pieces, const SendPlace& place, size_t at_most) {
+    if (file_origin_of(pieces[place.piece]) != nullptr) {
+        return send_from_file(descriptor, pieces[place.piece], place.of_piece, at_most);
+    }
+    int flags = MSG_DONTWAIT | MSG_NOSIGNAL;
     std::array<iovec, kPiecesPerCall> vectors;
     size_t count = 0;
     size_t bytes = 0;
     for (size_t i = place.piece; i < pieces.size() && count < vectors.size() && bytes < at_most;
          ++i) {
+        if (file_origin_of(pieces[i]) != nullptr) {
+            flags |= MSG_MORE;
+            break;
+        }
         const size_t skip = i == place.piece ? place.of_piece : 0;
         const size_t size = std::min(pieces[i].size() - skip, at_most - bytes);
         vectors[count++] = {const_cast<std::byte*>(pieces[i].data()) + skip, size};
@@ -40,7 +65,7 @@ ssize_t send_once(int descriptor, const Pieces& pieces, const SendPlace& place, 
     msghdr message{};
     message.msg_iov = vectors.data();
     message.msg_iovlen = count;
-    return ::sendmsg(descriptor, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+    return ::sendmsg(descriptor, &message, flags);
 }
 
 }  // namespace

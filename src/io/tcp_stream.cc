@@ -3,11 +3,13 @@
 
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cerrno>
 
 #include "io/net_address.h"
 #include "io/posix_error.h"
+#include "io/tcp_transport.h"
 
 namespace ottla::io {
 
@@ -21,13 +23,6 @@ constexpr size_t kBytesPerTurn = 1024UZ * 1024;
 
 Error closed_error() { return {ErrorCode::cancelled, "the stream is closed"}; }
 
-asio::ip::tcp protocol_of(int descriptor) {
-    sockaddr_storage address{};
-    socklen_t size = sizeof(address);
-    ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size);
-    return address.ss_family == AF_INET6 ? asio::ip::tcp::v6() : asio::ip::tcp::v4();
-}
-
 ssize_t receive_bytes(int descriptor, std::span<std::byte> into) {
     ssize_t count = 0;
     do {
@@ -36,37 +31,41 @@ ssize_t receive_bytes(int descriptor, std::span<std::byte> into) {
     return count;
 }
 
+class DetachedSocket final : public DetachedStream {
+public:
+    DetachedSocket(int descriptor, std::unique_ptr<TlsSession> tls)
+        : descriptor_(descriptor), tls_(std::move(tls)) {}
+    ~DetachedSocket() override {
+        if (descriptor_ >= 0) ::close(descriptor_);
+    }
+    std::unique_ptr<Stream> attach(Transport& here) override {
+        ShardNetwork& network = static_cast<TcpTransport&>(here).network();
+        network.connections.fetch_add(1, std::memory_order_relaxed);
+        return make_tcp_stream(network, std::exchange(descriptor_, -1), std::move(tls_));
+    }
+
+private:
+    int descriptor_;
+    std::unique_ptr<TlsSession> tls_;
+};
+
 }  // namespace
 
-struct TcpConnection::Handler {
-    using allocator_type = HandlerAllocator<std::byte>;
-    [[nodiscard]] allocator_type get_allocator() const noexcept {
-        return allocator_type(reads ? self->read_memory_ : self->write_memory_);
-    }
-    void operator()(const asio_error&) const {  // An error shows itself in the system call.
-        if (reads) {
-            self->on_readable();
-        } else {
-            self->on_writable();
-        }
-    }
-    std::shared_ptr<TcpConnection> self;
-    bool reads;
-};
+void set_socket_buffer(int descriptor, int option, std::optional<int> bytes) {
+    if (bytes) ::setsockopt(descriptor, SOL_SOCKET, option, &*bytes, sizeof(int));
+}
 
 TcpConnection::TcpConnection(ShardNetwork& network, int descriptor, std::unique_ptr<TlsSession> tls)
     : network_(network),
-      socket_(network.runtime.context()),
       descriptor_(descriptor),
       local_(local_endpoint(descriptor)),
       peer_(peer_endpoint(descriptor)),
-      tls_(std::move(tls)) {
+      tls_(std::move(tls)),
+      more_expected_(tls_ != nullptr) {  // A session may hold bytes that the socket no longer has.
     const int on = 1;
     ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     ::setsockopt(descriptor, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));  // As Kafka's brokers do.
-    asio_error error;
-    socket_.assign(protocol_of(descriptor), descriptor, error);
-    CHECK(!error, "epoll takes a fresh descriptor");
+    network.runtime.reactor().add(descriptor, *this);
 }
 
 TcpConnection::~TcpConnection() { close(); }
@@ -92,10 +91,8 @@ void TcpConnection::start_reading(Op& op) {
         filling_ = nullptr;
         op.set_error(closed_error());
         op.complete_inline();
-    } else if (more_expected_) {
+    } else if (more_expected_ || reads_to_the_end_) {
         receive();
-    } else {
-        wait_readable();
     }
 }
 
@@ -116,7 +113,6 @@ void TcpConnection::receive() {
         finish_read({ErrorCode::end_of_stream, "the peer closed the connection"});
     } else if (errno == EAGAIN) {
         more_expected_ = false;
-        wait_readable();
     } else {
         finish_read({ErrorCode::connection_reset, socket_error("receive", errno).detail});
     }
@@ -125,14 +121,13 @@ void TcpConnection::receive() {
 void TcpConnection::receive_sealed(std::span<std::byte> space) {
     using enum TlsOutcome::End;
     const TlsOutcome outcome = tls_->receive(space);
-    more_expected_ = outcome.end == done;
+    more_expected_ = outcome.end != wants_read;
     if (outcome.bytes > 0) {
         take_received(outcome.bytes);
     } else if (outcome.end == wants_read) {
-        wait_readable();
+        return;
     } else if (outcome.end == wants_write) {
         read_wants_room_ = true;
-        wait_writable();
     } else if (outcome.end == ended) {
         finish_read({ErrorCode::end_of_stream, "the peer closed the connection"});
     } else {
@@ -161,19 +156,16 @@ void TcpConnection::finish_read(Error error) {
     network_.runtime.ready(*op);
 }
 
-void TcpConnection::wait_readable() {
-    if (std::exchange(read_armed_, true)) return;
-    socket_.async_wait(Socket::wait_read, Handler{shared_from_this(), true});
-}
-
-void TcpConnection::on_readable() {
-    read_armed_ = false;
-    if (closed_) return;
-    if (lending_ == nullptr && filling_ == nullptr) {
+void TcpConnection::on_events(uint32_t events) {
+    const bool has_room = (events & Reactor::kWriteEvents) != 0;
+    const bool has_bytes = (events & Reactor::kReadEvents) != 0;
+    reads_to_the_end_ = reads_to_the_end_ || (events & Reactor::kFinalEvents) != 0;
+    if (has_bytes || (has_room && std::exchange(read_wants_room_, false))) {
         more_expected_ = true;
-    } else {
-        receive();
+        if (lending_ != nullptr || filling_ != nullptr) receive();
     }
+    may_have_room_ = may_have_room_ || has_room;
+    if (has_room && waits_for_room_) on_writable();
 }
 
 /// A large part of a write, sent by a thread that may copy as long as it likes.
@@ -236,12 +228,14 @@ Sent TcpConnection::send_here() {
                            : send_pieces(descriptor_, writing_->bytes, place_, at_most);
     sent_in_turn_ += sent.bytes;
     left_ -= sent.bytes;
+    may_have_room_ = sent.end != Sent::End::blocked;
     return sent;
 }
 
 void TcpConnection::hand_over() {
     auto job = std::make_unique<SendJob>(shared_from_this(), writing_->bytes, place_);
     job_ = job.get();
+    may_have_room_ = false;
     network_.sends.push(std::move(job));
 }
 
@@ -279,16 +273,16 @@ void TcpConnection::finish(WriteOp& op, const Sent& sent) {
     op.set_error({ErrorCode::connection_reset, socket_error("send", sent.error).detail});
 }
 
+/// The edge may have come already, while a thread was sending. A write that stopped to let others
+/// go first gets none.
 void TcpConnection::wait_writable() {
-    if (std::exchange(write_armed_, true)) return;
-    socket_.async_wait(Socket::wait_write, Handler{shared_from_this(), false});
+    waits_for_room_ = !may_have_room_;
+    if (may_have_room_) network_.runtime.reactor().defer(*this);
 }
 
 void TcpConnection::on_writable() {
-    write_armed_ = false;
+    waits_for_room_ = false;
     sent_in_turn_ = 0;
-    const bool reads = lending_ != nullptr || filling_ != nullptr;
-    if (std::exchange(read_wants_room_, false) && reads && !closed_) receive();
     if (closed_ || writing_ == nullptr || job_ != nullptr) return;
     if (is_for_threads()) {
         hand_over();
@@ -319,6 +313,7 @@ void TcpConnection::close() {
         network_.runtime.ready(*op);
     }
     network_.connections.fetch_sub(1, std::memory_order_relaxed);
+    network_.runtime.reactor().remove(descriptor_, *this);
     if (job_ != nullptr && !take_job_back()) {
         ::shutdown(descriptor_,
                    SHUT_RDWR);  // A thread still has the descriptor: on_sent closes it.
@@ -329,8 +324,17 @@ void TcpConnection::close() {
 
 void TcpConnection::close_socket() {
     if (tls_) tls_->say_goodbye();
-    asio_error ignored;
-    socket_.close(ignored);
+    ::close(descriptor_);
+}
+
+std::unique_ptr<DetachedStream> TcpConnection::detach() {
+    CHECK(lending_ == nullptr && filling_ == nullptr && writing_ == nullptr,
+          "a stream moves between operations");
+    if (closed_ || torn_ || job_ != nullptr || reads_to_the_end_) return nullptr;
+    closed_ = true;
+    network_.connections.fetch_sub(1, std::memory_order_relaxed);
+    network_.runtime.reactor().remove(descriptor_, *this);
+    return std::make_unique<DetachedSocket>(descriptor_, std::move(tls_));
 }
 
 std::unique_ptr<Stream> make_tcp_stream(ShardNetwork& network,

@@ -2,12 +2,11 @@
 // TcpStream: one connection on one shard. The reactor says when the socket is ready; receiving and sending
 // are our own calls, so that memory is chosen only when bytes are there.
 //
-// Reading: after a receive that filled all it was given there is probably more, so the next one tries
-// at once; else it waits first. A wait that nobody needs any more (its read was cancelled) stays armed
-// for the next read.
+// Reading: a read tries at once if the reactor has reported bytes since the last receive that came back
+// short; else it waits for that.
 //
 // Writing: a small write tries at once and is usually done inside `start`; after a mebibyte of them the
-// connection waits for the reactor even if there is room, so that others have their turn. A large one is
+// connection goes on in the shard's next step, so that others have their turn. A large one is
 // sent by a thread of `IoThreads::sends` (ADR 0062): sending copies, and a shard that copies what scans ask for is one
 // that the scheduler lets wait for its core. At most one such job is on its way per connection; it
 // holds the connection and the bytes, so the descriptor is closed only when it is home (`close` shuts it down).
@@ -20,8 +19,8 @@
 #include <cstddef>
 #include <memory>
 
-#include "io/asio.h"
 #include "io/io_threads.h"
+#include "io/options.h"
 #include "io/receive_buffer.h"
 #include "io/runtime_loop.h"
 #include "io/tcp_send.h"
@@ -32,17 +31,27 @@ namespace ottla::io {
 
 /// What the connections of one shard share.
 struct ShardNetwork {
-    ShardNetwork(RuntimeLoop& loop, IoThreads& threads, IoHome& home, size_t block_bytes)
-        : runtime(loop), sends(threads.sends()), home(home), receive(block_bytes) {}
+    ShardNetwork(RuntimeLoop& loop,
+                 IoThreads& threads,
+                 IoHome& home,
+                 size_t block_bytes,
+                 SocketBuffers sizes)
+        : runtime(loop), sends(threads.sends()), home(home), receive(block_bytes), buffers(sizes) {}
     RuntimeLoop& runtime;
     IoQueue& sends;
     IoHome& home;
     ReceiveBuffer receive;
+    const SocketBuffers buffers;
     std::atomic<size_t> connections{0};  ///< Open or on their way here: what "least loaded" means.
 };
 
-/// The connection itself; waiting handlers share it, so a closed stream may go before they come back.
-class TcpConnection final : public std::enable_shared_from_this<TcpConnection>, public OpOwner {
+/// `option`: SO_SNDBUF or SO_RCVBUF. Does nothing without `bytes`.
+void set_socket_buffer(int descriptor, int option, std::optional<int> bytes);
+
+/// The connection itself; a send job shares it, so a closed stream may go before the job comes back.
+class TcpConnection final : public std::enable_shared_from_this<TcpConnection>,
+                            public OpOwner,
+                            private Reactor::Watcher {
 public:
     /// Takes over a connected, non-blocking descriptor, already counted in `network.connections`.
     TcpConnection(ShardNetwork& network, int descriptor, std::unique_ptr<TlsSession> tls);
@@ -52,22 +61,22 @@ public:
     void start(FillOp& op);
     void start(WriteOp& op);
     void close();
+    std::unique_ptr<DetachedStream> detach();
     void cancel(Op& op) noexcept override;
     [[nodiscard]] const Endpoint& local() const { return local_; }
     [[nodiscard]] const Endpoint& peer() const { return peer_; }
     [[nodiscard]] std::string peer_principal() const { return tls_ ? tls_->peer_name() : ""; }
 
 private:
-    struct Handler;
     class SendJob;
 
+    void on_events(uint32_t events) override;
+    void on_deferred() override { on_writable(); }
     void start_reading(Op& op);
     void receive();
     void receive_sealed(std::span<std::byte> space);
     void take_received(size_t size);
-    void wait_readable();
     void wait_writable();
-    void on_readable();
     void on_writable();
     void finish_read(Error error);
     Sent send_here();
@@ -81,7 +90,6 @@ private:
     void close_socket();
 
     ShardNetwork& network_;
-    Socket socket_;
     int descriptor_;
     Endpoint local_;
     Endpoint peer_;
@@ -96,12 +104,11 @@ private:
     size_t sent_in_turn_ = 0;  ///< Since the reactor last said that there is room.
     SendJob* job_ = nullptr;   ///< On its way.
     bool more_expected_ = false;
-    bool read_armed_ = false;
-    bool write_armed_ = false;
+    bool reads_to_the_end_ = false;  ///< Reactor::kFinalEvents
+    bool may_have_room_ = true;      ///< No send was refused since the reactor last reported room.
+    bool waits_for_room_ = false;
     bool torn_ = false;
     bool closed_ = false;
-    HandlerMemory read_memory_;
-    HandlerMemory write_memory_;
 };
 
 class TcpStream final : public Stream {
@@ -113,6 +120,7 @@ public:
     void start(FillOp& op) override { connection_->start(op); }
     void start(WriteOp& op) override { connection_->start(op); }
     void close() override { connection_->close(); }
+    std::unique_ptr<DetachedStream> detach() override { return connection_->detach(); }
     const Endpoint& local() const override { return connection_->local(); }
     const Endpoint& peer() const override { return connection_->peer(); }
     std::string peer_principal() const override { return connection_->peer_principal(); }

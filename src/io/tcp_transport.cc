@@ -8,7 +8,6 @@
 
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
-#include "io/socket_wait.h"
 #include "ottla/sync.h"
 
 namespace ottla::io {
@@ -64,11 +63,8 @@ void TcpTransport::shut_down() {
     dialer_.shut_down();
 }
 
-Task<Status> TcpTransport::wait_until_ready(Socket& socket,
-                                            Socket::wait_type what,
-                                            Instant deadline) {
+Task<Status> TcpTransport::wait_until_ready(WatchedDescriptor::Wait& wait, Instant deadline) {
     if (!is_shut_down_) {
-        SocketWait wait(network_.runtime, socket, what);
         auto timer = network_.runtime.sleep_until(deadline);
         auto shutting_down = shutting_down_.wait();
         (void)co_await when_any(wait, timer, shutting_down);
@@ -79,7 +75,9 @@ Task<Status> TcpTransport::wait_until_ready(Socket& socket,
 }
 
 /// Before there is a stream: who opens a connection speaks first, and has to know to whom.
-Task<Status> TcpTransport::shake_hands(TlsSession& session, Socket& socket, Instant deadline) {
+Task<Status> TcpTransport::shake_hands(TlsSession& session,
+                                       WatchedDescriptor& socket,
+                                       Instant deadline) {
     while (true) {
         const TlsOutcome outcome = session.shake_hands();
         if (outcome.end == TlsOutcome::End::done) co_return Status();
@@ -90,22 +88,25 @@ Task<Status> TcpTransport::shake_hands(TlsSession& session, Socket& socket, Inst
                                                  "handshake"
                                                : outcome.why);
         }
-        const Socket::wait_type what = reads ? Socket::wait_read : Socket::wait_write;
-        CO_TRY_STATUS(co_await wait_until_ready(socket, what, deadline));
+        auto wait = reads ? socket.readable() : socket.writable();
+        CO_TRY_STATUS(co_await wait_until_ready(wait, deadline));
     }
 }
 
 /// Gives `socket` a new descriptor and connects it.
-Task<Status> TcpTransport::connect_socket(Socket& socket, SocketAddress address, Instant deadline) {
+Task<Status> TcpTransport::connect_socket(WatchedDescriptor& socket,
+                                          SocketAddress address,
+                                          Instant deadline) {
     const Runtime& here = network_.runtime;
-    asio_error error;
-    socket.close(error);
+    socket.reset(-1);
     CO_TRY(const int descriptor, open_socket_of(here.shard(), here.shard_count(), address));
-    socket.assign(asio::ip::tcp::v4(), descriptor, error);
-    CHECK(!error, "epoll takes a fresh descriptor");
-    if (::connect(descriptor, address.get(), address.size) == 0) co_return Status();
-    if (errno != EINPROGRESS) co_return std::unexpected(socket_error("connect", errno));
-    CO_TRY_STATUS(co_await wait_until_ready(socket, Socket::wait_write, deadline));
+    set_socket_buffer(descriptor, SO_RCVBUF, network_.buffers.outgoing_receive);
+    const int error = ::connect(descriptor, address.get(), address.size) == 0 ? 0 : errno;
+    socket.reset(descriptor);  // Only now: epoll reports an unconnected socket as hung up.
+    if (error == 0) co_return Status();
+    if (error != EINPROGRESS) co_return std::unexpected(socket_error("connect", error));
+    auto wait = socket.writable();
+    CO_TRY_STATUS(co_await wait_until_ready(wait, deadline));
     int failure = 0;
     socklen_t size = sizeof(failure);
     ::getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &size);
@@ -119,7 +120,7 @@ Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
                                                       TlsProfilePtr tls) {
     CO_TRY(const TlsContextPtr context, contexts_.of(tls, TlsSide::client));
     CO_TRY(const SocketAddress target, parse_literal({std::move(address), endpoint.port}));
-    Socket socket(network_.runtime.context());
+    WatchedDescriptor socket(network_.runtime);
     while (true) {
         const Instant until = std::min(deadline, network_.runtime.now() + kSocketLifetime);
         const Status connected = co_await connect_socket(socket, target, until);
@@ -128,14 +129,13 @@ Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
             co_return std::unexpected(connected.error());
         }
     }
-    const int descriptor = socket.native_handle();
+    const int descriptor = socket.get();
     std::unique_ptr<TlsSession> session;
     if (context) {
         session = std::make_unique<TlsSession>(context, descriptor, endpoint.host, tls->checks_host);
         CO_TRY_STATUS(co_await shake_hands(*session, socket, deadline));
     }
-    asio_error error;
-    socket.release(error);
+    socket.release();
     network_.connections.fetch_add(1, std::memory_order_relaxed);
     co_return make_tcp_stream(network_, descriptor, std::move(session));
 }

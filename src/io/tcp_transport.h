@@ -7,6 +7,7 @@
 #include "io/name_threads.h"
 #include "io/net_address.h"
 #include "io/tcp_listener.h"
+#include "io/watched_descriptor.h"
 
 namespace ottla::io {
 
@@ -26,6 +27,7 @@ public:
                                                   TlsProfilePtr tls) override;
     /// Every connect, pending or later, fails with `cancelled`: abandoned attempts must not delay the exit.
     void shut_down();
+    [[nodiscard]] ShardNetwork& network() const { return network_; }
 
 private:
     void start_lookup(const std::string& name) override { names_.start(name); }
@@ -33,9 +35,9 @@ private:
                                             std::string address,
                                             Instant deadline,
                                             TlsProfilePtr tls) override;
-    Task<Status> connect_socket(Socket& socket, SocketAddress address, Instant deadline);
-    Task<Status> shake_hands(TlsSession& session, Socket& socket, Instant deadline);
-    Task<Status> wait_until_ready(Socket& socket, Socket::wait_type what, Instant deadline);
+    Task<Status> connect_socket(WatchedDescriptor& socket, SocketAddress address, Instant deadline);
+    Task<Status> shake_hands(TlsSession& session, WatchedDescriptor& socket, Instant deadline);
+    Task<Status> wait_until_ready(WatchedDescriptor::Wait& wait, Instant deadline);
 
     ShardNetwork& network_;
     Acceptors& acceptors_;

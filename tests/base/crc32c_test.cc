@@ -20,6 +20,16 @@ std::vector<std::byte> some_bytes(size_t size) {
     return bytes;
 }
 
+TEST(Crc32c, CombinesLikeOnePass) {
+    const std::vector<std::byte> bytes = some_bytes(17'000'000);
+    const uint32_t whole = crc32c(0, bytes);
+    for (const uint32_t size : {0U, 1U, 255U, 256U, 4097U, 65'536U, 1'048'577U, 16'777'217U}) {
+        const std::span<const std::byte> all(bytes);
+        const uint32_t front = crc32c(0, all.first(all.size() - size));
+        EXPECT_EQ(crc32c_combine(front, crc32c(0, all.last(size)), size), whole) << size;
+    }
+}
+
 TEST(Crc32c, GivesTheKnownAnswers) {
     // RFC 3720, B.4, and the usual check string.
     std::vector<std::byte> zeros(32);

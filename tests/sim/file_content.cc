@@ -122,8 +122,11 @@ void FileContent::sync_page(Page& page, uint64_t version) {
                        page.earlier.begin() + static_cast<ptrdiff_t>(durable));
 }
 
-void FileContent::sync(uint64_t version) {
-    for (auto at = dirty_.begin(); at != dirty_.end();) {
+void FileContent::sync(uint64_t version) { sync_range(version, 0, UINT64_MAX); }
+
+void FileContent::sync_range(uint64_t version, uint64_t position, uint64_t length) {
+    for (auto at = dirty_.lower_bound(position / kPage);
+         at != dirty_.end() && *at * kPage < position + length;) {
         const auto page = pages_.find(*at);
         sync_page(page->second, version);
         const bool clean = page->second.earlier.empty();

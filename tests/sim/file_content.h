@@ -50,6 +50,8 @@ public:
 
     /// What carried versions up to `version` is durable now.
     void sync(uint64_t version);
+    /// The same for the size and the pages of one range only.
+    void sync_range(uint64_t version, uint64_t position, uint64_t length);
     /// A sync up to `version` failed: part of what it covered is lost.
     void lose(uint64_t version, Random& random);
     /// The machine lost power; what is left is durable.

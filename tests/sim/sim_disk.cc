@@ -271,8 +271,8 @@ void SimDisk::sync_all(uint64_t version) {
     }
 }
 
-void SimDisk::sync(const NodeRef& node, uint64_t version) {
-    node->content.sync(version);
+void SimDisk::sync(const NodeRef& node, uint64_t version, uint64_t position, uint64_t length) {
+    node->content.sync_range(version, position, length);
     if (!node->content.is_dirty()) dirty_.erase(node->id);
 }
 

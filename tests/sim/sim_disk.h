@@ -40,6 +40,7 @@ struct DiskFaults {
     uint32_t write_back_error = 0;  ///< sync_all loses a file; only that file's next sync tells
     std::string only_under;         ///< where errors happen; everywhere if empty
     uint32_t cache_miss = 100'000;  ///< read_cached answers would_block
+    uint32_t cache_bypass = 500'000;  ///< a read on an I/O thread leaves nothing in the page cache
     DirectIo direct = DirectIo::taken;
     uint32_t slow_operation = 0;  ///< takes `slow_by` longer
     Duration slow_by = std::chrono::milliseconds(200);
@@ -132,7 +133,10 @@ public:
                  WallTime now);
     Status allocate(const NodeRef& node, uint64_t position, uint64_t length, uint64_t version);
     void truncate(const NodeRef& node, uint64_t size, uint64_t version);
-    void sync(const NodeRef& node, uint64_t version);
+    void sync(const NodeRef& node,
+              uint64_t version,
+              uint64_t position = 0,
+              uint64_t length = UINT64_MAX);
     void lose(const NodeRef& node, uint64_t version) { node->content.lose(version, random_); }
     void closed(const NodeRef& node);
     /// Drawn: does an operation on `path` go wrong that does so `per_million` times of a million?

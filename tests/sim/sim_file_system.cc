@@ -53,13 +53,13 @@ public:
           options_(options),
           opened_size_(node_->content.size()) {
         const bool buffered = files.disk_.faults.direct == DirectIo::opened_buffered;
-        if (buffered && options.lane == IoLane::bulk) options_.direct = false;
+        if (buffered && options.lane != IoLane::journal) options_.direct = false;
     }
     ~SimFile() override { files_.disk_.closed(node_); }
 
     void start(FileOp& op) override {
         const bool refused = files_.disk_.faults.direct == DirectIo::refused && options_.direct &&
-                             options_.lane == IoLane::bulk && op.kind == FileOp::Kind::write;
+                             options_.lane != IoLane::journal && op.kind == FileOp::Kind::write;
         files_.start_file(op, node_, options_.direct, options_.write && !refused);
     }
     Result<size_t> read_cached(uint64_t position, std::span<std::byte> into) override {
@@ -67,6 +67,11 @@ public:
         SimDisk& disk = files_.disk_;
         if (disk.random().chance(disk.faults.cache_miss)) return fail(ErrorCode::would_block);
         return node_->content.read(position, into);
+    }
+    Result<Buffer> map_cached(uint64_t position, size_t length) override {
+        const BlockRef block = make_block(length);
+        TRY(const size_t got, read_cached(position, {block->data(), length}));
+        return Buffer{block, 0, got};
     }
     bool is_direct() const override { return options_.direct; }
     uint64_t opened_size() const override { return opened_size_; }
@@ -194,6 +199,7 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
             CHECK(op.into_offset + op.length <= op.into->capacity(), "a read fits its block");
             op.transferred = call.node->content.read(op.position, into);
             disk.read_bytes[path] += op.transferred;
+            if (op.work) op.work->bypassed_cache = disk.random().chance(disk.faults.cache_bypass);
             op.run_work();
             return {};
         }
@@ -215,7 +221,11 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
                 disk.lose(call.node, call.began_at_version);
                 return fail(ErrorCode::io_error, "sync " + path);
             }
-            disk.sync(call.node, call.began_at_version);
+            if (op.syncs_only_itself) {
+                disk.sync(call.node, call.began_at_version, op.position, op.length);
+            } else {
+                disk.sync(call.node, call.began_at_version);
+            }
             return {};
         case FileOp::Kind::check: return check(call.node, call.began_at_version, planned);
     }

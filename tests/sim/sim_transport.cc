@@ -22,6 +22,28 @@ void SimStream::start(WriteOp& op) {
     connection_->start_write(side_, op);
 }
 
+std::unique_ptr<DetachedStream> SimStream::detach() {
+    class Detached final : public DetachedStream {
+    public:
+        Detached(const std::shared_ptr<Connection>& connection, size_t side)
+            : side_(connection->side(side)),
+              stream_(std::make_unique<SimStream>(connection, side)) {}
+        std::unique_ptr<Stream> attach(Transport& here) override {
+            if (!side_.closed) side_.owner = &static_cast<SimTransport&>(here);
+            return std::move(stream_);
+        }
+
+    private:
+        Connection::Side& side_;
+        std::unique_ptr<SimStream> stream_;
+    };
+    const Connection::Side& side = connection_->side(side_);
+    CHECK(side.reader.empty() && side.writer.empty(), "a stream moves between operations");
+    if (side.closed) return nullptr;
+    is_detached_ = true;
+    return std::make_unique<Detached>(connection_, side_);
+}
+
 void SimStream::cancel(Op& op) noexcept {
     op.unlink();
     op.set_error({ErrorCode::cancelled, {}});

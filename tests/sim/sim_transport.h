@@ -83,12 +83,15 @@ class SimStream final : public Stream, public OpOwner {
 public:
     SimStream(std::shared_ptr<Connection> connection, size_t side)
         : connection_(std::move(connection)), side_(side) {}
-    ~SimStream() override { connection_->close(side_); }
+    ~SimStream() override { close(); }
 
     void start(ReadOp& op) override;
     void start(FillOp& op) override;
     void start(WriteOp& op) override;
-    void close() override { connection_->close(side_); }
+    void close() override {
+        if (!is_detached_) connection_->close(side_);
+    }
+    std::unique_ptr<DetachedStream> detach() override;
     const Endpoint& local() const override { return connection_->side(side_).local; }
     const Endpoint& peer() const override { return connection_->side(side_).peer; }
     void cancel(Op& op) noexcept override;
@@ -96,6 +99,7 @@ public:
 private:
     std::shared_ptr<Connection> connection_;
     const size_t side_;
+    bool is_detached_ = false;
 };
 
 class SimListener final : public Listener, public OpOwner {

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the broker's settings choose about sockets and files (BackendOptions).
+#pragma once
+
+#include <optional>
+
+namespace ottla::io {
+
+/// Sizes for SO_SNDBUF and SO_RCVBUF. Without one, the kernel adapts the buffer to the connection.
+struct SocketBuffers {
+    std::optional<int> accepted_send;
+    std::optional<int> accepted_receive;
+    std::optional<int> outgoing_receive;
+};
+
+struct FileSystemOptions {
+    /// Shards submit their synced writes themselves, if the kernel allows it.
+    bool uses_io_uring = true;
+    /// Large reads get huge pages, which costs memory and saves CPU time.
+    bool reads_into_huge_pages = false;
+};
+
+}  // namespace ottla::io
