@@ -9,8 +9,8 @@ ottla_module(app EXCEPTIONS COLD
         common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
         common/standard_streams.cc common/text_file.cc common/yaml.cc
     UNIT common/mounted_secrets.cc common/setting_entries.cc daemon/service_manager.cc
-    UNIT daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc daemon/node_configuration.cc
-        daemon/start_command.cc
+    UNIT daemon/backend_options.cc daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc
+        daemon/node_configuration.cc daemon/start_command.cc
     UNIT cli/cluster_checks.cc cli/placement.cc
     UNIT cli/consume_command.cc cli/produce_command.cc
     UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc

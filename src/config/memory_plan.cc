@@ -8,6 +8,8 @@ namespace {
 
 constexpr uint64_t kMebibyte = uint64_t{1} << 20U;
 constexpr uint64_t kMostTail = 32 * kMebibyte;
+constexpr uint64_t kMaxGrownTail = 1024 * kMebibyte;
+constexpr uint64_t kMaxReadAhead = 32 * kMebibyte;
 constexpr uint64_t kMostRequests = 64 * kMebibyte;
 constexpr uint64_t kMostClients = 64 * kMebibyte;
 constexpr uint64_t kMostMap = 128 * kMebibyte;
@@ -43,6 +45,9 @@ MemoryPlan plan_memory(int64_t asked, uint64_t allowed, uint32_t shards) {
     };
     MemoryPlan plan;
     plan.hot_tail_bytes = part(kLeastTail, kMostTail);
+    plan.max_tail_bytes = part(kLeastTail, unknown ? kMostTail : kMaxGrownTail);
+    plan.read_ahead_bytes = std::min(share / 4, kMaxReadAhead);
+    plan.uses_huge_pages = share >= 4 * kMostTail;
     plan.request_bytes = static_cast<int64_t>(std::clamp(share, kLeastRequests, kMostRequests));
     plan.client_bytes = part(kLeastClients, kMostClients);
     // An eighth of the budget, but not more than another wants anyway.

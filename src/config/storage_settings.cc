@@ -8,6 +8,7 @@
 #include "base/interval.h"
 #include "base/settings/logs.h"
 #include "config/descriptors.h"
+#include "ottla/file.h"
 
 namespace ottla::broker {
 namespace {
@@ -48,9 +49,14 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
     storage.open_files = share_descriptors(settings, facts.shard_count).segments;
     storage.index_cache_bytes = facts.memory.index_cache_bytes;
     storage.chunk_budget_bytes = facts.memory.hot_tail_bytes;
+    storage.max_tail_bytes = facts.memory.max_tail_bytes;
+    storage.read_ahead_bytes = facts.memory.read_ahead_bytes;
+    if (facts.memory.uses_huge_pages) storage.chunk_bytes = kHugePageBytes;
+    const int64_t direct_min = settings.number(setting::kOttlaDirectWriteMinBytes);
+    if (direct_min > 0) storage.direct_write_min_bytes = static_cast<size_t>(direct_min);
     storage.journal_file_bytes = facts.memory.journal_file_bytes;
     storage.replay_bytes = facts.memory.replay_bytes;
-    storage.direct_flush = facts.memory.direct_flush;
+    storage.direct_flush = true;
     storage.cleaner_map_bytes = std::min(storage.cleaner_map_bytes, facts.memory.cleaner_map_bytes);
     return storage;
 }

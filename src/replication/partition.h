@@ -114,6 +114,7 @@ struct FetchAsk {
     std::shared_ptr<const std::string> rack;
     /// Nothing behind the last stable offset, and what was aborted below it (read_committed).
     bool committed = false;
+    storage::ReadUse use = storage::ReadUse::fetch;
 };
 
 constexpr FetchIsolation consumer_isolation(bool committed) {

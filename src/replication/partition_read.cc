@@ -26,11 +26,13 @@ Error not_available() {
 
 Task<Result<storage::CommittedSlice>> Partition::read(FetchAsk ask, Offset upper) {
     if (ask.committed) {
-        co_return co_await log_.read_committed(ask.from, ask.max_bytes, upper, ask.at_least_one);
+        co_return co_await log_.read_committed(ask.from, ask.max_bytes, upper, ask.at_least_one,
+                                               ask.use);
     }
     auto records = log_.read(ask.from, ask.max_bytes, upper, ask.at_least_one);
     if (!records && records.error().code == ErrorCode::would_block) {
-        records = co_await log_.read_cold(ask.from, ask.max_bytes, upper, ask.at_least_one);
+        records =
+            co_await log_.read_cold(ask.from, ask.max_bytes, upper, ask.at_least_one, ask.use);
     }
     CO_TRY(storage::LogSlice slice, std::move(records));
     co_return storage::CommittedSlice{std::move(slice), {}};

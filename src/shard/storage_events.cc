@@ -29,7 +29,10 @@ StorageEvents::StorageEvents(const Services& services, Gate& background)
       journal_syncs_(services.metrics.histogram("ottla_journal_sync_duration_seconds",
                                                 "Time to write and sync one journal commit.")),
       journal_bytes_(
-          services.metrics.counter("ottla_journal_bytes_total", "Bytes written to journals.")) {}
+          services.metrics.counter("ottla_journal_bytes_total", "Bytes written to journals.")),
+      direct_bytes_(services.metrics.counter(
+          "ottla_direct_write_bytes_total",
+          "Bytes that went straight to segments instead of through a journal.")) {}
 
 void StorageEvents::directory_failed(const std::string& log_dir, const Error& why) {
     log_.write(LogLevel::error,
@@ -87,6 +90,8 @@ void StorageEvents::damage_found(const storage::Damage& damage) {
     partitions_.replica_events().segment_damaged(damage.path,
                                                  damage.kind == storage::Damage::Kind::file);
 }
+
+void StorageEvents::wrote_direct(size_t bytes) { direct_bytes_.add(bytes); }
 
 void StorageEvents::journal_synced(size_t bytes, Duration took) {
     journal_syncs_.observe(took);

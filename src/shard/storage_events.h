@@ -37,6 +37,7 @@ public:
     void directory_is_buffered(const std::string& log_dir) override;
     void damage_found(const storage::Damage& damage) override;
     void journal_synced(size_t bytes, Duration took) override;
+    void wrote_direct(size_t bytes) override;
     void retention_took(const std::string& what) override;
     void indexes_take(size_t bytes) override { index_bytes_.set(static_cast<int64_t>(bytes)); }
 
@@ -58,6 +59,7 @@ private:
     Gauge& index_bytes_;
     Histogram& journal_syncs_;
     Counter& journal_bytes_;
+    Counter& direct_bytes_;
     /// On shard 0: the directories that were logged as buffered.
     std::set<std::string> buffered_directories_;
     bool spreads_failures_ = true;

@@ -3,7 +3,8 @@ ottla_module(storage
     UNIT directory/close_directories.cc directory/directory_sums.cc directory/found_logs.cc
         directory/interrupted_moves.cc directory/known_logs.cc directory/log_directory.cc
         directory/meta_properties.cc directory/recovery.cc directory/replayed_file.cc journal/disk_room.cc
-        journal/journal_files.cc journal/journal_format.cc log/file_effects.cc log/flush_state.cc
+        journal/journal_files.cc journal/journal_format.cc journal/direct_group.cc
+        directory/direct_check.cc directory/recovery_apply.cc log/file_effects.cc log/flush_state.cc
     UNIT journal/journal.cc journal/journal_replay.cc log/checkpointer.cc log/log.cc log/log_catalogue.cc
         log/log_damage.cc log/log_flush.cc log/log_folder.cc log/log_indexes.cc log/log_journal.cc log/log_lane.cc
         log/log_move.cc log/log_parts.cc log/log_producers.cc log/log_read.cc
@@ -15,5 +16,6 @@ ottla_module(storage
     UNIT segment/offset_index.cc segment/open_files.cc segment/piece_check.cc segment/producer_image.cc
         segment/producer_state.cc segment/segment.cc segment/segment_entry.cc segment/segment_sums.cc
         segment/time_index.cc upkeep/batch_filter.cc upkeep/cleaning_plan.cc upkeep/retention.cc
-    UNIT log/cold_read.cc log/directory_space.cc log/flusher.cc log/log_erase.cc segment/transaction_index.cc
+    UNIT log/cold_read.cc log/directory_space.cc log/flusher.cc log/log_erase.cc log/direct_segment.cc
+        log/direct_writer.cc log/read_ahead.cc segment/transaction_index.cc
         upkeep/log_cleaner.cc upkeep/offset_map.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/workers.cc)

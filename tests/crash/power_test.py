@@ -12,7 +12,7 @@ import load
 from harness import Broker, cli
 
 ROUNDS = 8
-DISK_BYTES = 512 * disks.MEBIBYTE
+DISK_BYTES = 2048 * disks.MEBIBYTE
 END_LIMIT_SECONDS = 30
 SETTINGS = ("ottla.shards=2", f"ottla.disk.reserve.bytes={16 * disks.MEBIBYTE}")
 
@@ -29,6 +29,9 @@ class PowerCut(unittest.TestCase):
             work = load.Load(broker)
             work.topic("idempotent", 2, {"idempotent": True}, {"idempotent": True, "acks": 1})
             work.topic("plain", 2, {"depth": 20, "makers": load.MAKERS[:3]})
+            # These go straight to their segments.
+            work.topic("large", 2, {"depth": 2, "makers": [load.Maker(0, 64, b"x" * 1000)]},
+                       configs=("segment.bytes=16777216",), readers=0)
             for _ in range(ROUNDS):
                 work.start()
                 work.wait_until_written()

@@ -16,12 +16,13 @@ KAFKA_STORAGE_ERROR = 56
 HEADER = struct.Struct(">qiibIhiqqqhii")  # of a batch: base offset, length, leader epoch, .. record count
 PAUSE_SECONDS = 0.02
 SILENCE_SECONDS = 30
-SMALL_MEMORY = "ottla.memory.bytes=67108864"  # flushes go past the page cache
+SMALL_MEMORY = "ottla.memory.bytes=67108864"
 
 
 def flushing(chance):
-    """Settings for the next start: one of the two ways to flush."""
-    return chance.choice([[], [SMALL_MEMORY]])
+    """Settings for the next start: one of the ways in which records reach their segments."""
+    return (chance.choice([[], [SMALL_MEMORY]]) + chance.choice([[], [], ["ottla.io.uring.enable=false"]]) +
+            chance.choice([[], [], ["ottla.direct.write.min.bytes=1"], ["ottla.direct.write.min.bytes=0"]]))
 
 
 class Suffix:

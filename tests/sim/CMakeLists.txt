@@ -61,7 +61,8 @@ function(ottla_finds_bugs scenario)
         set_tests_properties(sim_${scenario}_finds_${bug} PROPERTIES LABELS sim TIMEOUT 1500)
     endforeach()
 endfunction()
-ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group accept-out-of-sequence)
+ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
+    move-drops-request)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
 ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections
@@ -75,7 +76,9 @@ ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group ac
     count-flushes-during-sync free-journal-before-names believe-sync-all sync-active-segment-only
     forget-log-start swap-before-sync recreate-inherits
     relax-whole-group list-aborted-later forget-reserved-tail
-    forget-move-mark copy-ignores-truncation drop-journals-before-sweep)
+    forget-move-mark copy-ignores-truncation drop-journals-before-sweep
+    trust-torn-direct-write journal-outruns-segment direct-write-before-name
+    keep-verified-range)
 
 # Seeds that found a bug of ours, under its name. A change of timing makes another run of a seed: where the bug can be
 # told without the simulator, it has a unit test instead.

@@ -22,6 +22,11 @@ inline constexpr std::array kGroupBugs = {
     PlantedBug{"commit-old-generation", &TestFaults::commit_old_generation},
 };
 
+/// Of connections: the cluster scenario finds them.
+inline constexpr std::array kServerBugs = {
+    PlantedBug{"move-drops-request", &TestFaults::move_drops_request},
+};
+
 /// Of transactions: the transactions scenario finds them.
 inline constexpr std::array kTransactionBugs = {
     PlantedBug{"admit-unasked", &TestFaults::admit_unasked},
@@ -78,6 +83,10 @@ inline constexpr std::array kPlantedBugs = {
     PlantedBug{"forget-move-mark", &TestFaults::forget_move_mark},
     PlantedBug{"copy-ignores-truncation", &TestFaults::copy_ignores_truncation},
     PlantedBug{"drop-journals-before-sweep", &TestFaults::drop_journals_before_sweep},
+    PlantedBug{"trust-torn-direct-write", &TestFaults::trust_torn_direct_write},
+    PlantedBug{"journal-outruns-segment", &TestFaults::journal_outruns_segment},
+    PlantedBug{"direct-write-before-name", &TestFaults::direct_write_before_name},
+    PlantedBug{"keep-verified-range", &TestFaults::keep_verified_range},
 };
 
 /// The storage scenario does all that they need.
@@ -89,7 +98,8 @@ inline constexpr auto kBugNames = [] {
 
 /// Those that clients of one broker can notice soon. The others need journals that recycle their
 /// files, logs that are truncated or cleaned, or a disk that lies.
-inline constexpr std::array kBrokerBugs = {kBugNames[0], kBugNames[1], kBugNames[2]};
+inline constexpr std::array kBrokerBugs = {kBugNames[0], kBugNames[1], kBugNames[2],
+                                           kServerBugs[0].name};
 
 inline constexpr std::array kGroupBugNames = {kBugNames[0], kGroupBugs[0].name, kGroupBugs[1].name};
 
@@ -129,6 +139,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
         if (name == bug.name) faults.*bug.flag = true;
     };
     for (const PlantedBug& bug : kPlantedBugs) plant(bug);
+    for (const PlantedBug& bug : kServerBugs) plant(bug);
     for (const PlantedBug& bug : kGroupBugs) plant(bug);
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
     for (const PlantedBug& bug : kReplicationBugs) plant(bug);

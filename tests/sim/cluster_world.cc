@@ -96,6 +96,9 @@ Settings ClusterWorld::settings_of(const BrokerNode& node) const {
         set("offsets.topic.num.partitions", "3");
         set("transaction.state.log.num.partitions", "3");
     }
+    // The workloads' batches are small. With a low threshold, each that crosses a block is written directly.
+    if ((options.seed + static_cast<uint64_t>(node.id)) % 3 != 0)
+        set("ottla.direct.write.min.bytes", "1");
     set("ottla.disk.reserve.bytes", std::to_string(kDiskReserve));
     // Sessions of the classic members are as short.
     for (const char* name :

@@ -192,8 +192,14 @@ Task<> LogDriver::read_as_consumer() {
 Task<> LogDriver::read_something() {
     const LogState& now = tested_.model.now();
     const uint64_t span = static_cast<uint64_t>(now.end - now.start);
-    const Offset from = now.start + static_cast<int64_t>(tested_.random.between(0, span));
-    const size_t most = tested_.random.between(1, 9000);
+    Offset from = now.start + static_cast<int64_t>(tested_.random.between(0, span));
+    size_t most = tested_.random.between(1, 9000);
+    // As consumers do: one goes on where it stopped, and another one reads the same again.
+    const uint64_t how = tested_.random.below(4);
+    const Offset again = how == 0 ? read_next_ : read_from_;
+    if (how < 3 && again >= now.start && again < now.end) from = again;
+    if (how < 3) most = 9000;
+    read_from_ = from;
     std::map<Offset, BatchFact> written;
     for (auto batch = now.batches.rbegin(); batch != now.batches.rend(); ++batch) {
         if (batch->end() <= from) break;
@@ -201,12 +207,13 @@ Task<> LogDriver::read_something() {
     }
     auto slice = log_->read(from, most, now.end, true);
     if (!slice && slice.error().code == ErrorCode::would_block) {
-        slice = co_await log_->read_cold(from, most, now.end, true);
+        slice = co_await log_->read_cold(from, most, now.end, true, storage::ReadUse::fetch_unread);
     }
     if (!slice) {
         if (!was_overtaken(slice.error())) is_fatal(slice.error(), "read");
         co_return;
     }
+    read_next_ = slice->next;
     const Buffer bytes = slice->bytes.flatten();
     BatchCursor cursor(bytes.span(), BatchCursor::Crc::check);
     auto expected = written.begin();
@@ -228,6 +235,8 @@ Task<> LogDriver::read_something() {
         }
         if (!cleaned) ++expected;
     }
+    if (cursor.next() != BatchStep::end)
+        failed(fmt::format("read no whole batches at {}", from.value()));
 }
 
 }  // namespace ottla::sim

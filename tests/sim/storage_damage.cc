@@ -151,6 +151,7 @@ private:
             return has_sums(flip.path);
         }
         if (kind != storage::kLogSuffix) return true;
+        if (is_newest_group(flip)) return false;
         // A base offset next to a gap can be another one.
         const std::string bytes = contents(flip.path);
         const std::string name = flip.path.substr(flip.path.rfind('/') + 1);
@@ -181,16 +182,16 @@ private:
     bool is_newest_group(const Flip& flip) {
         storage_.process.start();
         Ports ports = storage_.process.ports(0);
-        const std::string directory = flip.path.substr(0, flip.path.rfind('/'));
         bool newest = true;
         for (size_t i = 0; i < kDirectories.size(); ++i) {
-            if (directory != kDirectories[i]) continue;
+            const std::string directory = kDirectories[i];
+            if (!flip.path.starts_with(directory + "/")) continue;
             Uuid id;
             id.bytes.fill(static_cast<uint8_t>(7 + i));
             const auto names = run(storage_.world, ports.runtime, ports.files.list(directory));
             if (!names) continue;
             storage::JournalSearch search{
-                .directory = directory, .directory_id = id, .names = *names};
+                .directory = directory, .directory_id = id, .names = *names, .most_held = SIZE_MAX};
             auto finding = storage::find_journals(ports, std::move(search));
             const auto found = run(storage_.world, ports.runtime, std::move(finding));
             newest = !found || in_newest(*found, flip);
@@ -198,10 +199,26 @@ private:
         storage_.process.kill();
         return newest;
     }
+    /// Or at the same place of another log's segment.
+    static bool is_written_directly(const storage::ReplayGroup& group, const Flip& flip) {
+        CHECK(!group.bytes.empty(), "the search keeps the journal in memory");
+        storage::EntryCursor entries(group.bytes.span().subspan(storage::kGroupHeaderBytes));
+        for (auto next = entries.next(); next && *next; next = entries.next()) {
+            const storage::JournalEntry& entry = **next;
+            if (entry.kind == storage::EntryKind::direct && flip.position >= entry.position &&
+                flip.position < entry.written_to &&
+                flip.path.ends_with(
+                    storage::offset_file_name(entry.segment_base, storage::kLogSuffix))) {
+                return true;
+            }
+        }
+        return false;
+    }
     static bool in_newest(const storage::FoundJournals& found, const Flip& flip) {
         for (const storage::JournalChain& chain : found.chains) {
             const storage::ReplayGroup& group = chain.groups.back();
             const uint64_t end = group.position + group.header.blocks_bytes();
+            if (is_written_directly(group, flip)) return true;
             const bool same = chain.paths[group.file] == flip.path;
             if (same && flip.position >= group.position && flip.position < end) return true;
         }

@@ -138,6 +138,11 @@ Task<> LogDriver::act(uint64_t what) {
         create();
     } else if (what < 600) {
         co_await append();
+        for (uint64_t i = 0; world_.writes_in_bursts && what < 120 && i < what % 12; ++i) {
+            if (is_offline() || program_.is_stopping()) break;
+            co_await wait_until_durable();
+            if (!is_offline()) co_await append();
+        }
     } else if (what < 650) {
         const Status rolled = log_->roll();
         if (!rolled && rolled.error().code != ErrorCode::would_block)

@@ -92,6 +92,9 @@ private:
     /// Of their own, so that these take no draw from other acts.
     Random moves_;
     Random roles_;
+    /// Where the last read began and ended.
+    Offset read_from_ = kNoOffset;
+    Offset read_next_ = kNoOffset;
     /// The log begins anew: its ends are nowhere until it is done.
     bool beginning_anew_ = false;
     Codecs codecs_;

@@ -60,6 +60,26 @@ void draw_direct(StorageWorld& storage) {
     }
 }
 
+/// Three of four seeds write runs of batches straight to their segments, most of them with large batches.
+void draw_direct_writes(StorageWorld& storage) {
+    Random random = storage.world.random_for("direct writes");
+    storage::StorageSettings& settings = storage.settings;
+    settings.send_file_min_bytes = 1;
+    settings.read_ahead_bytes = random.below(3) * 2 * kHugePageBytes;
+    settings.max_tail_bytes = random.below(2) * 4 * settings.chunk_budget_bytes;
+    if (random.below(4) == 0) return;
+    settings.direct_write_min_bytes = random.between(1, 3000);
+    settings.direct_reserve_bytes = random.between(0, 48'000);
+    if (random.below(4) == 0) return;
+    storage.large_value = 8000;
+    storage.writes_in_bursts = true;
+    settings.flush_delay = std::chrono::milliseconds(random.between(4, 60));
+    for (auto& [name, tested] : storage.logs) {
+        const bool rolls = tested.config.compacts || tested.config.retention_bytes >= 0;
+        tested.config.segment_bytes = rolls ? 24'000 : 120'000;
+    }
+}
+
 /// Two of three seeds have next to no memory for the indexes of closed segments.
 void draw_indexes(StorageWorld& storage) {
     Random random = storage.world.random_for("indexes");
@@ -147,6 +167,7 @@ StorageWorld::StorageWorld(const StorageOptions& wanted)
         logs.emplace(name, std::move(tested));
     }
     draw_direct(*this);
+    draw_direct_writes(*this);
     draw_indexes(*this);
     draw_preallocation(*this);
 }

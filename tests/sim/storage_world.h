@@ -115,6 +115,8 @@ public:
     std::optional<std::string> damaged;    ///< a file in which a bit flipped since the previous run
     std::optional<std::string> healed;     ///< ... and has flipped back, after a life that met it
     uint64_t large_value = 3000;           ///< one record of eight is as large as that, or less
+    /// Some appends come in runs that each wait for the one before, as from a busy producer.
+    bool writes_in_bursts = false;
     uint64_t refusals = 0;                 ///< of logs or reads, by name, for that reason
     std::vector<storage::Damage> reports;  ///< in the run of the process that began last
     uint64_t appended = 0;

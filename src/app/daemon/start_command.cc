@@ -13,6 +13,7 @@
 #include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
 #include "app/container/image.h"
+#include "app/daemon/backend_options.h"
 #include "app/daemon/console_log.h"
 #include "app/daemon/machine_name.h"
 #include "app/daemon/node_configuration.h"
@@ -147,7 +148,7 @@ int start_command(Arguments arguments) {
     const int64_t asked = configured->settings.number(setting::kOttlaMemoryBytes);
     const broker::MemoryPlan plan = broker::plan_memory(asked, allowed, shards);
     if (plan.returns_large_blocks) io::return_large_blocks();
-    options.receive_block_bytes = plan.receive_bytes;
+    configure_backend(options, configured->settings, plan);
     options.warn = [&log](const std::string& line) { log->write(LogLevel::warning, line); };
     options.web = java_web_options();
     io::Backend backend(std::move(options));

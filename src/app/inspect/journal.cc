@@ -172,6 +172,8 @@ std::string_view name_of(EntryKind kind) {
         case EntryKind::log_start: return "log_start";
         case EntryKind::replaced: return "replaced";
         case EntryKind::rename: return "rename";
+        case EntryKind::intent: return "intent";
+        case EntryKind::direct: return "direct";
     }
     return "other";
 }
@@ -204,13 +206,20 @@ public:
 private:
     void print_entry(const JournalEntry& entry) {
         const bool declares = entry.kind == EntryKind::declare;
-        const bool placed = entry.kind == EntryKind::append || entry.kind == EntryKind::truncate;
+        const bool is_direct = entry.kind == EntryKind::direct;
+        const bool placed = entry.kind == EntryKind::append || entry.kind == EntryKind::truncate ||
+                            entry.kind == EntryKind::intent || is_direct;
+        const size_t batch_bytes =
+            entry.batch.size() + (is_direct ? entry.written_to - entry.position : 0);
         const bool erases = entry.kind == EntryKind::erase || entry.kind == EntryKind::erased;
         const bool renames = entry.kind == EntryKind::rename;
         Cell offset = declares || erases || renames ? nothing() : Cell{entry.offset.value()};
         Cell last_offset = nothing();
         if (entry.kind == EntryKind::append) offset = last_offset = "damaged";
-        if (const auto batch = parse_batch(entry.batch); batch) {
+        if (is_direct) {
+            offset = nothing();
+            last_offset = wrapping_sum(entry.offset.value(), -1);
+        } else if (const auto batch = parse_batch(entry.batch); batch) {
             offset = batch->base_offset().value();
             last_offset = wrapping_sum(batch->base_offset().value(), batch->last_offset_delta());
         } else if (entry.kind == EntryKind::append) {
@@ -221,7 +230,7 @@ private:
                      std::string(name_of(entry.kind)), id_text(entry.instance), offset, last_offset,
                      placed ? Cell{entry.segment_base.value()} : nothing(),
                      placed ? Cell{int64_t{entry.position}} : nothing(),
-                     entry.batch.empty() ? nothing() : number_cell(entry.batch.size()),
+                     batch_bytes == 0 ? nothing() : number_cell(batch_bytes),
                      declares ? Cell{to_string(entry.topic_id)} : nothing(),
                      declares ? Cell{entry.log.topic} : nothing(),
                      declares ? Cell{int64_t{entry.log.partition.value()}} : nothing(),

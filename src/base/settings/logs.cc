@@ -137,6 +137,11 @@ constexpr Setting kLogsRows[] = {
      kDynamic,
      {},
      "Startup loads logs from a catalogue, without recovery threads."},
+    {kOttlaDirectWriteMinBytes, int32, "49152", "0..", kStatic,
+     "When one journal commit has at least this many bytes of a partition, they are written to its "
+     "segment instead of the journal, and so reach the disk once instead of twice. That costs a "
+     "sync for each such partition: raise the value on volumes that limit operations more than "
+     "bandwidth. 0 sends everything through the journal."},
     {kOttlaDiskReserveBytes, int64, "-1", "-1..", kStatic,
      "The free space on each disk that produced records may not use. When only this much is left, "
      "writes fail with KAFKA_STORAGE_ERROR while other requests continue; writes resume when space "
@@ -149,6 +154,9 @@ constexpr Setting kLogsRows[] = {
     {kOttlaDurability, string, "power", "power|relaxed", kStatic,
      "power: records are acknowledged after they are synced to disk. relaxed: they are "
      "acknowledged before the sync and can be lost in a power failure."},
+    {kOttlaIoUringEnable, boolean, "true", "", kStatic,
+     "Whether journal commits use io_uring where the kernel allows it. Otherwise threads perform "
+     "them, at a higher latency and CPU cost."},
     {kOttlaLostDirectories, list, "", "", kStatic,
      "The directory.id values of permanently lost log directories, as shown in the startup error. "
      "Their replicas are recreated empty."},

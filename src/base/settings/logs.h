@@ -15,9 +15,11 @@ inline constexpr TextKey kLogCleanerIoMaxBytesPerSecond{"log.cleaner.io.max.byte
 inline constexpr ListKey kLogDir{"log.dir"};
 inline constexpr ListKey kLogDirs{"log.dirs"};
 inline constexpr NumberKey kLogRetentionCheckIntervalMs{"log.retention.check.interval.ms"};
+inline constexpr NumberKey kOttlaDirectWriteMinBytes{"ottla.direct.write.min.bytes"};
 inline constexpr NumberKey kOttlaDiskReserveBytes{"ottla.disk.reserve.bytes"};
 inline constexpr NumberKey kOttlaDiskTimeoutMs{"ottla.disk.timeout.ms"};
 inline constexpr TextKey kOttlaDurability{"ottla.durability"};
+inline constexpr FlagKey kOttlaIoUringEnable{"ottla.io.uring.enable"};
 inline constexpr ListKey kOttlaLostDirectories{"ottla.lost.directories"};
 inline constexpr FlagKey kOttlaRebuildLostDirectories{"ottla.rebuild.lost.directories"};
 inline constexpr NumberKey kOttlaScrubBytesPerSecond{"ottla.scrub.bytes.per.second"};

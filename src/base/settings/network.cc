@@ -50,10 +50,14 @@ constexpr Setting kNetworkRows[] = {
      "How long a node may take to connect to another one: DNS, TCP, TLS and SASL together."},
     {kSocketListenBacklogSize, int32, "50", "1..", kStatic,
      "The maximum number of connections waiting to be accepted."},
-    {"socket.receive.buffer.bytes", int32, "102400", "", kStatic, {}},
+    {kSocketReceiveBufferBytes, int32, "102400", "", kStatic,
+     "The SO_RCVBUF of accepted connections, limited by net.core.rmem_max. "
+     "Unless it is set to a positive value, the kernel adapts the buffer to each connection."},
     {kSocketRequestMaxBytes, int32, "104857600", "1..", kStatic,
      "The maximum request size; a larger request closes the connection."},
-    {"socket.send.buffer.bytes", int32, "102400", "", kStatic, {}},
+    {kSocketSendBufferBytes, int32, "102400", "", kStatic,
+     "The SO_SNDBUF of accepted connections, limited by net.core.wmem_max. "
+     "Unless it is set to a positive value, the kernel adapts the buffer to each connection."},
 };
 
 }  // namespace

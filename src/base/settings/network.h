@@ -23,6 +23,8 @@ inline constexpr NumberKey kSocketConnectionSetupTimeoutMaxMs{
     "socket.connection.setup.timeout.max.ms"};
 inline constexpr NumberKey kSocketConnectionSetupTimeoutMs{"socket.connection.setup.timeout.ms"};
 inline constexpr NumberKey kSocketListenBacklogSize{"socket.listen.backlog.size"};
+inline constexpr NumberKey kSocketReceiveBufferBytes{"socket.receive.buffer.bytes"};
 inline constexpr NumberKey kSocketRequestMaxBytes{"socket.request.max.bytes"};
+inline constexpr NumberKey kSocketSendBufferBytes{"socket.send.buffer.bytes"};
 
 }  // namespace ottla::setting

@@ -58,7 +58,9 @@ constexpr Setting kReplicationRows[] = {
     {kReplicaSelectorClass, string, kUnset, "", kStatic,
      "Set it to Kafka's RackAwareReplicaSelector to let consumers fetch from a replica in their "
      "rack."},
-    {"replica.socket.receive.buffer.bytes", int32, "65536", "", kStatic, {}},
+    {kReplicaSocketReceiveBufferBytes, int32, "65536", "", kStatic,
+     "The SO_RCVBUF of connections to other nodes, limited by net.core.rmem_max. "
+     "Unless it is set to a positive value, the kernel adapts the buffer to each connection."},
     {kReplicaSocketTimeoutMs, int32, "30000", "", kStatic,
      "How long a follower waits for an overdue fetch response."},
     {kReplicationQuotaWindowNum, int32, "11", "1..", kStatic,

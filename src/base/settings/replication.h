@@ -21,6 +21,7 @@ inline constexpr NumberKey kReplicaFetchResponseMaxBytes{"replica.fetch.response
 inline constexpr NumberKey kReplicaFetchWaitMaxMs{"replica.fetch.wait.max.ms"};
 inline constexpr NumberKey kReplicaLagTimeMaxMs{"replica.lag.time.max.ms"};
 inline constexpr TextKey kReplicaSelectorClass{"replica.selector.class"};
+inline constexpr NumberKey kReplicaSocketReceiveBufferBytes{"replica.socket.receive.buffer.bytes"};
 inline constexpr NumberKey kReplicaSocketTimeoutMs{"replica.socket.timeout.ms"};
 inline constexpr NumberKey kReplicationQuotaWindowNum{"replication.quota.window.num"};
 inline constexpr NumberKey kReplicationQuotaWindowSizeSeconds{

@@ -62,6 +62,12 @@ public:
     [[nodiscard]] Entry of_quiet(const TopicPartition& name, const std::set<uint64_t>& gone) const;
     [[nodiscard]] std::set<TopicPartition> names() const;
 
+    /// The journal's groups up to this one were durable when a catalogue was written.
+    [[nodiscard]] uint64_t durable_through(uint64_t journal_id) const {
+        const auto found = shown_through_.find(journal_id);
+        return found == shown_through_.end() ? 0 : found->second;
+    }
+
 private:
     struct Candidate {
         uint64_t journal_id = 0;

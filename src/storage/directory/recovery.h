@@ -9,6 +9,10 @@
 // say), `corrupt`, naming the file. Applying is idempotent: a crash in the middle is followed by the
 // same again.
 //
+// Of a direct write only the last, partial block is applied; the rest is in the segment already. Files are cut
+// only where the logs finally end, so an old truncation never cuts newer direct bytes. A direct write of the
+// newest group that is torn (direct_check.h) is left out.
+//
 // A log that a catalogue knows (known_logs.h) keeps its picture, if nothing in the journal takes back
 // or exchanges what the picture shows; `grown` says what the replay put behind it.
 #pragma once
@@ -70,6 +74,8 @@ public:
     [[nodiscard]] const std::set<uint64_t>& gone() const { return gone_; }
 
 private:
+    static constexpr size_t kLogsInParallel = 16;
+
     struct Cut {
         uint64_t ordinal = 0;
         uint64_t group = 0;
@@ -77,6 +83,7 @@ private:
         Offset segment_base{0};
         /// Segments below it were closed and synced since.
         Offset synced_below{0};
+        uint64_t position = 0;
     };
     struct Replaced {
         uint64_t ordinal = 0;
@@ -96,6 +103,12 @@ private:
         bool created = false;
         bool erasing = false;
         bool erased = false;
+        /// Its last segment may hold a direct write that the journal does not know.
+        bool writes_direct = false;
+        /// Ordinals of direct entries whose rest is not applied: they are torn, or the next one wrote it.
+        std::set<uint64_t> skipped;
+        /// Its last entry that placed its end, if that was a direct one: the ordinal, and where its write ended.
+        std::optional<std::pair<uint64_t, uint32_t>> last_direct;
         std::vector<Cut> cuts;
         /// Of entries that say that segments were rewritten: everything older leaves them alone.
         std::vector<Replaced> replaced;
@@ -126,8 +139,20 @@ private:
         uint64_t journal_id = 0;
         uint64_t group = 0;
         uint64_t ordinal = 0;
+        /// The group's direct writes are known to be durable.
+        bool is_settled = true;
     };
     Status note(const JournalEntry& entry, const Stand& stand);
+    Task<Result<bool>> is_torn(const JournalEntry& entry, Stand stand);
+    static void note_end(Instance& log, const JournalEntry& entry, Offset end, uint64_t position);
+    /// Where the bytes of an append or direct entry go, and how many of them are still wanted.
+    struct Surviving {
+        uint64_t position = 0;
+        size_t bytes = 0;
+    };
+    [[nodiscard]] std::optional<Surviving> surviving(const Instance& log,
+                                                     const JournalEntry& entry,
+                                                     uint64_t ordinal) const;
     void name_directory(Instance& log, const std::string& name) const;
     void look_up(uint64_t instance, Instance& log);
     void conclude(const Instance& log);
@@ -136,9 +161,6 @@ private:
     [[nodiscard]] static Offset start_of(const Instance& log);
     [[nodiscard]] static Offset first_kept(const Instance& log);
     [[nodiscard]] bool is_outdated(const Instance& log, const std::string& name) const;
-    [[nodiscard]] bool survives(const Instance& log,
-                                const JournalEntry& entry,
-                                uint64_t ordinal) const;
     Task<Status> prepare(Instance& log);
     Task<Status> rename(Instance& log);
     Task<Status> flush_run(Instance& log);

@@ -2,6 +2,7 @@
 #include "storage/journal/journal.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <set>
 
@@ -12,20 +13,36 @@ namespace {
 /// Blocks kept for the next chunk; more go back to the heap.
 constexpr size_t kSpareBlocks = 4;
 
+/// From this size on, a batch is aligned with its position in the segment.
+constexpr size_t kMinAlignedBatch = 8UZ * 1024;
+/// An idle or slow journal has small chunks; only a busy one gets huge pages.
+constexpr size_t kSmallChunks = 2;
+
+constexpr FileOp::WriteMode kSyncedWrite{.then_sync = true, .syncs_only_itself = true};
+
 /// Of a batch; a declaration may come with it.
-constexpr size_t entry_size(size_t batch_bytes) { return kAppendHeaderBytes + batch_bytes + 1024; }
+size_t entry_size(size_t batch_bytes) { return Journal::max_append_size(batch_bytes) + 1024; }
+
+/// Zeros up to the next whole block; returns where that is.
+size_t pad_to_block(std::byte* group, size_t size) {
+    const size_t padded = round_up_to_block(size);
+    std::memset(group + size, 0, padded - size);
+    return padded;
+}
 }  // namespace
 
 Journal::Journal(Runtime& runtime,
                  FileSystem& files,
                  JournalIdentity identity,
                  const StorageSettings& settings,
-                 JournalListener& listener)
+                 JournalListener& listener,
+                 DirectWrites& direct)
     : runtime_(runtime),
       file_system_(files),
       identity_(std::move(identity)),
       settings_(settings),
       listener_(listener),
+      direct_(direct),
       files_(runtime, files, identity_.directory, settings),
       id_(runtime.random()),
       wake_(runtime),
@@ -56,7 +73,29 @@ Task<Status> Journal::close() {
 // Memory.
 
 size_t Journal::chunk_size_for(size_t entry_bytes) const {
-    return std::max(settings_.chunk_bytes, round_up_to_block(kGroupHeaderBytes + entry_bytes));
+    const bool is_small = settings_.chunk_bytes == kHugePageBytes && chunks_.size() < kSmallChunks;
+    return std::max(is_small ? kHugePageBytes / 2 : settings_.chunk_bytes,
+                    round_up_to_block(kGroupHeaderBytes + entry_bytes));
+}
+
+size_t Journal::max_append_size(size_t batch_bytes) {
+    return kAppendHeaderBytes + batch_bytes + (batch_bytes < kMinAlignedBatch ? 0 : kSectorSize);
+}
+
+/// The last chunk may get more groups.
+size_t Journal::pinned_bytes() {
+    while (done_chunks_ + 1 < chunks_.size() && chunks_[done_chunks_]->is_done()) {
+        done_chunk_bytes_ += chunks_[done_chunks_++]->capacity;
+    }
+    return memory_bytes_ - done_chunk_bytes_;
+}
+
+void Journal::note_missed_tail(double factor) {
+    const double needed = static_cast<double>(memory_bytes_) * factor;
+    if (needed > static_cast<double>(settings_.max_tail_bytes)) return;
+    const size_t wanted = std::min(static_cast<size_t>(needed * 1.25), settings_.max_tail_bytes);
+    if (wanted <= settings_.chunk_budget_bytes) return;
+    extra_tail_bytes_ = std::max(extra_tail_bytes_, wanted - settings_.chunk_budget_bytes);
 }
 
 bool Journal::may_evict_front() const {
@@ -85,10 +124,11 @@ bool Journal::fits_within(size_t bytes, size_t extra_memory) {
     if (!has_file_for(entry)) return false;
     if (open_ != nullptr && open_->chunk->capacity - open_->end >= entry) return true;
     const size_t wanted = chunk_size_for(entry);
-    while (memory_bytes_ + wanted > settings_.chunk_budget_bytes && may_evict_front()) {
-        evict_front();
-    }
-    return memory_bytes_ + wanted <= settings_.chunk_budget_bytes + extra_memory || chunks_.empty();
+    const size_t budget = settings_.chunk_budget_bytes;
+    while (memory_bytes_ + wanted > budget + extra_tail_bytes_ && may_evict_front()) evict_front();
+    const size_t counted = extra_tail_bytes_ == 0 ? memory_bytes_ : pinned_bytes();
+    if (counted + wanted <= budget + extra_memory || chunks_.empty()) return true;
+    return chunks_.back()->is_done() && open_ == nullptr && counted == chunks_.back()->capacity;
 }
 
 bool Journal::has_file_for(size_t entry_bytes) const {
@@ -124,7 +164,7 @@ Chunk& Journal::add_chunk(size_t at_least) {
         chunk->block = std::move(spare_.back());
         spare_.pop_back();
     } else {
-        chunk->block = make_block(at_least, kDirectAlignment);
+        chunk->block = file_system_.write_block(at_least);
     }
     memory_bytes_ += at_least;
     chunks_.push_back(std::move(chunk));
@@ -137,6 +177,10 @@ void Journal::evict_front() {
         for (const GroupMark& mark : group->marks) listener_.chunk_evicted(mark.instance, chunk);
     }
     memory_bytes_ -= chunk.capacity;
+    if (done_chunks_ > 0) {
+        --done_chunks_;
+        done_chunk_bytes_ -= chunk.capacity;
+    }
     const bool reusable = chunk.capacity == settings_.chunk_bytes && !chunk.block->is_shared();
     if (reusable && spare_.size() < kSpareBlocks) spare_.push_back(std::move(chunk.block));
     chunks_.pop_front();
@@ -145,6 +189,8 @@ void Journal::evict_front() {
 void Journal::trim() {
     while (may_evict_front()) evict_front();
     spare_ = {};
+    image_ = {};
+    extra_tail_bytes_ = 0;
 }
 
 JournalGroup& Journal::begin_group(Chunk& chunk) {
@@ -194,10 +240,13 @@ Journal::Place Journal::add_append(uint64_t instance,
                                    Offset segment_base,
                                    uint64_t position,
                                    size_t batch_bytes) {
-    JournalGroup& group = open_group(kAppendHeaderBytes + batch_bytes);
+    JournalGroup& group = open_group(max_append_size(batch_bytes));
     std::byte* head = extend(group, kAppendHeaderBytes);
+    const size_t padding =
+        batch_bytes < kMinAlignedBatch ? 0 : (position - group.end) % kSectorSize;
     write_append_header(std::span<std::byte, kAppendHeaderBytes>(head, kAppendHeaderBytes),
-                        instance, segment_base, position, batch_bytes);
+                        instance, segment_base, position, batch_bytes, padding);
+    std::memset(extend(group, padding), 0, padding);
     Place place;
     place.group = &group;
     place.offset_in_chunk = static_cast<uint32_t>(group.end);
@@ -210,7 +259,8 @@ JournalGroup& Journal::add_entry(const JournalEntry& entry) {
     const std::string bytes = encode_entry(entry);
     JournalGroup& group = open_group(bytes.size());
     std::memcpy(extend(group, bytes.size()), bytes.data(), bytes.size());
-    if (entry.kind != EntryKind::declare) ++group.pending_effects;
+    if (entry.kind != EntryKind::declare && entry.kind != EntryKind::intent)
+        ++group.pending_effects;
     return group;
 }
 
@@ -237,32 +287,39 @@ void Journal::advance_done() {
     }
 }
 
-void Journal::synced_through(uint64_t group) { synced_through_ = std::max(synced_through_, group); }
+void Journal::synced_through(uint64_t group) {
+    synced_through_ = std::max(synced_through_, group);
+    while (!direct_groups_.empty() && direct_groups_.front().first <= synced_through_) {
+        direct_bytes_ -= direct_groups_.front().second;
+        direct_groups_.pop_front();
+    }
+}
 
 // Disk.
 
 void Journal::seal(JournalGroup& group) {
     Chunk& chunk = *group.chunk;
+    const size_t size = group.end - group.begin;
+    const size_t padded = pad_to_block(chunk.block->data() + group.begin, size);
+    group.padding = padded - size;
+    group.end = chunk.used = group.begin + padded;
+    group.sealed = true;
+    undone_bytes_ += padded;
+    plan_position_ = group.file_position + padded;
+    if (open_ == &group) open_ = nullptr;
+}
+
+GroupHeader Journal::header_of(JournalGroup& group) const {
     GroupHeader header;
     header.journal_id = id_;
     header.file_sequence = group.file_sequence;
     header.sequence = group.sequence;
     header.previous_crc = previous_crc_;
     header.shard = runtime_.shard().value();
-    header.oldest_needed = files_.start_of_file_with(synced_through_ + 1);
+    header.oldest_needed = group.oldest_needed = files_.start_of_file_with(synced_through_ + 1);
     header.directory_id = identity_.directory_id;
     header.files = files_.lasting_files();
-    std::byte* begin = chunk.block->data() + group.begin;
-    previous_crc_ = seal_group({begin, group.end - group.begin}, header);
-    group.oldest_needed = header.oldest_needed;
-    const size_t padded = group.begin + round_up_to_block(group.end - group.begin);
-    std::memset(chunk.block->data() + group.end, 0, padded - group.end);
-    group.end = padded;
-    group.sealed = true;
-    undone_bytes_ += padded - group.begin;
-    chunk.used = padded;
-    plan_position_ = group.file_position + (padded - group.begin);
-    if (open_ == &group) open_ = nullptr;
+    return header;
 }
 
 Task<> Journal::run() {
@@ -276,17 +333,21 @@ Task<> Journal::run() {
         JournalGroup& group = *unwritten_.front();
         if (!group.sealed) seal(group);
         const Instant begun = runtime_.now();
-        const Status done = co_await write_when_possible(group);
-        if (!done) {
-            fail_with(done.error());
+        bool is_direct = false;
+        const Result<size_t> written = co_await commit(group, is_direct);
+        if (!written) fail_with(written.error());
+        if (error_) {  // Perhaps declared dead by others meanwhile: nothing more is acknowledged.
+            if (is_direct) direct_.finish(false);
             break;
         }
-        if (error_) break;  // Declared dead by others meanwhile: nothing more is acknowledged.
         unwritten_.pop_front();
         group.durable = true;
         durable_through_ = group.sequence;
+        durable_file_ = group.file_sequence;
+        note_saved(group, group.end - group.begin - *written);
+        if (is_direct) direct_.finish(true);
         files_.needed_from(group.oldest_needed);
-        listener_.group_took(group.end - group.begin, runtime_.now() - begun);
+        listener_.group_took(*written, runtime_.now() - begun);
         listener_.group_durable(group);
         advance_done();
         progress_.notify_all();
@@ -295,24 +356,89 @@ Task<> Journal::run() {
     progress_.notify_all();
 }
 
-Task<Status> Journal::write_when_possible(JournalGroup& group) {
+/// The groups behind it were planned as if it took its whole size in the file.
+void Journal::note_saved(const JournalGroup& group, size_t bytes) {
+    if (bytes == 0) return;
+    direct_groups_.emplace_back(group.sequence, bytes);
+    direct_bytes_ += bytes;
+    for (JournalGroup* later : unwritten_) {
+        if (later->file_sequence == group.file_sequence) later->file_position -= bytes;
+    }
+    if (plan_file_ == group.file_sequence) plan_position_ -= bytes;
+}
+
+Task<Result<size_t>> Journal::commit(JournalGroup& group, bool& is_direct) {
+    const GroupHeader header = header_of(group);
+    if (std::vector<DirectRun> runs = direct_.begin(group, durable_file_); !runs.empty()) {
+        writing_since_ = runtime_.now();
+        auto writing = write_with_direct_runs(group, header, std::move(runs));
+        const Result<size_t> written = co_await std::move(writing);
+        writing_since_ = kNever;
+        is_direct = written.has_value();
+        if (is_direct) co_return written;
+        direct_.finish(false);
+        const ErrorCode code = written.error().code;
+        if (error_ || (code != ErrorCode::no_space && code != ErrorCode::invalid_argument)) {
+            co_return written;
+        }
+        // Nothing of the group was acknowledged, so it may be overwritten with all its batches.
+    }
+    co_return co_await write_when_possible(group, header);
+}
+
+Task<Result<size_t>> Journal::write_with_direct_runs(JournalGroup& group,
+                                                     GroupHeader header,
+                                                     std::vector<DirectRun> runs) {
+    const std::span<const std::byte> whole(group.chunk->block->data() + group.begin,
+                                           group.end - group.begin - group.padding);
+    size_t capacity = group.end - group.begin;
+    for (const GroupMark& mark : group.marks) {
+        if (std::ranges::count(runs, mark.instance, &DirectRun::instance) == 0) continue;
+        capacity = capacity + 2 * kJournalBlockBytes - mark.bytes;
+    }
+    capacity = std::bit_ceil(capacity);
+    if (!image_ || image_->capacity() < capacity || image_->is_shared()) {
+        image_ = file_system_.write_block(capacity);
+    }
+    const std::span<std::byte> image(image_->data(), capacity);
+    const size_t size =
+        kGroupHeaderBytes + encode_with_direct_runs(whole.subspan(kGroupHeaderBytes), runs,
+                                                    image.subspan(kGroupHeaderBytes));
+    previous_crc_ = seal_group(image.first(size), header, BatchCrcs::verified);
+    const Buffer blocks{image_, 0, pad_to_block(image.data(), size)};
+    std::vector<Task<Status>> writes;
+    writes.push_back(direct_.write());
+    writes.push_back(write_blocks(group, blocks, false));
+    auto all = when_all(runtime_, std::move(writes));
+    const std::vector<Status> results = co_await std::move(all);
+    for (const Status& result : results) {
+        if (!result && result.error().code == ErrorCode::io_error) CO_TRY_STATUS(result);
+    }
+    for (const Status& result : results) CO_TRY_STATUS(result);
+    co_return blocks.size();
+}
+
+Task<Result<size_t>> Journal::write_when_possible(JournalGroup& group, GroupHeader header) {
+    const Buffer blocks{group.chunk->block, group.begin, group.end - group.begin};
+    const std::span<std::byte> bytes(group.chunk->block->data() + group.begin,
+                                     blocks.size() - group.padding);
+    previous_crc_ = seal_group(bytes, header, BatchCrcs::verified);
     while (true) {
         writing_since_ = runtime_.now();
-        const Status done = co_await write_group(group);
+        const Status done = co_await write_blocks(group, blocks, true);
         writing_since_ = kNever;
-        if (done || done.error().code != ErrorCode::no_space || error_ || !patient_) co_return done;
+        if (done) co_return blocks.size();
+        if (done.error().code != ErrorCode::no_space || error_ || !patient_) CO_TRY_STATUS(done);
         listener_.journal_stalled(done.error());
         CO_TRY_STATUS(co_await runtime_.sleep_for(settings_.disk_interval));
     }
 }
 
-Task<Status> Journal::write_group(JournalGroup& group) {
-    const size_t bytes = group.end - group.begin;
+Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks, bool tells_written) {
     CO_TRY(File * file, co_await files_.file_for(group.file_sequence, group.sequence,
-                                                 group.file_position + bytes));
-    Chain blocks(Buffer{group.chunk->block, group.begin, bytes});
-    if (!listener_.acts_when_written(group)) {
-        const auto done = co_await file->write_and_sync(group.file_position, std::move(blocks));
+                                                 group.file_position + blocks.size()));
+    if (!tells_written || !listener_.acts_when_written(group)) {
+        const auto done = co_await file->write(group.file_position, blocks, kSyncedWrite);
         if (!done && settings_.faults.retry_failed_sync) {
             CO_TRY([[maybe_unused]] size_t again, co_await file->sync());
             co_return Status();
@@ -320,8 +446,7 @@ Task<Status> Journal::write_group(JournalGroup& group) {
         if (!done) co_return std::unexpected(done.error());
         co_return Status();
     }
-    CO_TRY([[maybe_unused]] size_t written,
-           co_await file->write(group.file_position, std::move(blocks)));
+    CO_TRY([[maybe_unused]] size_t written, co_await file->write(group.file_position, blocks));
     if (!error_) listener_.group_written(group);
     const auto synced = co_await file->sync();
     // Whatever the reason: it must not look like one that may be tried again.

@@ -4,6 +4,7 @@
 // Journal: the write path of one shard in one log directory (DESIGN 7.2). Entries are placed in
 // chunk memory at once; a group is what gathered since the last write. One group at a time is on
 // its way: one direct write of whole blocks, one sync; what arrives meanwhile is the next group.
+// Large runs of one log's batches go to their segment instead, at the same time (direct_group.h).
 //
 // Invariants: groups are written in order, N+1 only after N is synced; nothing is told to be
 // durable before that; after a failed write or sync the journal is dead (the error is kept, nothing
@@ -27,6 +28,7 @@
 #include "ottla/file.h"
 #include "ottla/runtime.h"
 #include "ottla/sync.h"
+#include "storage/journal/direct_group.h"
 #include "storage/journal/journal_files.h"
 #include "storage/journal/journal_format.h"
 #include "storage/journal/journal_memory.h"
@@ -63,7 +65,8 @@ public:
             FileSystem& files,
             JournalIdentity identity,
             const StorageSettings& settings,
-            JournalListener& listener);
+            JournalListener& listener,
+            DirectWrites& direct);
 
     /// Makes the first file; the writer runs from here on. Entries may have been placed before.
     Task<Status> open();
@@ -87,7 +90,9 @@ public:
     /// Room for a batch; the caller fills it before anybody else runs, and marks the group. Counts
     /// one pending effect.
     Place add_append(uint64_t instance, Offset segment_base, uint64_t position, size_t batch_bytes);
-    /// Any other entry. Counts one pending effect unless it is a declaration.
+    /// The bytes that add_append takes at most.
+    [[nodiscard]] static size_t max_append_size(size_t batch_bytes);
+    /// Any other entry. Counts one pending effect unless it is a declaration or an intent.
     JournalGroup& add_entry(const JournalEntry& entry);
     /// The file sequence that an entry of `bytes` would go to: a log declares itself once in each.
     uint64_t file_of_next(size_t bytes);
@@ -109,7 +114,8 @@ public:
     void synced_through(uint64_t group);
     /// What a replay would have to read.
     [[nodiscard]] uint64_t live_bytes() const {
-        return files_.live_bytes_from(synced_through_ + 1);
+        // Bytes that were written directly count half: a restart reads them, but does not write them.
+        return files_.live_bytes_from(synced_through_ + 1) + direct_bytes_ / 2;
     }
     /// Of groups whose effects are not done.
     [[nodiscard]] size_t undone_bytes() const { return undone_bytes_; }
@@ -132,6 +138,11 @@ public:
     /// Another shard or the flusher saw the directory fail.
     void fail_with(const Error& why);
 
+    /// A reader missed the hot tail, which would have to be `factor` times as large to serve it. The tail
+    /// grows if StorageSettings::max_tail_bytes allow that much.
+    void note_missed_tail(double factor);
+    /// Called at intervals: a tail that has grown gives back a part.
+    void shrink_tail() { extra_tail_bytes_ = extra_tail_bytes_ / 8 * 7; }
     /// Gives up memory that nobody needs: called when idle.
     void trim();
     [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
@@ -149,20 +160,39 @@ private:
     void advance_done();
     [[nodiscard]] bool has_file_for(size_t entry_bytes) const;
     Task<> run();
-    Task<Status> write_when_possible(JournalGroup& group);
-    Task<Status> write_group(JournalGroup& group);
+    [[nodiscard]] size_t pinned_bytes();
+    [[nodiscard]] GroupHeader header_of(JournalGroup& group) const;
+    /// Each gives the bytes that the group takes in the journal file.
+    Task<Result<size_t>> commit(JournalGroup& group, bool& is_direct);
+    Task<Result<size_t>> write_with_direct_runs(JournalGroup& group,
+                                                GroupHeader header,
+                                                std::vector<DirectRun> runs);
+    Task<Result<size_t>> write_when_possible(JournalGroup& group, GroupHeader header);
+    Task<Status> write_blocks(JournalGroup& group, Buffer blocks, bool tells_written);
+    void note_saved(const JournalGroup& group, size_t bytes);
 
     Runtime& runtime_;
     FileSystem& file_system_;
     const JournalIdentity identity_;
     const StorageSettings& settings_;
     JournalListener& listener_;
+    DirectWrites& direct_;
     JournalFiles files_;
     const uint64_t id_;
 
     std::deque<std::unique_ptr<Chunk>> chunks_;
     std::vector<BlockRef> spare_;
     size_t memory_bytes_ = 0;
+    /// Chunks at the front that are known to be done.
+    size_t done_chunks_ = 0;
+    size_t done_chunk_bytes_ = 0;
+    /// Kept for readers beyond the budget.
+    size_t extra_tail_bytes_ = 0;
+    /// Where a group with direct runs is put together.
+    BlockRef image_;
+    /// Of groups after synced_through_, what went directly to segments.
+    std::deque<std::pair<uint64_t, size_t>> direct_groups_;
+    uint64_t direct_bytes_ = 0;
     size_t undone_bytes_ = 0;
     size_t reserve_bytes_ = 0;  // of groups that are not done
     /// Not yet durable, in order; the last one may be open.
@@ -176,6 +206,7 @@ private:
     uint64_t done_through_ = 0;
     uint64_t synced_through_ = 0;
     uint32_t previous_crc_ = 0;
+    uint64_t durable_file_ = 0;
     uint64_t plan_file_ = 1;
     uint64_t plan_position_ = 0;
     Instant writing_since_ = kNever;

@@ -3,12 +3,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
 #include "base/crc32c.h"
 #include "base/endian.h"
 #include "ottla/check.h"
+#include "records/batch.h"
 
 namespace ottla::storage {
 namespace {
@@ -16,10 +18,27 @@ namespace {
 constexpr uint64_t kMagic = 0x4f54544c414a3031;  // "OTTLAJ01"
 constexpr size_t kCrcCoversFrom = 12;
 
-uint32_t crc_of(std::span<const std::byte> group, uint64_t file_sequence) {
+/// Below this, reading a batch is cheaper than combining its CRC.
+constexpr size_t kMinCombinedBytes = 4096;
+
+uint32_t crc_of(std::span<const std::byte> group, uint64_t file_sequence, BatchCrcs crcs) {
     std::array<std::byte, 8> seed{};
     store_be(seed.data(), file_sequence);
-    return crc32c(crc32c(0, seed), group.subspan(kCrcCoversFrom));
+    uint32_t crc = crc32c(0, seed);
+    size_t covered = kCrcCoversFrom;
+    for (size_t at = kGroupHeaderBytes; crcs == BatchCrcs::verified && at < group.size();) {
+        const std::byte* const entry = group.data() + at;
+        const size_t end = at + kEntryHeaderBytes + load_be<uint32_t>(entry + 4);
+        const bool appends = static_cast<EntryKind>(*entry) == EntryKind::append;
+        if (appends && end - at >= kMinCombinedBytes) {
+            const size_t batch = at + kAppendHeaderBytes + load_be<uint32_t>(entry + 28);
+            crc = crc32c(crc, group.subspan(covered, batch - covered));
+            crc = extend_crc_by_batch(crc, group.subspan(batch, end - batch));
+            covered = end;
+        }
+        at = end;
+    }
+    return crc32c(crc, group.subspan(covered));
 }
 
 /// Reads numbers off the front of a body; `ok` turns false when it is too short.
@@ -61,7 +80,14 @@ void put_text(std::string& out, std::string_view text) {
 
 }  // namespace
 
-uint32_t seal_group(std::span<std::byte> group, const GroupHeader& header) {
+uint32_t extend_crc_by_batch(uint32_t previous, std::span<const std::byte> batch) {
+    if (batch.size() < kMinCombinedBytes) return crc32c(previous, batch);
+    return crc32c_combine(crc32c(previous, batch.first(batch_layout::kAttributes)),
+                          load_be<uint32_t>(batch.data() + batch_layout::kCrc),
+                          static_cast<uint32_t>(batch.size() - batch_layout::kAttributes));
+}
+
+uint32_t seal_group(std::span<std::byte> group, const GroupHeader& header, BatchCrcs crcs) {
     std::byte* at = group.data();
     std::memset(at, 0, kGroupHeaderBytes);
     store_be(at, kMagic);
@@ -70,11 +96,12 @@ uint32_t seal_group(std::span<std::byte> group, const GroupHeader& header) {
     store_be(at + 24, header.file_sequence);
     store_be(at + 32, header.sequence);
     store_be(at + 40, header.previous_crc);
-    store_be(at + 44, header.shard);
+    store_be(at + 44, header.version == 1 ? uint16_t{0} : header.version);
+    store_be(at + 46, static_cast<uint16_t>(header.shard));
     store_be(at + 48, header.oldest_needed);
     std::memcpy(at + 56, header.directory_id.bytes.data(), 16);
     store_be(at + 72, header.files);
-    const uint32_t crc = crc_of(group, header.file_sequence);
+    const uint32_t crc = crc_of(group, header.file_sequence, crcs);
     store_be(at + 8, crc);
     return crc;
 }
@@ -91,7 +118,8 @@ std::optional<GroupHeader> read_group_header(std::span<const std::byte> bytes) {
     header.file_sequence = load_be<uint64_t>(at + 24);
     header.sequence = load_be<uint64_t>(at + 32);
     header.previous_crc = load_be<uint32_t>(at + 40);
-    header.shard = load_be<uint32_t>(at + 44);
+    header.version = std::max<uint16_t>(load_be<uint16_t>(at + 44), 1);
+    header.shard = load_be<uint16_t>(at + 46);
     header.oldest_needed = load_be<uint64_t>(at + 48);
     std::memcpy(header.directory_id.bytes.data(), at + 56, 16);
     header.files = load_be<uint32_t>(at + 72);
@@ -100,7 +128,7 @@ std::optional<GroupHeader> read_group_header(std::span<const std::byte> bytes) {
 
 bool group_is_intact(std::span<const std::byte> group, const GroupHeader& header) {
     return group.size() == kGroupHeaderBytes + header.payload_bytes &&
-           crc_of(group, header.file_sequence) == header.crc;
+           crc_of(group, header.file_sequence, BatchCrcs::unknown) == header.crc;
 }
 
 std::string encode_entry(const JournalEntry& entry) {
@@ -117,10 +145,16 @@ std::string encode_entry(const JournalEntry& entry) {
         case EntryKind::replaced:
         case EntryKind::log_start: put(body, entry.offset.value()); break;
         case EntryKind::truncate:
+        case EntryKind::intent:
+        case EntryKind::direct:
             put(body, entry.offset.value());
             put(body, entry.segment_base.value());
             put(body, entry.position);
-            put(body, uint32_t{0});
+            put(body, entry.written_from);
+            if (entry.kind != EntryKind::direct) break;
+            put(body, entry.written_to);
+            put(body, entry.crc);
+            body.append(reinterpret_cast<const char*>(entry.batch.data()), entry.batch.size());
             break;
         case EntryKind::rename: put_text(body, entry.directory_name); break;
         case EntryKind::erase:
@@ -139,13 +173,15 @@ void write_append_header(std::span<std::byte, kAppendHeaderBytes> at,
                          uint64_t instance,
                          Offset segment_base,
                          uint64_t position,
-                         size_t batch_bytes) {
+                         size_t batch_bytes,
+                         size_t padding) {
     std::memset(at.data(), 0, at.size());
     store_be(at.data(), static_cast<uint8_t>(EntryKind::append));
-    store_be(at.data() + 4, static_cast<uint32_t>(batch_bytes + 16));
+    store_be(at.data() + 4, static_cast<uint32_t>(16 + padding + batch_bytes));
     store_be(at.data() + 8, instance);
     store_be(at.data() + 16, segment_base.value());
     store_be(at.data() + 24, static_cast<uint32_t>(position));
+    store_be(at.data() + 28, static_cast<uint32_t>(padding));
 }
 
 Result<std::optional<JournalEntry>> EntryCursor::next() {
@@ -172,12 +208,25 @@ Result<std::optional<JournalEntry>> EntryCursor::next() {
         case EntryKind::roll:
         case EntryKind::replaced:
         case EntryKind::log_start: entry.offset = Offset{body.number<int64_t>()}; break;
-        case EntryKind::truncate: entry.offset = Offset{body.number<int64_t>()}; [[fallthrough]];
         case EntryKind::append:
             entry.segment_base = Offset{body.number<int64_t>()};
             entry.position = body.number<uint32_t>();
-            body.take(4);
-            if (entry.kind == EntryKind::append) entry.batch = body.rest;
+            body.take(body.number<uint32_t>());
+            entry.batch = body.rest;
+            break;
+        case EntryKind::truncate:
+        case EntryKind::intent:
+        case EntryKind::direct:
+            entry.offset = Offset{body.number<int64_t>()};
+            entry.segment_base = Offset{body.number<int64_t>()};
+            entry.position = body.number<uint32_t>();
+            entry.written_from = body.number<uint32_t>();
+            if (entry.kind != EntryKind::direct) break;
+            entry.written_to = body.number<uint32_t>();
+            entry.crc = body.number<uint32_t>();
+            entry.batch = body.rest;
+            body.ok = body.ok && entry.written_from <= entry.position &&
+                      entry.position < entry.written_to;
             break;
         case EntryKind::rename: entry.directory_name = body.text(); break;
         case EntryKind::erase:

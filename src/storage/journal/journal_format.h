@@ -9,7 +9,8 @@
 //           24 file sequence u64  how often this journal had changed files
 //           32 group sequence u64 one more than the group before
 //           40 previous crc u32   of the group before: N+1 is issued after N is synced, names it
-//           44 shard u32
+//           44 version u16        2; 0 in version 1, whose readers take 2 for part of a wrong shard
+//           46 shard u16
 //           48 oldest needed u64  replay starts at this group
 //           56 directory id 16
 //           72 files u32          0 to this, without it, were there: one that is missing is a loss
@@ -20,7 +21,7 @@
 //     declare   topic id 16 | partition i32 | topic, directory name: u16 length, bytes;
 //               in each file before a log's first entry: a file is read without older ones
 //     create    start offset i64; the log's directory and everything in it is new
-//     append    segment base i64 | position in the segment u32 | zero u32 | the batch
+//     append    segment base i64 | position in the segment u32 | padding bytes u32 | padding | the batch
 //     roll      base of the new, empty segment i64
 //     truncate  offset i64 | segment base i64 | position u32 | zero u32: where the log ends now
 //     erase     the log is going away; its files may be half gone
@@ -30,7 +31,14 @@
 //               nothing older is replayed into them
 //     rename    directory name: u16 length, bytes. What was a copy of the log, with -future behind its
 //               name, has this name from here on and is the log: the commit of a move (log_move.h)
+//     intent    as truncate: where the log ends now. Direct writes may follow, so after a crash its
+//               segment may hold bytes behind the end that the journal knows
+//     direct    end offset i64 | segment base i64 | position u32 | written from u32 | written to u32 |
+//               crc u32 | rest. The log's batches of this group, in place of their append entries: they
+//               lie in the segment from `position` on, and the write covered the whole blocks from
+//               `written from` to `written to`. `rest` is what follows that. The CRC-32C covers the batches.
 //
+// Version 1 has no intent and direct entries and no padding.
 // All numbers are big-endian. Every size is checked before use; errors are `corrupt`.
 // pure
 #pragma once
@@ -46,6 +54,7 @@
 
 namespace ottla::storage {
 
+inline constexpr uint16_t kJournalVersion = 2;
 inline constexpr size_t kJournalBlockBytes = 4096;
 inline constexpr size_t kGroupHeaderBytes = 80;
 inline constexpr size_t kEntryHeaderBytes = 16;
@@ -62,6 +71,7 @@ struct GroupHeader {
     uint64_t file_sequence = 0;
     uint64_t sequence = 0;
     uint32_t previous_crc = 0;
+    uint16_t version = kJournalVersion;
     uint32_t shard = 0;
     uint64_t oldest_needed = 0;
     Uuid directory_id;
@@ -71,9 +81,17 @@ struct GroupHeader {
     }
 };
 
+/// May a checksum be combined from the CRCs that large batches carry, instead of reading them?
+enum class BatchCrcs : uint8_t { unknown, verified };
+
+/// crc32c(previous, batch), for a batch whose own CRC is known to be right.
+uint32_t extend_crc_by_batch(uint32_t previous, std::span<const std::byte> batch);
+
 /// Writes the header over the first bytes of `group` (header and payload, without padding); returns
 /// its CRC.
-uint32_t seal_group(std::span<std::byte> group, const GroupHeader& header);
+uint32_t seal_group(std::span<std::byte> group,
+                    const GroupHeader& header,
+                    BatchCrcs crcs = BatchCrcs::unknown);
 /// The header at the front, if its magic is there; says nothing about the rest.
 std::optional<GroupHeader> read_group_header(std::span<const std::byte> bytes);
 /// `group` is header and payload: does the CRC match?
@@ -90,18 +108,24 @@ enum class EntryKind : uint8_t {
     log_start = 8,
     replaced = 9,
     rename = 10,
+    intent = 11,
+    direct = 12,
 };
 
 struct JournalEntry {
     EntryKind kind = EntryKind::declare;
     uint64_t instance = 0;
-    /// create: start; roll: base; truncate: the end; log_start; replaced: a segment's base.
+    /// create: start; roll: base; truncate, intent, direct: the end; log_start; replaced: a segment's base.
     Offset offset{0};
-    /// append, truncate.
+    /// append, truncate, intent, direct.
     Offset segment_base{0};
     uint32_t position = 0;
-    /// append: borrowed from the group.
+    /// append, and the rest of a direct entry: borrowed from the group.
     std::span<const std::byte> batch;
+    /// direct.
+    uint32_t written_from = 0;
+    uint32_t written_to = 0;
+    uint32_t crc = 0;
     /// declare.
     Uuid topic_id;
     TopicPartition log;
@@ -116,7 +140,8 @@ void write_append_header(std::span<std::byte, kAppendHeaderBytes> at,
                          uint64_t instance,
                          Offset segment_base,
                          uint64_t position,
-                         size_t batch_bytes);
+                         size_t batch_bytes,
+                         size_t padding = 0);
 
 /// Walks the entries of one intact group.
 class EntryCursor {
@@ -125,6 +150,8 @@ public:
     /// Nothing at the end. `corrupt` if an entry does not fit: a bug or a forged group, the CRC was
     /// right.
     Result<std::optional<JournalEntry>> next();
+    /// The bytes behind the last entry that `next` gave.
+    [[nodiscard]] std::span<const std::byte> rest() const { return rest_; }
 
 private:
     std::span<const std::byte> rest_;

@@ -5,7 +5,8 @@
 //   chunk   | group header | entries ... | pad | group header | entries ... |    4 KiB aligned
 //             `-------- one journal group -------'
 //
-// The layout is that of the file, so a group is written from where it was built. Invariants: bytes
+// The layout is that of the file, so a group without direct writes is written from where it was built. A large
+// batch lies at its position in the segment modulo the sector size, so it is written there without a copy. Invariants: bytes
 // of a batch do not change once append returned; a chunk is given up only when all its groups are
 // synced and all their file effects are done, oldest first; a chunk larger than usual holds one
 // oversized batch.
@@ -27,16 +28,19 @@ struct Chunk;
 struct GroupMark {
     uint64_t instance = 0;
     Offset end{0};
+    /// Of its batches in the group.
+    size_t bytes = 0;
 };
 
 struct JournalGroup {
     uint64_t sequence = 0;
     uint64_t file_sequence = 0;
     uint64_t file_position = 0;
-    uint64_t oldest_needed = 0;  ///< as its header says, once sealed
+    uint64_t oldest_needed = 0;  ///< as its header says, once it is being written
     Chunk* chunk = nullptr;
     size_t begin = 0;  ///< in the chunk
     size_t end = 0;    ///< where the next entry goes; whole blocks once sealed
+    size_t padding = 0;  ///< in front of `end`, once sealed
     /// Appends and other file effects of this group that are not done yet.
     uint32_t pending_effects = 0;
     /// Of its appends that count against the reserve (Journal::fits_reserve).

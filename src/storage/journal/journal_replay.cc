@@ -332,6 +332,13 @@ Status check_owner(const JournalChain& chain, const Uuid& directory_id) {
     for (const ReplayGroup& group : chain.groups) {
         const GroupHeader& header = group.header;
         const std::string& path = chain.paths[group.file];
+        if (header.version > kJournalVersion) {
+            return fail(
+                ErrorCode::corrupt,
+                fmt::format("{} has journal format {}, but this version reads only formats "
+                            "up to {}: start the newer version and shut it down cleanly first",
+                            path, header.version, kJournalVersion));
+        }
         if (header.directory_id != directory_id || header.shard != chain.shard.value()) {
             return fail(ErrorCode::corrupt,
                         fmt::format("{} is the journal of another log directory", path));

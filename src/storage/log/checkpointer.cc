@@ -49,11 +49,17 @@ void Checkpointer::start() { home_.runtime().spawn(run()); }
 Task<> Checkpointer::run() {
     const Gate::Pass pass = home_.gate().enter();
     Journal& journal = home_.journal();
+    Instant shrunk_at = home_.runtime().now();
     while (pass && !home_.is_ending()) {
         auto sleep = home_.runtime().sleep_for(home_.settings().checkpoint_interval);
         auto hurry = hurry_.wait();
         co_await when_any(sleep, hurry);
         if (home_.is_ending()) co_return;
+        if (home_.runtime().now() - shrunk_at >= home_.settings().checkpoint_interval) {
+            shrunk_at = home_.runtime().now();
+            journal.shrink_tail();
+            home_.read_ahead().drop_stale();
+        }
         if (!appended_since_tick_ && dirty_.empty()) journal.trim();
         appended_since_tick_ = false;
         const bool full = journal.wants_checkpoint();

@@ -116,6 +116,7 @@ Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     auto reading = segment_->read(position_, length, walk);
     auto bytes = co_await std::move(reading);
     crc_checked_ = walk->checked();
+    bypassed_cache_ = walk->bypassed_cache;
     co_return bytes;
 }
 
@@ -206,6 +207,17 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
     if (piece.found) {
         // The batch of the entry cannot lie behind one that ends higher.
         if (doubted_ && entry_) log_.indexes.distrust(segment_, wrong_entry(*entry_));
+        const size_t size = piece.end - piece.begin;
+        if (!bypassed_cache_ && size >= log_.home.settings().send_file_min_bytes) {
+            log_.home.verified_ranges().add(log_.identity.instance,
+                                            {.from = wanted_.from,
+                                             .next = piece.next,
+                                             .segment_base = segment_->base(),
+                                             .generation = generation_,
+                                             .position = position_ + piece.begin,
+                                             .bytes = size,
+                                             .verified_at = log_.home.runtime().now()});
+        }
         co_return slice_of(bytes, piece, wanted_);
     }
     // Only batches before `from`, or the wanted one is cut or damaged: on from there.

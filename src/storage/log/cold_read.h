@@ -13,16 +13,10 @@
 #include <optional>
 
 #include "storage/log/log_parts.h"
+#include "storage/log/read_ahead.h"
 #include "storage/segment/piece_check.h"
 
 namespace ottla::storage {
-
-struct Wanted {
-    Offset from{0};
-    Offset upper{0};
-    size_t max_bytes = 0;
-    bool at_least_one = false;
-};
 
 class ColdRead {
 public:
@@ -30,6 +24,8 @@ public:
     Task<Result<LogSlice>> run();
     /// Of a run that failed: a file that cannot be read is reported, once.
     void report_unreadable(const Error& why) const;
+    /// The last piece came from the disk, and is not in the page cache.
+    [[nodiscard]] bool bypassed_cache() const { return bypassed_cache_; }
 
 private:
     Task<Status> find_place();
@@ -58,6 +54,7 @@ private:
     uint64_t position_ = 0;
     /// Of the piece that was read last.
     size_t crc_checked_ = 0;
+    bool bypassed_cache_ = false;
     Offset floor_{0};
     size_t piece_bytes_ = 0;
     /// Where an index led to; with `doubted_` it is on trial.

@@ -8,6 +8,37 @@
 
 namespace ottla::storage {
 
+Chain part_of(const Chain& bytes, uint64_t skipped, uint64_t size) {
+    Chain part;
+    for (const Buffer& piece : bytes.pieces()) {
+        if (skipped >= piece.size()) {
+            skipped -= piece.size();
+            continue;
+        }
+        const size_t taken = std::min<uint64_t>(piece.size() - skipped, size);
+        part.append(piece.slice(skipped, taken));
+        skipped = 0;
+        size -= taken;
+        if (size == 0) break;
+    }
+    return part;
+}
+
+namespace {
+
+constexpr uint64_t kMinDirectBytes = 64;
+
+/// The run ends at `run.end`, which may be inside its last batch.
+void note_partial_batch(FlushRun& run, const LogTail& tail) {
+    run.whole = run.behind;
+    if (run.behind > run.first && tail.at(run.behind - 1).position_end() > run.end) {
+        --run.whole;
+        run.part = static_cast<uint32_t>(run.end - tail.at(run.whole).position);
+    }
+}
+
+}  // namespace
+
 uint64_t FlushState::readable_end(Offset segment_base, uint64_t size) const {
     const TailBatch* const unwritten = next();
     if (unwritten == nullptr || segment_base < unwritten->segment_base) return size;
@@ -49,12 +80,46 @@ FlushRun FlushState::next_run(const FlushRules& rules) const {
         run.end = blocks_end;
         while (tail_.at(run.behind - 1).position >= run.end) --run.behind;
     }
-    run.whole = run.behind;
-    if (run.behind > run.first && tail_.at(run.behind - 1).position_end() > run.end) {
-        --run.whole;
-        run.part = static_cast<uint32_t>(run.end - tail_.at(run.whole).position);
-    }
+    note_partial_batch(run, tail_);
     return run;
+}
+
+std::optional<FlushRun> FlushState::run_through(const JournalGroup& group,
+                                                size_t block_bytes) const {
+    if (next_ == tail_.end()) return std::nullopt;
+    const TailBatch& head = tail_.at(next_);
+    FlushRun run;
+    run.first = run.behind = next_;
+    run.begin = (head.position + written_part_) / block_bytes * block_bytes;
+    run.direct_from = run.begin;
+    for (run.base = head.position; run.base > run.begin; ++run.lead) {
+        if (next_ - run.lead == tail_.begin()) return std::nullopt;
+        const TailBatch& before = tail_.at(next_ - run.lead - 1);
+        if (before.segment_base != head.segment_base || before.position_end() != run.base) {
+            return std::nullopt;
+        }
+        run.base = before.position;
+    }
+    uint64_t group_begin = UINT64_MAX;
+    for (run.end = head.position; run.behind < tail_.end(); ++run.behind) {
+        const TailBatch& next = tail_.at(run.behind);
+        if (next.group->sequence > group.sequence) break;
+        if (next.segment_base != head.segment_base || next.position != run.end) return std::nullopt;
+        if (next.group == &group) group_begin = std::min<uint64_t>(group_begin, next.position);
+        run.end = next.position_end();
+    }
+    run.end = run.end / block_bytes * block_bytes;
+    // With less, the direct entry could be larger than the appends that it replaces.
+    if (group_begin >= run.end || run.end - group_begin < kMinDirectBytes) return std::nullopt;
+    while (tail_.at(run.behind - 1).position >= run.end) --run.behind;
+    note_partial_batch(run, tail_);
+    return run;
+}
+
+Chain FlushState::bytes_of(const FlushRun& run) const {
+    Chain bytes = tail_.gather(run.first - run.lead, run.behind);
+    if (run.begin == run.base && bytes.size() == run.size()) return bytes;
+    return part_of(bytes, run.begin - run.base, run.size());
 }
 
 void FlushState::begin(const FlushRun& run) {

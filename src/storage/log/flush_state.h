@@ -17,6 +17,9 @@
 // Direct and buffered writes never touch the same block at once, and nobody reads from files what
 // is behind next().
 //
+// A run that is part of a journal group (`run_through`) is direct throughout: it starts at the block that the
+// file ends in, and writes the bytes that are there already once more.
+//
 // Invariants: next() lies within the tail or at its end; only batches in front of it leave memory;
 // at most one run is under way, and what a truncation takes of it meanwhile does not count. pure
 #pragma once
@@ -36,7 +39,8 @@ struct FlushRun {
     uint64_t behind = 0;  ///< behind the last batch that it touches
     uint64_t whole = 0;   ///< behind the last one that is written to its end
     uint32_t part = 0;    ///< of batch `whole`, if that is another: bytes written then
-    uint64_t base = 0;    ///< where batch `first` begins
+    uint64_t lead = 0;    ///< batches in front of `first` of which bytes are written again
+    uint64_t base = 0;    ///< where the first of all these batches begins
     uint64_t begin = 0;
     uint64_t end = 0;
     std::optional<uint64_t> direct_from;
@@ -50,6 +54,9 @@ struct FlushRules {
     std::optional<size_t> direct_least;
     size_t block_bytes = 4096;
 };
+
+/// `size` bytes, after the first `skipped`.
+Chain part_of(const Chain& bytes, uint64_t skipped, uint64_t size);
 
 class FlushState {
 public:
@@ -69,6 +76,12 @@ public:
 
     /// has_work(0) is true.
     [[nodiscard]] FlushRun next_run(const FlushRules& rules) const;
+    /// The whole blocks from the one that the file ends in to the last batch of `group`, which is about to be
+    /// committed. Nothing if memory lacks the start of that block, or the bytes are not all of one segment.
+    [[nodiscard]] std::optional<FlushRun> run_through(const JournalGroup& group,
+                                                      size_t block_bytes) const;
+    /// The bytes from `run.begin` to `run.end`.
+    [[nodiscard]] Chain bytes_of(const FlushRun& run) const;
     void begin(const FlushRun& run);
     /// It failed: nothing of it counts.
     void abandon() { under_way_end_.reset(); }

@@ -27,15 +27,16 @@ bool Flusher::is_pressed() const {
            journal.wants_checkpoint();
 }
 
+void Flusher::flush_soon(LogParts& log) {
+    if (log.deleted || std::exchange(log.lists.ready, true)) return;
+    ready_.push_back(log.identity.instance);
+    wake();
+}
+
 void Flusher::note_work(LogParts& log) {
     if (log.deleted) return;
     const size_t piece = home_.settings().flush_piece_bytes;
-    if (home_.writes_direct() && !log.lists.ready &&
-        log.flush.has_work(piece, log.ends.durable())) {
-        log.lists.ready = true;
-        ready_.push_back(log.identity.instance);
-        wake();
-    }
+    if (home_.writes_direct() && log.flush.has_work(piece, log.ends.durable())) flush_soon(log);
     if (std::exchange(log.lists.queued, true)) return;
     queue_.push_back({log.identity.instance, home_.runtime().now() + home_.settings().flush_delay});
     // Else somebody sleeps until the front is due, which comes first.
@@ -104,7 +105,10 @@ Task<Status> Flusher::flush_log(Turn turn) {
         log->lane.has_work(settings.direct_least_bytes)) {
         least = settings.direct_least_bytes;
     }
-    const Status done = co_await log->lane.run(least);
+    const bool maintains = log->direct.needs_maintenance();
+    if (maintains) least = 0;
+    Status done = co_await log->lane.run(least);
+    if (done && maintains) done = co_await log->direct.maintain();
     checkpointer.note_dirty(*log);
     log->lane.give_back();
     if (home_.open_files().is_crowded()) checkpointer.hurry();

@@ -30,6 +30,8 @@ public:
 
     /// The lane of `log` has work.
     void note_work(LogParts& log);
+    /// The log does not wait for more bytes, and its DirectSegment is maintained afterwards.
+    void flush_soon(LogParts& log);
     /// An append found no room: nobody waits for more bytes until something was flushed.
     void press();
     /// Flushes and checkpoints are behind.

@@ -120,7 +120,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     feed_segment(log.producers, stored, segment);
     log.effects.snapshot_follows(*place.group);
     log.ends.extend(last + 1);
-    log.journal.mark(*place.group, log.ends.end());
+    log.journal.mark(*place.group, log.ends.end(), stored.size());
     if (log.home.settings().faults.acknowledge_before_durable) log.advance_durable(log.ends.end());
     return AppendResult{AppendResult::Verdict::appended, base, last, stored.max_timestamp()};
 }

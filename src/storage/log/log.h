@@ -93,6 +93,14 @@ struct LogSlice {
     bool first_too_large = false;
 };
 
+/// Whom a read from segment files is for.
+enum class ReadUse : uint8_t {
+    internal,
+    fetch,  ///< the next records are read ahead, and the hot tail may grow for this reader
+    /// The same, and the bytes go unread to a plaintext socket, so they may be a File::map_cached.
+    fetch_unread,
+};
+
 /// What a read_committed reader needs: records, and the aborted transactions that overlap them.
 struct CommittedSlice {
     LogSlice records;
@@ -146,7 +154,8 @@ public:
     Task<Result<LogSlice>> read_cold(Offset from,
                                      size_t max_bytes,
                                      Offset upper,
-                                     bool at_least_one);
+                                     bool at_least_one,
+                                     ReadUse use = ReadUse::internal);
 
     /// The same from memory or files, with the aborted transactions. Both are of one moment: nothing
     /// that a cleaning, retention or a truncation does between them can hide an aborted transaction
@@ -154,7 +163,8 @@ public:
     Task<Result<CommittedSlice>> read_committed(Offset from,
                                                 size_t max_bytes,
                                                 Offset upper,
-                                                bool at_least_one);
+                                                bool at_least_one,
+                                                ReadUse use = ReadUse::internal);
 
     /// Of the batches behind `from` that end at or before `to`. The largest number if some of them are
     /// not in memory any more: so many that nobody counts them.

@@ -11,22 +11,6 @@
 namespace ottla::storage {
 namespace {
 
-Chain part_of(const Chain& bytes, uint64_t skipped, uint64_t size) {
-    Chain part;
-    for (const Buffer& piece : bytes.pieces()) {
-        if (skipped >= piece.size()) {
-            skipped -= piece.size();
-            continue;
-        }
-        const size_t taken = std::min<uint64_t>(piece.size() - skipped, size);
-        part.append(piece.slice(skipped, taken));
-        skipped = 0;
-        size -= taken;
-        if (size == 0) break;
-    }
-    return part;
-}
-
 FlushRules rules_of(const ShardDirectory& home) {
     FlushRules rules;
     rules.piece_bytes = home.settings().flush_piece_bytes;
@@ -39,14 +23,11 @@ FlushRules rules_of(const ShardDirectory& home) {
 
 Task<Status> LogLane::flush_piece() {
     FlushState& flush = log_.flush;
-    const LogTail& tail = flush.tail();
     const FlushRun run = flush.next_run(rules_of(log_.home));
-    const Offset base = tail.at(run.first).segment_base;
+    const Offset base = flush.tail().at(run.first).segment_base;
     const std::shared_ptr<Segment> segment = log_.segments[log_.segments.index_of(base)];
     CHECK(segment->base() == base, "an unflushed batch has its segment");
-    Chain bytes = tail.gather(run.first, run.behind);
-    const bool cut_off = run.begin > run.base || bytes.size() > run.end - run.base;
-    if (cut_off) bytes = part_of(bytes, run.begin - run.base, run.size());
+    Chain bytes = flush.bytes_of(run);
     flush.begin(run);
     const Status written = co_await write_run(segment, run, std::move(bytes));
     if (!written) {
@@ -57,9 +38,7 @@ Task<Status> LogLane::flush_piece() {
         log_.home.found_no_direct();
         co_return Status();
     }
-    const uint64_t end = flush.finish(run);
-    for (uint64_t number = run.first; number < end; ++number) log_.release(tail.at(number));
-    if (end > run.first) log_.ends.advance_flushed(tail.at(end - 1).last + 1);
+    log_.finish_run(run);
     co_return Status();
 }
 

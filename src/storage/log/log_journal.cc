@@ -21,7 +21,7 @@ void LogJournal::declare(size_t bytes) {
 }
 
 Journal::Place LogJournal::add_append(const Segment& active, size_t bytes) {
-    declare(kAppendHeaderBytes + bytes);
+    declare(Journal::max_append_size(bytes));
     return journal_.add_append(identity_.instance, active.base(), active.size(), bytes);
 }
 
@@ -49,16 +49,17 @@ JournalGroup& LogJournal::add_rename(const std::string& directory_name) {
     return journal_.add_entry(entry);
 }
 
-void LogJournal::mark(JournalGroup& group, Offset end) {
+void LogJournal::mark(JournalGroup& group, Offset end, size_t appended_bytes) {
     if (marked_group_ == group.sequence) {
         GroupMark& own = group.marks[mark_index_];
         CHECK(own.instance == identity_.instance, "a log moves no mark but its own");
         own.end = end;
+        own.bytes += appended_bytes;
         return;
     }
     marked_group_ = group.sequence;
     mark_index_ = group.marks.size();
-    group.marks.push_back({identity_.instance, end});
+    group.marks.push_back({identity_.instance, end, appended_bytes});
 }
 
 }  // namespace ottla::storage

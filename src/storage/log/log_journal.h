@@ -40,7 +40,7 @@ public:
     /// together, or not at all.
     void declare(size_t bytes);
     /// Once the group is durable the log is, up to `end`.
-    void mark(JournalGroup& group, Offset end);
+    void mark(JournalGroup& group, Offset end, size_t appended_bytes = 0);
 
     /// The newest group that has a mark of this log.
     [[nodiscard]] uint64_t marked_group() const { return marked_group_; }

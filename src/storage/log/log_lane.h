@@ -31,6 +31,7 @@ public:
     explicit LogLane(LogParts& log);
 
     Budget::TakeOp take() { return turn_.take(1); }
+    [[nodiscard]] bool try_take() { return turn_.try_take(1); }
     void give_back() { turn_.give_back(1); }
     [[nodiscard]] bool is_taken() const { return turn_.free() == 0; }
 

@@ -22,6 +22,7 @@ LogParts::LogParts(LogIdentity who, const LogConfig& settings, ShardDirectory& d
       snapshots(directory.settings().faults),
       journal(identity, directory.journal()),
       lane(*this),
+      direct(*this),
       folder(*this),
       indexes(*this),
       damage(*this) {}
@@ -111,6 +112,13 @@ void LogParts::advance_durable(Offset end) {
     if (deleted || !ends.advance_durable(end)) return;
     if (move.current != nullptr) move.current->log_changed();
     if (observer != nullptr) observer->durable_end_moved(*self, end);
+}
+
+void LogParts::finish_run(const FlushRun& run) {
+    const LogTail& tail = flush.tail();
+    const uint64_t end = flush.finish(run);
+    for (uint64_t number = run.first; number < end; ++number) release(tail.at(number));
+    if (end > run.first) ends.advance_flushed(tail.at(end - 1).last + 1);
 }
 
 void LogParts::release(const TailBatch& batch) {

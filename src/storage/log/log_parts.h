@@ -12,6 +12,7 @@
 //   journal     log_journal.h         the log's entries and marks in the journal
 //   effects     file_effects.h        what memory has done and the files do not show
 //   lane        log_lane.h            the one queue for everything that is done to files
+//   direct      direct_segment.h      its active segment, while journal groups write to it
 //   folder      log_folder.h          small files, names, and what of them is not synced
 //   indexes     log_indexes.h         of segments: loaded, doubted, rebuilt
 //   damage      log_damage.h          where records cannot be read
@@ -24,6 +25,7 @@
 #include <string>
 
 #include "ottla/sync.h"
+#include "storage/log/direct_segment.h"
 #include "storage/log/file_effects.h"
 #include "storage/log/flush_state.h"
 #include "storage/log/log.h"
@@ -101,6 +103,7 @@ struct LogParts {
     LogJournal journal;
     FileEffects effects;
     LogLane lane;
+    DirectSegment direct;
     LogFolder folder;
     LogIndexes indexes;
     LogDamage damage;
@@ -126,6 +129,8 @@ struct LogParts {
     void advance_durable(Offset end);
     /// The batch is in its file, or will never be: the journal and the disk's account let go of it.
     void release(const TailBatch& batch);
+    /// The run is in its file.
+    void finish_run(const FlushRun& run);
 
     // log_role.cc
     /// Of an emptied log: it goes on at `offset`, as one that never had anything below.

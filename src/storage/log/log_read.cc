@@ -20,6 +20,37 @@ constexpr size_t kMostDecompressed = 256UZ * 1024 * 1024;
 constexpr int kMostLooks = 16;
 constexpr Duration kPlantedDelay = std::chrono::milliseconds(20);
 
+/// Records are taken to be of equal size.
+void note_missed_tail(LogParts& log, Offset from) {
+    const LogTail& tail = log.flush.tail();
+    if (tail.empty() || from >= tail.front().base) return;
+    const auto held = static_cast<double>(log.ends.end() - tail.front().base);
+    log.home.journal().note_missed_tail(static_cast<double>(log.ends.end() - from) / held);
+}
+
+/// The verified range that starts where `wanted` does, if it fits and is still cached. A reader that is
+/// inside one gets a lower `wanted.upper`, so that its next read starts with the next range.
+Task<std::optional<LogSlice>> map_verified(LogParts& log, Wanted& wanted) {
+    const bool trusts_all = log.home.settings().faults.keep_verified_range;
+    const auto found = log.home.verified_ranges().find(log.identity.instance, wanted.from,
+                                                       log.home.runtime().now());
+    if (!found || log.home.damage_counts().batches != 0) co_return std::nullopt;
+    const VerifiedRange range = *found;
+    if (range.generation != log.segments.generation() && !trusts_all) co_return std::nullopt;
+    if (range.from != wanted.from) wanted.upper = std::min(wanted.upper, range.next);
+    if (range.from != wanted.from || range.next > wanted.upper || range.bytes > wanted.max_bytes) {
+        co_return std::nullopt;
+    }
+    const std::shared_ptr<Segment> segment =
+        log.segments[log.segments.index_of(range.segment_base)];
+    const auto file = co_await segment->file(false);
+    if (!file || !log.usable()) co_return std::nullopt;
+    if (range.generation != log.segments.generation() && !trusts_all) co_return std::nullopt;
+    Result<Buffer> bytes = (*file)->map_cached(range.position, range.bytes);
+    if (!bytes) co_return std::nullopt;
+    co_return LogSlice{*std::move(bytes), range.next, false};
+}
+
 }  // namespace
 
 Result<LogSlice> Log::read(Offset from, size_t max_bytes, Offset upper, bool at_least_one) const {
@@ -64,14 +95,28 @@ size_t Log::bytes_between(Offset from, Offset to) const {
     return bytes;
 }
 
-Task<Result<LogSlice>> Log::read_cold(Offset from,
-                                      size_t max_bytes,
-                                      Offset upper,
-                                      bool at_least_one) {
-    const Gate::Pass pass = parts_->users.enter();
-    ColdRead reading(*parts_, {from, upper, max_bytes, at_least_one});
+Task<Result<LogSlice>> Log::read_cold(
+    Offset from, size_t max_bytes, Offset upper, bool at_least_one, ReadUse use) {
+    LogParts& log = *parts_;
+    const Gate::Pass pass = log.users.enter();
+    Wanted wanted{from, upper, max_bytes, at_least_one};
+    const bool is_fetch = use != ReadUse::internal && log.usable() && from >= log.ends.start();
+    ReadAhead& ahead = log.home.read_ahead();
+    bool is_sequential = false;
+    if (is_fetch) {
+        note_missed_tail(log, from);
+        auto taking = ahead.take(log, wanted, is_sequential);
+        std::optional<LogSlice> slice = co_await std::move(taking);
+        if (slice) ahead.expect(log, {slice->next, upper, max_bytes, true}, true);
+        if (!slice && use == ReadUse::fetch_unread) slice = co_await map_verified(log, wanted);
+        if (slice) co_return *std::move(slice);
+    }
+    ColdRead reading(log, wanted);
     auto answer = co_await reading.run();
     if (!answer) reading.report_unreadable(answer.error());
+    if (is_fetch && answer && reading.bypassed_cache()) {
+        ahead.expect(log, {answer->next, upper, max_bytes, true}, is_sequential);
+    }
     co_return answer;
 }
 
@@ -96,16 +141,14 @@ Task<Result<std::vector<AbortedTransaction>>> Log::aborted_transactions(Offset f
     co_return found;
 }
 
-Task<Result<CommittedSlice>> Log::read_committed(Offset from,
-                                                 size_t max_bytes,
-                                                 Offset upper,
-                                                 bool at_least_one) {
+Task<Result<CommittedSlice>> Log::read_committed(
+    Offset from, size_t max_bytes, Offset upper, bool at_least_one, ReadUse use) {
     for (int looks = 1;; ++looks) {
         LogParts& log = *parts_;
         const Gate::Pass pass = log.users.enter();
         auto records = read(from, max_bytes, upper, at_least_one);
         if (!records && records.error().code == ErrorCode::would_block) {
-            records = co_await read_cold(from, max_bytes, upper, at_least_one);
+            records = co_await read_cold(from, max_bytes, upper, at_least_one, use);
         }
         if (!records) co_return std::unexpected(records.error());
         if (records->bytes.empty()) co_return CommittedSlice{*std::move(records), {}};

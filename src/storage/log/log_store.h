@@ -112,6 +112,8 @@ public:
     virtual void damage_found(const Damage& /*damage*/) {}
     /// A group of a journal became durable.
     virtual void journal_synced(size_t /*bytes*/, Duration /*took*/) {}
+    /// So many bytes of a journal group went to a segment instead.
+    virtual void wrote_direct(size_t /*bytes*/) {}
     /// Old segments of a log went; one line for a person.
     virtual void retention_took(const std::string& /*what*/) {}
 

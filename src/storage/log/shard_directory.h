@@ -3,6 +3,7 @@
 // works behind it.
 //
 //   journal       journal.h           group commit; tells here what became durable
+//   direct writer direct_writer.h     large batches of a group -> segment files, instead of the journal
 //   flusher       flusher.h           journal memory -> segment files
 //   checkpointer  checkpointer.h      syncs files and lets the journal start behind them
 //   space         directory_space.h   whether the disk has room, and who waits for it
@@ -25,11 +26,14 @@
 #include "records/codec.h"
 #include "storage/journal/journal.h"
 #include "storage/log/checkpointer.h"
+#include "storage/log/direct_writer.h"
 #include "storage/log/directory_space.h"
 #include "storage/log/flusher.h"
 #include "storage/log/log_damage.h"
 #include "storage/log/log_store.h"
+#include "storage/log/read_ahead.h"
 #include "storage/log/upkeep.h"
+#include "storage/log/verified_ranges.h"
 #include "storage/segment/index_cache.h"
 #include "storage/segment/open_files.h"
 
@@ -65,6 +69,9 @@ public:
     [[nodiscard]] StoreObserver* observer() const { return observer_; }
 
     [[nodiscard]] Journal& journal() { return journal_; }
+    [[nodiscard]] DirectWriter& direct_writer() { return direct_writer_; }
+    [[nodiscard]] ReadAhead& read_ahead() { return read_ahead_; }
+    [[nodiscard]] VerifiedRanges& verified_ranges() { return verified_ranges_; }
     [[nodiscard]] Flusher& flusher() { return flusher_; }
     [[nodiscard]] Checkpointer& checkpointer() { return checkpointer_; }
     [[nodiscard]] DirectorySpace& space() { return space_; }
@@ -100,6 +107,7 @@ public:
     Task<bool> becomes_durable(uint64_t group);
     /// Until a file did not take them.
     [[nodiscard]] bool writes_direct() const { return settings_.direct_flush && takes_direct_; }
+    [[nodiscard]] bool takes_direct() const { return takes_direct_; }
     void found_no_direct();
 
     /// Damage was found: counted, and the observer told.
@@ -127,7 +135,10 @@ private:
     const ServedDirectory served_;
     const StorageSettings& settings_;
     StoreObserver* observer_;
+    DirectWriter direct_writer_;
     Journal journal_;
+    ReadAhead read_ahead_;
+    VerifiedRanges verified_ranges_;
     Codecs codecs_;
     OpenFiles open_files_;
     IndexCache& index_cache_;

@@ -48,7 +48,18 @@ struct StorageSettings {
     /// Journal chunks of this shard: the hot tail. Appends are pushed back when it is full of
     /// unflushed bytes.
     size_t chunk_budget_bytes = 32UZ * 1024 * 1024;
+    /// For readers that lag, the hot tail grows up to this size.
+    size_t max_tail_bytes = 0;
     size_t chunk_bytes = 1024UZ * 1024;
+    /// A log with so many bytes in one journal group writes them to its segment instead (direct_writer.h).
+    /// Nothing: never.
+    std::optional<size_t> direct_write_min_bytes;
+    /// The most that a busy log reserves ahead of its direct writes.
+    uint64_t direct_reserve_bytes = 16ULL * 1024 * 1024;
+    /// For records that consumers are about to fetch from the disk (read_ahead.h).
+    size_t read_ahead_bytes = 0;
+    /// A verified range of this size or more is sent from the page cache (verified_ranges.h).
+    size_t send_file_min_bytes = 64UZ * 1024;
     /// The first journal file is small, so that a first start is instant; multiples of 4 KiB.
     uint64_t journal_first_file_bytes = 4ULL * 1024 * 1024;
     uint64_t journal_file_bytes = 32ULL * 1024 * 1024;

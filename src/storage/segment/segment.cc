@@ -216,6 +216,32 @@ Task<Status> Segment::write_direct(std::shared_ptr<File> direct, uint64_t positi
     co_return Status();
 }
 
+Task<Status> Segment::write_and_sync(std::shared_ptr<File> direct,
+                                     uint64_t position,
+                                     Chain bytes,
+                                     bool syncs) {
+    const FileOp::WriteMode mode{
+        .then_sync = syncs, .staged = true, .syncs_only_itself = syncs && !file_.is_dirty()};
+    const auto written = co_await direct->write(position, std::move(bytes), mode);
+    if (written && syncs) {
+        file_.note_synced();
+        co_return Status();
+    }
+    file_.note_dirty();
+    if (!written) co_return std::unexpected(written.error());
+    co_return Status();
+}
+
+Task<Status> Segment::reserve_ahead(std::shared_ptr<File> direct, uint64_t from, uint64_t to) {
+    const uint64_t cuts = index_cuts_;
+    has_tail_ = true;
+    file_.note_dirty();
+    const auto done = co_await direct->allocate(from, to - from);
+    if (done && cuts == index_cuts_) reserved_ = to;
+    if (!done && done.error().code == ErrorCode::io_error) co_return std::unexpected(done.error());
+    co_return Status();
+}
+
 Task<Status> Segment::truncate_file(uint64_t size) {
     CO_TRY(const std::shared_ptr<File> target, co_await file(true));
     file_.note_dirty();

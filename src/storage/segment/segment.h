@@ -138,6 +138,17 @@ public:
     Task<Status> write(uint64_t position, Chain bytes);
     /// The same past the page cache, through `direct`, another descriptor of it: whole blocks.
     Task<Status> write_direct(std::shared_ptr<File> direct, uint64_t position, Chain bytes);
+    /// The same, and the whole file is durable afterwards. `syncs`: false only for a planted bug.
+    Task<Status> write_and_sync(std::shared_ptr<File> direct,
+                                uint64_t position,
+                                Chain bytes,
+                                bool syncs);
+    /// Reserves [from, to) through `direct`; the file is allocated up to `from`. A full disk is no error.
+    Task<Status> reserve_ahead(std::shared_ptr<File> direct, uint64_t from, uint64_t to);
+    [[nodiscard]] uint64_t reserved_end() const { return reserved_; }
+    /// Gives back the room behind its batches, which are all in the file.
+    Task<Status> trim();
+    [[nodiscard]] bool has_tail() const { return has_tail_; }
     Task<Status> truncate_file(uint64_t size);
     /// Room for `bytes` in a file that has none yet; none of it where the disk has not that much to give.
     Task<Status> reserve(uint64_t bytes);
@@ -257,7 +268,6 @@ private:
     Task<Result<Buffer>> vouched_entries(std::string_view suffix, size_t bytes, uint32_t crc);
     Task<Status> write_transactions();
     Task<Status> sync_indexes(SyncBy by, IndexFiles covered, uint64_t cuts);
-    Task<Status> trim();
     [[nodiscard]] bool belongs_behind(const SegmentEnd& before, const BatchView& batch) const;
     [[nodiscard]] Error stray(uint64_t position, const BatchView& batch) const;
     Task<Result<bool>> has_zeros_only(uint64_t from);

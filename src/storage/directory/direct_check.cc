@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/directory/direct_check.h"
+
+#include "base/crc32c.h"
+#include "storage/segment/atomic_file.h"
+
+namespace ottla::storage {
+
+Task<Result<bool>> verify_direct_write(FileSystem& files, std::string path, JournalEntry entry) {
+    auto file = co_await files.open(path, {.write = true});
+    // The name was durable before the write. Replay reports that it is gone.
+    if (!file && file.error().code == ErrorCode::not_found) co_return false;
+    if (!file) co_return std::unexpected(file.error());
+    const uint64_t size = (*file)->opened_size();
+    if (size < entry.written_to) co_return false;
+    const size_t length = entry.written_to - entry.position;
+    const BlockRef block = make_block(length);
+    CO_TRY(const size_t got, co_await (*file)->read(entry.position, length, block));
+    const Buffer bytes{block, 0, got};
+    if (got != length || crc32c(crc32c(0, bytes.span()), entry.batch) != entry.crc) co_return false;
+    // Written again, because a failed sync may have left them in the page cache only.
+    CO_TRY([[maybe_unused]] size_t written, co_await (*file)->write(entry.position, bytes));
+    CO_TRY_STATUS(co_await sync_anew(**file, size));
+    co_return true;
+}
+
+}  // namespace ottla::storage

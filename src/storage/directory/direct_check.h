@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+// The newest group of a journal may be intact although its direct writes are not: they were made at the same time,
+// and nothing of the group was acknowledged before all were synced. In every earlier group they are durable.
+#pragma once
+
+#include <string>
+
+#include "ottla/file.h"
+#include "storage/journal/journal_format.h"
+
+namespace ottla::storage {
+
+/// Whether the segment at `path` has the bytes of the direct entry. If so, they are durable afterwards, since
+/// records that a start has served must not vanish in a power cut.
+Task<Result<bool>> verify_direct_write(FileSystem& files, std::string path, JournalEntry entry);
+
+}  // namespace ottla::storage

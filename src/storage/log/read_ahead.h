@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// ReadAhead: reads from the disk what sequential consumers will fetch next, while their last response is on its way.
+// Large reads bypass the page cache (docs/adr/0043), so the kernel does not do this.
+//
+// The first read of a consumer only notes where it ended. A read that starts there is sequential, and the piece
+// behind it is read ahead. Bounds: kMaxReaders places, and StorageSettings::read_ahead_bytes of records. A piece that
+// nobody takes is dropped within two checkpoint intervals.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+
+#include "ottla/sync.h"
+#include "storage/log/log.h"
+
+namespace ottla::storage {
+
+class ShardDirectory;
+
+/// The arguments of Log::read_cold.
+struct Wanted {
+    Offset from{0};
+    Offset upper{0};
+    size_t max_bytes = 0;
+    bool at_least_one = false;
+};
+
+class ReadAhead {
+public:
+    static constexpr size_t kMaxReaders = 256;
+
+    explicit ReadAhead(ShardDirectory& directory) : directory_(directory) {}
+
+    /// What was read ahead for `wanted`, if it is still valid. `is_expected`: an earlier read ended there.
+    Task<std::optional<LogSlice>> take(LogParts& log, Wanted wanted, bool& is_expected);
+    /// A reader will probably ask for `wanted` next. `reads_now`: it is known to be sequential.
+    void expect(LogParts& log, const Wanted& wanted, bool reads_now);
+    void drop_stale();
+
+private:
+    struct Prefetch {
+        explicit Prefetch(Runtime& runtime) : done(runtime) {}
+
+        uint64_t generation = 0;
+        bool is_done = false;
+        std::optional<LogSlice> slice;
+        Event done;
+    };
+    struct Reader {
+        uint64_t instance = 0;
+        Offset from{0};
+        Instant since;
+        /// Null if nothing is read ahead.
+        std::shared_ptr<Prefetch> piece;
+        size_t cost = 0;
+    };
+
+    Task<> read(LogParts& log, Wanted wanted, std::shared_ptr<Prefetch> piece);
+    void drop_oldest();
+
+    ShardDirectory& directory_;
+    std::list<Reader> readers_;  // the oldest first
+    size_t bytes_ = 0;
+};
+
+}  // namespace ottla::storage
