@@ -55,6 +55,21 @@ public:
     /// unsupported_sasl_mechanism, illegal_sasl_state. `raw`: what follows are tokens without headers.
     Status choose(const std::string& mechanism, bool raw);
 
+    /// A completed login, for the same connection on another shard.
+    struct Login {
+        std::string user;
+        std::string mechanism;
+        std::optional<Instant> expires;
+        bool has_versions = false;
+    };
+    [[nodiscard]] Login login() const { return {user_, mechanism_, expires_, has_versions_}; }
+    void resume(Login login) {
+        claimed_user_ = user_ = std::move(login.user);
+        chosen_ = mechanism_ = std::move(login.mechanism);
+        expires_ = login.expires;
+        has_versions_ = login.has_versions;
+    }
+
     struct Step {
         std::string token;     ///< for the client
         bool is_done = false;  ///< `user` is who he says

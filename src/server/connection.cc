@@ -69,9 +69,12 @@ Connection::Connection(ConnectionServices& services,
       writable_(services.runtime),
       inside_(services.runtime) {
     session_.authentication = std::move(authentication);
+    session_.has_tls = protection_ && protection_->has_tls();
 }
 
-Task<> Connection::run() {
+Task<> Connection::run() { (void)co_await run_here(); }
+
+Task<std::unique_ptr<MovingConnection>> Connection::run_here() {
     services_.runtime.spawn(write_loop());
     co_await read_loop();
     arriving_.wait_for_client(false);
@@ -81,6 +84,8 @@ Task<> Connection::run() {
     close();
     co_await inside_.close();
     co_await services_.dispatcher.forget(session_);
+    if (moving_) pack_session();
+    co_return std::move(moving_);
 }
 
 /// Returns when all responses are written, or cannot be.
@@ -124,6 +129,12 @@ void Connection::tell_gone() {
 }
 
 Task<> Connection::read_loop() {
+    if (!carried_.empty()) {
+        arriving_.hold(bytes_of(carried_) + frames_.pending());
+        const Status started = co_await start_all(std::exchange(carried_, {}));
+        credit_.give_back();
+        if (!started) co_return;
+    }
     while (!closing_) {
         // Reading goes on during a long poll, to notice a reset. It waits if a login may change the
         // frame limit, or if a partial frame would take memory before it can be served.
@@ -140,6 +151,11 @@ Task<> Connection::read_loop() {
                 close();
             }
             co_return;
+        }
+        if (!frames->empty() && may_move()) {
+            const auto target = session_.affinity.take_target(services_.runtime.shard());
+            if (target) co_await try_to_move(*target, *frames);
+            if (moving_) co_return;
         }
         const Status started = co_await start_all(*std::move(frames));
         credit_.give_back();
@@ -396,12 +412,14 @@ Task<Status> Connection::take_credit(broker::RequestPool& pool,
 Task<> Connection::serve(uint64_t sequence, Request request, Charge charge) {
     const Gate::Pass pass = inside_.enter();
     const Flow flow = request.flow;
+    const size_t request_bytes = request.body.size();
     if (waits_for_other_clients(request)) charge.give_back();
     Answer answer;
     if (!session_.has_failed) {
         answer = co_await services_.dispatcher.serve(session_, std::move(request));
     }
     if (answer.close) session_.has_failed = true;
+    session_.affinity.note_size(std::max(request_bytes, answer.frame.size()));
     charge.give_back();
     running_.finish(flow);
     put(sequence, std::move(answer));

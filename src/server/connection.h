@@ -21,8 +21,10 @@
 
 #include "ottla/log.h"
 #include "ottla/ports.h"
+#include "ottla/test_faults.h"
 #include "protocol/frame.h"
 #include "server/connection_memory.h"
+#include "server/moving_connection.h"
 #include "server/request.h"
 #include "server/request_order.h"
 
@@ -57,6 +59,8 @@ struct ConnectionServices {
     Logger& log;
     ConnectionLimits limits;
     audit::Queue* audit = nullptr;  ///< null without an audit log
+    MoveGate* moves = nullptr;      ///< null: connections stay on their shard
+    TestFaults faults{};
 };
 
 /// Decides whether a connection is served, once its first request shows who sends it.
@@ -80,8 +84,12 @@ public:
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
-    /// Returns when the connection is closed and no request of it is left.
+    /// Returns when no request of it is left, and it is closed or, if not null, on its way to another shard.
+    Task<std::unique_ptr<MovingConnection>> run_here();
+    /// For a connection that cannot move.
     Task<> run();
+    /// Before `run_here`: it goes on where `moved` stopped.
+    void resume(MovingConnection moved);
     /// At once: what is not written yet is lost. `run` returns soon after.
     void close();
     /// Before `run`: other nodes do not use this listener.
@@ -120,6 +128,12 @@ private:
 
     Task<> read_loop();
     Task<> drain();
+    // connection_move.cc
+    [[nodiscard]] bool may_move() const;
+    /// Moves `frames` into `moving_` if it leaves.
+    Task<> try_to_move(ShardIndex target, std::vector<Buffer>& frames);
+    void pack_session();
+
     Task<Status> start_all(std::vector<Buffer> frames);
     Task<> wait_to_grow();
     Task<Status> pass_entry_gate();
@@ -168,6 +182,8 @@ private:
     Session session_;
     Instant heard_at_ = session_.since;
     protocol::FrameReader frames_;
+    std::vector<Buffer> carried_;  // frames from the shard that it came from
+    std::unique_ptr<MovingConnection> moving_;
     Status broken_;  // the stream cannot be cut into frames any more
     std::deque<Slot> answers_;
     uint64_t first_sequence_ = 0;           // of answers_.front()

@@ -96,6 +96,7 @@ public:
     /// `local.on(target, work)` (shard/shard_router.h), counted against the request quota.
     template <class Service, class Work>
     auto on(ShardIndex target, Service& local, Work work) const {
+        session.affinity.note_call(target);
         if (timer_ != nullptr) return timer_->on(local, target, std::move(work));
         return local.on(target, std::move(work));
     }

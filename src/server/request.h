@@ -22,6 +22,7 @@
 #include "security/authorizer.h"
 #include "server/authentication.h"
 #include "server/request_class.h"
+#include "server/shard_affinity.h"
 
 namespace ottla::server {
 
@@ -34,6 +35,16 @@ public:
     virtual ~SessionState() = default;
     /// Called before it is destroyed, when the connection has no request left.
     virtual Task<> end() = 0;
+};
+
+/// What a feature keeps for a connection on its shard, and has to take along when the connection moves.
+class PortableState {
+public:
+    virtual ~PortableState() = default;
+    /// On the old shard, when the connection has no request left.
+    virtual void leave() = 0;
+    /// On the new one, before its first request there.
+    virtual void arrive(ShardIndex here) = 0;
 };
 
 /// One connection as handlers see it; outlives every request of it.
@@ -66,6 +77,7 @@ struct Session {
     std::string listener;
     /// The listener is one that other nodes of the cluster connect to.
     bool is_on_node_listener = true;
+    bool has_tls = false;
     Endpoint local;  ///< what the client dialled
     Endpoint peer;
     std::string principal;  ///< of type User
@@ -87,6 +99,9 @@ struct Session {
     bool reads_at_end = false;
     /// Belongs to the fetch feature: the last fetch, if it found nothing.
     std::unique_ptr<SessionState> idle_fetch;
+    /// Belongs to the fetch feature: the fetch session that the client used last.
+    std::unique_ptr<PortableState> fetch_session;
+    ShardAffinity affinity;
     /// On a controller listener: the broker whose heartbeats come on this connection.
     BrokerId broker = kNoBroker;
     BrokerEpoch broker_epoch{-1};

@@ -364,15 +364,56 @@ uint64_t ShardServer::welcome(std::unique_ptr<Stream> stream, const std::string&
 Task<> ShardServer::run_connection(uint64_t id) {
     const Gate::Pass pass = inside_.enter();
     Connection& connection = *connections_.at(id).connection;
-    co_await connection.run();
+    std::unique_ptr<MovingConnection> moving = co_await connection.run_here();
     std::string address = connection.session().peer.host;
     const std::optional<Guests> slot = connections_.at(id).slot;
     connections_.erase(id);
     provisional_.erase(id);
     dispatch_.traffic().disconnected();
     if (!slot) co_return;
+    if (moving) {
+        const ShardIndex target = moving->target;
+        auto work = [there = shards_[target.value()].get(), held = std::move(moving),
+                     slot](Frontend&) mutable { return there->take_over(std::move(held), *slot); };
+        auto handing_over = frontend_.on(target, std::move(work));
+        const bool was_taken = co_await std::move(handing_over);
+        if (was_taken) co_return;
+    }
     auto leaving = leaves(std::move(address), *slot);
     co_await std::move(leaving);
+}
+
+void ShardServer::join(std::span<const std::unique_ptr<ShardServer>> shards) {
+    shards_ = shards;
+    moves_ = &frontend_.services().metrics.counter(
+        "ottla_connection_moves_total",
+        "Connections that moved to the shard that owns their partitions.");
+    services_.moves = this;
+    services_.faults = node_.faults;
+}
+
+/// Thousands of clients of one partition must not all end up on one core.
+Task<bool> ShardServer::has_capacity_on(ShardIndex target) {
+    constexpr size_t kMaxSurplus = 16;
+    auto work = [there = shards_[target.value()].get(), limit = connections_.size() + kMaxSurplus](
+                    Frontend&) { return there->has_fewer_connections_than(limit); };
+    return frontend_.on(target, std::move(work));
+}
+
+Task<bool> ShardServer::has_fewer_connections_than(size_t count) const {
+    co_return !stopping_ && connections_.size() < count;
+}
+
+Task<bool> ShardServer::take_over(std::unique_ptr<MovingConnection> moving, Guests slot) {
+    std::unique_ptr<Stream> stream = moving->stream->attach(frontend_.services().ports.transport);
+    if (stopping_) co_return false;
+    const uint64_t id = welcome(std::move(stream), moving->listener);
+    Accepted& accepted = connections_.at(id);
+    accepted.slot = slot;
+    accepted.connection->resume(std::move(*moving));
+    moves_->add();
+    runtime_.spawn(run_connection(id));
+    co_return true;
 }
 
 Server::Server(Frontend& first)
@@ -395,6 +436,7 @@ Server::Server(Frontend& first)
         shards_.push_back(
             std::make_unique<ShardServer>(first.instance_on(ShardIndex{index}), quota_));
     }
+    for (const auto& shard : shards_) shard->join(shards_);
     first_.services().metadata.watch_settings(*this);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Server: the listeners and connections of a node, a part of it on every shard. The transport
-// spreads connections over the shards; each stays where it was accepted.
+// spreads connections over the shards; one moves to another shard if that does nearly all its work (moving_connection.h).
 //
 //   listen()             binds the clients' listeners on every shard (shard 0 first, so that port 0 becomes a number)
 //   serve_controllers()  binds those of controllers, on shard 0 alone, and accepts at once: others may need this
@@ -36,7 +36,7 @@ struct BoundListener {
 };
 
 /// One shard's listeners and connections.
-class ShardServer final : private EntryGate {
+class ShardServer final : private EntryGate, private MoveGate {
 public:
     ShardServer(Frontend& frontend, ConnectionQuota& quota);
     /// With an office: of controllers. What clients wait for may need them, so they share no budget with clients.
@@ -46,6 +46,9 @@ public:
                 ControllerOffice* office);
     ShardServer(const ShardServer&) = delete;
     ShardServer& operator=(const ShardServer&) = delete;
+
+    /// Before any connection: the servers of all shards, by index, between which connections move.
+    void join(std::span<const std::unique_ptr<ShardServer>> shards);
 
     /// On its shard. `wanted` has real ports except on shard 0.
     Task<Result<std::vector<BoundListener>>> listen(std::vector<broker::ListenerConfig> wanted);
@@ -72,6 +75,10 @@ private:
 
     Task<> accept_loop(Listener& listener, std::string name);
     Task<> run_connection(uint64_t id);
+    Task<bool> has_capacity_on(ShardIndex target) override;
+    Task<bool> has_fewer_connections_than(size_t count) const;
+    /// False: this shard is stopping, and the connection is closed.
+    Task<bool> take_over(std::unique_ptr<MovingConnection> moving, Guests slot);
     Task<> close_all_when_withdrawn();
     /// Zero: it has a place. Else it is turned away after that time.
     Task<Result<Duration>> ask_for_place(std::string address, Guests guests, Attempt attempt);
@@ -104,6 +111,8 @@ private:
     ConnectionServices services_;
     ConnectionQuota& quota_;  // of shard 0, for all
     const bool is_for_controllers_;
+    std::span<const std::unique_ptr<ShardServer>> shards_;
+    Counter* moves_ = nullptr;
     struct Bound {
         std::string name;
         std::unique_ptr<Listener> listener;

@@ -7,6 +7,7 @@
 #include "features/fetch/fetch.h"
 #include "features/fetch/fetch_wire.h"
 #include "features/fetch/follower_fetch.h"
+#include "features/fetch/portable_session.h"
 #include "features/fetch/sharded_fetch.h"
 #include "features/fetch/standing_poll.h"
 #include "server/api_row.h"
@@ -216,6 +217,7 @@ FetchResponse make_response(const FetchContext& context,
     FetchResponse response;
     response.error_code = to_wire(outcome.error);
     response.session_id = outcome.session_id;
+    PortableSession::note(context.session, context.feature(), outcome.session_id);
     for (size_t i = 0; i < outcome.told.size(); ++i) {
         if (outcome.told[i])
             add_item(context, *names[i], set.items()[i], set.caller().committed, response);

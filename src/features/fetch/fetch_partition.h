@@ -20,6 +20,8 @@ struct FetchCaller {
     bool committed = false;
     /// A consumer that may read from any replica (KIP-392), and its rack if it wants a near one.
     bool from_any = false;
+    /// Its connection has no TLS, so records can go to it from the page cache.
+    bool is_plaintext = false;
     std::shared_ptr<const std::string> rack;
 
     [[nodiscard]] bool is_follower() const { return replica > kNoBroker; }

@@ -176,6 +176,25 @@ int32_t FetchSessions::open(const Turn& turn, Instant now, uint64_t random) {
     return id;
 }
 
+std::optional<FetchSessions::Moved> FetchSessions::take(int32_t id) {
+    const auto at = sessions_.find(id);
+    if (at == sessions_.end() || at->second.is_follower) return std::nullopt;
+    // A copy: a request of another connection may still be using it on this shard.
+    Moved moved{*at->second.session, at->second.names_ids, at->second.opened};
+    remove(at);
+    return moved;
+}
+
+void FetchSessions::adopt(int32_t id, Moved moved, Instant now) {
+    const Worth newcomer{false, moved.session.partitions().size(), 0};
+    if (sessions_.contains(id) || !make_room(newcomer, moved.session.bytes(), now)) return;
+    Known known{.session = std::make_shared<FetchSession>(std::move(moved.session)),
+                .names_ids = moved.names_ids,
+                .opened = moved.opened,
+                .place = by_use_.insert(by_use_.end(), id)};
+    touch(sessions_.emplace(id, std::move(known)).first, now);
+}
+
 bool FetchSessions::make_room(const Worth& newcomer, size_t bytes, Instant now) {
     if (bytes > limits_.bytes) return false;
     while (sessions_.size() >= limits_.sessions || bytes_ + bytes > limits_.bytes) {

@@ -21,6 +21,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -136,6 +137,16 @@ public:
     Outcome end(const Turn& turn, std::span<const FetchNews> news, Instant now, uint64_t random);
     /// Nothing is told, since the client has to slow down: what is new stays new.
     [[nodiscard]] static Outcome end_throttled(const Turn& turn);
+
+    /// A consumer's session on its way to another shard, with its connection.
+    struct Moved {
+        FetchSession session;
+        bool names_ids = false;
+        Instant opened;
+    };
+    std::optional<Moved> take(int32_t id);
+    /// Under the same id. Without room for it, the client has to open a new session.
+    void adopt(int32_t id, Moved moved, Instant now);
 
     [[nodiscard]] size_t size() const { return sessions_.size(); }
     [[nodiscard]] size_t bytes() const { return bytes_; }

@@ -49,6 +49,7 @@ broker::FetchCaller caller_of(const FetchContext& context, const protocol::Fetch
         caller.replica_epoch = BrokerEpoch{request.replica_state.replica_epoch};
         return caller;
     }
+    caller.is_plaintext = !context.session.has_tls;
     caller.from_any = context.version() >= kFirstFromAnyReplica;
     if (caller.from_any && !request.rack_id.empty() && context.feature().is_rack_aware()) {
         caller.rack = std::make_shared<const std::string>(request.rack_id);

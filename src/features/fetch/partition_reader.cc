@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "features/followers/replica_status.h"
+#include "contracts/replica_status.h"
 #include "shard/partition_table.h"
 
 namespace ottla::broker {
@@ -21,7 +21,8 @@ replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& 
             .replica_log_start = position.replica_log_start,
             .from_any = caller.from_any,
             .rack = caller.rack,
-            .committed = caller.committed};
+            .committed = caller.committed,
+            .use = caller.is_plaintext ? storage::ReadUse::fetch_unread : storage::ReadUse::fetch};
 }
 
 }  // namespace
