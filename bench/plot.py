@@ -13,18 +13,18 @@ from typing import NamedTuple
 
 PAGE = pathlib.Path(__file__).resolve().parent.parent / "docs/BENCHMARKS.md"
 
-# The first cell of each plotted row, and whether a higher value is better.
+# By the first cell of each plotted row: its figure in `./dev bench versus-kafka`, and whether higher is better.
 PLOTTED = {
-    "Start to first acknowledged record": False,
-    "Idle memory (RSS)": False,
-    "Restart after kill -9, to first write": False,
-    "End-to-end latency p99": False,
-    "Produce throughput, 100-byte records": True,
-    "Produce throughput, 4 KB batches": True,
-    "Produce CPU, 64 KB batches": False,
-    "Produce throughput, 64 KB batches": True,
-    "Fetch throughput": True,
-    "Produce latency p99, 64 KB batches": False,
+    "Start to first acknowledged record": (("start", "written_ms"), False),
+    "Idle memory (RSS)": (("start", "rss_mib"), False),
+    "Restart after kill -9, to first write": (("kill", "written_ms"), False),
+    "End-to-end latency p99": (("latency", "p99_ms"), False),
+    "Produce throughput, 100-byte records": (("small", "records_s"), True),
+    "Produce throughput, 4 KB batches": (("durable", "records_s"), True),
+    "Produce CPU, 64 KB batches": (("bytes", "in_cpu"), False),
+    "Produce throughput, 64 KB batches": (("bytes", "in_mb_s"), True),
+    "Fetch throughput": (("bytes", "out_mb_s"), True),
+    "Produce latency p99, 64 KB batches": (("bytes", "in_p99_ms"), False),
 }
 
 WIDTH, TOP, ROW_HEIGHT = 860, 76, 28
@@ -42,7 +42,7 @@ class Result(NamedTuple):
     def advantage(self) -> float:
         """The factor by which Ottla is better; below 1 where Kafka is."""
         ratio = float(self.ottla.replace(",", "")) / float(self.kafka.replace(",", ""))
-        return ratio if PLOTTED[self.measure] else 1 / ratio
+        return ratio if PLOTTED[self.measure][1] else 1 / ratio
 
 
 def read_results(page: str) -> list[Result]:

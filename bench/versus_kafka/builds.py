@@ -9,7 +9,6 @@ kernel writes back in its own threads is in it, which the broker's own figure le
 """
 import argparse
 import os
-import resource
 import shutil
 import statistics
 import sys
@@ -24,23 +23,11 @@ import measures
 SEPARATOR = ","
 
 
-def machine_busy():
-    """Seconds of all cores since boot that were not idle."""
-    with open("/proc/stat", encoding="ascii") as stat:
-        words = [int(word) for word in stat.readline().split()[1:]]
-    return (sum(words[:3]) + words[5] + words[6]) / os.sysconf("SC_CLK_TCK")
-
-
-def children_cpu():
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
-
-
 def timed(bench, broker, mode, topic, *options):
     """The load's figures and what the machine did beside the client, per GB moved."""
-    busy, own = machine_busy(), children_cpu()
+    busy, own = machine.busy_seconds(), machine.children_seconds()
     found = bench.load(broker, mode, topic, *options)
-    found["machine_cpu_s"] = machine_busy() - busy - (children_cpu() - own)
+    found["machine_cpu_s"] = machine.busy_seconds() - busy - (machine.children_seconds() - own)
     return found
 
 

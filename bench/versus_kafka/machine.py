@@ -7,6 +7,7 @@ import os
 import pathlib
 import platform
 import re
+import resource
 import subprocess
 import sys
 
@@ -55,6 +56,28 @@ def touch_memory(gibibytes):
         return
     code = f"import mmap; m = mmap.mmap(-1, {size}); m[::{PAGE}] = b'x' * {size // PAGE}"
     subprocess.run([sys.executable, "-c", code], check=False)
+
+
+def device_bytes(directory):
+    """All that was written so far to the block device of `directory`; None if it has none of its own."""
+    device = os.stat(directory).st_dev
+    with contextlib.suppress(OSError):
+        fields = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text().split()
+        return int(fields[6]) * 512
+    return None
+
+
+def busy_seconds():
+    """Seconds of all cores since boot that were not idle."""
+    with open("/proc/stat", encoding="ascii") as stat:
+        words = [int(word) for word in stat.readline().split()[1:]]
+    return (sum(words[:3]) + words[5] + words[6]) / os.sysconf("SC_CLK_TCK")
+
+
+def children_seconds():
+    """The CPU time of the child processes that have ended."""
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
 
 
 def memory_mib(pid):

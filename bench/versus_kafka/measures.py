@@ -10,6 +10,7 @@ import time
 
 import brokers
 import machine
+import perf_tools
 
 LIMIT_SECONDS = 180
 
@@ -100,14 +101,32 @@ def closed_loop(bench, broker, mode, topic, *options):
     return bench.load(broker, mode, topic, "--warmup", bench.warmup, "--seconds", bench.seconds, *options)
 
 
+def cost_to_machine(bench, broker, topic):
+    """Of another run, until its bytes are on the disk: what the device wrote for each byte, and the CPU time of
+    everything but the client. That includes the kernel's writeback and I/O completions, which no process is charged."""
+    def spent():
+        subprocess.run(["sync"], check=True)
+        return machine.device_bytes(broker.directory), machine.busy_seconds() - machine.children_seconds()
+
+    bench.wait_until_idle()
+    device_before, cpu_before = spent()
+    produced = bench.load(broker, "produce", topic, "--warmup", 0, "--seconds", bench.seconds)["bytes"]
+    time.sleep(1.5)  # Ottla flushes a partition's last bytes after a second.
+    device_after, cpu_after = spent()
+    found = {"in_machine_cpu": (cpu_after - cpu_before) / produced * 1e9}
+    return found if device_before is None else found | {"in_device_bytes": (device_after - device_before) / produced}
+
+
 def bytes_in_and_out(bench, system):
     """64 KB batches of 1 KB records to 8 partitions, 2 connections with 8 requests in flight; then the same read."""
     broker, topic = bench.broker(system), bench.fresh_topic()
     gone_soon = ("--config", "file.delete.delay.ms=1000")
     written = closed_loop(bench, broker, "produce", topic, *gone_soon)
     read = closed_loop(bench, broker, "fetch", topic)
+    cost = cost_to_machine(bench, broker, topic)
     bench.delete(broker, topic)
-    return {"in_mb_s": written["mb_per_s"], "in_cpu": written["cpu_s_per_gb"], "in_p50_ms": written["p50_us"] / 1000,
+    return cost | {
+            "in_mb_s": written["mb_per_s"], "in_cpu": written["cpu_s_per_gb"], "in_p50_ms": written["p50_us"] / 1000,
             "in_p99_ms": written["p99_us"] / 1000, "out_mb_s": read["mb_per_s"], "out_cpu": read["cpu_s_per_gb"]}
 
 
@@ -151,6 +170,38 @@ def latency(bench, system):
     bench.delete(broker, topic)
     return {"p50_ms": found["p50_us"] / 1000, "p99_ms": found["p99_us"] / 1000, "p999_ms": found["p999_us"] / 1000,
             "cpu_us": found["cpu_us_per_record"]}
+
+
+def overload(bench, system):
+    """32 connections with 32 requests of 64 KB in flight, far more than the broker takes at once; beside them 200 single
+    records a second to a consumer. Any error fails the measure."""
+    broker, flooded, paced = bench.broker(system), bench.fresh_topic(), bench.fresh_topic()
+    shape = ("--partitions", 32, "--connections", 32, "--in-flight", 32, "--config", "file.delete.delay.ms=1000")
+    bench.load(broker, "produce", flooded, "--seconds", bench.seconds, *shape)
+    bench.load(broker, "topic", paced)
+    bench.wait_until_idle()
+    timing = ("--warmup", bench.warmup, "--seconds", bench.seconds)
+    flood = bench.start_load(broker, "produce", flooded, *timing, *shape)
+    beside = bench.load(broker, "latency", paced, "--rate", 200, "--record-bytes", 100, *timing)
+    resident, _ = machine.memory_mib(broker.pid)
+    found = bench.figures(flood)
+    for topic in (flooded, paced):
+        bench.delete(broker, topic)
+    return {"mb_s": found["mb_per_s"], "p99_ms": found["p99_us"] / 1000, "other_p99_ms": beside["p99_us"] / 1000,
+            "rss_mib": resident}
+
+
+def java_clients(bench, system):
+    """Kafka's ProducerPerformance and ConsumerPerformance with 1 KB records and 8 partitions."""
+    broker, found = bench.broker(system), {}
+    for codec in ("none", "lz4"):
+        topic = bench.fresh_topic()
+        bench.load(broker, "topic", topic, "--config", "file.delete.delay.ms=1000")
+        bench.wait_until_idle()
+        figures = perf_tools.produce_and_consume(broker, topic, codec, 250_000 * bench.seconds)
+        found |= {f"{codec}_{name}": value for name, value in figures.items()}
+        bench.delete(broker, topic)
+    return found
 
 
 def timed_start(bench, broker, mode, topic):
@@ -263,6 +314,8 @@ MEASURES = {
     "small": (small, ["kafka", "ottla"]),
     "transactions": (transactions, ["kafka", "ottla"]),
     "latency": (latency, ["kafka", "ottla"]),
+    "overload": (overload, ["kafka", "ottla"]),
+    "java": (java_clients, ["kafka", "ottla"]),
     "start": (start, ["kafka", "ottla"]),
     "kill": (kill, ["kafka", "ottla"]),
     "three-nodes": (three_nodes, ["kafka", "ottla"]),

@@ -3,15 +3,20 @@
 import argparse
 import json
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
 
+import baseline
 import brokers
 import machine
 import measures
 import report
+
+sys.path.insert(0, str(machine.ROOT / "bench"))
+import plot
 
 
 def arguments():
@@ -26,6 +31,10 @@ def arguments():
     parser.add_argument("--touch-gib", type=float, default=3, help="memory touched and freed before each timed step")
     parser.add_argument("--programs", type=os.path.abspath, default=str(machine.ROOT / "build/bench"),
                         help="where ottla and ottla_load are")
+    parser.add_argument("--baseline", type=pathlib.Path, default=machine.ROOT / "bench/baseline.json", metavar="FILE",
+                        help="the stored ratios that this run is compared with (default bench/baseline.json)")
+    parser.add_argument("--save-baseline", action="store_true", help="store this run's ratios in that file")
+    parser.add_argument("--plot", type=pathlib.Path, metavar="FILE", help="draw this run as the README's plot (SVG)")
     return parser.parse_args()
 
 
@@ -60,6 +69,17 @@ def one_round(bench, chosen, number):
     return results
 
 
+def plotted(rows):
+    """Those of the plot's rows that both brokers ran."""
+    found = {(row["measure"], row["metric"], row["contestant"]): row for row in rows}
+    results = []
+    for name, (key, _) in plot.PLOTTED.items():
+        pair = [found.get((*key, system)) for system in ("ottla", "kafka")]
+        if all(pair):
+            results.append(plot.Result(name, pair[0]["unit"], *(report.number(row[row["compared"]]) for row in pair)))
+    return results
+
+
 def main():
     options = arguments()
     programs = programs_of(options)
@@ -81,11 +101,18 @@ def main():
         shutil.rmtree(parent, ignore_errors=True)
     rows = report.summarize(rounds, chosen)
     about["load_after"] = os.getloadavg()[0]
+    changes = baseline.changes(options.baseline, rows)
     if options.output == "json":
-        print(json.dumps({"machine": about, "rounds": rounds, "summary": rows}, indent=1))
+        print(json.dumps({"machine": about, "rounds": rounds, "summary": rows, "changes": changes}, indent=1))
     else:
         print("\n".join(f"{key}: {value}" for key, value in about.items()))
         print(report.table(rows))
+        if options.baseline.exists() and not options.system:
+            print(f"Against {options.baseline}:", *(changes or ["no ratio has changed beyond the noise"]), sep="\n  ")
+    if options.save_baseline:
+        baseline.save(options.baseline, rows)
+    if options.plot:
+        options.plot.write_text(plot.draw(plotted(rows)) + "\n", encoding="utf-8")
     complete = all(one.get(name, {}).get(contestant) for one in rounds for name, all_of in chosen.items()
                    for contestant in all_of)
     return 0 if rounds and complete else 1

@@ -54,14 +54,14 @@ install() {
 run_tool() {
     fetch_jars
     # shellcheck disable=SC2086
-    exec java ${TOOL_HEAP:--Xmx256m} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "${logging[@]}" \
+    exec java ${TOOL_HEAP:--Xmx256m} -XX:+UseSerialGC ${TOOL_JIT:--XX:TieredStopAtLevel=1} "${logging[@]}" \
         -cp "$cache/jars/*" "$@"
 }
 
 serve_tools() {
     fetch_jars
     # shellcheck disable=SC2086
-    exec java ${TOOL_HEAP:--Xmx512m} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "${logging[@]}" \
+    exec java ${TOOL_HEAP:--Xmx512m} -XX:+UseSerialGC ${TOOL_JIT:--XX:TieredStopAtLevel=1} "${logging[@]}" \
         -Dnetwork.level=ERROR -cp "$cache/jars/*" "$here/Tools.java" "$cache/jars"
 }
 
