@@ -30,7 +30,7 @@ constexpr uint64_t kJournalFile = 32 * kMebibyte;
 constexpr uint64_t kSmallJournalFile = 16 * kMebibyte;
 constexpr uint64_t kSmallBudget = 64 * kMebibyte;
 constexpr uint64_t kMostReplayed = 512 * kMebibyte;
-constexpr uint64_t kRoomForPageCache = 512 * kMebibyte;
+constexpr uint64_t kLowBudget = 512 * kMebibyte;
 constexpr uint64_t kRoomForHeap = 128 * kMebibyte;
 
 }  // namespace
@@ -59,7 +59,7 @@ MemoryPlan plan_memory(int64_t asked, uint64_t allowed, uint32_t shards) {
     plan.journal_file_bytes = unknown || budget >= kSmallBudget ? kJournalFile : kSmallJournalFile;
     plan.returns_large_blocks = !unknown && budget < kRoomForHeap;
     plan.replay_bytes = unknown ? kMostReplayed : std::min(budget / 4, kMostReplayed);
-    plan.direct_flush = !unknown && budget < kRoomForPageCache;
+    plan.is_low = !unknown && budget < kLowBudget;
     return plan;
 }
 

@@ -37,8 +37,8 @@ struct MemoryPlan {
     size_t decompressed_bytes = 0;
     /// At most, for one read of a connection; and the block that first parts of frames land in.
     size_t receive_bytes = 0;
-    /// Past the page cache, which has no room to be of use to readers.
-    bool direct_flush = false;
+    /// The budget is under 512 MiB, so the hot tail cannot grow much.
+    bool is_low = false;
     /// Large blocks go back to the system when they are done with. The heap, which is quicker, keeps what it cannot
     /// put together again: half of a group of 64 MiB, once a crowd of clients had been there.
     bool returns_large_blocks = false;

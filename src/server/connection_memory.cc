@@ -20,7 +20,7 @@ constexpr size_t kMinFollowerResponses = 32UZ * 1024 * 1024;
 }  // namespace
 
 size_t max_unreplicated_bytes(const MemoryPlan& memory) {
-    return memory.hot_tail_bytes / (memory.direct_flush ? 6 : 2);
+    return memory.hot_tail_bytes / (memory.is_low ? 6 : 2);
 }
 
 ConnectionMemory::Sizes ConnectionMemory::sizes_of(const NodeFacts& node) {

@@ -22,8 +22,8 @@ TEST(MemoryPlan, LargeMachinesGetNoMoreThanIsOfUse) {
     EXPECT_EQ(plan.decompressed_bytes, 128 * kMebibyte);
     const MemoryPlan unknown = plan_memory(0, 0, 2);
     EXPECT_EQ(sum_of(unknown), sum_of(plan));
-    EXPECT_FALSE(plan.direct_flush) << "the page cache serves readers that lag";
-    EXPECT_FALSE(unknown.direct_flush);
+    EXPECT_FALSE(plan.is_low);
+    EXPECT_FALSE(unknown.is_low);
     EXPECT_FALSE(plan.returns_large_blocks || unknown.returns_large_blocks);
     EXPECT_EQ(plan.replay_bytes, 512 * kMebibyte) << "the journals of four shards";
     EXPECT_EQ(unknown.replay_bytes, plan.replay_bytes);
@@ -36,7 +36,7 @@ TEST(MemoryPlan, AGroupOf64MebibytesIsNotOverspent) {
         EXPECT_GE(plan.hot_tail_bytes, 2 * kMebibyte);
         EXPECT_EQ(plan.index_cache_bytes, kMebibyte);
         EXPECT_EQ(plan.journal_file_bytes, 16 * kMebibyte);
-        EXPECT_TRUE(plan.direct_flush && plan.returns_large_blocks);
+        EXPECT_TRUE(plan.is_low && plan.returns_large_blocks);
         EXPECT_LE(plan.decompressed_bytes * shards, 8 * kMebibyte)
             << "small batches claim any size";
         EXPECT_EQ(plan.receive_bytes, kMebibyte / 16) << "100 connections at once are 6 MiB";
@@ -49,7 +49,7 @@ TEST(MemoryPlan, WhatIsAskedForIsTakenAtItsWord) {
     EXPECT_EQ(plan.hot_tail_bytes, 512 * kMebibyte);
     EXPECT_EQ(plan.client_bytes, 512 * kMebibyte);
     EXPECT_EQ(plan.index_cache_bytes, 64 * kMebibyte) << "more of them is of no use";
-    EXPECT_FALSE(plan.direct_flush);
+    EXPECT_FALSE(plan.is_low);
 }
 
 TEST(MemoryPlan, TheLeastThatWorksIsGivenInAnyCase) {

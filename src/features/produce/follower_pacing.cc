@@ -31,8 +31,8 @@ FollowerPacing::FollowerPacing(const Services& services)
       limits_(services.limits),
       partitions_(services.partitions),
       max_delay_(max_delay_of(services.node.settings)),
-      max_bytes_(services.node.memory.direct_flush ? max_unreplicated_bytes(services.node.memory)
-                                                   : UINT64_MAX) {}
+      max_bytes_(services.node.memory.is_low ? max_unreplicated_bytes(services.node.memory)
+                                             : UINT64_MAX) {}
 
 void FollowerPacing::forget_closed_partitions() {
     std::erase_if(progress_,

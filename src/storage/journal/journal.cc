@@ -15,8 +15,9 @@ constexpr size_t kSpareBlocks = 4;
 
 /// From this size on, a batch is aligned with its position in the segment.
 constexpr size_t kMinAlignedBatch = 8UZ * 1024;
-/// An idle or slow journal has small chunks; only a busy one gets huge pages.
-constexpr size_t kSmallChunks = 2;
+/// A new huge page can stall a virtual machine for milliseconds, so only a journal that fills a chunk
+/// within this time takes them. Others get chunks of half the size, in ordinary pages.
+constexpr Duration kFastChunk = std::chrono::milliseconds(20);
 
 constexpr FileOp::WriteMode kSyncedWrite{.then_sync = true, .syncs_only_itself = true};
 
@@ -73,9 +74,10 @@ Task<Status> Journal::close() {
 // Memory.
 
 size_t Journal::chunk_size_for(size_t entry_bytes) const {
-    const bool is_small = settings_.chunk_bytes == kHugePageBytes && chunks_.size() < kSmallChunks;
-    return std::max(is_small ? kHugePageBytes / 2 : settings_.chunk_bytes,
-                    round_up_to_block(kGroupHeaderBytes + entry_bytes));
+    const bool is_slow = chunks_.empty() || runtime_.now() - chunks_.back()->begun > kFastChunk;
+    size_t usual = settings_.chunk_bytes;
+    if (usual == kHugePageBytes && is_slow) usual /= 2;
+    return std::max(usual, round_up_to_block(kGroupHeaderBytes + entry_bytes));
 }
 
 size_t Journal::max_append_size(size_t batch_bytes) {
@@ -159,14 +161,18 @@ std::vector<uint64_t> Journal::in_doubt() const {
 
 Chunk& Journal::add_chunk(size_t at_least) {
     auto chunk = std::make_unique<Chunk>();
-    chunk->capacity = at_least;
-    if (at_least == settings_.chunk_bytes && !spare_.empty()) {
+    std::erase_if(spare_, [&](const BlockRef& block) {
+        return block->capacity() < at_least && at_least <= settings_.chunk_bytes;
+    });
+    if (!spare_.empty() && spare_.back()->capacity() >= at_least) {
         chunk->block = std::move(spare_.back());
         spare_.pop_back();
     } else {
         chunk->block = file_system_.write_block(at_least);
     }
-    memory_bytes_ += at_least;
+    chunk->capacity = chunk->block->capacity();
+    chunk->begun = runtime_.now();
+    memory_bytes_ += chunk->capacity;
     chunks_.push_back(std::move(chunk));
     return *chunks_.back();
 }
@@ -181,7 +187,7 @@ void Journal::evict_front() {
         --done_chunks_;
         done_chunk_bytes_ -= chunk.capacity;
     }
-    const bool reusable = chunk.capacity == settings_.chunk_bytes && !chunk.block->is_shared();
+    const bool reusable = chunk.capacity <= settings_.chunk_bytes && !chunk.block->is_shared();
     if (reusable && spare_.size() < kSpareBlocks) spare_.push_back(std::move(chunk.block));
     chunks_.pop_front();
 }

@@ -56,6 +56,7 @@ struct Chunk {
     BlockRef block;
     size_t capacity = 0;
     size_t used = 0;  ///< behind the last sealed group
+    Instant begun{};
     std::vector<std::unique_ptr<JournalGroup>> groups;
 
     [[nodiscard]] bool is_done() const {

@@ -49,6 +49,11 @@ bool FlushState::has_work(size_t least, Offset durable_end) const {
     if (next_ >= tail_.end() || !tail_.at(next_).group->durable) return false;
     if (least == 0) return true;
     const TailBatch& first = tail_.at(next_);
+    const TailBatch& newest = tail_.back();
+    if (newest.segment_base == first.segment_base &&
+        newest.position_end() - first.position < least) {
+        return false;
+    }
     uint64_t behind = tail_.find(durable_end);
     // Of a relaxed log the end runs ahead of the journal's syncs.
     while (behind > next_ && !tail_.at(behind - 1).group->durable) --behind;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// From journal memory into segment files (DESIGN 7.2). Where memory is short (StorageSettings'
-// direct_flush) whatever is large goes past the page cache, so that it evicts nothing and waits for
-// nobody's write-back; elsewhere all is buffered and the page cache serves readers that lag. What one trip takes is
+// From journal memory into segment files (DESIGN 7.2). Large flushes bypass the page cache
+// (StorageSettings::direct_flush), so that they cost no copy, evict nothing and wait for no writeback.
+// Small ones are buffered, as are all on a file system without direct I/O. What one trip takes is
 // planned in flush_state.h.
 #include <algorithm>
 

@@ -75,8 +75,8 @@ struct StorageSettings {
     /// Flushes of different logs that may be on their way at once.
     size_t flush_lanes = 4;
     size_t flush_piece_bytes = 1024UZ * 1024;
-    /// Flush past the page cache? Where memory is short (docs/adr/0050). Else readers that lag find
-    /// their bytes in it.
+    /// Whether large flushes bypass the page cache (docs/adr/0050). A broker always asks for that, and
+    /// falls back to buffered flushes where the file system refuses.
     bool direct_flush = false;
     /// ... from so many bytes on: below, a write costs more than a page.
     size_t direct_least_bytes = 256UZ * 1024;
