@@ -235,18 +235,36 @@ TEST(DirectWrite, ABusyLogReservesRoomAndAnIdleOneGivesItBack) {
     EXPECT_FALSE(writing.log->parts().direct.is_open());
 }
 
-TEST(DirectWrite, ALogThatWritesLessOftenThanTheJournalChangesFilesStaysDirect) {
-    DirectWriting writing;
-    writing.write_until_direct();
+/// Fills several journal files with small batches of another log.
+void write_elsewhere(DirectWriting& writing) {
     Log& busy = writing.create("busy");
     for (int i = 0; i < 200; ++i) {
         ASSERT_TRUE(writing.append(busy, std::string(3000, 'b')));
         writing.wait_until_durable(busy);
     }
     ASSERT_TRUE(writing.bench.run(writing.store->checkpoint()));
+}
+
+TEST(DirectWrite, ALogThatWritesLessOftenThanTheJournalChangesFilesStaysDirect) {
+    DirectWriting writing;
+    writing.power_cut(kNothingUnsynced);
+    writing.settings.chunk_budget_bytes = 4UZ * 1024 * 1024;
+    writing.restart();
+    writing.write_until_direct();
+    write_elsewhere(writing);
     const size_t before = writing.direct_bytes;
     writing.write(2);
     EXPECT_GT(writing.direct_bytes, before);
+}
+
+TEST(DirectWrite, ALogWhoseLastBlockHasLeftMemoryUsesTheJournalAndComesBack) {
+    DirectWriting writing;
+    writing.write_until_direct();
+    write_elsewhere(writing);
+    const size_t before = writing.direct_bytes;
+    writing.write(1);
+    EXPECT_EQ(writing.direct_bytes, before);
+    writing.write_until_direct();
 }
 
 }  // namespace
