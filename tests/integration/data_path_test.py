@@ -107,6 +107,18 @@ class SystemCalls(Case):
         self.assertLessEqual(calls["total"], 17, calls)
 
 
+class Signals(Case):
+    def test_every_thread_leaves_sigterm_to_the_event_loop(self):
+        with Broker() as broker:
+            wire = self.connect(broker)
+            wire.create_topic("t", 1)
+            wire.produce("t", SMALL)
+            for status in pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/status"):
+                fields = dict(line.split(":\t", 1) for line in status.read_text().splitlines() if ":\t" in line)
+                self.assertTrue(int(fields["SigBlk"], 16) >> (signal.SIGTERM - 1) & 1, fields["Name"])
+            broker.stop()
+
+
 class SocketBuffers(Case):
     def buffers(self, *overrides):
         """(receive, send) of an accepted connection, which the kernel reports doubled."""

@@ -8,10 +8,12 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <stop_token>
 #include <thread>
 
 #include "app/daemon/log_floods.h"
 #include "base/printable.h"
+#include "io/io_threads.h"
 
 namespace ottla::app {
 
@@ -35,10 +37,11 @@ public:
         log_.set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %L %v", spdlog::pattern_time_type::utc);
         log_.set_level(spdlog::level::trace);  // `threshold_` decides.
         log_.flush_on(spdlog::level::trace);
-        summing_up_ = std::jthread([this](const std::stop_token& end) { sum_up(end); });
+        summing_up_ = io::start_thread("ottla-log", io::ThreadKind::bulk,
+                                       [this] { sum_up(stop_.get_token()); });
     }
     ~ConsoleLog() override {
-        summing_up_.request_stop();
+        stop_.request_stop();
         summing_up_.join();
         put_all(floods_.end());
     }
@@ -82,7 +85,8 @@ private:
     std::condition_variable_any flood_began_;
     LogFloods floods_;                       ///< under mutex_
     LogLevel threshold_ = LogLevel::info;  ///< under mutex_
-    std::jthread summing_up_;
+    std::stop_source stop_;
+    std::thread summing_up_;
 };
 
 }  // namespace
