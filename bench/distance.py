@@ -37,7 +37,9 @@ def distant(kind: Any, overrides: dict[str, int]) -> type:
         def __init__(self, number: int) -> None:
             super().__init__(number)
             self.tunnel = os.open("/dev/net/tun", os.O_RDWR)
-            fcntl.ioctl(self.tunnel, faults.TUNSETIFF, struct.pack("16sH22x", b"slow", faults.IFF_TUN | faults.IFF_NO_PI))
+            fcntl.ioctl(
+                self.tunnel, faults.TUNSETIFF, struct.pack("16sH22x", b"slow", faults.IFF_TUN | faults.IFF_NO_PI)
+            )
             nodes.ip("link", "set", "slow", "mtu", "9000", "netns", self.space, "up")
             nodes.ip("netns", "exec", self.space, "sh", "-c", "echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter")
 
