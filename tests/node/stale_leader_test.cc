@@ -204,5 +204,30 @@ TEST_F(StaleLeader, ADeposedTransactionCoordinatorFailsNoProducerFromOldState) {
               ErrorCode::invalid_producer_id_mapping);
 }
 
+TEST_F(StaleLeader, OnlyTheLeaderJudgesTheFirstSequenceOfATransaction) {
+    begin({kLeader, kFollower}, "1");
+    create("__transaction_state", {kLeader, kFollower, kObserver}, {{"cleanup.policy", "compact"}});
+    world_.run_for(1s);
+    protocol::InitProducerIdRequest init;
+    init.transactional_id = "payments";
+    init.transaction_timeout_ms = 60'000;
+    const auto producer = ask_node(kLeader, 5, init);
+    ASSERT_EQ(producer.error_code, 0);
+    const auto write_second_batch = [&](int32_t id) {
+        Codecs codecs;
+        BatchBuilder builder(codecs, {.transactional = true,
+                                      .producer_id = ProducerId{producer.producer_id},
+                                      .producer_epoch = ProducerEpoch{producer.producer_epoch},
+                                      .base_sequence = 1});
+        builder.append(WallTime{1000}, std::nullopt, as_bytes("second"));
+        auto request = produce_request(12, "t", {}, 0, *builder.finish());
+        request.transactional_id = "payments";
+        const auto response = ask_node(id, 12, request);
+        return ErrorCode{response.responses.at(0).partition_responses.at(0).error_code};
+    };
+    EXPECT_EQ(write_second_batch(kFollower), ErrorCode::not_leader_or_follower);
+    EXPECT_EQ(write_second_batch(kLeader), ErrorCode::out_of_order_sequence_number);
+}
+
 }  // namespace
 }  // namespace ottla::test

@@ -48,6 +48,8 @@ Status check_first_sequence(const PartitionTable& partitions,
     replication::Partition* partition = partitions.find(item.key);
     if (entry != TransactionEntry::add || batch.base_sequence() <= 0 || partition == nullptr)
         return {};
+    // Only the leader knows the earlier batches. Any other replica refuses the append with an error that is retriable.
+    if (partition->is_following() || partition->leadership().leader == kNoBroker) return {};
     const auto known = partition->log().producers().find(batch.producer_id());
     if (known && (known->last_sequence >= 0 || known->transaction_start ||
                   known->epoch > batch.producer_epoch()))
