@@ -176,11 +176,12 @@ Status Recovery::note(const JournalEntry& entry, const Stand& stand) {
             break;
         case EntryKind::direct:
             log.writes_direct = true;
-            if (log.last_direct && stand.is_settled && log.segment_base == entry.segment_base &&
-                log.last_direct->second == entry.written_from) {
-                log.skipped.insert(log.last_direct->first);
+            if (log.last_direct && stand.is_settled &&
+                log.last_direct->segment_base == entry.segment_base &&
+                log.last_direct->written_to == entry.written_from) {
+                log.skipped.insert(log.last_direct->ordinal);
             }
-            log.last_direct = {stand.ordinal, entry.written_to};
+            log.last_direct = DirectEnd{stand.ordinal, entry.segment_base, entry.written_to};
             note_end(log, entry, entry.offset, uint64_t{entry.written_to} + entry.batch.size());
             break;
         case EntryKind::roll:

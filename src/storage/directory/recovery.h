@@ -90,6 +90,11 @@ private:
         uint64_t group = 0;
         Offset below{0};
     };
+    struct DirectEnd {
+        uint64_t ordinal = 0;
+        Offset segment_base;
+        uint32_t written_to = 0;
+    };
     struct Instance {
         uint64_t journal_id = 0;
         TopicPartition log;
@@ -107,8 +112,8 @@ private:
         bool writes_direct = false;
         /// Ordinals of direct entries whose rest is not applied: they are torn, or the next one wrote it.
         std::set<uint64_t> skipped;
-        /// Its last entry that placed its end, if that was a direct one: the ordinal, and where its write ended.
-        std::optional<std::pair<uint64_t, uint32_t>> last_direct;
+        /// Of its last direct entry since the last truncation.
+        std::optional<DirectEnd> last_direct;
         std::vector<Cut> cuts;
         /// Of entries that say that segments were rewritten: everything older leaves them alone.
         std::vector<Replaced> replaced;

@@ -93,6 +93,21 @@ TEST(DirectWrite, SmallBatchesStayInTheJournalAlsoBetweenLargeOnes) {
     EXPECT_TRUE(writing.values(*writing.log) == writing.sent);
 }
 
+TEST(DirectWrite, TheLastBlockOfASegmentIsReplayedWhereverTheNextOneWritesDirectly) {
+    for (int small_batches = 0; small_batches < 40; ++small_batches) {
+        SCOPED_TRACE(small_batches);
+        DirectWriting writing;
+        writing.write_until_direct();
+        ASSERT_TRUE(writing.log->roll());
+        writing.write(small_batches, 2000);
+        writing.write_until_direct();
+        writing.write(1, 100);
+        writing.power_cut(kNothingUnsynced);
+        writing.restart();
+        ASSERT_TRUE(writing.values(*writing.log) == writing.sent);
+    }
+}
+
 TEST(DirectWrite, APowerCutAtAnyEventLeavesTheLastBatchWholeOrAbsent) {
     std::set<size_t> outcomes;
     for (uint64_t seed = 1; seed <= 120; ++seed) {
@@ -247,6 +262,7 @@ void write_elsewhere(DirectWriting& writing) {
 
 TEST(DirectWrite, ALogThatWritesLessOftenThanTheJournalChangesFilesStaysDirect) {
     DirectWriting writing;
+    writing.write(1);
     writing.power_cut(kNothingUnsynced);
     writing.settings.chunk_budget_bytes = 4UZ * 1024 * 1024;
     writing.restart();
