@@ -83,6 +83,8 @@ def transact(name, chance):
                 if last:
                     return say("done", name)
                 continue
+            if DEFAULT:
+                producer.flush()  # An abort that discards unsent records can be fatal: docs/CLIENTS.md.
         except (kafka.KafkaException, SystemError) as problem:  # The latter: a fatal error inside a callback.
             print(name, number, problem, file=sys.stderr)
             if isinstance(problem, SystemError) or problem.args[0].fatal():
