@@ -126,6 +126,9 @@ class Rendering(unittest.TestCase):
             ({"auth": {"acls": True}}, "auth.usersSecretName"),
             (SECURE | {"tls": {"secretName": "tls"}}, "tls.nodePrincipal"),
             ({"external": {"enabled": True, "type": "LoadBalancer"}}, "external.hosts"),
+            ({"persistence": {"size": "20GB"}}, "size"),
+            ({"podLabels": {"team": 1}}, "team"),
+            ({"external": {"enabled": True, "type": "NodePort", "firstNodePort": 32767}}, "firstNodePort"),
         ):
             with self.subTest(values):
                 self.assertIn(named, helm("template", "ottla", CHART, values=values, check=False).stderr.decode())

@@ -64,6 +64,9 @@ spec:
       port: {{ int $external.port }}
       targetPort: external
       {{- if eq $external.type "NodePort" }}
+      {{- if and (le (int $external.firstNodePort) 32767) (gt (add $external.firstNodePort $ordinal) 32767) }}
+        {{- fail "external.firstNodePort leaves no port up to 32767 for each replica" }}
+      {{- end }}
       nodePort: {{ add $external.firstNodePort $ordinal }}
       {{- end }}
 {{- end }}
