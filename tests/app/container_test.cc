@@ -113,6 +113,35 @@ TEST_F(Image, AVolumeThatIsNotUsedIsNamed) {
                 ElementsAre(HasSubstr("/var/lib/kafka"), HasSubstr("at /data is not used")));
 }
 
+TEST_F(Image, AVolumeForAllOfTmpGetsTheDataIfItIsTheOnlyOne) {
+    mount("/tmp");
+    EXPECT_EQ(value("log.dirs", confluent_), "/tmp/kafka-logs");
+    EXPECT_EQ(value("log.dirs", {}), "/tmp/kraft-combined-logs");
+    mount("/var/lib/kafka/data");
+    EXPECT_EQ(value("log.dirs", confluent_), "/var/lib/kafka/data");
+    EXPECT_THAT(with(confluent_).warnings, IsEmpty());
+    EXPECT_FALSE(parse_mounts("9 8 0:5 / /tmp rw,nosuid - tmpfs tmpfs rw").at(0).is_from_user);
+}
+
+TEST_F(Image, AnEmptyVolumeOfAnyNameIsNamedIfTheDataIsNotKept) {
+    mount("/mnt/storage");
+    EXPECT_THAT(with(confluent_).warnings, ElementsAre(HasSubstr("at /mnt/storage is not used")));
+    files_["/mnt/storage/client.properties"] = "";
+    EXPECT_THAT(with(confluent_).warnings, IsEmpty());
+}
+
+TEST_F(Image, ADirectoryThatAloneIsNotOnAVolumeIsNamed) {
+    mount("/var/lib/kafka/data");
+    EXPECT_THAT(with({{"KAFKA_METADATA_LOG_DIR", "/opt/meta"}}).warnings,
+                ElementsAre(HasSubstr("/opt/meta is not on a volume")));
+}
+
+TEST_F(Image, QuotesAreRemovedAlsoBeforeABlankOrACarriageReturn) {
+    for (const char* text : {R"("/data")", R"("/data" )", "\"/data\" \r", " '/data'\t"}) {
+        EXPECT_EQ(value("log.dirs", {{"KAFKA_LOG_DIRS", text}}), "/data");
+    }
+}
+
 TEST_F(Image, ZooKeeperModeRunsAsOneNode) {
     const Configured configured =
         with({{"KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181"},

@@ -18,6 +18,7 @@ from engine import (
     variables,
     wait_healthy,
     wait_ready,
+    wait_until,
     warnings_in,
 )
 
@@ -87,6 +88,14 @@ class OneNode(unittest.TestCase):
         with container(IMAGE) as name:
             command = ["kafka-console-consumer", "--bootstrap-server=localhost:9092", "--topic", "new"]
             self.assertEqual(run("docker", "exec", name, *command, "--timeout-ms", "100").stdout, "")
+
+    def test_orphans_of_health_checks_are_reaped(self):
+        with container(IMAGE) as name:
+            wait_ready(name)
+            for _ in range(5):
+                run("docker", "exec", name, "sh", "-c", "true & exec true")
+            states = ["docker", "exec", name, "sh", "-c", "cat /proc/[0-9]*/status | grep ^State"]
+            wait_until(lambda: "zombie" not in run(*states).stdout, lambda: run(*states).stdout, timeout=10)
 
     def test_zookeeper_mode_is_one_node_or_refused(self):
         words = variables(KAFKA_ZOOKEEPER_CONNECT="zookeeper:2181", KAFKA_BROKER_ID=7)

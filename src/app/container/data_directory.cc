@@ -78,8 +78,11 @@ std::string choose_directory(Draft& draft, const std::string& fallback) {
     }
     if (!used.empty()) return used.front();
     for (const std::string& path : default_directories(host, fallback)) {
-        // A mount of all of /tmp is scratch space, unless the replaced image would write there.
         if (is_on_user_mount(host, path) && mount_of(host, path)->path != "/tmp") return path;
+    }
+    // A volume for all of /tmp is for the data only if there is no other one.
+    if (is_on_user_mount(host, kApacheDirectory)) {
+        return is_within(fallback, "/tmp") ? fallback : std::string(kApacheDirectory);
     }
     return host.can_write(fallback) ? fallback : std::string(kConfluentDirectory);
 }
@@ -100,29 +103,45 @@ Status check_not_from_zookeeper_mode(const Host& host, const std::string& path) 
 }
 
 bool looks_like_data_volume(const Mount& mount, const Paths& defaults) {
-    if (!mount.is_from_user || !mount.is_writable || mount.path == "/tmp") return false;
+    if (mount.path == "/tmp") return false;
     const std::string_view name = std::string_view(mount.path).substr(mount.path.rfind('/') + 1);
     const auto is_inside = [&mount](const auto& path) { return is_within(path, mount.path); };
     return name.contains("data") || name.ends_with("-logs") || name == "kafka" ||
            std::ranges::any_of(defaults, is_inside);
 }
 
+/// Whatever its name: a mount without files brings no configuration, so it waits for data.
+bool is_empty_volume(const Host& host, const Mount& mount) {
+    const auto is_own = [](const std::string& name) { return name == "lost+found"; };
+    return !is_within(mount.path, "/etc") && std::ranges::all_of(host.list(mount.path), is_own);
+}
+
 void warn_of_unused_volumes(Draft& draft, const Paths& directories) {
     const Host& host = draft.host;
     const Paths defaults = default_directories(host, std::string(kConfluentDirectory));
-    const bool is_kept = std::ranges::all_of(
-        directories, [&host](const std::string& path) { return is_on_user_mount(host, path); });
+    Paths not_kept = directories;
+    std::erase_if(not_kept, [&host](const auto& path) { return is_on_user_mount(host, path); });
+    if (!not_kept.empty() && not_kept != directories) {
+        draft.warnings.push_back(fmt::format(
+            "{} is not on a volume, unlike the other data: without it, the next container cannot "
+            "start",
+            fmt::join(not_kept, ",")));
+    }
     for (const Mount& mount : host.mounts) {
         const auto is_on_it = [&](const auto& path) { return mount_of(host, path) == &mount; };
-        if (!looks_like_data_volume(mount, defaults) ||
-            std::ranges::any_of(directories, is_on_it)) {
-            continue;
-        }
+        const auto is_below = [&](const auto& path) { return is_within(path, mount.path); };
+        if (!mount.is_from_user || !mount.is_writable) continue;
+        const bool is_for_data = looks_like_data_volume(mount, defaults) ||
+                                 (!not_kept.empty() && is_empty_volume(host, mount));
+        if (!is_for_data || std::ranges::any_of(directories, is_on_it)) continue;
         draft.warnings.push_back(fmt::format(
-            "the volume mounted at {} is not used: the data is in {}{}. To use the volume, point "
-            "KAFKA_LOG_DIRS to a directory on it",
+            "the volume mounted at {} is not used: the data is in {}{}{}. To use the volume, point "
+            "KAFKA_LOG_DIRS to {} directory on it",
             mount.path, fmt::join(directories, ","),
-            is_kept ? "" : ", and will be lost when this container is removed"));
+            std::ranges::any_of(not_kept, is_below) ? ", which the image declares as its own volume"
+                                                    : "",
+            not_kept.empty() ? "" : ", and will be lost when this container is removed",
+            std::ranges::any_of(directories, is_below) ? "another" : "a"));
     }
 }
 

@@ -16,7 +16,7 @@ using Environment = std::map<std::string, std::string>;
 
 struct Mount {
     std::string path;
-    /// False for the root file system, and for a volume that the engine made because the image
+    /// False for the root file system, a tmpfs at /tmp, and a volume that the engine made because the image
     /// declares it: such data does not outlive `docker compose down`.
     bool is_from_user = false;
     bool is_writable = true;

@@ -85,8 +85,9 @@ std::vector<Mount> parse_mounts(std::string_view mountinfo) {
         if (path.starts_with("/proc") || path.starts_with("/sys") || path.starts_with("/dev")) {
             continue;
         }
+        const bool is_scratch = path == "/" || (path == "/tmp" && line.contains(" - tmpfs "));
         mounts.push_back({.path = std::string(path),
-                          .is_from_user = path != "/" && !is_anonymous_volume(fields[kSource]),
+                          .is_from_user = !is_scratch && !is_anonymous_volume(fields[kSource]),
                           .is_writable = fields[kOptions].starts_with("rw")});
     }
     return mounts;

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <span>
 
+#include "base/java_text.h"
+
 namespace ottla::app::container {
 namespace {
 
@@ -70,15 +72,16 @@ Status read_file_variables(Environment& environment, const Host& host) {
 void remove_quotes(std::string_view name, std::string& value) {
     static constexpr std::string_view kLiteral[] = {"PASSWORD", "SECRET", "_KEY", "FIRST_USERS",
                                                     "CLUSTER_ID"};
-    const bool is_quoted = value.size() >= 2 && value.front() == value.back() &&
-                           (value.front() == '"' || value.front() == '\'');
+    const std::string_view trimmed = java_trim(value);
+    const bool is_quoted = trimmed.size() >= 2 && trimmed.front() == trimmed.back() &&
+                           (trimmed.front() == '"' || trimmed.front() == '\'');
     const auto is_literal = [name](std::string_view part) {
         return name.ends_with(part) || (part == "PASSWORD" && name.contains(part));
     };
     if (!is_quoted || !name.starts_with("KAFKA_") || std::ranges::any_of(kLiteral, is_literal)) {
         return;
     }
-    value = value.substr(1, value.size() - 2);
+    value = std::string(trimmed.substr(1, trimmed.size() - 2));
 }
 
 }  // namespace

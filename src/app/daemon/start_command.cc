@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include <climits>
+#include <csignal>
 
 #include "app/cli/cli.h"
 #include "app/common/configuration.h"
@@ -134,6 +135,8 @@ int start_command(Arguments arguments) {
     auto configured = read_configuration(arguments, as_image);
     if (!configured) return complain(configured.error());
     if (!configured->settings.flag(setting::kOttlaCoreDumps)) disable_core_dumps();
+    // The broker starts no process. As a container's process 1 it inherits orphans, which the kernel then reaps.
+    std::signal(SIGCHLD, SIG_IGN);
     adopt_krb5_conf();
     const std::unique_ptr<Logger> log = make_console_log();
     log->write(LogLevel::info, fmt::format("starting ottla {}", version()));
