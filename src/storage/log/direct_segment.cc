@@ -57,6 +57,8 @@ bool DirectSegment::is_announced(const JournalGroup& group, uint64_t durable_fil
 void DirectSegment::announce(uint64_t file) {
     if (!is_open() || log_.deleted || open_->announced_file >= file) return;
     if (log_.home.settings().faults.direct_write_unannounced) return;
+    // Like an append it must not take the last file of a journal that may not grow. The next large group tries again.
+    if (!log_.home.journal().fits_reserve(0)) return;
     const JournalGroup& group =
         log_.journal.add(EntryKind::intent, log_.ends.end(), log_.segments.active());
     open_->announced_file = group.file_sequence;

@@ -108,6 +108,19 @@ TEST(DirectWrite, TheLastBlockOfASegmentIsReplayedWhereverTheNextOneWritesDirect
     }
 }
 
+TEST(DirectWrite, AJournalThatMayNotGrowKeepsItsNumberOfFiles) {
+    DirectWriting writing;
+    writing.write(1);
+    writing.power_cut(kNothingUnsynced);
+    writing.settings.journal_file_bytes = uint64_t{1} << 50U;  // No disk has space for that.
+    writing.config.segment_bytes = 120'000;
+    writing.restart();
+    const auto is_journal = [](const std::string& path) { return path.contains("ottla-journal"); };
+    for (size_t i = 0; i < 600; ++i) writing.write(1, 15'000 + (i * 997 % 20'000));
+    EXPECT_GT(writing.direct_bytes, 0U);
+    EXPECT_LE(std::ranges::count_if(writing.bench.disk().files(), is_journal), 4);
+}
+
 TEST(DirectWrite, APowerCutAtAnyEventLeavesTheLastBatchWholeOrAbsent) {
     std::set<size_t> outcomes;
     for (uint64_t seed = 1; seed <= 120; ++seed) {
