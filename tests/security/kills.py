@@ -59,7 +59,8 @@ def wait_for_writes(door, topic):
     """Until every partition has grown."""
     def ends():
         asked = [word for index in range(PARTITIONS) for word in ("-t", f"{topic}:{index}:-1")]
-        return [int(line.split()[-1]) for line in sorted(door.kcat("-Q", *asked).stdout.splitlines())]
+        last_words = [line.split()[-1] for line in sorted(door.kcat("-Q", *asked).stdout.splitlines())]
+        return [int(word) for word in last_words if word.isdigit()]  # During a failover kcat prints an error instead.
 
     seen = []
 
