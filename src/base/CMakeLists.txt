@@ -5,7 +5,7 @@ ottla_module(base EXCEPTIONS HOT
     UNIT listener_settings.cc printable.cc settings/logs.cc settings/network.cc settings/oauth.cc
         settings/process.cc settings/quorum.cc settings/remote_storage.cc settings/replication.cc
         settings/requests.cc settings/sasl.cc settings/share_groups.cc settings/tls.cc settings/transactions.cc
-        settings_document.cc sync.cc transport.cc uuid.cc
+        settings/admin.cc settings_document.cc sync.cc transport.cc uuid.cc
     UNIT settings.cc settings/resources.cc
     UNIT settings/topic.cc
     UNIT crc32c.cc

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/listener_settings.h"
+#include "base/settings/admin.h"
 #include "base/settings/network.h"
 #include "base/settings/tls.h"
 #include "config/node_facts.h"
@@ -104,6 +105,9 @@ std::vector<std::string> key_files(const Settings& settings) {
     std::vector<std::string> all = {peer_listeners(settings).broker,
                                     peer_listeners(settings).controller};
     for (const ListenerConfig& listener : *listeners) all.push_back(listener.name);
+    if (!settings.text(setting::kOttlaHttpsListener).empty()) {
+        all.emplace_back(setting::kHttpsListenerName);
+    }
     for (const std::string& listener : all) {
         for (const std::string_view name : {kKeyStore, kTrustStore}) {
             names.insert(listener_text(settings, listener, name).value_or(""));

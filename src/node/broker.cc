@@ -13,6 +13,7 @@
 #include "base/settings/startup.h"
 #include "config/storage_settings.h"
 #include "features/observability/admin.h"
+#include "node/admin_port.h"
 #include "node/certificates.h"
 #include "node/features.h"
 #include "node/initial_topics.h"
@@ -102,6 +103,8 @@ public:
         server_ = std::make_unique<server::Server>(first.frontend);
         const admin::NodeView& view = *this;
         admin_ = std::make_unique<admin::Admin>(services, first.monitor, view);
+        admin_port_ = std::make_unique<node::AdminPort>(services);
+        admin_->add_routes(admin_port_->router());
         certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
         if (facts_.is_broker && !topics.empty())
             initial_topics_.emplace(services, std::move(topics));
@@ -123,6 +126,7 @@ public:
         if (initial_topics_) co_await initial_topics_->stop();
         co_await audit_->stop();
         co_await admin_->close();
+        co_await admin_port_->close();
         co_await certificates_->stop();
         co_return co_await node_->leave();
     }
@@ -143,7 +147,7 @@ public:
 
 private:
     Task<Status> start_parts() {
-        CO_TRY_STATUS(admin_->listen());
+        CO_TRY_STATUS(admin_port_->listen());
         CO_TRY_STATUS(co_await node_->open(broker::storage_settings(facts_.settings, facts_)));
         CO_TRY_STATUS(co_await audit_->start(node_->metadata_directory()));
         co_await certificates_->start(node_->found_settings());
@@ -194,6 +198,7 @@ private:
     std::unique_ptr<node::Node> node_;
     std::unique_ptr<server::Server> server_;
     std::unique_ptr<admin::Admin> admin_;
+    std::unique_ptr<node::AdminPort> admin_port_;
     std::unique_ptr<node::Certificates> certificates_;
     std::optional<node::InitialTopics> initial_topics_;
     admin::Phase phase_ = admin::Phase::starting;

@@ -9,6 +9,7 @@
 #include "base/external_auth.h"
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
+#include "base/settings/admin.h"
 #include "base/settings/network.h"
 #include "base/settings/quorum.h"
 #include "base/settings/sasl.h"
@@ -21,6 +22,24 @@
 namespace ottla::node {
 
 namespace {
+
+/// The keys of ottla.https.listener are kept with those of the Kafka listeners, so they are reloaded in the same way.
+Status read_https_keys(broker::NodeFacts& facts, const broker::KeyFiles& files) {
+    if (facts.settings.text(setting::kOttlaHttpsListener).empty()) return {};
+    const std::string name(setting::kHttpsListenerName);
+    if (facts.protections.contains(name)) {
+        return fail(ErrorCode::invalid_config,
+                    "ottla.https.listener uses the listener name HTTPS; rename that listener");
+    }
+    auto protection = std::make_shared<broker::ListenerProtection>();
+    protection->protocol = metadata::SecurityProtocol::sasl_ssl;
+    TRY(protection->tls,
+        broker::serving_profile(facts.settings, name, protection->protocol, files));
+    const auto rules = listener_text(facts.settings, name, "ssl.principal.mapping.rules");
+    TRY(protection->principals, security::PrincipalRules::parse(rules.value_or("DEFAULT")));
+    facts.protections[name] = std::move(protection);
+    return {};
+}
 
 /// Java classes that say no to some requests; nobody would say it here.
 Status check_policies(const Settings& settings) {
@@ -105,6 +124,9 @@ std::vector<std::string> listeners_in_use(const Settings& settings) {
     const broker::PeerListeners peers = broker::peer_listeners(settings);
     for (const std::string& name : {peers.broker, peers.controller}) {
         if (!name.empty() && std::ranges::find(names, name) == names.end()) names.push_back(name);
+    }
+    if (!settings.text(setting::kOttlaHttpsListener).empty()) {
+        names.emplace_back(setting::kHttpsListenerName);
     }
     return names;
 }
@@ -219,6 +241,7 @@ Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files) 
         facts.protections[listener.name] =
             std::make_shared<const broker::ListenerProtection>(std::move(protection));
     }
+    TRY_STATUS(read_https_keys(facts, files));
     const broker::PeerListeners peers = broker::peer_listeners(settings);
     TRY(facts.to_brokers, identity_at(facts, peers.broker, kToBrokers, files));
     if (!peers.controller.empty()) {
@@ -273,7 +296,7 @@ bool tunes_protection(std::string_view name) {
 
 std::vector<std::string> tuned_protection(const Settings& settings) {
     const bool has_authorizer = !settings.text(setting::kAuthorizerClassName).empty();
-    bool has_tls = false;
+    bool has_tls = !settings.text(setting::kOttlaHttpsListener).empty();
     bool has_sasl = false;
     for (const std::string& listener : listeners_in_use(settings)) {
         const auto protocol = broker::protocol_of(settings, listener);

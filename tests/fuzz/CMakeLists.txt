@@ -27,6 +27,7 @@ ottla_fuzzer(metadata_snapshot base protocol records storage metadata raft)
 # What strangers and mounted files say about who somebody is.
 ottla_fuzzer(credentials base security)
 ottla_fuzzer(configuration base security)
+ottla_fuzzer(http_request base http)
 
 ottla_tests(corpus_test.cc)
 ottla_tests(seeds_test.cc)

@@ -48,6 +48,7 @@ TEST(FuzzCorpus, Catalogue) { replay("catalogue", fuzz_catalogue); }
 TEST(FuzzCorpus, Journal) { replay("journal", fuzz_journal); }
 TEST(FuzzCorpus, Credentials) { replay("credentials", fuzz_credentials); }
 TEST(FuzzCorpus, Configuration) { replay("configuration", fuzz_configuration); }
+TEST(FuzzCorpus, HttpRequest) { replay("http_request", fuzz_http_request); }
 TEST(FuzzCorpus, MetadataSnapshot) { replay("metadata_snapshot", fuzz_metadata_snapshot); }
 
 }  // namespace

@@ -25,5 +25,6 @@ void fuzz_metadata_snapshot(std::span<const std::byte> input);
 
 void fuzz_credentials(std::span<const std::byte> input);
 void fuzz_configuration(std::span<const std::byte> input);
+void fuzz_http_request(std::span<const std::byte> input);
 
 }  // namespace ottla

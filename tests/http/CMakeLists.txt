@@ -1,1 +1,1 @@
-ottla_tests(http_server_test.cc http_test.cc)
+ottla_tests(request_parser_test.cc request_checks_test.cc server_test.cc)

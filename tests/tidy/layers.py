@@ -29,7 +29,7 @@ ALLOWED = {
     "contracts": {"records", "replication", "shard", "coordinator"},
     # The row of every features/NAME.
     "features": _CORES | {"config", "shard", "coordinator", "server", "http", "contracts"},
-    "node": _CORES | {"config", "shard", "server", "contracts", "features"},
+    "node": _CORES | {"config", "shard", "server", "http", "contracts", "features"},
     "io": {"base"},
     "app": _CORES | {"config", "coordinator", "features", "node", "io"},
 }
@@ -49,7 +49,7 @@ EXTRA = {
 
 # Third-party headers and the only places that may include them (path prefixes).
 THIRD_PARTY = {
-    "boost/": ("src/base/json.cc",),
+    "boost/": ("src/base/json.cc", "src/http/request_parser.cc"),
     "curl/": ("src/io/http_fetch.cc",),
     "pcre2.h": ("src/security/java_regex.cc",),
     "unicase.h": ("src/security/java_regex.cc",),

@@ -17,6 +17,7 @@ inline constexpr Update kPerBroker = Update::per_broker;
 inline constexpr Update kStatic = Update::read_only;
 
 std::span<const Setting> access_rows();
+std::span<const Setting> admin_rows();
 std::span<const Setting> groups_rows();
 std::span<const Setting> logs_rows();
 std::span<const Setting> network_rows();
@@ -40,6 +41,7 @@ struct Subject {
 inline constexpr Subject kSubjects[] = {
     {"The node and its process", process_rows},
     {"Listeners and connections", network_rows},
+    {"The console, metrics and the server log", admin_rows},
     {"Topics and requests", requests_rows},
     {"Logs and their directories", logs_rows},
     {"Replication and leadership", replication_rows},

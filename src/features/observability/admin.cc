@@ -6,10 +6,8 @@
 
 #include <set>
 
-#include "base/settings/network.h"
 #include "base/version.h"
 #include "config/node_facts.h"
-#include "ottla/log.h"
 #include "shard/metadata_view.h"
 #include "shard/shard_router.h"
 #include "storage/log/log_store.h"
@@ -18,7 +16,6 @@ namespace ottla::admin {
 
 namespace {
 
-constexpr std::string_view kSetting = setting::kAdminListener;
 /// Some hundred microseconds.
 constexpr int64_t kPartitionsInTurn = 4096;
 
@@ -86,69 +83,34 @@ Admin::Admin(const broker::Services& services, ShardMonitor& monitor, const Node
     : runtime_(services.ports.runtime),
       files_(services.ports.files),
       node_(services.node),
-      log_(services.log),
       router_(services.router),
       metadata_(services.metadata),
       store_(services.store),
       monitor_(monitor),
       node_view_(node),
-      server_(services.ports, *this),
       group_lag_(services, monitor) {}
 
-Status Admin::listen() {
-    const Settings& settings = node_.settings;
-    const std::string text = settings.text(setting::kAdminListener);
-    if (text.empty()) return {};
-    const auto parsed = broker::parse_listeners("ADMIN://" + text);
-    if (!parsed || parsed->size() != 1) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("{}={}: must be a single host:port", kSetting, text));
-    }
-    auto bound = server_.listen({parsed->front().host, parsed->front().port});
-    if (bound) {
-        endpoint_ = *std::move(bound);
-        return {};
-    }
-    const std::string why = fmt::format("{}={}: {}", kSetting, text, bound.error().detail);
-    if (settings.is_set(kSetting)) return fail(bound.error().code, why);
-    // Several nodes on one machine: the first has it.
-    log_.write(LogLevel::info, why + "; this node serves no metrics or health checks");
-    return {};
-}
-
-Task<> Admin::close() {
-    co_await group_lag_.close();  // A page may wait for the leaders of others.
-    co_await server_.close();
-}
-
-Task<HttpResponse> Admin::page(HttpRequest request) {
-    if (request.method != "GET" && request.method != "HEAD") {
-        co_return HttpResponse{.status = 405, .body = "only GET and HEAD are allowed\n"};
-    }
-    if (request.path == "/health/live") co_return co_await live();
-    if (request.path == "/health/ready") co_return co_await ready();
-    if (request.path == "/metrics") co_return co_await metrics();
-    co_return HttpResponse{.status = 404,
-                           .body =
-                               "not found; available paths: /health/live, /health/ready and "
-                               "/metrics\n"};
+void Admin::add_routes(http::Router& router) {
+    router.add<&Admin::live>(*this, "GET", "/health/live");
+    router.add<&Admin::ready>(*this, "GET", "/health/ready");
+    router.add<&Admin::metrics>(*this, "GET", "/metrics");
 }
 
 /// A shard that is stuck never answers, and so does this page: the probe gives up.
-Task<HttpResponse> Admin::live() {
+Task<http::Response> Admin::live(http::Request /*request*/) {
     for (uint32_t index = 0; index < router_.count(); ++index) {
         auto asking = monitor_.on(ShardIndex{index}, answer_at_all);
         (void)co_await std::move(asking);
     }
-    co_return HttpResponse{.body = "live\n"};
+    co_return http::make_response(200, "live\n");
 }
 
-Task<HttpResponse> Admin::ready() {
+Task<http::Response> Admin::ready(http::Request /*request*/) {
     auto asking = view_health();
     const Health health = co_await std::move(asking);
     const std::vector<std::string> reasons = health.why_not_ready();
-    if (reasons.empty()) co_return HttpResponse{.body = "ready\n"};
-    co_return HttpResponse{.status = 503, .body = fmt::format("{}\n", fmt::join(reasons, "\n"))};
+    if (reasons.empty()) co_return http::make_response(200, "ready\n");
+    co_return http::make_response(503, fmt::format("{}\n", fmt::join(reasons, "\n")));
 }
 
 Task<Health> Admin::view_health() {
@@ -233,7 +195,7 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
           image.epoch.value());
 }
 
-Task<HttpResponse> Admin::metrics() {
+Task<http::Response> Admin::metrics(http::Request /*request*/) {
     Exposition out;
     for (uint32_t index = 0; index < router_.count(); ++index) {
         out.add(monitor_.instance_on(ShardIndex{index}).metrics());
@@ -272,7 +234,7 @@ Task<HttpResponse> Admin::metrics() {
     auto measuring = group_lag_.measure(std::move(positions));
     const Lags lags = co_await std::move(measuring);
     add_group_lag(lags, out);
-    co_return HttpResponse{.body = out.text(), .type = "text/plain; version=0.0.4; charset=utf-8"};
+    co_return http::make_response(200, out.text(), "text/plain; version=0.0.4; charset=utf-8");
 }
 
 }  // namespace ottla::admin

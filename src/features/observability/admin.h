@@ -19,7 +19,7 @@
 #include "features/observability/exposition.h"
 #include "features/observability/group_lag.h"
 #include "features/observability/health.h"
-#include "http/http_server.h"
+#include "http/router.h"
 #include "shard/services.h"
 
 namespace ottla::admin {
@@ -35,17 +35,14 @@ protected:
     ~NodeView() = default;
 };
 
-class Admin final : public HttpPages {
+class Admin {
 public:
     /// Before the shards run. `services` and `monitor` are those of shard 0.
     Admin(const broker::Services& services, ShardMonitor& monitor, const NodeView& node);
 
-    /// Where admin.listener says. An address that is taken is an error only if somebody has asked for it.
-    Status listen();
-    [[nodiscard]] const std::optional<Endpoint>& endpoint() const { return endpoint_; }
-    Task<> close();
-
-    Task<HttpResponse> page(HttpRequest request) override;
+    void add_routes(http::Router& router);
+    /// Before the HTTP server is closed: a scrape may be waiting for other brokers.
+    Task<> close() { return group_lag_.close(); }
 
 private:
     struct Disk {
@@ -54,9 +51,9 @@ private:
         std::optional<DiskSpace> space;
     };
 
-    Task<HttpResponse> live();
-    Task<HttpResponse> ready();
-    Task<HttpResponse> metrics();
+    Task<http::Response> live(http::Request request);
+    Task<http::Response> ready(http::Request request);
+    Task<http::Response> metrics(http::Request request);
     Task<ClusterView> view_cluster();
     Task<Health> view_health();
     Task<std::vector<ShardView>> view_shards();
@@ -66,15 +63,12 @@ private:
     Runtime& runtime_;
     FileSystem& files_;
     const broker::NodeFacts& node_;
-    Logger& log_;
     broker::ShardRouter& router_;
     const broker::MetadataView& metadata_;
     storage::LogStore& store_;
     ShardMonitor& monitor_;
     const NodeView& node_view_;
-    HttpServer server_;
     GroupLag group_lag_;
-    std::optional<Endpoint> endpoint_;
     /// The topics that `cluster_` was counted from.
     decltype(metadata::MetadataImage::topics) counted_;
     ClusterView cluster_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A whole node, asked over HTTP.
 // It covers features/observability/shard_view, features/observability/group_lag and server/traffic.
+// It also covers node/admin_port.
 #include "features/observability/admin.h"
 
 #include "protocol/find_coordinator.h"
@@ -44,7 +45,7 @@ TEST_F(AdminTest, ANodeThatServesIsLiveAndReady) {
     ASSERT_TRUE(start());
     EXPECT_TRUE(get("/health/live").ends_with("live\n"));
     EXPECT_TRUE(get("/health/ready").ends_with("ready\n")) << get("/health/ready");
-    EXPECT_TRUE(get("/").starts_with("HTTP/1.1 404"));
+    EXPECT_TRUE(get("/nothing").starts_with("HTTP/1.1 404"));
     stop();
     EXPECT_EQ(get("/health/live"), "");
 }

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// Router: maps a method and a path to a member function of a feature.
+//
+//   router.add<&Registry::schema>(*this, "GET", "/schemas/ids/{}");
+//
+// `{}` matches one path segment. HEAD uses the GET route. An unknown path gets 404, another method 405, and a body
+// beyond the route's limit 413, or 400 if the route takes none. Routes are added before the server listens.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "http/message.h"
+#include "ottla/task.h"
+
+namespace ottla::http {
+
+class Router {
+public:
+    /// `Handler` is a `Task<Response> (Owner::*)(Request)`. `owner` outlives the server.
+    template <auto Handler, class Owner>
+    void add(Owner& owner, std::string_view method, std::string path, size_t max_body_bytes = 0) {
+        const auto call = [](void* object, Request request) {
+            return (static_cast<Owner*>(object)->*Handler)(std::move(request));
+        };
+        routes_.push_back({method, std::move(path), max_body_bytes, &owner, call});
+    }
+
+    Task<Response> serve(Request request) const;
+    /// The largest body that any route takes.
+    [[nodiscard]] size_t max_body_bytes() const;
+
+private:
+    struct Route {
+        std::string_view method;
+        std::string path;
+        size_t max_body_bytes;
+        void* owner;
+        Task<Response> (*call)(void* owner, Request request);
+    };
+    std::vector<Route> routes_;
+};
+
+}  // namespace ottla::http
