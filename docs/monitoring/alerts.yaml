@@ -1,5 +1,5 @@
 # When to wake somebody (severity page) and what can wait until morning (severity ticket). What to do then is in
-# docs/OPERATIONS.md, under the name of the alert.
+# docs/ALERTS.md, under the name of the alert.
 groups:
   - name: ottla
     rules:
@@ -81,3 +81,48 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}, and its lag is growing"
+      - alert: OttlaUncleanElection
+        expr: sum by (job) (increase(ottla_unclean_leader_elections_total[15m])) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "A replica that was not in sync became leader: acknowledged records may be lost"
+      - alert: OttlaBrokersFlap
+        expr: sum by (job) (increase(ottla_broker_fencings_total[1h])) > 2.5
+        labels: {severity: ticket}
+        annotations:
+          summary: "Brokers were fenced {{ $value | printf \"%.0f\" }} times within an hour without a controlled shutdown"
+      - alert: OttlaProduceRejected
+        expr: sum by (job, topic) (rate(ottla_topic_rejected_produces_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Writes to {{ $labels.topic }} keep being rejected"
+      - alert: OttlaLoginsFail
+        expr: sum by (job, listener) (rate(ottla_authentication_failures_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Logins on listener {{ $labels.listener }} keep failing"
+      - alert: OttlaAccessDenied
+        expr: sum by (job, resource) (rate(ottla_authorization_denials_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Clients keep being denied access to a {{ $labels.resource }}"
+      - alert: OttlaEventLoopStalls
+        expr: sum by (job, instance) (increase(ottla_event_loop_stalls_total[5m])) > 2.5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} repeatedly serves nothing for 100 ms or more"
+      - alert: OttlaMemoryBudgetFull
+        expr: avg_over_time(ottla_memory_used_bytes[5m]) / ottla_memory_limit_bytes > 0.8
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The {{ $labels.budget }} budget of {{ $labels.instance }} is full, so clients wait"
+      - alert: OttlaConnectionLimitReached
+        expr: increase(ottla_limit_reached_total{limit=~"max_connections|open_files|connections_per_ip"}[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} delays or closes new connections: {{ $labels.limit }}"

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "controller/event_counters.h"
+
 namespace ottla::controller {
 namespace {
 
@@ -60,9 +62,8 @@ void tell_unclean_elections(const metadata::MetadataChanges& changes,
         for (const PartitionIndex index : change.partitions) {
             const metadata::Partition* const old = change.before->partition(index);
             const metadata::Partition* const now = change.after->partition(index);
-            const bool begins_recovery = old != nullptr && old->leader_recovery_state == 0 &&
-                                         now->leader_recovery_state != 0;
-            if (!begins_recovery || old->replicas.size() == 1 || ++count > kMostNamed) continue;
+            if (old == nullptr || !is_unclean_election(*old, *now) || ++count > kMostNamed)
+                continue;
             named.push_back(fmt::format("{}-{} (broker {})", change.after->name, index.value(),
                                         now->leader.value()));
         }

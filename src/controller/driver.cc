@@ -6,12 +6,14 @@
 #include <fmt/format.h>
 
 #include "base/interval.h"
+#include "base/printable.h"
 #include "base/settings/quorum.h"
 #include "base/settings/quotas.h"
 #include "base/settings/sasl.h"
 #include "base/uuid.h"
 #include "controller/broker_news.h"
 #include "controller/delegation_tokens.h"
+#include "controller/event_counters.h"
 #include "controller/feature_updates.h"
 #include "controller/permits.h"
 #include "controller/refusal.h"
@@ -242,6 +244,10 @@ Status ControllerDriver::add_first_users(std::vector<protocol::MetadataRecord>& 
     for (const FirstUser& user : users) {
         std::vector<protocol::MetadataRecord> credentials = credentials_of(user, next_id());
         records.insert(records.end() - 1, credentials.begin(), credentials.end());
+        if (options_.raft.log == nullptr) continue;
+        options_.raft.log->write(
+            LogLevel::info,
+            fmt::format("creating SCRAM user {} of ottla.first.users", quoted(user.name)));
     }
     return {};
 }
@@ -455,7 +461,9 @@ void ControllerDriver::caught_up() {
 /// Once in the cluster's logs: the active controller does.
 void ControllerDriver::tell_of_brokers(const metadata::MetadataImage& before,
                                        const metadata::MetadataChanges& changes) const {
-    if (!is_active() || options_.raft.log == nullptr) return;
+    if (!is_active()) return;
+    if (options_.events != nullptr) options_.events->count(before, *published_, changes);
+    if (options_.raft.log == nullptr) return;
     for (const BrokerNews& one : broker_news(before, *published_, changes)) {
         options_.raft.log->write(one.level, one.line);
     }

@@ -68,6 +68,8 @@ struct SnapshotRule {
     Duration interval = std::chrono::hours(1);
 };
 
+class EventCounters;
+
 struct ControllerOptions {
     std::string cluster_id;
     raft::RaftOptions raft;
@@ -76,6 +78,7 @@ struct ControllerOptions {
     Settings settings;
     SnapshotRule snapshots;
     audit::Queue* audit = nullptr;  ///< null without an audit log
+    EventCounters* events = nullptr;
 };
 
 class ControllerDriver final : public raft::RaftListener, private IdSource {

@@ -56,7 +56,8 @@ Task<Response> Router::serve(Request request) const {
         auto handling = route.call(route.owner, std::move(request));
         co_return co_await std::move(handling);
     }
-    if (allowed.empty()) co_return make_response(404, "not found\n");
+    if (allowed.empty() && method == "GET") co_return make_response(404, "not found\n");
+    if (allowed.empty()) allowed = "GET, HEAD";
     Response response = make_response(405, fmt::format("allowed methods: {}\n", allowed));
     response.headers.emplace_back("Allow", allowed);
     co_return response;

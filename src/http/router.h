@@ -3,8 +3,8 @@
 //
 //   router.add<&Registry::schema>(*this, "GET", "/schemas/ids/{}");
 //
-// `{}` matches one path segment. HEAD uses the GET route. An unknown path gets 404, another method 405, and a body
-// beyond the route's limit 413, or 400 if the route takes none. Routes are added before the server listens.
+// `{}` matches one path segment. HEAD uses the GET route. Without a route, GET gets 404 and other methods 405. A body
+// beyond the route's limit gets 413, or 400 if the route takes none. Routes are added before the server listens.
 #pragma once
 
 #include <string>

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 
+#include "io/process_usage.h"
+
 namespace ottla::io {
 
 namespace {
@@ -100,7 +102,6 @@ void RuntimeLoop::deliver(Message& message) {
 
 void RuntimeLoop::step(Duration at_most) {
     wait(at_most);
-    read_clock();
     run_turn();
     quiet_.store(!has_roots() && !has_work() && mailbox_.empty(), std::memory_order_release);
 }
@@ -120,21 +121,38 @@ void RuntimeLoop::run_batch() {
     while (!batch.empty()) batch.pop_front().finish();
 }
 
-int RuntimeLoop::timeout_ms(Duration at_most) {
+int RuntimeLoop::timeout_ms(Duration at_most, Instant precise) {
     const uint64_t tick = wheel_.next_tick();
     const bool has_timer = tick != TimerWheel::kNoTick;
     const Instant timer = has_timer ? Instant{kTick * static_cast<int64_t>(tick)} : kNever;
     const Instant limit = at_most == kNever.since_start ? kNever : now_ + at_most;
     const Instant until = std::min(timer, limit);
     if (until == kNever) return -1;
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - precise_now());
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - precise);
     return static_cast<int>(std::clamp<int64_t>(left.count(), 0, INT32_MAX));
 }
 
 void RuntimeLoop::wait(Duration at_most) {
     reactor_.run_deferred();
     const bool sleeps = !has_work() && !reactor_.has_deferred() && mailbox_.prepare_to_sleep();
-    reactor_.poll(sleeps ? timeout_ms(at_most) : 0);
+    const Instant idle_from = precise_now();
+    if (std::exchange(has_stepped_, true)) {
+        stats_.busy += idle_from - now_;
+        note_delay(idle_from - now_);
+    }
+    const int timeout = sleeps ? timeout_ms(at_most, idle_from) : 0;
+    reactor_.poll(timeout);
+    read_clock();
+    // A late wake-up means that the process was paused or got no CPU.
+    if (timeout >= 0) note_delay(now_ - idle_from - std::chrono::milliseconds(timeout));
 }
+
+void RuntimeLoop::note_delay(Duration delay) {
+    if (delay < LoopStats::kStall) return;
+    ++stats_.stalls;
+    stats_.stalled += delay;
+}
+
+ProcessUsage RuntimeLoop::process_usage() const { return read_process_usage(); }
 
 }  // namespace ottla::io

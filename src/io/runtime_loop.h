@@ -15,6 +15,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/process_stats.h"
 #include "io/mailbox.h"
 #include "io/reactor.h"
 #include "io/timer_wheel.h"
@@ -27,7 +28,7 @@ class RuntimeLoop;
 /// Every shard of the process, by index; complete before the first `step`.
 using Shards = std::vector<RuntimeLoop*>;
 
-class RuntimeLoop final : public Runtime, public PreciseClock, public OpOwner {
+class RuntimeLoop final : public Runtime, public PreciseClock, public ProcessStats, public OpOwner {
 public:
     using Clock = std::chrono::steady_clock;
     /// `origin` is common to the process, so that Instants of its shards compare. Without a seed `random` is the
@@ -40,6 +41,8 @@ public:
 
     Instant now() const override { return now_; }
     Instant precise_now() const override { return {Clock::now() - origin_}; }
+    LoopStats loop_stats() const override { return stats_; }
+    ProcessUsage process_usage() const override;
     WallTime wall_time() const override;
     uint64_t random() override;
     ShardIndex shard() const override { return shard_; }
@@ -62,7 +65,8 @@ private:
     void run_turn();
     void run_batch();
     void wait(Duration at_most);
-    [[nodiscard]] int timeout_ms(Duration at_most);
+    [[nodiscard]] int timeout_ms(Duration at_most, Instant precise);
+    void note_delay(Duration delay);
     void read_clock();
     [[nodiscard]] bool has_work() { return !ready_[filling_].empty() || !own_messages_.empty(); }
 
@@ -70,6 +74,8 @@ private:
     const Shards& shards_;
     const Clock::time_point origin_;
     Instant now_{};
+    LoopStats stats_;
+    bool has_stepped_ = false;
     std::optional<uint64_t> seed_;
     std::array<uint64_t, 32> entropy_{};
     size_t entropy_left_ = 0;

@@ -60,7 +60,8 @@ Task<Result<audit::Resumed>> AuditTopic::open() {
 
 Task<Status> AuditTopic::flush() {
     const bool has_joined = !metadata_.image().live_brokers().empty();
-    if (has_joined && !metadata_.image().topic(topic_)) topic_creator_.create(topic_);
+    if (has_joined && !metadata_.image().topic(topic_))
+        topic_creator_.create(topic_, "for the audit log");
     return deliver_pending();
 }
 

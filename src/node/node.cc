@@ -268,6 +268,7 @@ Task<Status> Node::open_quorum() {
     controller::ControllerOptions options = quorum_options(facts_, setup_);
     options.raft.witness = facts_.witness;
     options.audit = frontend_.audit();
+    options.events = &controller_events_;
     options.bootstrap = directories_->identity().bootstrap;
     options.raft.directory = directories_->identity().metadata_log;
     options.raft.last_writer = directories_->last_writer();

@@ -29,6 +29,7 @@
 
 #include "config/node_facts.h"
 #include "controller/driver.h"
+#include "controller/event_counters.h"
 #include "node/incarnation_files.h"
 #include "node/log_directories.h"
 #include "node/membership.h"
@@ -164,6 +165,7 @@ private:
     BrokerId active_controller_ = kNoBroker;
     Counter& isr_shrinks_;
     Counter& isr_expands_;
+    controller::EventCounters controller_events_{frontend_.services().metrics};
     const broker::PeerListeners peer_listeners_;
     peers::Peers peers_;
     peers::ControllerChannel channel_;

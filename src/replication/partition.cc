@@ -234,8 +234,10 @@ std::expected<Appended, AppendRefusal> Partition::store(std::span<const std::byt
     tell_readers(FetchIsolation::log_end);
     const bool stamped = config_.rules.timestamp_type == TimestampType::log_append_time ||
                          stored->verdict == storage::AppendResult::Verdict::duplicate;  // Trap 33.
-    return Appended{stored->base_offset, end, leadership_.epoch,
-                    stamped ? stored->timestamp : kNoTimestamp, log_.log_start()};
+    return Appended{stored->base_offset, end,
+                    leadership_.epoch,   stamped ? stored->timestamp : kNoTimestamp,
+                    log_.log_start(),    topic_id(),
+                    batch.size()};
 }
 
 Task<Status> Partition::wait_durable(Offset end, LeaderEpoch epoch) {

@@ -89,6 +89,9 @@ struct Appended {
     /// kNoTimestamp unless the topic uses LogAppendTime (trap 33).
     WallTime log_append_time = kNoTimestamp;
     Offset log_start;
+    /// For the metrics.
+    Uuid topic_id{};
+    size_t bytes = 0;
 };
 
 struct AppendRefusal {
@@ -141,6 +144,8 @@ struct FetchAnswer {
     Offset readable_end = kNoOffset;
     /// More is readable behind `records` than this read returned.
     bool has_more = false;
+    /// The offset after `records`, if there are any.
+    Offset records_end = kNoOffset;
 
     /// What is told at once, and instead of records.
     [[nodiscard]] bool has_other_word() const {

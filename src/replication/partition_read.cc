@@ -127,6 +127,7 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
         co_return FetchAnswer{.error = moves ? ErrorCode::kafka_storage_error : slice.error().code};
     }
     answer.has_more = slice->records.next < answer.readable_end;
+    answer.records_end = slice->records.next;
     answer.records = std::move(slice->records.bytes);
     answer.aborted = std::move(slice->aborted);
     co_return answer;

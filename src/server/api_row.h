@@ -108,6 +108,7 @@ public:
 
 private:
     static Answer encode(const Context& context, const Response& response) {
+        context.count_errors(response);
         Answer result{.frame = protocol::response_frame(context.header.correlation_id,
                                                         context.version(), response)};
         if constexpr (requires { response.throttle_time_ms; }) {

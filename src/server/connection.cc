@@ -239,6 +239,7 @@ Status Connection::meet_peer() {
 }
 
 void Connection::audit_handshake(std::string_view user, const Status& outcome) {
+    if (!outcome && session_.has_tls) services_.dispatcher.handshake_failed(session_);
     if (services_.audit == nullptr) return;
     audit::Login login{.user = user,
                        .host = session_.peer.host,

@@ -5,8 +5,13 @@
 
 #include "audit/queue.h"
 #include "base/printable.h"
+#include "server/request_counters.h"
 
 namespace ottla::server {
+
+void Context::count_errors(const protocol::Layout& layout, const void* response) const {
+    frontend_->counters().count_errors(api.key, version(), layout, response);
+}
 
 bool Context::may(security::Operation operation,
                   security::ResourceType type,

@@ -81,6 +81,13 @@ public:
     [[nodiscard]] broker::ShardRouter& router() const { return services().router; }
     void log(LogLevel level, const std::string& line) const { services().log.write(level, line); }
 
+    /// For ottla_request_errors_total.
+    template <class Response>
+    void count_errors(const Response& response) const {
+        count_errors(Response::layout(), &response);
+    }
+    void count_errors(const protocol::Layout& layout, const void* response) const;
+
     // The request quota.
     void count_time_in(RequestTimer& timer) { timer_ = &timer; }
     /// For requests of other brokers, once they are authorized.

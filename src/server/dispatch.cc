@@ -5,6 +5,7 @@
 
 #include "server/classify.h"
 #include "server/connection_apis.h"
+#include "server/request_counters.h"
 #include "server/request_order.h"
 #include "server/request_quota.h"
 
@@ -72,7 +73,13 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
                            : request.api->serve(context, std::move(request.body));
     Answer answer = co_await std::move(answering);
     traffic_.answered(*request.api, frontend_.runtime().now() - began, asked, answer.frame.size());
+    if (answer.pause > Duration())
+        frontend_.counters().count_throttling(request.api->key, answer.pause);
     co_return answer;
+}
+
+void Dispatch::handshake_failed(const Session& session) {
+    frontend_.counters().count_failed_login(session.listener, "TLS");
 }
 
 void Dispatch::left(const Session& session) {

@@ -6,6 +6,8 @@
 #include "server/client_quotas.h"
 #include "server/connection_apis.h"
 #include "server/connection_memory.h"
+#include "server/request_counters.h"
+#include "shard/metadata_view.h"
 
 namespace ottla::server {
 
@@ -24,6 +26,7 @@ Frontend::Frontend(const broker::Services& services)
       client_quotas_(std::make_unique<broker::ClientQuotas>(quota_windows(services.node.settings))),
       memory_(std::make_unique<broker::ConnectionMemory>(
           runtime(), broker::ConnectionMemory::sizes_of(services.node), services.limits)),
+      counters_(std::make_unique<RequestCounters>()),
       withdraws_(runtime()) {
     add_apis(*this, connection_apis());
 }
@@ -43,6 +46,12 @@ void Frontend::set_withdrawn(bool is_withdrawn) {
     if (is_withdrawn) withdraws_.notify_all();
 }
 
-void Frontend::on_metadata(const metadata::MetadataImage& image) { client_quotas_->follow(image); }
+void Frontend::on_metadata(const metadata::MetadataImage& image) {
+    client_quotas_->follow(image);
+    // Deleted topics are forgotten once they are the majority, so that a deletion takes constant time on average.
+    RequestCounters::Topics& counted = counters_->topics();
+    if (counted.size() <= 2 * image.topics.size()) return;
+    std::erase_if(counted, [&image](const auto& one) { return image.topic(one.first) == nullptr; });
+}
 
 }  // namespace ottla::server

@@ -20,6 +20,8 @@ class ConnectionMemory;
 
 namespace ottla::server {
 
+class RequestCounters;
+
 class Frontend final : public broker::Feature {
 public:
     /// Adds the APIs that every listener has: ApiVersions and SASL.
@@ -35,6 +37,7 @@ public:
     [[nodiscard]] const broker::Services& services() const { return services_; }
     [[nodiscard]] broker::ClientQuotas& client_quotas() const { return *client_quotas_; }
     [[nodiscard]] broker::ConnectionMemory& memory() const { return *memory_; }
+    [[nodiscard]] RequestCounters& counters() const { return *counters_; }
     /// Null without an audit log.
     [[nodiscard]] audit::Queue* audit() const { return audit_; }
     void audit_to(audit::Queue& queue) { audit_ = &queue; }
@@ -52,6 +55,7 @@ private:
     ApiTable controller_apis_;
     std::unique_ptr<broker::ClientQuotas> client_quotas_;
     std::unique_ptr<broker::ConnectionMemory> memory_;
+    std::unique_ptr<RequestCounters> counters_;
     audit::Queue* audit_ = nullptr;
     bool is_withdrawn_ = false;
     Event withdraws_;

@@ -138,6 +138,8 @@ public:
                                           std::span<const std::byte> head) = 0;
     /// `request.header` stays valid until the answer is there.
     virtual Task<Answer> serve(Session& session, Request request) = 0;
+    /// The TLS handshake failed, or the certificate maps to no principal.
+    virtual void handshake_failed(const Session& /*session*/) {}
     /// Nothing more will come from there.
     virtual void left(const Session& session) { (void)session; }
     /// No request of it is left: what its handlers keep between requests ends.

@@ -9,6 +9,7 @@
 #include "server/api_row.h"
 #include "server/common.h"
 #include "server/connection_apis.h"
+#include "server/request_counters.h"
 
 namespace ottla::server {
 
@@ -47,6 +48,8 @@ Task<Result<Authentication::Step>> take_token(Context context, Buffer token, boo
         }
         co_return step;
     }
+    context.frontend().counters().count_failed_login(session.listener,
+                                                     session.authentication->mechanism());
     (void)co_await context.runtime().sleep_until(not_before);
     co_return step;
 }
@@ -57,8 +60,14 @@ bool is_verdict(const Error& why) {
            why.code == ErrorCode::illegal_sasl_state;
 }
 
-std::string closing_reason(const Error& why) {
-    return fmt::format("authentication failed: {}", quoted(why.detail, 3 * kMostOfValue));
+std::string closing_reason(const Context& context, const Error& why) {
+    const Authentication& authentication = *context.session.authentication;
+    const std::string& user = authentication.claimed_user();
+    return fmt::format("authentication failed{}{}{} on listener {}: {}",
+                       user.empty() ? "" : " for user " + quoted(user),
+                       authentication.mechanism().empty() ? "" : " with ",
+                       authentication.mechanism(), context.session.listener,
+                       quoted(why.detail, 3 * kMostOfValue));
 }
 
 }  // namespace
@@ -74,14 +83,15 @@ Task<Answer> serve_sasl_handshake(Context context, Buffer body) {
         response.error_code = to_wire(ErrorCode::illegal_sasl_state);
     } else {
         const Status ready = co_await authentication->wait_until_ready(request->mechanism);
-        if (!ready) co_return Answer::closing(closing_reason(ready.error()));
+        if (!ready) co_return Answer::closing(closing_reason(context, ready.error()));
         if (!authentication->is_under_way()) response.mechanisms = authentication->rules().mechanisms;
         const Status chosen = authentication->choose(request->mechanism, context.version() == 0);
         if (!chosen) {
             response.error_code = to_wire(chosen.error().code);
-            answer = Answer::closing(closing_reason(chosen.error()));
+            answer = Answer::closing(closing_reason(context, chosen.error()));
         }
     }
+    context.count_errors(response);
     answer.frame = protocol::response_frame(context.header.correlation_id, context.version(), response);
     co_return answer;
 }
@@ -106,14 +116,15 @@ Task<Answer> serve_sasl_authenticate(Context context, Buffer body) {
             response.session_lifetime_ms =
                 std::chrono::duration_cast<std::chrono::milliseconds>(step->session).count();
         } else if (!is_verdict(step.error())) {
-            co_return Answer::closing(closing_reason(step.error()));
+            co_return Answer::closing(closing_reason(context, step.error()));
         } else {
             response.error_code = to_wire(step.error().code);
             response.error_message = step.error().detail;
             answer.close = true;
-            answer.close_reason = closing_reason(step.error());
+            answer.close_reason = closing_reason(context, step.error());
         }
     }
+    context.count_errors(response);
     answer.frame = protocol::response_frame(context.header.correlation_id, context.version(), response);
     co_return answer;
 }
@@ -121,7 +132,7 @@ Task<Answer> serve_sasl_authenticate(Context context, Buffer body) {
 Task<Answer> serve_raw_token(Context context, Buffer token) {
     auto taking = take_token(context, std::move(token), false);
     const Result<Authentication::Step> step = co_await std::move(taking);
-    if (!step) co_return Answer::closing(closing_reason(step.error()));
+    if (!step) co_return Answer::closing(closing_reason(context, step.error()));
     if (step->is_silent) co_return Answer{};
     protocol::Writer out;
     out.int32(static_cast<int32_t>(step->token.size()));

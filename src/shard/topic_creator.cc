@@ -20,9 +20,9 @@ TopicCreator::TopicCreator(const Services& services, Gate& background)
       controller_(services.controller),
       background_(background) {}
 
-void TopicCreator::create(const std::string& topic) {
+void TopicCreator::create(const std::string& topic, std::string cause) {
     if (!in_flight_.emplace(topic, runtime_.now()).second) return;
-    runtime_.spawn(run(topic));
+    runtime_.spawn(run(topic, std::move(cause)));
 }
 
 Task<Status> TopicCreator::wait_for(std::vector<std::string> topics) {
@@ -44,7 +44,7 @@ Task<Status> TopicCreator::wait_for(std::vector<std::string> topics) {
     co_return Status();
 }
 
-Task<> TopicCreator::run(std::string topic) {
+Task<> TopicCreator::run(std::string topic, std::string cause) {
     const Gate::Pass inside = background_.enter();
     if (!inside) co_return;
     constexpr std::chrono::milliseconds kPollInterval{50};
@@ -67,6 +67,12 @@ Task<> TopicCreator::run(std::string topic) {
     }
     for (const auto& result : response->topics) {
         const auto code = static_cast<ErrorCode>(result.error_code);
+        if (code == ErrorCode::none) {
+            log_.write(LogLevel::info, fmt::format("created topic {} with {} partition(s) and "
+                                                   "replication factor {} automatically, {}",
+                                                   quoted(topic), result.num_partitions,
+                                                   result.replication_factor, cause));
+        }
         if (code == ErrorCode::none || code == ErrorCode::topic_already_exists) continue;
         log_.write(LogLevel::warning,
                    fmt::format("topic {} was not created automatically: {} ({})", quoted(topic),

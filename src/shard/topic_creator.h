@@ -19,8 +19,8 @@ public:
     /// `background`: closed when the shard stops.
     TopicCreator(const Services& services, Gate& background);
 
-    /// Does not wait for the topic.
-    void create(const std::string& topic);
+    /// Does not wait for the topic. `cause` completes the log line that reports the creation.
+    void create(const std::string& topic, std::string cause);
     /// Returns when none of these topics is being created. A creation that takes more than a few seconds is
     /// not waited for.
     Task<Status> wait_for(std::vector<std::string> topics);
@@ -28,7 +28,7 @@ public:
     void cancel() { is_cancelled_ = true; }
 
 private:
-    Task<> run(std::string topic);
+    Task<> run(std::string topic, std::string cause);
 
     Runtime& runtime_;
     const NodeFacts& node_;

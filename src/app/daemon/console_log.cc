@@ -12,7 +12,10 @@
 #include <thread>
 
 #include "app/daemon/log_floods.h"
+#include "base/java_text.h"
+#include "base/json_string.h"
 #include "base/printable.h"
+#include "base/settings/admin.h"
 #include "io/io_threads.h"
 
 namespace ottla::app {
@@ -31,10 +34,20 @@ spdlog::level::level_enum level_of(LogLevel level) {
 
 Instant now() { return {std::chrono::steady_clock::now().time_since_epoch()}; }
 
-class ConsoleLog final : public Logger {
+/// By LogLevel.
+constexpr std::array<std::string_view, 4> kLevelNames{"debug", "info", "warn", "error"};
+
+class ConsoleLog final : public ServerLog {
 public:
-    ConsoleLog() : log_("ottla", std::make_shared<spdlog::sinks::stderr_sink_mt>()) {
-        log_.set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %L %v", spdlog::pattern_time_type::utc);
+    explicit ConsoleLog(const Settings& settings)
+        : log_("ottla", std::make_shared<spdlog::sinks::stderr_sink_mt>()),
+          is_json_(settings.text(setting::kOttlaLogFormat) == "json") {
+        const std::string level = ascii_lower(settings.text(setting::kOttlaLogLevel));
+        threshold_ =
+            static_cast<LogLevel>(std::ranges::find(kLevelNames, level) - kLevelNames.begin());
+        log_.set_pattern(
+            is_json_ ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})" : "%Y-%m-%dT%H:%M:%S.%eZ %L %v",
+            spdlog::pattern_time_type::utc);
         log_.set_level(spdlog::level::trace);  // `threshold_` decides.
         log_.flush_on(spdlog::level::trace);
         summing_up_ = io::start_thread("ottla-log", io::ThreadKind::bulk,
@@ -54,6 +67,7 @@ public:
         if (admitted) put({level, *admitted});
         if (!was_any && floods_.is_any()) flood_began_.notify_one();
     }
+    void announce(std::string_view line) override { put({LogLevel::info, printable(line)}); }
     [[nodiscard]] LogLevel threshold() const override {
         const std::scoped_lock lock(mutex_);
         return threshold_;
@@ -65,7 +79,12 @@ public:
 
 private:
     void put(const LogFloods::Line& line) {
-        log_.log(level_of(line.level), spdlog::string_view_t(line.text.data(), line.text.size()));
+        const std::string text = is_json_
+                                     ? fmt::format(R"("level":"{}","message":{})",
+                                                   kLevelNames.at(std::to_underlying(line.level)),
+                                                   json_string(line.text))
+                                     : line.text;
+        log_.log(level_of(line.level), spdlog::string_view_t(text.data(), text.size()));
     }
     void put_all(const std::vector<LogFloods::Line>& lines) {
         for (const LogFloods::Line& line : lines) put(line);
@@ -81,6 +100,7 @@ private:
     }
 
     spdlog::logger log_;
+    const bool is_json_;
     mutable std::mutex mutex_;
     std::condition_variable_any flood_began_;
     LogFloods floods_;                       ///< under mutex_
@@ -91,6 +111,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Logger> make_console_log() { return std::make_unique<ConsoleLog>(); }
+std::unique_ptr<ServerLog> make_console_log(const Settings& settings) {
+    return std::make_unique<ConsoleLog>(settings);
+}
 
 }  // namespace ottla::app

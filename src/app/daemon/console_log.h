@@ -6,9 +6,17 @@
 #include <memory>
 
 #include "ottla/log.h"
+#include "ottla/settings.h"
 
 namespace ottla::app {
 
-std::unique_ptr<Logger> make_console_log();
+class ServerLog : public Logger {
+public:
+    /// An info line that is written at every level, because scripts wait for it.
+    virtual void announce(std::string_view line) = 0;
+};
+
+/// With the level and format of `ottla.log.level` and `ottla.log.format`.
+std::unique_ptr<ServerLog> make_console_log(const Settings& settings);
 
 }  // namespace ottla::app

@@ -63,6 +63,8 @@ LogFloods::Shape& LogFloods::shape_of(Instant now, LogLevel level, std::string_v
 }
 
 std::optional<std::string> LogFloods::admit(Instant now, LogLevel level, std::string_view line) {
+    // Each of these records a change that the controller has committed, which bounds their rate.
+    if (line.starts_with("created topic ")) return std::string(line);
     Shape& of = shape_of(now, level, line);
     if (!of.is_flood && now - of.since >= kWindow) {
         of.since = now;

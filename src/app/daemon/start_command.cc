@@ -19,6 +19,7 @@
 #include "app/daemon/machine_name.h"
 #include "app/daemon/node_configuration.h"
 #include "app/daemon/service_manager.h"
+#include "base/settings/admin.h"
 #include "base/settings/process.h"
 #include "base/settings/quorum.h"
 #include "base/version.h"
@@ -75,6 +76,13 @@ void warn_of_settings_without_effect(const Configured& configured, Logger& log) 
     tell(LogLevel::info, "these settings have no effect in this version", configured.not_yet);
 }
 
+/// Returns the exit code. A JSON log has no lines of another format.
+int fail_start(const Error& why, const Settings& settings, Logger& log) {
+    if (settings.text(setting::kOttlaLogFormat) != "json") return complain(why);
+    log.write(LogLevel::error, "failed to start: " + why.detail);
+    return why.code == ErrorCode::invalid_argument ? 2 : 1;
+}
+
 /// What ends the process: a signal (also one that comes while it starts), or the node itself.
 struct Ending {
     explicit Ending(Runtime& runtime) : came(runtime), over(runtime) {}
@@ -101,7 +109,8 @@ Task<> watch_failure(Broker& broker, Ending& ending) {
 
 Task<int> run_broker(io::Backend& backend,
                      Broker& broker,
-                     Logger& log,
+                     ServerLog& log,
+                     const Settings& settings,
                      std::optional<std::string> when_ready) {
     Runtime& runtime = backend.ports(ShardIndex{0}).runtime;
     Ending ending(runtime);
@@ -110,9 +119,9 @@ Task<int> run_broker(io::Backend& backend,
     const Status started = co_await broker.start();
     if (started) {
         runtime.spawn(watch_failure(broker, ending));
-        log.write(LogLevel::info, fmt::format("node {} is ready, serving on {}",
-                                              broker.id().value(), to_string(*broker.endpoint())));
-        if (when_ready) log.write(LogLevel::info, *when_ready);
+        log.announce(fmt::format("node {} is ready, serving on {}", broker.id().value(),
+                                 to_string(*broker.endpoint())));
+        if (when_ready) log.announce(*when_ready);
         notify_service_manager("READY=1\nSTATUS=Serving", log);
         while (!ending.asked && !ending.failure) co_await ending.came.wait();
         if (!ending.failure) log.write(LogLevel::info, "stopping");  // The broker tells a failure.
@@ -120,9 +129,9 @@ Task<int> run_broker(io::Backend& backend,
     notify_service_manager("STOPPING=1\nSTATUS=Stopping", log);
     ending.over.notify_all();
     const Status stopped = co_await broker.stop();
-    if (!started && !ending.asked) co_return complain(started.error());
+    if (!started && !ending.asked) co_return fail_start(started.error(), settings, log);
     if (ending.failure || !stopped) co_return 1;
-    log.write(LogLevel::info, "shutdown complete");
+    log.announce("shutdown complete");
     co_return 0;
 }
 
@@ -138,13 +147,13 @@ int start_command(Arguments arguments) {
     // The broker starts no process. As a container's process 1 it inherits orphans, which the kernel then reaps.
     std::signal(SIGCHLD, SIG_IGN);
     adopt_krb5_conf();
-    const std::unique_ptr<Logger> log = make_console_log();
-    log->write(LogLevel::info, fmt::format("starting ottla {}", version()));
+    const std::unique_ptr<ServerLog> log = make_console_log(configured->settings);
+    log->announce(fmt::format("starting ottla {}", version()));
     for (const std::string& warning : configured->warnings) log->write(LogLevel::warning, warning);
     for (const std::string& note : configured->notes) log->write(LogLevel::info, note);
 
     const Status limited = limit_open_files(configured->settings);
-    if (!limited) return complain(limited.error());
+    if (!limited) return fail_start(limited.error(), configured->settings, *log);
     const uint32_t shards = shard_count(configured->settings);
     io::BackendOptions options{.shards = shards};
     const uint64_t allowed = io::memory_limit();
@@ -167,10 +176,10 @@ int start_command(Arguments arguments) {
     for (uint32_t i = 0; i < shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
     parts.external_auth = &backend.external_auth();
     auto broker = make_broker(std::move(parts));
-    if (!broker) return complain(broker.error());
+    if (!broker) return fail_start(broker.error(), configured->settings, *log);
     warn_of_settings_without_effect(*configured, *log);
     if (as_image && !*when_ready) *when_ready = container::ready_line((*broker)->id().value());
-    return backend.run(run_broker(backend, **broker, *log, *when_ready));
+    return backend.run(run_broker(backend, **broker, *log, configured->settings, *when_ready));
 }
 
 }  // namespace ottla::app

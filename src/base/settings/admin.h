@@ -8,6 +8,10 @@
 namespace ottla::setting {
 
 inline constexpr TextKey kOttlaHttpsListener{"ottla.https.listener"};
+inline constexpr TextKey kOttlaLogFormat{"ottla.log.format"};
+inline constexpr TextKey kOttlaLogLevel{"ottla.log.level"};
+inline constexpr NumberKey kOttlaMetricsMaxPartitions{"ottla.metrics.max.partitions"};
+inline constexpr ListKey kOttlaMetricsPartitionTopics{"ottla.metrics.partition.topics"};
 
 /// The name by which `listener.name.https.ssl.*` settings refer to ottla.https.listener.
 inline constexpr std::string_view kHttpsListenerName = "HTTPS";

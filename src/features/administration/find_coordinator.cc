@@ -37,7 +37,8 @@ Coordinator find_leader(const Context& context, std::string_view topic, const st
     const std::string name(topic);
     const metadata::TopicPtr found = context.image().topic(name);
     if (!found) {
-        context.services().topic_creator.create(name);
+        context.services().topic_creator.create(
+            name, "for a FindCoordinator request from " + client_of(context));
         return refuse(key, ErrorCode::coordinator_not_available,
                       fmt::format("topic {} is being created", name));
     }

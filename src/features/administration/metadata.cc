@@ -106,7 +106,11 @@ TopicAnswer missing_by_name(const Context& context,
     answer.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
     answer.is_internal = broker::is_internal_topic(name);
     // Internal topics are made by their coordinators, with their own settings.
-    if (allowed && !answer.is_internal) context.services().topic_creator.create(name);
+    if (allowed && !answer.is_internal) {
+        context.services().topic_creator.create(
+            name, fmt::format("for a Metadata request from {} (auto.create.topics.enable=true)",
+                              client_of(context)));
+    }
     return answer;
 }
 

@@ -3,6 +3,7 @@
 // node has applied it.
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "base/settings/requests.h"
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
@@ -52,6 +53,22 @@ void log_deletions(const Context& context, const protocol::DeleteTopicsResponse&
                 fmt::format("deleted topic {1}, requested by {0}", client_of(context), topics));
 }
 
+void log_creations(const Context& context, const protocol::CreateTopicsResponse& response) {
+    for (const auto& result : response.topics) {
+        if (result.error_code != 0) continue;
+        // Responses before version 5 do not have the size.
+        const metadata::TopicPtr topic = context.image().topic(result.name);
+        const metadata::Partition* const first =
+            topic ? topic->partition(PartitionIndex{0}) : nullptr;
+        const std::string size =
+            first == nullptr ? ""
+                             : fmt::format(" with {} partition(s) and replication factor {}",
+                                           topic->partitions.size(), first->replicas.size());
+        context.log(LogLevel::info, fmt::format("created topic {}{}, requested by {}",
+                                                quoted(result.name), size, client_of(context)));
+    }
+}
+
 /// Trap 23: what a new topic is like is told to who may see its settings.
 void hide_details(const Context& context, protocol::CreateTopicsResponse& response) {
     for (auto& result : response.topics) {
@@ -75,6 +92,7 @@ Task<protocol::CreateTopicsResponse> handle_create_topics(Context context,
     const auto answer = co_await std::move(creating);
     protocol::CreateTopicsResponse response =
         answer ? *answer : controller::refuse(request, answer.error());
+    if (!request.validate_only) log_creations(context, response);
     hide_details(context, response);
     log_refusals(context, "create topic", response.topics);
     co_return response;

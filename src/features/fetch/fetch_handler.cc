@@ -17,6 +17,7 @@
 #include "server/common.h"
 #include "server/connection_memory.h"
 #include "server/leader_hints.h"
+#include "server/request_counters.h"
 
 namespace ottla::server {
 
@@ -140,6 +141,23 @@ ShardedFetch::Start start_of(const Context& context,
                                                     : ShardedFetch::Start::unknown;
 }
 
+/// For a partition in the response to a consumer.
+void count_item(const Context& context, const FetchTopic& named, const ShardedFetch::Item& item) {
+    RequestCounters& counters = context.frontend().counters();
+    if (!item.result.records.empty()) {
+        TrafficCounts& counts = counters.traffic(item.partition.key);
+        counts.bytes_out += item.result.records.size();
+        counts.records_out +=
+            static_cast<uint64_t>(item.result.records_end - item.partition.position.from);
+    } else if (item.result.error != ErrorCode::none) {
+        const metadata::TopicPtr topic = find_topic(context, named.name, named.id);
+        const PartitionIndex index = item.partition.key.index;
+        if (topic && topic->partition(index) != nullptr) {
+            ++counters.traffic({topic->id, index}).rejected_fetches;
+        }
+    }
+}
+
 void add_item(const Context& context,
               const FetchTopic& topic,
               ShardedFetch::Item& item,
@@ -219,8 +237,9 @@ FetchResponse make_response(const FetchContext& context,
     response.session_id = outcome.session_id;
     PortableSession::note(context.session, context.feature(), outcome.session_id);
     for (size_t i = 0; i < outcome.told.size(); ++i) {
-        if (outcome.told[i])
-            add_item(context, *names[i], set.items()[i], set.caller().committed, response);
+        if (!outcome.told[i]) continue;
+        if (!set.caller().is_follower()) count_item(context, *names[i], set.items()[i]);
+        add_item(context, *names[i], set.items()[i], set.caller().committed, response);
     }
     if (current.opens && response.session_id == 0 && !names.empty()) {
         context.services().limits.reached(broker::Limit::fetch_sessions, sessions.size());
@@ -350,6 +369,13 @@ Task<Answer> decode_and_fetch(FetchContext context, Buffer body, Instant arrived
     body = Buffer();
     auto fetching = fetch(context, *std::move(request), arrived);
     Fetched fetched = co_await std::move(fetching);
+    RequestCounters& counters = context.frontend().counters();
+    counters.count_error(protocol::ApiKey::fetch, fetched.response.error_code);
+    for (const auto& topic : fetched.response.responses) {
+        for (const auto& data : topic.partitions) {
+            counters.count_error(protocol::ApiKey::fetch, data.error_code);
+        }
+    }
     Answer result{.frame = protocol::response_frame(context.header.correlation_id,
                                                     context.version(), fetched.response),
                   .pause = std::chrono::milliseconds(fetched.response.throttle_time_ms)};

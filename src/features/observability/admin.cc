@@ -8,6 +8,9 @@
 
 #include "base/version.h"
 #include "config/node_facts.h"
+#include "features/observability/server_metrics.h"
+#include "features/observability/topic_metrics.h"
+#include "server/topic_stats.h"
 #include "shard/metadata_view.h"
 #include "shard/shard_router.h"
 #include "storage/log/log_store.h"
@@ -66,14 +69,22 @@ void add_rebalances(const ShardView& shard, Exposition& out) {
     }
 }
 
-void add_group_lag(const Lags& lags, Exposition& out) {
+Task<> write_group_lag(Runtime& runtime, const Lags& lags, SeriesWriter& out) {
+    server::Slices slices;
+    std::vector<std::string> labels;
+    labels.reserve(lags.size());
+    out.begin("ottla_group_lag_records", "Consumer lag of a group on a topic, in records.");
     for (const auto& [whose, lag] : lags) {
-        const std::string labels = label("group", whose.first) + "," + label("topic", whose.second);
-        out.gauge("ottla_group_lag_records", "Consumer lag of a group on a topic, in records.",
-                  static_cast<double>(lag.records), labels);
-        out.gauge("ottla_group_lag_seconds",
-                  "Age of the oldest record that a group has not consumed, in seconds.",
-                  seconds(lag.age), labels);
+        if (slices.is_over()) co_await runtime.yield();
+        labels.push_back(label("group", whose.first) + "," + label("topic", whose.second));
+        out.line(labels.back(), static_cast<uint64_t>(lag.records));
+    }
+    out.begin("ottla_group_lag_seconds",
+              "Age of the oldest record that a group has not consumed, in seconds.");
+    size_t next = 0;
+    for (const auto& [whose, lag] : lags) {
+        if (slices.is_over()) co_await runtime.yield();
+        out.line(std::exchange(labels[next++], {}), fmt::to_string(seconds(lag.age)));
     }
 }
 
@@ -88,6 +99,7 @@ Admin::Admin(const broker::Services& services, ShardMonitor& monitor, const Node
       store_(services.store),
       monitor_(monitor),
       node_view_(node),
+      started_(runtime_.wall_time()),
       group_lag_(services, monitor) {}
 
 void Admin::add_routes(http::Router& router) {
@@ -195,8 +207,7 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
           image.epoch.value());
 }
 
-Task<http::Response> Admin::metrics(http::Request /*request*/) {
-    Exposition out;
+Task<std::vector<ShardView>> Admin::add_node(Exposition& out) {
     for (uint32_t index = 0; index < router_.count(); ++index) {
         out.add(monitor_.instance_on(ShardIndex{index}).metrics());
     }
@@ -225,6 +236,17 @@ Task<http::Response> Admin::metrics(http::Request /*request*/) {
                   "Size of the disk of a log directory, in bytes.",
                   static_cast<double>(disk.space->size), labels);
     }
+    co_await add_server_metrics(monitor_.frontend(), started_, out);
+    co_return shards;
+}
+
+Task<http::Response> Admin::metrics(http::Request request) {
+    Exposition out;
+    std::vector<ShardView> shards = co_await add_node(out);
+    SeriesWriter series;
+    if (request.parameter("topics") != "false") {
+        co_await write_topic_metrics(monitor_.frontend(), series, out);
+    }
     std::vector<broker::GroupPosition> positions;
     for (ShardView& shard : shards) {
         add_rebalances(shard, out);
@@ -233,8 +255,11 @@ Task<http::Response> Admin::metrics(http::Request /*request*/) {
     }
     auto measuring = group_lag_.measure(std::move(positions));
     const Lags lags = co_await std::move(measuring);
-    add_group_lag(lags, out);
-    co_return http::make_response(200, out.text(), "text/plain; version=0.0.4; charset=utf-8");
+    co_await write_group_lag(runtime_, lags, series);
+    http::Response response =
+        http::make_response(200, out.text(), "text/plain; version=0.0.4; charset=utf-8");
+    response.body.append(series.finish());
+    co_return response;
 }
 
 }  // namespace ottla::admin

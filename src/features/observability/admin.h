@@ -54,6 +54,8 @@ private:
     Task<http::Response> live(http::Request request);
     Task<http::Response> ready(http::Request request);
     Task<http::Response> metrics(http::Request request);
+    /// Adds the metrics that do not grow with the number of topics and groups.
+    Task<std::vector<ShardView>> add_node(Exposition& out);
     Task<ClusterView> view_cluster();
     Task<Health> view_health();
     Task<std::vector<ShardView>> view_shards();
@@ -68,6 +70,7 @@ private:
     storage::LogStore& store_;
     ShardMonitor& monitor_;
     const NodeView& node_view_;
+    const WallTime started_;
     GroupLag group_lag_;
     /// The topics that `cluster_` was counted from.
     decltype(metadata::MetadataImage::topics) counted_;

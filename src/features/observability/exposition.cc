@@ -56,7 +56,9 @@ void Exposition::gauge(std::string_view name,
 
 void Exposition::add(const Metrics& shard) {
     for (const auto& one : shard.counters()) {
-        if (!one.labels.empty() && one.value.value() == 0) continue;
+        // An alert on a limit needs the zero, to see the first occurrence as an increase.
+        const bool is_watched = one.labels.empty() || one.labels.starts_with("limit=");
+        if (!is_watched && one.value.value() == 0) continue;
         counter(one.name, one.help, static_cast<double>(one.value.value()), one.labels);
     }
     for (const auto& one : shard.gauges()) {

@@ -5,6 +5,7 @@
 
 #include "config/node_facts.h"
 #include "protocol/list_offsets.h"
+#include "server/topic_stats.h"
 #include "shard/metadata_view.h"
 #include "shard/shard_router.h"
 
@@ -34,7 +35,9 @@ GroupLag::GroupLag(const broker::Services& services, ShardMonitor& monitor)
 Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions) {
     std::map<broker::PartitionKey, Offset> smallest;
     std::vector<broker::PartitionKey> keys;
+    server::Slices slices;
     for (const broker::GroupPosition& one : positions) {
+        if (slices.is_over()) co_await runtime_.yield();
         const metadata::TopicPtr topic = metadata_.image().topic(one.topic);
         const broker::PartitionKey key{topic ? topic->id : Uuid(), one.partition};
         keys.push_back(key);
@@ -42,27 +45,38 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions) {
         Offset& least = smallest.try_emplace(key, one.committed).first->second;
         least = std::min(least, one.committed);
     }
-    std::set<broker::PartitionKey> wanted;
-    for (const auto& [key, least] : smallest) wanted.insert(key);
+    Keys wanted;
+    for (const auto& [key, least] : smallest) wanted.push_back(key);
     auto asking = ends_of(std::move(wanted));
     const Ends ends = co_await std::move(asking);
-    const Instant now = runtime_.now();
-    std::erase_if(histories_,
-                  [&smallest](const auto& one) { return !smallest.contains(one.first); });
-    for (const auto& [key, end] : ends) histories_[key].see(now, end, smallest.at(key));
+    for (auto at = histories_.begin(); at != histories_.end();) {
+        const broker::PartitionKey key = at->first;
+        at = smallest.contains(key) ? std::next(at) : histories_.erase(at);
+        if (!slices.is_over()) continue;
+        co_await runtime_.yield();
+        at = histories_.upper_bound(key);
+    }
+    for (const auto& [key, end] : ends) {
+        if (slices.is_over()) co_await runtime_.yield();
+        // Not an earlier time: another scrape may have added a sample meanwhile.
+        histories_[key].see(runtime_.now(), end, smallest.at(key));
+    }
 
     Lags lags;
     for (size_t i = 0; i < positions.size(); ++i) {
+        if (slices.is_over()) co_await runtime_.yield();
         const auto end = ends.find(keys[i]);
         if (end == ends.end()) continue;
         Lag& lag = lags[{positions[i].group, positions[i].topic}];
         lag.records += std::max<int64_t>(end->second - positions[i].committed, 0);
-        lag.age = std::max(lag.age, histories_[keys[i]].age(now, positions[i].committed));
+        lag.age =
+            std::max(lag.age, histories_[keys[i]].age(runtime_.now(), positions[i].committed));
     }
     co_return lags;
 }
 
-Task<Ends> GroupLag::ends_of(std::set<broker::PartitionKey> wanted) {
+Task<Ends> GroupLag::ends_of(Keys wanted) {
+    server::Slices slices;
     std::map<ShardIndex, Keys> by_owner;
     for (const broker::PartitionKey& key : wanted) by_owner[router_.owner_of(key)].push_back(key);
     Ends ends;
@@ -70,14 +84,19 @@ Task<Ends> GroupLag::ends_of(std::set<broker::PartitionKey> wanted) {
         auto work = [some = keys](ShardMonitor& there) { return there.ends_of(some); };
         auto asking = monitor_.on(shard, std::move(work));
         Ends some = co_await std::move(asking);
-        ends.merge(some);
+        while (!some.empty()) {
+            if (slices.is_over()) co_await runtime_.yield();
+            ends.insert(some.extract(some.begin()));
+        }
     }
     std::map<BrokerId, Keys> by_leader;
     for (const broker::PartitionKey& key : wanted) {
+        if (slices.is_over()) co_await runtime_.yield();
+        if (ends.contains(key)) continue;
         const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);
         const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
         const bool has_leader = partition != nullptr && partition->leader != kNoBroker;
-        if (has_leader && !ends.contains(key)) by_leader[partition->leader].push_back(key);
+        if (has_leader) by_leader[partition->leader].push_back(key);
     }
     std::vector<Task<Ends>> asking;
     for (auto& [leader, keys] : by_leader) asking.push_back(ask_leader(leader, std::move(keys)));

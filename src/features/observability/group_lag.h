@@ -6,7 +6,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <vector>
 
 #include "client/connections.h"
@@ -33,7 +32,7 @@ public:
 
 private:
     using Keys = std::vector<broker::PartitionKey>;
-    Task<Ends> ends_of(std::set<broker::PartitionKey> wanted);
+    Task<Ends> ends_of(Keys wanted);
     Task<Ends> ask_leader(BrokerId leader, Keys keys);
 
     Runtime& runtime_;

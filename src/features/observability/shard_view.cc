@@ -10,7 +10,7 @@ namespace ottla::admin {
 namespace {
 
 /// Some tens of microseconds.
-constexpr size_t kPartitionsPerYield = 256;
+constexpr size_t kPartitionsPerYield = 64;
 
 void count(const replication::Partition& partition, const storage::Log& log, ShardView& view) {
     view.bytes[log.log_dir()] += log.size_bytes();
@@ -40,7 +40,9 @@ Task<ShardView> ShardMonitor::view() {
     for (auto at = all.begin(); at != all.end();) {
         const broker::PartitionKey key = at->first;
         count(*at->second, at->second->log(), view);
-        if (++looked_at % kPartitionsPerYield == 0) co_await runtime().yield();
+        ++at;
+        if (++looked_at % kPartitionsPerYield != 0) continue;
+        co_await runtime().yield();
         at = all.upper_bound(key);  // They come and go meanwhile.
     }
     groups_.report(view.positions, view.rebalances);
@@ -49,7 +51,9 @@ Task<ShardView> ShardMonitor::view() {
 
 Task<Ends> ShardMonitor::ends_of(std::vector<broker::PartitionKey> wanted) {
     Ends ends;
+    size_t looked_at = 0;
     for (const broker::PartitionKey& key : wanted) {
+        if (++looked_at % kPartitionsPerYield == 0) co_await runtime().yield();
         const replication::Partition* const partition = partitions_.find(key);
         if (partition != nullptr) ends[key] = partition->high_watermark();
     }

@@ -33,7 +33,7 @@ using Ends = std::map<broker::PartitionKey, Offset>;
 class ShardMonitor final : public broker::Feature {
 public:
     ShardMonitor(const broker::Services& services,
-                 const server::Frontend& frontend,
+                 server::Frontend& frontend,
                  const broker::GroupReporter& groups)
         : Feature(services),
           partitions_(services.partitions),
@@ -46,12 +46,13 @@ public:
     Task<Ends> ends_of(std::vector<broker::PartitionKey> wanted);
     /// Any thread may read them.
     [[nodiscard]] const Metrics& metrics() const { return metrics_; }
+    [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] bool is_withdrawn() const { return frontend_.is_withdrawn(); }
 
 private:
     const broker::PartitionTable& partitions_;
     const Metrics& metrics_;
-    const server::Frontend& frontend_;
+    server::Frontend& frontend_;
     const broker::GroupReporter& groups_;
 };
 

@@ -13,6 +13,7 @@
 #include "server/charge.h"
 #include "server/common.h"
 #include "server/leader_hints.h"
+#include "server/request_counters.h"
 
 namespace ottla::server {
 
@@ -122,7 +123,28 @@ void add_leader_hints(const Context& context, ProduceResponse& response) {
     }
 }
 
-void log_refusals(const Context& context, const ProduceResponse& response) {
+void count_append(const Context& context,
+                  int32_t partition,
+                  const replication::Appended& appended) {
+    TrafficCounts& counts =
+        context.frontend().counters().traffic({appended.topic_id, PartitionIndex{partition}});
+    counts.bytes_in += appended.bytes;
+    counts.records_in += static_cast<uint64_t>(appended.end - appended.base_offset);
+}
+
+void count_rejection(const Context& context,
+                     const ProduceResponse::TopicProduceResponse& named,
+                     const PartitionAnswer& partition) {
+    RequestCounters& counters = context.frontend().counters();
+    counters.count_error(protocol::ApiKey::produce, partition.error_code);
+    const metadata::TopicPtr topic = find_topic(context, named.name, named.topic_id);
+    const PartitionIndex index{partition.index};
+    if (topic && topic->partition(index) != nullptr) {
+        ++counters.traffic({topic->id, index}).rejected_produces;
+    }
+}
+
+void report_rejections(const Context& context, const ProduceResponse& response) {
     size_t refused = 0;
     const PartitionAnswer* first = nullptr;
     std::string topic;
@@ -130,6 +152,7 @@ void log_refusals(const Context& context, const ProduceResponse& response) {
         for (const PartitionAnswer& answer : answers.partition_responses) {
             if (answer.error_code == 0) continue;
             ++refused;
+            count_rejection(context, answers, answer);
             if (first == nullptr) {
                 first = &answer;
                 topic = topic_text(context, answers.name, answers.topic_id);
@@ -212,10 +235,13 @@ Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest requ
         });
     const auto outcomes = co_await std::move(appending);
     for (const auto& [place, outcome] : outcomes) {
-        fill(response.responses[place.topic].partition_responses[place.partition], outcome);
+        PartitionAnswer& partition =
+            response.responses[place.topic].partition_responses[place.partition];
+        fill(partition, outcome);
+        if (outcome) count_append(context, partition.index, *outcome);
     }
     add_leader_hints(context, response);
-    log_refusals(context, response);
+    report_rejections(context, response);
     co_return response;
 }
 

@@ -155,7 +155,8 @@ Task<AddOffsetsToTxnResponse> handle_add_offsets_to_txn(TransactionContext conte
     const metadata::TopicPtr topic = context.image().topic(offsets);
     if (!topic) {
         // The group's coordinator was not looked for yet.
-        context.services().topic_creator.create(offsets);
+        context.services().topic_creator.create(
+            offsets, "for an AddOffsetsToTxn request from " + client_of(context));
         response.error_code = to_wire(ErrorCode::coordinator_not_available);
         co_return response;
     }

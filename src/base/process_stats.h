@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// ProcessStats: what only a real process can measure: the use of its event loops, CPU, memory and descriptors. A Runtime
+// on a real thread implements it, and a simulated one does not.
+#pragma once
+
+#include <cstdint>
+
+#include "ottla/runtime.h"
+
+namespace ottla {
+
+/// Of one shard since the start.
+struct LoopStats {
+    /// A stall is an iteration of the loop, or a delay of its wake-up, of at least this length.
+    static constexpr Duration kStall = std::chrono::milliseconds(100);
+
+    Duration busy{};
+    uint64_t stalls = 0;
+    Duration stalled{};
+};
+
+struct ProcessUsage {
+    Duration cpu{};
+    uint64_t resident_bytes = 0;
+    uint64_t virtual_bytes = 0;
+    uint64_t open_descriptors = 0;
+    uint64_t max_descriptors = 0;
+};
+
+class ProcessStats {
+public:
+    /// On the runtime's own thread.
+    [[nodiscard]] virtual LoopStats loop_stats() const = 0;
+    /// Zero for what the system does not report.
+    [[nodiscard]] virtual ProcessUsage process_usage() const = 0;
+
+protected:
+    ~ProcessStats() = default;
+};
+
+/// Null in the simulator.
+inline const ProcessStats* process_stats(const Runtime& runtime) {
+    return dynamic_cast<const ProcessStats*>(&runtime);
+}
+
+}  // namespace ottla

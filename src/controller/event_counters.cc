@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/event_counters.h"
+
+namespace ottla::controller {
+
+EventCounters::EventCounters(Metrics& metrics)
+    : fencings_(metrics.counter("ottla_broker_fencings_total",
+                                "Brokers that were fenced outside a controlled shutdown.")),
+      elections_(metrics.counter("ottla_leader_elections_total", "Partition leaders elected.")),
+      unclean_elections_(metrics.counter("ottla_unclean_leader_elections_total",
+                                         "Elections that may have lost acknowledged records.")) {}
+
+bool is_unclean_election(const metadata::Partition& before, const metadata::Partition& after) {
+    return before.leader_recovery_state == 0 && after.leader_recovery_state != 0 &&
+           before.replicas.size() != 1;
+}
+
+void EventCounters::count(const metadata::MetadataImage& before,
+                          const metadata::MetadataImage& after,
+                          const metadata::MetadataChanges& changes) {
+    for (const BrokerId id : changes.brokers) {
+        const bool was_serving = before.is_alive(id) && !before.broker(id)->in_controlled_shutdown;
+        if (was_serving && after.broker(id) != nullptr && !after.is_alive(id)) fencings_.add();
+    }
+    for (const metadata::TopicChange& change : changes.topics) {
+        if (!change.before || !change.after) continue;
+        for (const PartitionIndex index : change.partitions) {
+            const metadata::Partition* const old = change.before->partition(index);
+            const metadata::Partition* const now = change.after->partition(index);
+            if (old == nullptr || now == nullptr) continue;
+            if (now->leader != kNoBroker && now->leader != old->leader) elections_.add();
+            if (is_unclean_election(*old, *now)) unclean_elections_.add();
+        }
+    }
+}
+
+}  // namespace ottla::controller

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// RequestCounters: what the requests on one shard's connections did, by topic, API and error code. They are plain
+// counters that only their shard touches. A request costs one lookup for each partition that had records or an error.
+//
+// Bounds: topics and partitions are counted only if they exist, and forgotten after their deletion. The other keys are
+// API keys, error codes, and configured listeners and mechanisms. pure
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "protocol/api_key.h"
+#include "shard/placement.h"
+
+namespace ottla::protocol {
+struct Layout;
+}  // namespace ottla::protocol
+
+namespace ottla::server {
+
+/// Of clients; replication is not in it. Bytes are those of record batches, as they are stored.
+struct TrafficCounts {
+    uint64_t bytes_in = 0;
+    uint64_t records_in = 0;
+    uint64_t bytes_out = 0;
+    uint64_t records_out = 0;
+    uint64_t rejected_produces = 0;
+    uint64_t rejected_fetches = 0;
+
+    TrafficCounts& operator+=(const TrafficCounts& other);
+};
+
+struct Throttling {
+    uint64_t requests = 0;
+    Duration time{};
+};
+
+struct ApiCounts {
+    /// By API and error code.
+    std::map<std::pair<protocol::ApiKey, int16_t>, uint64_t> errors;
+    std::map<protocol::ApiKey, Throttling> throttling;
+    /// By listener and mechanism.
+    std::map<std::pair<std::string, std::string>, uint64_t> failed_logins;
+};
+
+class RequestCounters {
+public:
+    /// By topic id and then by partition.
+    using Topics = std::map<Uuid, std::vector<TrafficCounts>>;
+
+    /// The partition exists.
+    TrafficCounts& traffic(const broker::PartitionKey& key);
+    [[nodiscard]] Topics& topics() { return topics_; }
+
+    void count_error(protocol::ApiKey api, int16_t code) {
+        if (code != 0) ++apis_.errors[{api, code}];
+    }
+    /// Counts every error code in a response of that version.
+    void count_errors(protocol::ApiKey api,
+                      int16_t version,
+                      const protocol::Layout& layout,
+                      const void* response);
+    void count_throttling(protocol::ApiKey api, Duration time);
+    void count_failed_login(const std::string& listener, const std::string& mechanism) {
+        ++apis_.failed_logins[{listener, mechanism}];
+    }
+    [[nodiscard]] const ApiCounts& apis() const { return apis_; }
+
+private:
+    Topics topics_;
+    ApiCounts apis_;
+};
+
+}  // namespace ottla::server

@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The metrics and the server log of a real broker, held against what its clients did.
+
+It covers features/observability/topic_metrics, features/observability/server_metrics, server/request_counters,
+server/topic_stats and io/process_usage.
+"""
+import contextlib
+import json
+import os
+import time
+import unittest
+import urllib.request
+
+from harness import Broker, cli, free_port, run
+from messages import Connection
+from wire import batch
+
+
+class Observed(Broker):
+    def __init__(self, *overrides):
+        self.admin = free_port()
+        super().__init__(f"admin.listener=127.0.0.1:{self.admin}", "ottla.shards=3", *overrides)
+
+    def metrics(self, query=""):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin}/metrics{query}", timeout=60) as page:
+            rows = [line.rsplit(" ", 1) for line in page.read().decode().splitlines() if line[0] != "#"]
+        assert len(rows) == len(dict(rows)), "a series appears twice"
+        return {series: float(value) for series, value in rows}
+
+    def connect(self):
+        return contextlib.closing(Connection(self.port))
+
+
+def records(*values):
+    return batch(list(values), timestamp=int(time.time() * 1000))
+
+
+class Metrics(unittest.TestCase):
+    def test_topics_and_partitions_count_exactly_what_clients_sent_and_received(self):
+        three = records(b"a", b"b", b"c")
+        with Observed("ottla.metrics.partition.topics=t*", "ottla.metrics.max.partitions=5") as broker:
+            with broker.connect() as first, broker.connect() as second:
+                for topic in ("t", "too-many", "other"):
+                    first.create_topic(topic, 4, {"max.message.bytes": "200"})
+                for partition in range(4):
+                    self.assertEqual((first, second)[partition % 2].produce("t", three, partition=partition)[0], 0)
+                self.assertEqual(first.produce("t", records(bytes(300)))[0], 10)
+                self.assertEqual(first.produce("t", three, partition=9)[0], 3)
+                self.assertEqual(second.fetch("t", 1, 0)[2][-5:], three[-5:])
+                self.assertEqual(second.fetch("t", 1, 99)[0], 1)
+                self.assertEqual(first.delete_records("t", 2, 2), (0, 2))
+                # It waits for more bytes than there are, and reads the batch more than once.
+                wanted = [{"topic": "t", "partitions": [{"partition": 3, "partition_max_bytes": 9999}]}]
+                first.succeed("Fetch", 12, {"max_wait_ms": 50, "min_bytes": 9999, "topics": wanted})
+                first.call("DeleteTopics", 3, {"topic_names": ["missing"], "timeout_ms": 9999})
+                found = broker.metrics()
+                first.delete_topic("t")
+            size = len(three)
+            expected = {"bytes_in_total": (4 * size, size), "records_in_total": (12, 3), "size_bytes": (4 * size, size),
+                        "bytes_out_total": (2 * size, size), "records_out_total": (6, 3), "log_end_offset": (12, 3),
+                        "rejected_produces_total": (1, None), "rejected_fetches_total": (1, 1),
+                        "log_start_offset": (2, 0)}
+            self.assertEqual({name: (found.get(f'ottla_topic_{name}{{topic="t"}}'),
+                                     found.get(f'ottla_partition_{name}{{topic="t",partition="1"}}'))
+                              for name in expected}, expected)
+            self.assertEqual(found['ottla_topic_bytes_in_total{topic="other"}'], 0)
+            self.assertEqual(found["ottla_metrics_omitted_partitions"], 4)
+            self.assertEqual({name.split('"')[1] for name in found if name.startswith("ottla_partition_")}, {"t"})
+            self.assertEqual({name.removeprefix("ottla_request_errors_total"): count for name, count in found.items()
+                              if name.startswith("ottla_request_errors_total")},
+                             {'{api="Produce",error="MESSAGE_TOO_LARGE"}': 1,
+                              '{api="Produce",error="UNKNOWN_TOPIC_OR_PARTITION"}': 1,
+                              '{api="Fetch",error="OFFSET_OUT_OF_RANGE"}': 1,
+                              '{api="DeleteTopics",error="UNKNOWN_TOPIC_OR_PARTITION"}': 1})
+            self.assertEqual([name for name in broker.metrics() if 'topic="t"' in name], [])
+            self.assertEqual([name for name in broker.metrics("?topics=false") if "topic=" in name], [])
+
+    def test_throttling_and_the_process(self):
+        with Observed() as broker, broker.connect() as client:
+            client.create_topic("t", 1)
+            cli(broker, "quota", "set", "producer_byte_rate=10", "--client-id", "wire")
+            while 'ottla_throttled_requests_total{api="Produce"}' not in (found := broker.metrics()):
+                self.assertEqual(client.produce("t", records(bytes(1000)))[0], 0)
+            self.assertEqual(found['ottla_throttled_requests_total{api="Produce"}'], 1)
+            self.assertGreater(found['ottla_throttle_seconds_total{api="Produce"}'], 10)
+            descriptors = len(os.listdir(f"/proc/{broker.process.pid}/fd"))
+            self.assertAlmostEqual(found["process_open_fds"], descriptors, delta=20)
+            self.assertAlmostEqual(found["process_start_time_seconds"], time.time(), delta=300)
+            for name in ("process_cpu_seconds_total", "process_resident_memory_bytes", "process_max_fds",
+                         'ottla_event_loop_busy_seconds_total{shard="2"}',
+                         'ottla_memory_limit_bytes{budget="produce_requests"}'):
+                self.assertGreater(found[name], 0, name)
+
+
+class ServerLog(unittest.TestCase):
+    def test_json_lines_have_every_topic_creation_with_its_cause(self):
+        names = [f"t{number}" for number in range(50)]
+        with Observed("ottla.log.format=json", "ottla.first.users=alice:hidden-password") as broker:
+            with broker.connect() as client:
+                client.client_id = 'a"\n\x1b'
+                for name in names:
+                    client.create_topic(name, 2)
+                client.call("CreateTopics", 7, {"validate_only": True, "topics": [
+                    {"name": "dry-run", "num_partitions": 1, "replication_factor": 1}]})
+                while not client.partitions("by-metadata"):
+                    time.sleep(0.01)
+                client.succeed("FindCoordinator", 3, {"key": "g"})
+            broker.stop()
+        lines = [json.loads(line) for line in broker.lines]
+        self.assertEqual({tuple(line) for line in lines}, {("time", "level", "message")})
+        messages = [line["message"] for line in lines]
+        self.assertRegex(messages[0], r"^starting ottla \d")
+        self.assertEqual(messages[-1], "shutdown complete")
+        self.assertIn('creating SCRAM user "alice" of ottla.first.users', messages)
+        self.assertNotIn("hidden-password", "".join(messages))
+        created = {message.split('"')[1]: message for message in messages if message.startswith("created topic ")}
+        self.assertEqual(set(created), {*names, "by-metadata", "__consumer_offsets"})
+        self.assertRegex(created["t49"], r"with 2 partition\(s\) and replication factor 1, requested by 127.0.0.1:")
+        self.assertIn("automatically, for a Metadata request from 127.0.0.1:", created["by-metadata"])
+        self.assertIn("automatically, for a FindCoordinator request", created["__consumer_offsets"])
+
+    def test_a_failed_start_is_a_json_line(self):
+        with Observed("ottla.log.format=json") as broker:
+            failed = run(*broker.command(), check=False)
+        self.assertEqual(failed.returncode, 1)
+        self.assertEqual([json.loads(line)["level"] for line in failed.stderr.splitlines()][-1], "error")
+
+    def test_the_level_leaves_the_version_readiness_and_the_clean_stop(self):
+        with Observed("ottla.log.level=error") as broker:
+            cli(broker, "topic", "create", "t")
+            broker.stop()
+        self.assertEqual([line.split()[2] for line in broker.lines], ["starting", "node", "shutdown"])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,315 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Provokes each alert on real nodes, applies the remedy of docs/ALERTS.md, and sees the alert end."""
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+import struct
+import subprocess
+import tempfile
+import time
+import unittest
+
+from disk_full_test import small_disk
+from harness import Broker, cli, free_port, run
+from local_cluster import LocalCluster, ask, is_ready, wait_until
+from messages import Connection
+from recording import Recording, total
+from wire import Wire, batch
+
+AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+
+class Node(Broker):
+    host = "127.0.0.1"
+
+    def __init__(self, *overrides, directory=None):
+        self.admin = free_port()
+        super().__init__(f"admin.listener=127.0.0.1:{self.admin}", "ottla.shards=1", *overrides, directory=directory)
+
+
+def write(node, topic, value=b"x", partition=0):
+    with contextlib.closing(Wire(node.port)) as wire:
+        return wire.produce(topic, batch([value], timestamp=int(time.time() * 1000)), partition=partition)[0]
+
+
+def create_on(node, topic, brokers, min_in_sync):
+    with contextlib.closing(Connection(node.port)) as connection:
+        connection.succeed("CreateTopics", 7, {"topics": [{
+            "name": topic, "num_partitions": -1, "replication_factor": -1,
+            "assignments": [{"partition_index": 0, "broker_ids": brokers}],
+            "configs": [{"name": "min.insync.replicas", "value": str(min_in_sync)}]}]})
+
+
+class Runbooks(unittest.TestCase):
+    def watch(self, *nodes):
+        """A recording that begins healthy, and is verified when the test ends."""
+        recording = Recording(*nodes)
+        recording.record(2)
+        self.addCleanup(recording.verify)
+        return recording
+
+    def node(self, *overrides, directory=None):
+        return self.enterContext(Node(*overrides, directory=directory))
+
+    def provoke(self, recording, alert, action, remedy):
+        recording.expect_quiet(alert)
+        recording.repeat(action)
+        recording.expect(alert)
+        remedy()
+        recording.record(16)
+        recording.expect_quiet(alert)
+
+    def test_nodes_fail_and_return(self):
+        cluster = self.enterContext(LocalCluster())
+        first, second, third = cluster.nodes
+        create_on(first, "everywhere", [1, 2, 3], 3)
+        create_on(first, "single", [3], 1)
+        wait_until(lambda: all(map(is_ready, cluster.nodes)))
+        recording = self.watch(*cluster.nodes)
+        of_one = ["OttlaNodeDown", "OttlaPartitionsOffline", "OttlaTooFewInSync", "OttlaUnderReplicated"]
+        of_two = ["OttlaNoController", "OttlaNotReady"]
+        recording.expect_quiet(*of_one, *of_two)
+        third.kill()
+        wait_until(lambda: all(total(node, "ottla_cluster_offline_partitions") == 1 and is_ready(node)
+                               for node in (first, second)) and total(first, "ottla_under_min_isr") == 1)
+        recording.record(17)
+        recording.expect(*of_one)
+        second.kill()
+        wait_until(lambda: total(first, "ottla_controller_known") == 0 and not is_ready(first))
+        recording.record(17)
+        recording.expect(*of_two)
+        third.spawn()
+        second.start()
+        wait_until(lambda: third.lines and all(
+            total(node, "ottla_ready") == 1 and total(node, "ottla_cluster_under_replicated") == 0
+            and total(node, "ottla_cluster_offline") == 0 and total(node, "ottla_under_min_isr") == 0
+            for node in cluster.nodes))
+        recording.record(2)
+        recording.expect_quiet(*of_one, *of_two)
+
+    def test_brokers_are_killed_until_an_election_is_unclean(self):
+        cluster = self.enterContext(LocalCluster(1))
+        controller, leader, follower = cluster.nodes[0], cluster.join(), cluster.join()
+        create_on(controller, "t", [2, 3], 1)
+        recording = self.watch(controller)
+        recording.expect_quiet("OttlaBrokersFlap", "OttlaUncleanElection")
+
+        def kill(node):
+            live = total(controller, "ottla_cluster_live_brokers")
+            node.kill()
+            wait_until(lambda: total(controller, "ottla_cluster_live_brokers") < live)
+            recording.record()
+
+        kill(follower)
+        follower.start()
+        kill(follower)
+        wait_until(lambda: write(leader, "t") == 0)
+        kill(leader)
+        recording.expect("OttlaBrokersFlap")
+        follower.start()
+        wait_until(lambda: total(controller, "ottla_cluster_live_brokers") == 2)
+        cli(controller, "topic", "elect-leaders", "t", "--unclean")
+        recording.record()
+        recording.expect("OttlaUncleanElection")
+        self.assertEqual(total(controller, "ottla_unclean_leader_elections_total"), 1)
+        wait_until(lambda: any("unclean leader election" in line and "t-0" in line for line in controller.lines))
+        follower.stop()
+        recording.record(61)
+        recording.expect_quiet("OttlaBrokersFlap", "OttlaUncleanElection", "OttlaNoController")
+
+    def test_a_disk_fills_up(self):
+        disk = self.enterContext(small_disk())
+        run("mount", "-o", "remount,size=320m", disk)
+        node = self.node("log.retention.check.interval.ms=100", "log.initial.task.delay.ms=0", directory=disk)
+        cli(node, "topic", "create", "t")
+        self.assertEqual(write(node, "t"), 0)
+        filler = pathlib.Path(node.directory, "filler")
+        recording = self.watch(node)
+        recording.expect_quiet("OttlaDiskFillsUp", "OttlaDiskNearlyFull")
+        records = batch([bytes(900_000)], timestamp=int(time.time() * 1000))
+        size = total(node, "ottla_log_directory_size_bytes")
+        with contextlib.closing(Wire(node.port)) as wire:
+            for _ in range(10):
+                self.assertEqual([wire.produce("t", records)[0] for _ in range(8)], [0] * 8)
+                recording.record(7)
+        # On a disk this small, the broker's reserve is more than a tenth: something else takes the rest.
+        wait_until(lambda: sum(file.stat().st_size for file in pathlib.Path(node.data, "t-0").glob("*.log")) > 72e6)
+        filler.write_bytes(bytes(int(total(node, "ottla_log_directory_free_bytes") - size * 0.09)))
+        recording.record(7)
+        recording.expect("OttlaDiskFillsUp", "OttlaDiskNearlyFull")
+        cli(node, "config", "alter", "topic", "t", "--set", "retention.ms=1")
+        wait_until(lambda: total(node, "ottla_log_directory_free_bytes") > size / 5)
+        recording.record(361)
+        recording.expect_quiet("OttlaDiskFillsUp", "OttlaDiskNearlyFull")
+
+    def test_a_directory_disappears(self):
+        node = Node()
+        lost = node.data + "-2"
+        node.overrides.append(f"log.dirs={node.data},{lost}")
+        self.enterContext(node)
+        cli(node, "topic", "create", "t", "--partitions", "2")
+        wait_until(lambda: any(name.startswith("t-") for name in os.listdir(lost)))
+        recording = self.watch(node)
+        os.rename(lost, lost + ".unmounted")
+        wait_until(lambda: [write(node, "t", partition=index) for index in (0, 1)]
+                   and total(node, "ottla_log_directory_offline") == 1)
+        recording.record()
+        recording.expect("OttlaDirectoryOffline")
+        node.kill()
+        os.rename(lost + ".unmounted", lost)
+        node.start()
+        recording.record()
+        recording.expect_quiet("OttlaDirectoryOffline")
+
+    def test_syncs_are_slow(self):
+        node = self.node("ottla.io.uring.enable=false")
+        cli(node, "topic", "create", "t")
+        self.assertEqual(write(node, "t"), 0)
+        recording = self.watch(node)
+        calls = "pwrite64,pwritev,pwritev2,fdatasync"
+        slow = subprocess.Popen(["strace", "-f", "-p", str(node.process.pid), "-o", "/dev/null", "-e", f"trace={calls}",
+                                 "-e", f"inject={calls}:delay_enter=300ms"], stderr=subprocess.PIPE)
+        self.addCleanup(slow.kill)
+        self.assertIn(b"attached", slow.stderr.readline())
+        self.provoke(recording, "OttlaSyncsAreSlow", lambda: write(node, "t"),
+                     lambda: (slow.terminate(), slow.communicate()))
+
+    def test_a_corrupt_replica_is_repaired(self):
+        cluster = self.enterContext(LocalCluster())
+        first = cluster.nodes[0]
+        create_on(first, "t", [1, 2, 3], 2)
+        wait_until(lambda: write(first, "t", b"intact" * 100) == 0)
+        recording = self.watch(first)
+        first.stop()
+        segment = next(pathlib.Path(first.data, "t-0").glob("*.log"))
+        segment.write_bytes(segment.read_bytes().replace(b"intactintact", b"intactbroken", 1))
+        first.start()
+        wait_until(lambda: is_ready(first))
+        cli(cluster, "topic", "elect-leaders", "t")
+
+        def read(node):
+            with contextlib.closing(Wire(node.port)) as wire:
+                return wire.fetch("t", 0, 0)[2]
+
+        wait_until(lambda: b"broken" not in read(first) and total(first, "ottla_storage_damaged_batches") > 0)
+        recording.record()
+        recording.expect("OttlaDamageFound")
+        wait_until(lambda: any("repair:" in line for line in first.lines) and is_ready(first))
+        wait_until(lambda: any(b"intact" * 100 in read(node) for node in cluster.nodes))
+        recording.record(62)
+        recording.expect_quiet("OttlaDamageFound")
+
+    def test_records_are_too_large(self):
+        node = self.node()
+        cli(node, "topic", "create", "t", "--config", "max.message.bytes=100")
+
+        def remedy():
+            cli(node, "config", "alter", "topic", "t", "--set", "max.message.bytes=1000")
+            wait_until(lambda: write(node, "t", bytes(200)) == 0)
+
+        self.provoke(self.watch(node), "OttlaProduceRejected", lambda: write(node, "t", bytes(200)), remedy)
+
+    def test_a_group_stops_consuming(self):
+        node = self.node("group.initial.rebalance.delay.ms=0")
+        cli(node, "produce", "t", stdin=b"a\nb\n")
+        consume = ["consume", "t", "--group", "g", "--from-beginning", "--max-messages", "1"]
+        cli(node, *consume)
+        recording = Recording(node)
+        recording.repeat(lambda: time.sleep(0.01))
+        recording.expect("OttlaGroupFallsBehind")
+        cli(node, *consume)
+        recording.record(2)
+        recording.expect_quiet("OttlaGroupFallsBehind")
+        recording.verify()
+
+    def test_logins_fail_and_access_is_denied(self):
+        port = free_port()
+        node = Node(AUTHORIZER, "super.users=User:ANONYMOUS", "sasl.enabled.mechanisms=SCRAM-SHA-256",
+                    "connection.failed.authentication.delay.ms=0", "inter.broker.listener.name=PLAINTEXT")
+        node.overrides.append(f"listeners=PLAINTEXT://{node.address},SASL_PLAINTEXT://127.0.0.1:{port}")
+        self.enterContext(node)
+        cli(node, "topic", "create", "t")
+        config = pathlib.Path(node.directory, "alice.properties")
+        config.write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config="
+                          'org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" '
+                          'password="secret";\n')
+
+        def describe():
+            return run(os.environ["OTTLA"], "topic", "describe", "t", "--bootstrap-server", f"127.0.0.1:{port}",
+                       "--command-config", str(config), check=False).returncode
+
+        def allow():
+            cli(node, "acl", "allow", "alice", "describe,describe-configs", "topic:t")
+            wait_until(lambda: describe() == 0)
+
+        recording = self.watch(node)
+        self.provoke(recording, "OttlaLoginsFail", describe,
+                     lambda: cli(node, "user", "set", "alice", stdin=b"secret\n"))
+        wait_until(lambda: any('authentication failed for user "alice"' in line for line in node.lines))
+        self.provoke(recording, "OttlaAccessDenied", describe, allow)
+
+    def test_a_certificate_expires(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def issue(days):
+            made = run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                       "-keyout", "-", "-subj", "/CN=localhost", "-days", str(days))
+            (directory / "new").write_bytes(made.stdout)
+            (directory / "new").rename(directory / "store.pem")
+
+        issue(5)
+        node = self.node(f"ottla.https.listener=127.0.0.1:{free_port()}", "ssl.keystore.type=PEM",
+                         f"ssl.keystore.location={directory}/store.pem")
+        recording = self.watch(node)
+        recording.expect("OttlaCertificateEnds")
+        issue(90)
+        wait_until(lambda: total(node, "ottla_certificate_expiry") > time.time() + 30 * 86400)
+        recording.record()
+        recording.expect_quiet("OttlaCertificateEnds")
+        self.assertEqual([line for line in node.lines if "no effect" in line], [])
+
+    def test_the_process_gets_no_cpu(self):
+        node = self.node()
+
+        def pause():
+            stalls = total(node, "ottla_event_loop_stalls_total")
+            while total(node, "ottla_event_loop_stalls_total") == stalls:
+                node.process.send_signal(signal.SIGSTOP)
+                time.sleep(0.6)
+                node.process.send_signal(signal.SIGCONT)
+
+        self.provoke(self.watch(node), "OttlaEventLoopStalls", pause, lambda: None)
+
+    def test_clients_stop_in_the_middle_of_large_requests(self):
+        node = self.node("ottla.memory.bytes=67108864")
+        budget = '_bytes{budget="receiving_produce"}'
+        limit = int(total(node, "ottla_memory_limit" + budget))
+        recording = self.watch(node)
+        with socket.create_connection(("127.0.0.1", node.port)) as client:
+            client.sendall(struct.pack(">ihh", limit * 9 // 10, 0, 7) + bytes(limit * 85 // 100))
+            wait_until(lambda: total(node, "ottla_memory_used" + budget) > limit * 0.8)
+            recording.record(17)
+            recording.expect("OttlaMemoryBudgetFull")
+        wait_until(lambda: total(node, "ottla_memory_used" + budget) == 0)
+        recording.record(2)
+        recording.expect_quiet("OttlaMemoryBudgetFull")
+
+    def test_an_address_has_too_many_connections(self):
+        node = self.node("max.connections.per.ip=4")
+        reached = 'ottla_limit_reached_total{limit="connections_per_ip"}'
+        recording = self.watch(node)
+        with contextlib.ExitStack() as clients:
+            for _ in range(5):
+                clients.enter_context(socket.create_connection(("127.0.0.1", node.port)))
+            wait_until(lambda: total(node, reached) > 0)
+            recording.record()
+            recording.expect("OttlaConnectionLimitReached")
+        wait_until(lambda: total(node, "ottla_connections") == 0)
+        cli(node, "config", "alter", "broker", "1", "--set", "max.connections.per.ip=100")
+        for _ in range(5):
+            self.enterContext(socket.create_connection(("127.0.0.1", node.port)))
+        self.assertEqual(ask(node, "topic", "list"), [])
+        recording.record(7)
+        recording.expect_quiet("OttlaConnectionLimitReached")
