@@ -7,12 +7,13 @@ endif()
 ottla_module(app EXCEPTIONS COLD
     UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
         common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
-        common/standard_streams.cc common/text_file.cc common/yaml.cc
+        common/error_text.cc common/spelling.cc common/standard_streams.cc common/text_file.cc common/yaml.cc
     UNIT common/mounted_secrets.cc common/setting_entries.cc daemon/service_manager.cc
     UNIT daemon/backend_options.cc daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc
         daemon/node_configuration.cc daemon/start_command.cc
     UNIT cli/cluster_checks.cc cli/placement.cc
-    UNIT cli/consume_command.cc cli/produce_command.cc
+    UNIT cli/consume_command.cc cli/consume_loop.cc cli/line_reader.cc cli/produce_command.cc cli/produce_loop.cc
+        cli/record_text.cc
     UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/metadata.cc inspect/printers.cc inspect/report.cc inspect/source.cc inspect/sums.cc
     UNIT inspect/journal.cc inspect/segment.cc
@@ -24,6 +25,7 @@ ottla_module(app_commands UNOPTIMIZED
         cli/inspect_command.cc cli/quota_command.cc
     UNIT cli/acl_words.cc cli/group_view.cc cli/offset_reset.cc cli/storage_command.cc cli/token_command.cc
         cli/topic_command.cc cli/topic_moves.cc cli/topics.cc cli/txn_command.cc cli/user_command.cc
+    UNIT cli/apply_command.cc cli/apply_file.cc
     UNIT cli/moving.cc cli/quorum_command.cc
     UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc

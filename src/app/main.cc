@@ -32,6 +32,8 @@ constexpr std::array kVerbs = {
          kProduceUsage},
     Verb{"consume", consume_command, "TOPIC [--group GROUP] [--from-beginning] [--max-messages N]",
          kConsumeUsage},
+    Verb{"apply", apply_command, "FILE: create and update topics, ACLs and quotas from a YAML file",
+         kApplyUsage},
     Verb{"cluster", cluster_command, "health|new-id: check a cluster, or print an id for a new one",
          kClusterUsage},
     Verb{"broker", broker_command, "list|drain|unregister", kBrokerUsage},

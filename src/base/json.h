@@ -24,6 +24,10 @@ public:
     [[nodiscard]] Kind kind() const { return kind_; }
     /// The elements of a list, or the values of an object.
     [[nodiscard]] const std::vector<Json>& items() const { return items_; }
+    /// The keys of an object, in the order of `items`.
+    [[nodiscard]] const std::vector<std::string>& keys() const { return keys_; }
+    /// Nothing unless this is an integer.
+    [[nodiscard]] std::optional<int64_t> as_integer() const { return integer_; }
     /// The content of a string.
     [[nodiscard]] const std::string& value() const { return text_; }
 

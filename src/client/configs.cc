@@ -91,13 +91,45 @@ Task<Result<std::vector<ConfigEntry>>> describe_configs(Client& client,
     co_return std::move(result.configs);
 }
 
+Task<Result<std::map<std::string, std::vector<ConfigEntry>>>> describe_topic_configs(
+    Client& client, std::vector<std::string> topics, Instant deadline) {
+    constexpr size_t kTopicsPerRequest = 500;
+    std::map<std::string, std::vector<ConfigEntry>> configs;
+    for (size_t next = 0; next < topics.size();) {
+        protocol::DescribeConfigsRequest request;
+        while (next < topics.size() && request.resources.size() < kTopicsPerRequest) {
+            request.resources.push_back({.resource_type = static_cast<int8_t>(ConfigOf::topic),
+                                         .resource_name = topics[next++]});
+        }
+        CO_TRY(Connection * connection, co_await client.any(deadline));
+        CO_TRY(auto response, co_await connection->call(std::move(request), deadline));
+        for (auto& result : response.results) {
+            CO_TRY_STATUS(refused(ConfigOf::topic, result.resource_name, result.error_code,
+                                  result.error_message));
+            configs[result.resource_name] = std::move(result.configs);
+        }
+    }
+    co_return configs;
+}
+
+std::map<std::string, std::string> values_from(const std::vector<ConfigEntry>& entries,
+                                               ConfigSource source) {
+    std::map<std::string, std::string> values;
+    for (const ConfigEntry& entry : entries) {
+        if (source_of(entry) == source && entry.value) values[entry.name] = *entry.value;
+    }
+    return values;
+}
+
 Task<Status> alter_configs(Client& client,
                            ConfigOf what,
                            std::string name,
                            std::vector<ConfigChange> changes,
-                           Instant deadline) {
+                           Instant deadline,
+                           bool validate_only) {
     CO_TRY(Connection * connection, co_await connection_for(client, what, name, deadline));
     protocol::IncrementalAlterConfigsRequest request;
+    request.validate_only = validate_only;
     auto& resource = request.resources.emplace_back();
     resource.resource_type = static_cast<int8_t>(what);
     resource.resource_name = name;

@@ -4,6 +4,7 @@
 // carry what the broker said.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -48,6 +49,13 @@ Task<Result<std::vector<ConfigEntry>>> describe_configs(Client& client,
                                                         std::string name,
                                                         Instant deadline);
 
+/// The settings of many topics, in few requests and without synonyms.
+Task<Result<std::map<std::string, std::vector<ConfigEntry>>>> describe_topic_configs(
+    Client& client, std::vector<std::string> topics, Instant deadline);
+/// Those of `entries` that come from `source` and have a value.
+std::map<std::string, std::string> values_from(const std::vector<ConfigEntry>& entries,
+                                               ConfigSource source);
+
 /// Nothing for `value` takes the setting away, so that the next weaker one acts.
 struct ConfigChange {
     std::string name;
@@ -58,6 +66,7 @@ Task<Status> alter_configs(Client& client,
                            ConfigOf what,
                            std::string name,
                            std::vector<ConfigChange> changes,
-                           Instant deadline);
+                           Instant deadline,
+                           bool validate_only = false);
 
 }  // namespace ottla::client

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "client/offsets.h"
 #include "client/retry.h"
@@ -26,6 +27,31 @@ std::optional<std::string> text_of(const OptionalBytes& bytes) {
     return std::string(as_text(*bytes));
 }
 
+/// Tells which batches of one partition of a Fetch response belong to aborted transactions.
+class AbortFilter {
+public:
+    explicit AbortFilter(const protocol::FetchResponse::PartitionData& data) {
+        if (!data.aborted_transactions) return;
+        for (const auto& aborted : *data.aborted_transactions) {
+            later_.emplace(Offset{aborted.first_offset}, ProducerId{aborted.producer_id});
+        }
+    }
+
+    /// To be called for every batch, in order.
+    bool is_aborted(const BatchView& batch) {
+        while (!later_.empty() && later_.begin()->first < batch.offset_end()) {
+            open_.insert(later_.begin()->second);
+            later_.erase(later_.begin());
+        }
+        if (batch.is_control()) open_.erase(batch.producer_id());
+        return batch.is_transactional() && open_.contains(batch.producer_id());
+    }
+
+private:
+    std::multimap<Offset, ProducerId> later_;
+    std::set<ProducerId> open_;
+};
+
 }  // namespace
 
 Consumer::Consumer(Client& client, std::string topic, int32_t partition_bytes)
@@ -38,8 +64,9 @@ Task<Status> Consumer::start(StartAt where, Instant deadline) {
     for (const auto& [index, leader] : topic.leaders) {
         partitions.push_back({topic_, PartitionIndex{index}});
     }
-    CO_TRY(const auto found, co_await offsets_at(client_, std::move(partitions),
-                                                 static_cast<int64_t>(where), deadline));
+    CO_TRY(const auto found,
+           co_await offsets_at(client_, std::move(partitions), static_cast<int64_t>(where),
+                               deadline, isolation_));
     for (const auto& [partition, offset] : found) positions_[partition.partition.value()] = offset;
     co_return Status{};
 }
@@ -149,6 +176,7 @@ protocol::FetchRequest Consumer::request_for(const std::vector<int32_t>& partiti
     request.max_wait_ms =
         static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(wait).count());
     request.min_bytes = 1;
+    request.isolation_level = static_cast<int8_t>(isolation_);
     request.max_bytes = kMaxBytes;
     auto& asked = request.topics.emplace_back();
     asked.topic = topic_;
@@ -206,7 +234,13 @@ Status Consumer::take(const protocol::FetchResponse::PartitionData& data,
     const Buffer bytes = data.records->flatten();
     BatchCursor batches(bytes.span(), BatchCursor::Crc::check);
     BatchStep step = batches.next();
+    AbortFilter filter(data);
     for (; step == BatchStep::batch; step = batches.next()) {
+        if (filter.is_aborted(batches.batch())) {
+            Offset& position = positions_[data.partition_index];
+            position = std::max(position, batches.batch().offset_end());
+            continue;
+        }
         TRY_STATUS(take_batch(data.partition_index, batches.batch(), out));
     }
     if (step == BatchStep::corrupt) return std::unexpected(batches.error());
@@ -228,7 +262,11 @@ Status Consumer::take_batch(int32_t partition,
                            .offset = offset,
                            .timestamp = record.timestamp,
                            .key = text_of(record.key),
-                           .value = text_of(record.value)});
+                           .value = text_of(record.value),
+                           .timestamp_type = batch.timestamp_type()});
+            for (const RecordHeader& header : record.headers) {
+                out.back().headers.push_back({std::string(header.key), text_of(header.value)});
+            }
         }
         TRY_STATUS(records.finish());
     }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/record_types.h"
 #include "protocol/fetch.h"
 #include "records/records.h"
 
@@ -26,6 +27,8 @@ struct ConsumedRecord {
     WallTime timestamp = kNoTimestamp;
     std::optional<std::string> key;
     std::optional<std::string> value;
+    std::vector<Header> headers{};
+    TimestampType timestamp_type = TimestampType::create_time;
 };
 
 enum class StartAt : int8_t { latest = -1, earliest = -2 };
@@ -42,10 +45,14 @@ public:
     /// `partition_bytes` is about what a poll takes of a partition; a whole batch comes in any case.
     explicit Consumer(Client& client, std::string topic, int32_t partition_bytes = 1024 * 1024);
 
+    /// With read_committed it skips aborted records, and stops before the oldest open transaction.
+    void set_isolation(Isolation isolation) { isolation_ = isolation; }
     /// Reads all partitions, also those that the topic gets later. Finds where each begins (ListOffsets).
     Task<Status> start(StartAt where, Instant deadline);
     /// Reads these partitions only, from these offsets.
     void assign(std::map<int32_t, Offset> positions);
+    /// Also reads the other partitions of the topic, and those that it gets later, from offset 0.
+    void include_new_partitions() { reads_all_ = true; }
     /// What is there, waiting up to `wait` for something. Empty when nothing came in time.
     Task<Result<std::vector<ConsumedRecord>>> poll(Duration wait);
 
@@ -77,6 +84,7 @@ private:
     Client& client_;
     std::string topic_;
     int32_t partition_bytes_;
+    Isolation isolation_ = Isolation::read_uncommitted;
     Codecs codecs_;
     Uuid topic_id_;
     bool reads_all_ = true;

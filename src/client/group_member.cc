@@ -110,7 +110,7 @@ Task<Result<protocol::JoinGroupResponse>> GroupMember::ask_to_join() {
     request.rebalance_timeout_ms = in_ms(kRebalance);
     request.member_id = id_;
     request.protocol_type = kConsumerProtocol;
-    request.protocols.push_back({std::string(kRangeAssignor), write_subscription({topic_})});
+    request.protocols.push_back({std::string(kRangeAssignor), write_subscription(topics_)});
     co_return co_await coordinator.connection->call(std::move(request),
                                                     now + kRebalance + kAnswerLimit);
 }
@@ -138,7 +138,7 @@ Task<Result<ErrorCode>> GroupMember::synchronise(protocol::JoinGroupResponse joi
     if (code != ErrorCode::none) co_return code;
     partitions_.clear();
     for (const TopicPartition& one : read_assignment(answer.assignment)) {
-        if (one.topic == topic_) partitions_.push_back(one.partition.value());
+        if (std::ranges::find(topics_, one.topic) != topics_.end()) partitions_.push_back(one);
     }
     co_return code;
 }
@@ -178,25 +178,23 @@ Task<std::map<std::string, std::vector<TopicPartition>>> GroupMember::assign(
     co_return assign_ranges(members, counts_);
 }
 
-Task<Result<std::map<int32_t, Offset>>> GroupMember::committed() {
+Task<Result<GroupOffsets>> GroupMember::committed() {
     Groups groups(client_);
     CO_TRY(const GroupOffsets all,
            co_await groups.committed(group_, client_.runtime().now() + kAnswerLimit));
-    std::map<int32_t, Offset> own;
-    for (const int32_t index : partitions_) {
-        const auto found = all.find({topic_, PartitionIndex{index}});
-        if (found != all.end()) own[index] = found->second;
+    GroupOffsets own;
+    for (const TopicPartition& partition : partitions_) {
+        const auto found = all.find(partition);
+        if (found != all.end()) own.insert(*found);
     }
     co_return own;
 }
 
-Task<Result<bool>> GroupMember::commit(std::map<int32_t, Offset> offsets) {
+Task<Result<bool>> GroupMember::commit(GroupOffsets offsets) {
     if (!is_member_) co_return false;
-    GroupOffsets named;
-    for (const auto& [index, offset] : offsets) named[{topic_, PartitionIndex{index}}] = offset;
     Groups groups(client_);
     const Status done =
-        co_await groups.commit(group_, std::move(named), client_.runtime().now() + kAnswerLimit,
+        co_await groups.commit(group_, std::move(offsets), client_.runtime().now() + kAnswerLimit,
                                CommitAs{.member_id = id_, .generation = generation_});
     if (done) co_return true;
     const AfterError next = after_error(done.error().code);

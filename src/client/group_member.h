@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One member of a classic group that reads one topic: joins, says that it is alive, joins again when the group
+// One member of a classic group that reads some topics: joins, says that it is alive, joins again when the group
 // changes, commits, leaves. The caller reads between two calls of `keep_up`, and commits what it is done with
 // before the next one: then no other member gets it again, but for what a crash or an eviction leaves
 // uncommitted.
@@ -19,19 +19,19 @@ namespace ottla::client {
 
 class GroupMember {
 public:
-    GroupMember(Client& client, std::string group, std::string topic)
-        : client_(client), group_(std::move(group)), topic_(std::move(topic)) {}
+    GroupMember(Client& client, std::string group, std::vector<std::string> topics)
+        : client_(client), group_(std::move(group)), topics_(std::move(topics)) {}
 
     /// To be called at least once in a few seconds. True: the partitions are new, and may be others. Joining
     /// waits for the other members, which may take as long as they need to finish their work.
     Task<Result<bool>> keep_up();
-    [[nodiscard]] const std::vector<int32_t>& partitions() const { return partitions_; }
+    [[nodiscard]] const std::vector<TopicPartition>& partitions() const { return partitions_; }
     [[nodiscard]] bool is_joining() const { return is_joining_; }
 
     /// What the group has committed of these partitions.
-    Task<Result<std::map<int32_t, Offset>>> committed();
+    Task<Result<std::map<TopicPartition, Offset>>> committed();
     /// False: the group has gone on without this member, and others get those records again.
-    Task<Result<bool>> commit(std::map<int32_t, Offset> offsets);
+    Task<Result<bool>> commit(std::map<TopicPartition, Offset> offsets);
     /// The others need not wait for the session to end.
     Task<> leave();
 
@@ -50,7 +50,7 @@ private:
 
     Client& client_;
     std::string group_;
-    std::string topic_;
+    std::vector<std::string> topics_;
     std::string id_;
     int32_t generation_ = -1;
     bool is_member_ = false;
@@ -59,7 +59,7 @@ private:
     Instant next_look_;
     std::map<std::string, int32_t>
         counts_;  ///< of partitions that it has assigned; empty: not the leader
-    std::vector<int32_t> partitions_;
+    std::vector<TopicPartition> partitions_;
 };
 
 }  // namespace ottla::client

@@ -70,10 +70,12 @@ Status take(const ListOffsetsResponse& answer, Found& found) {
 Task<Result<Found>> ask_once(Client& client,
                              std::vector<TopicPartition> partitions,
                              int64_t timestamp,
-                             Instant deadline) {
+                             Instant deadline,
+                             Isolation isolation) {
     CO_TRY(auto requests, co_await requests_for(client, partitions, timestamp, deadline));
     Found found;
     for (auto& [leader, request] : requests) {
+        request.isolation_level = static_cast<int8_t>(isolation);
         CO_TRY(Connection * connection, co_await client.broker(leader, deadline));
         CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
         CO_TRY_STATUS(take(answer, found));
@@ -92,10 +94,11 @@ Task<Result<Found>> ask_once(Client& client,
 Task<Result<Found>> offsets_at(Client& client,
                                std::vector<TopicPartition> partitions,
                                int64_t timestamp,
-                               Instant deadline) {
+                               Instant deadline,
+                               Isolation isolation) {
     Runtime& runtime = client.runtime();
     while (true) {
-        auto found = co_await ask_once(client, partitions, timestamp, deadline);
+        auto found = co_await ask_once(client, partitions, timestamp, deadline, isolation);
         if (found) co_return found;
         const ErrorCode code = found.error().code;
         const bool is_moving = is_retriable(code) && code != ErrorCode::unknown_topic_or_partition;

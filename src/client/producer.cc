@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include "client/retry.h"
+#include "protocol/add_partitions_to_txn.h"
+#include "protocol/end_txn.h"
 #include "protocol/init_producer_id.h"
 #include "protocol/produce.h"
 
@@ -18,8 +20,23 @@ OptionalBytes bytes_of(const std::optional<std::string>& text) {
 
 /// Older brokers know topics by name, newer ones by id.
 constexpr int16_t kFirstVersionWithTopicId = 13;
+/// The last versions in which a client adds its partitions itself, and keeps its epoch (KIP-890).
+constexpr int16_t kMaxTransactionalProduce = 11;
+constexpr int16_t kMaxAddPartitions = 3;
+constexpr int16_t kMaxEndTxn = 4;
+
+Status transaction_status(std::string_view id, int16_t wire) {
+    const auto code = static_cast<ErrorCode>(wire);
+    if (code == ErrorCode::none) return {};
+    return fail(code, fmt::format("transactional id {}: {}", id, name_of(code)));
+}
 
 }  // namespace
+
+bool is_record_error(ErrorCode code) {
+    return code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large ||
+           code == ErrorCode::invalid_record || code == ErrorCode::invalid_timestamp;
+}
 
 Producer::Producer(Client& client, ProducerOptions options)
     : client_(client), options_(std::move(options)), asking_for_id_(client.runtime(), 1) {}
@@ -33,15 +50,76 @@ void Producer::start_over() {
     for (auto& [name, lane] : lanes_) lane.next_sequence = 0;
 }
 
+Task<Result<Connection*>> Producer::coordinator(Instant deadline) {
+    if (!options_.transactional_id) co_return co_await client_.any(deadline);
+    CO_TRY(const Coordinator found,
+           co_await client_.coordinator(Coordinated::transaction, *options_.transactional_id,
+                                        deadline));
+    co_return found.connection;
+}
+
+Task<Status> Producer::add_to_transaction(std::string topic, int32_t partition, Instant deadline) {
+    CO_TRY(Connection * connection, co_await coordinator(deadline));
+    protocol::AddPartitionsToTxnRequest request;
+    request.v3_and_below_transactional_id = *options_.transactional_id;
+    request.v3_and_below_producer_id = id_.value();
+    request.v3_and_below_producer_epoch = epoch_.value();
+    request.v3_and_below_topics.push_back({topic, {partition}});
+    CO_TRY(const auto response,
+           co_await connection->call(std::move(request), deadline, kMaxAddPartitions));
+    for (const auto& result : response.results_by_topic_v3_and_below) {
+        for (const auto& one : result.results_by_partition) {
+            CO_TRY_STATUS(transaction_status(*options_.transactional_id, one.partition_error_code));
+        }
+    }
+    lane(topic, partition).is_in_transaction = true;
+    co_return Status();
+}
+
+Task<Status> Producer::commit(Instant deadline) {
+    bool is_open = false;
+    for (auto& [name, one] : lanes_) is_open |= std::exchange(one.is_in_transaction, false);
+    if (!is_open) co_return Status();
+    CO_TRY(Connection * connection, co_await coordinator(deadline));
+    protocol::EndTxnRequest request;
+    request.transactional_id = *options_.transactional_id;
+    request.producer_id = id_.value();
+    request.producer_epoch = epoch_.value();
+    request.committed = true;
+    CO_TRY(const auto response,
+           co_await connection->call(std::move(request), deadline, kMaxEndTxn));
+    co_return transaction_status(*options_.transactional_id, response.error_code);
+}
+
+Result<Buffer> Producer::build_batch(const std::vector<RecordToSend>& records, int32_t sequence) {
+    BatchBuilder builder(codecs_, {.compression = options_.compression,
+                                   .transactional = options_.transactional_id.has_value(),
+                                   .producer_id = id_,
+                                   .producer_epoch = epoch_,
+                                   .base_sequence = id_ == kNoProducer ? kNoSequence : sequence});
+    const WallTime now = client_.runtime().wall_time();
+    std::vector<RecordHeader> headers;
+    for (const RecordToSend& record : records) {
+        headers.clear();
+        for (const Header& header : record.headers)
+            headers.push_back({header.key, bytes_of(header.value)});
+        builder.append(record.timestamp.value_or(now), bytes_of(record.key), bytes_of(record.value),
+                       headers);
+    }
+    return builder.finish();
+}
+
 Task<Status> Producer::ensure_id(Instant deadline) {
+    if (options_.acks != -1) co_return Status();
     CO_TRY_STATUS(co_await asking_for_id_.take(1));
     Status result;
     if (id_ == kNoProducer) {
-        auto connection = co_await client_.any(deadline);
+        auto connection = co_await coordinator(deadline);
         if (!connection) {
             result = std::unexpected(connection.error());
         } else {
             protocol::InitProducerIdRequest request;
+            request.transactional_id = options_.transactional_id;
             request.transaction_timeout_ms = 60'000;
             auto answer = co_await (*connection)->call(std::move(request), deadline);
             if (!answer) {
@@ -80,26 +158,22 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
     const Instant began = runtime.now();
     Buffer batch;
     ProducerId batch_id = kNoProducer;
-    while (true) {
+    for (bool is_first_attempt = true;; is_first_attempt = false) {
         Result<Offset> result = fail(ErrorCode::none);
         // A broker that is paused or cut off says nothing at all: the next attempt asks another one.
         const Instant until = std::min(deadline, runtime.now() + options_.request_timeout);
         const Status ready = co_await ensure_id(until);
-        if (!ready) {
+        if (!ready && ready.error().code == ErrorCode::cluster_authorization_failed) {
+            // Brokers give a producer id to every user who may write to some topic.
+            result = fail(ErrorCode::topic_authorization_failed,
+                          fmt::format("not authorized to write to topic {}", topic));
+        } else if (!ready) {
             result = std::unexpected(ready.error());
         } else {
             Lane& own = lane(topic, partition);
             if (batch.empty()) {
                 batch_id = id_;
-                BatchBuilder builder(codecs_, {.compression = options_.compression,
-                                               .producer_id = id_,
-                                               .producer_epoch = epoch_,
-                                               .base_sequence = own.next_sequence});
-                for (const RecordToSend& record : records) {
-                    builder.append(runtime.wall_time(), bytes_of(record.key),
-                                   bytes_of(record.value));
-                }
-                CO_TRY(batch, builder.finish());
+                CO_TRY(batch, build_batch(records, own.next_sequence));
             }
             result = co_await try_once(topic, partition, batch, until);
         }
@@ -109,6 +183,7 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
             if (batch_id == id_) own.next_sequence = sequence_after(own.next_sequence, count);
             co_return result;
         }
+        if (is_first_attempt && is_record_error(result.error().code)) co_return result;
         const bool late = runtime.now() + options_.retry_backoff >= deadline;
         if (!is_retriable(result.error().code) || late) {
             start_over();
@@ -126,17 +201,27 @@ Task<Result<Offset>> Producer::try_once(std::string topic,
                                         int32_t partition,
                                         Buffer batch,
                                         Instant deadline) {
+    if (options_.transactional_id && !lane(topic, partition).is_in_transaction) {
+        CO_TRY_STATUS(co_await add_to_transaction(topic, partition, deadline));
+    }
     CO_TRY(const Topic found, co_await client_.topic(topic, true, deadline));
     CO_TRY(Connection * leader, co_await client_.leader(topic, partition, deadline));
     protocol::ProduceRequest request;
-    request.acks = -1;
+    request.acks = options_.acks;
+    request.transactional_id = options_.transactional_id;
     request.timeout_ms = static_cast<int32_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(options_.request_timeout).count());
     auto& data = request.topic_data.emplace_back();
     data.name = topic;
     data.topic_id = found.id;
     data.partition_data.push_back({.index = partition, .records = std::move(batch)});
-    const int16_t at_most = found.id.is_zero() ? kFirstVersionWithTopicId - 1 : 32767;
+    int16_t at_most = found.id.is_zero() ? kFirstVersionWithTopicId - 1 : 32767;
+    if (options_.transactional_id) at_most = kMaxTransactionalProduce;
+    if (options_.acks == 0) {
+        CO_TRY(const int16_t version, leader->version_of(protocol::ApiKey::produce, at_most));
+        CO_TRY_STATUS(leader->send(request, version));
+        co_return kNoOffset;
+    }
     CO_TRY(auto answer, co_await leader->call(std::move(request), deadline, at_most));
     if (answer.responses.size() != 1 || answer.responses[0].partition_responses.size() != 1) {
         co_return fail(ErrorCode::malformed,
@@ -145,8 +230,12 @@ Task<Result<Offset>> Producer::try_once(std::string topic,
     const auto& outcome = answer.responses[0].partition_responses[0];
     const auto code = static_cast<ErrorCode>(outcome.error_code);
     if (code == ErrorCode::none) co_return Offset{outcome.base_offset};
+    auto message = outcome.error_message;
+    if (!outcome.record_errors.empty() && outcome.record_errors[0].batch_index_error_message) {
+        message = outcome.record_errors[0].batch_index_error_message;
+    }
     co_return fail(code, fmt::format("{}-{}: {}", topic, partition,
-                                     outcome.error_message.value_or(std::string(name_of(code)))));
+                                     message.value_or(std::string(name_of(code)))));
 }
 
 int32_t partition_of_key(std::string_view key, int32_t partitions) {

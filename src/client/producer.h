@@ -5,7 +5,7 @@
 //
 // Invariant: sequences of a partition are consecutive over the batches that were given up on too;
 // after giving one up the producer takes a new id, because nobody knows whether the lost batch was
-// stored.
+// stored. A batch that the broker rejects for its content uses up no sequence numbers.
 #pragma once
 
 #include <map>
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/record_types.h"
 #include "records/records.h"
 
 namespace ottla::client {
@@ -21,7 +22,12 @@ namespace ottla::client {
 struct RecordToSend {
     std::optional<std::string> key;
     std::optional<std::string> value;
+    std::vector<Header> headers{};
+    std::optional<WallTime> timestamp{};  ///< nothing: now
 };
+
+/// Whether the broker refused a batch for its size or for one of its records, and stored nothing.
+bool is_record_error(ErrorCode code);
 
 /// Told each time that a batch is about to be sent again: why, and how long that has been going on.
 class RetryObserver {
@@ -37,26 +43,37 @@ struct ProducerOptions {
     Duration request_timeout = std::chrono::seconds(30);
     Duration retry_backoff = std::chrono::milliseconds(100);
     RetryObserver* observer = nullptr;
+    /// With 0 or 1 the producer is not idempotent, and a retry can store a batch twice.
+    int16_t acks = -1;
+    /// If set, batches belong to a transaction, which `commit` ends.
+    std::optional<std::string> transactional_id{};
 };
 
 class Producer {
 public:
     Producer(Client& client, ProducerOptions options);
 
-    /// Appends all records as one batch with acks=all; the offset of the first. Tries again after
+    /// Appends all records as one batch; the offset of the first (none with acks=0). Tries again after
     /// retriable failures until `deadline`.
     Task<Result<Offset>> append(std::string topic,
                                 int32_t partition,
                                 std::vector<RecordToSend> records,
                                 Instant deadline);
+    /// Commits the open transaction, if there is one. No `append` may be in progress.
+    Task<Status> commit(Instant deadline);
 
 private:
     struct Lane {
         explicit Lane(Runtime& runtime) : one_at_a_time(runtime, 1) {}
         Budget one_at_a_time;
         int32_t next_sequence = 0;
+        bool is_in_transaction = false;
     };
+    /// To the transaction coordinator, or to any broker without a transactional id.
+    Task<Result<Connection*>> coordinator(Instant deadline);
     Task<Status> ensure_id(Instant deadline);
+    Task<Status> add_to_transaction(std::string topic, int32_t partition, Instant deadline);
+    Result<Buffer> build_batch(const std::vector<RecordToSend>& records, int32_t sequence);
     Lane& lane(const std::string& topic, int32_t partition);
     Task<Result<Offset>> append_in_lane(std::string topic,
                                         int32_t partition,

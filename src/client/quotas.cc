@@ -46,9 +46,11 @@ Task<Result<std::vector<QuotaOf>>> Quotas::list(std::optional<QuotaEntity> entit
 
 Task<Status> Quotas::change(QuotaEntity entity,
                             std::map<std::string, std::optional<double>> changes,
-                            Instant deadline) {
+                            Instant deadline,
+                            bool validate_only) {
     CO_TRY(Connection * connection, co_await client_.any(deadline));
     protocol::AlterClientQuotasRequest request;
+    request.validate_only = validate_only;
     auto& entry = request.entries.emplace_back();
     for (const auto& [type, name] : entity) entry.entity.push_back({type, name});
     for (const auto& [key, value] : changes) {

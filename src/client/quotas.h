@@ -28,7 +28,8 @@ public:
     /// A value of nothing removes the quota.
     Task<Status> change(QuotaEntity entity,
                         std::map<std::string, std::optional<double>> changes,
-                        Instant deadline);
+                        Instant deadline,
+                        bool validate_only = false);
 
 private:
     Client& client_;

@@ -59,7 +59,7 @@ protected:
 };
 
 TEST_F(GroupsTest, AMemberReadsCommitsAndLeavesAndAdministratorsSeeIt) {
-    GroupMember member(*client_, "g", "t");
+    GroupMember member(*client_, "g", {"t"});
     ASSERT_TRUE(run(member.keep_up()).value());
     EXPECT_EQ(member.partitions(), (std::vector<int32_t>{0, 1, 2, 3}));
     EXPECT_TRUE(run(member.committed())->empty());
@@ -96,9 +96,9 @@ TEST_F(GroupsTest, AnAdministratorSetsTheOffsetsOfAGroupThatNobodyIsIn) {
 }
 
 TEST_F(GroupsTest, TwoMembersShareATopicAndWhoIsLeftGetsAllOfIt) {
-    GroupMember one(*client_, "g", "t");
+    GroupMember one(*client_, "g", {"t"});
     Client other_client(laptop_.ports(0), {{"server", 9092}});
-    GroupMember other(other_client, "g", "t");
+    GroupMember other(other_client, "g", {"t"});
     keep_up(one, other);
     for (int round = 0; one.partitions().size() + other.partitions().size() != 4; ++round) {
         ASSERT_LT(round, 5);
@@ -115,7 +115,7 @@ TEST_F(GroupsTest, TwoMembersShareATopicAndWhoIsLeftGetsAllOfIt) {
 }
 
 TEST_F(GroupsTest, AMemberOutlivesItsCoordinator) {
-    GroupMember member(*client_, "g", "t");
+    GroupMember member(*client_, "g", {"t"});
     ASSERT_TRUE(run(member.keep_up()).value());
     ASSERT_TRUE(run(member.commit({{1, Offset{0}}})).value());
     kill();

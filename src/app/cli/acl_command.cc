@@ -5,7 +5,6 @@
 #include "app/cli/acl_words.h"
 #include "app/cli/cli.h"
 #include "app/cli/usage.h"
-#include "base/ip_address.h"
 #include "client/access.h"
 #include "client/configs.h"
 
@@ -56,6 +55,7 @@ public:
 class Check final : public Command {
 public:
     Acl question;
+    bool fails_if_denied = false;
 
     Task<Status> run(Session session) override {
         client::Acls acls(session.client);
@@ -67,6 +67,8 @@ public:
             authorizer.explain({question.principal, question.host}, question.operation,
                                question.resource, question.name);
         print(fmt::format("{}\n", explain(verdict)));
+        if (fails_if_denied && !verdict.allowed)
+            co_return fail(ErrorCode::policy_violation, "the operation is denied");
         co_return Status{};
     }
 
@@ -92,6 +94,7 @@ private:
 
 Result<std::unique_ptr<Command>> read_check(Arguments& arguments) {
     auto check = std::make_unique<Check>();
+    check->fails_if_denied = arguments.flag("--exit-code");
     const auto user = arguments.word();
     const auto operation = arguments.word();
     const auto resource = arguments.word();
@@ -102,25 +105,6 @@ Result<std::unique_ptr<Command>> read_check(Arguments& arguments) {
     check->question.operation = operations.front();
     TRY(check->question.host, arguments.option_or("--host", "127.0.0.1"));
     return check;
-}
-
-/// Brokers store such rules, as Kafka does, and then a denial protects nothing.
-Status check_can_match(const Acl& rule) {
-    const auto never = [](std::string_view what, std::string_view why) {
-        return fail(ErrorCode::invalid_argument,
-                    fmt::format("an ACL for {} would never match: {}", what, why));
-    };
-    if (!rule.principal.starts_with("User:"))
-        return never(rule.principal, "a principal must be NAME or User:NAME");
-    if (rule.host != security::kEverything && !security::is_range(rule.host) &&
-        !parse_ip_address(rule.host)) {
-        return never(rule.host, "--host must be an IP address or a CIDR range, not a host name");
-    }
-    if (rule.resource == security::ResourceType::topic && rule.name != security::kEverything &&
-        rule.name.contains('*')) {
-        return never(rule.name, "* is allowed only alone or at the end of a name");
-    }
-    return {};
 }
 
 Result<std::unique_ptr<Command>> read_add(Arguments& arguments, security::Effect effect) {

@@ -7,6 +7,8 @@
 
 #include "ottla/settings.h"
 
+#include "base/ip_address.h"
+
 namespace ottla::app {
 
 using security::Acl;
@@ -72,6 +74,24 @@ Result<std::vector<security::Operation>> parse_operations(std::string_view text)
 
 std::string principal_named(std::string_view text) {
     return text.contains(':') ? std::string(text) : fmt::format("User:{}", text);
+}
+
+Status check_can_match(const Acl& rule) {
+    const auto never = [](std::string_view what, std::string_view why) {
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("an ACL for {} would never match: {}", what, why));
+    };
+    if (!rule.principal.starts_with("User:"))
+        return never(rule.principal, "a principal must be NAME or User:NAME");
+    if (rule.host != security::kEverything && !security::is_range(rule.host) &&
+        !parse_ip_address(rule.host)) {
+        return never(rule.host, "--host must be an IP address or a CIDR range, not a host name");
+    }
+    if (rule.resource == security::ResourceType::topic && rule.name != security::kEverything &&
+        rule.name.contains('*')) {
+        return never(rule.name, "* is allowed only alone or at the end of a name");
+    }
+    return {};
 }
 
 std::string kafka_pattern(const Acl& rule) {

@@ -19,6 +19,9 @@ std::string resource_text(const security::Acl& rule);
 Result<std::vector<security::Operation>> parse_operations(std::string_view text);
 /// "alice" is "User:alice".
 std::string principal_named(std::string_view text);
+/// invalid_argument for a rule that no request can match. Brokers store such rules, as Kafka does, and
+/// then a denial protects nothing.
+Status check_can_match(const security::Acl& rule);
 
 /// As Kafka's tools print them: ResourcePattern(resourceType=TOPIC, name=t, patternType=LITERAL) and
 /// (principal=User:a, host=*, operation=READ, permissionType=ALLOW).

@@ -16,13 +16,18 @@
 
 namespace ottla::app {
 
+void notice(std::string_view text) { print_error(fmt::format("ottla: {}\n", printable(text))); }
+
+std::unexpected<Error> usage_error(std::string_view why) {
+    return fail(ErrorCode::invalid_argument, std::string(why));
+}
+
 int complain(const Error& error) {
     // How a command is called may take several lines; anything else may be the text of a stranger.
     if (error.detail.starts_with(kUsage)) {
         print_error(error.detail + "\n");
     } else {
-        const std::string_view why = error.detail;
-        print_error(fmt::format("ottla: {}\n", printable(why.empty() ? name_of(error.code) : why)));
+        notice(error_text(error));
     }
     return error.code == ErrorCode::invalid_argument ? 2 : 1;
 }
@@ -62,6 +67,7 @@ Task<> watch_signals(io::Backend& backend, Command& command, Event& over, Gate::
 /// Adds what only the command knows: how it logged in.
 Error with_advice(Error error, const client::ConnectionOptions& options) {
     const security::SaslIdentity& sasl = options.sasl;
+    error.detail = error_text(error);
     switch (error.code) {
         case ErrorCode::topic_authorization_failed:
         case ErrorCode::group_authorization_failed:
@@ -100,7 +106,8 @@ Task<> wait_for_broker(client::Client& client, Duration wait) {
 
 Task<int> run_command(io::Backend& backend, SessionOptions options, Command& command) {
     const Ports ports = backend.ports(ShardIndex{0});
-    options.connection.client_id = "ottla-cli";
+    std::string& client_id = options.connection.client_id;
+    if (client_id == client::ConnectionOptions().client_id) client_id = "ottla-cli";
     options.connection.sasl.external = &backend.external_auth();
     client::Client client(ports, options.bootstrap, options.connection);
     co_await wait_for_broker(client, options.wait);

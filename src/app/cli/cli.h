@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "app/common/arguments.h"
+#include "app/common/error_text.h"
 #include "app/common/output.h"
 #include "app/common/standard_streams.h"
 #include "client/client.h"
@@ -17,6 +18,11 @@ namespace ottla::app {
 
 /// "ottla: <why>" on stderr; 2 for invalid_argument, else 1.
 int complain(const Error& error);
+
+/// "ottla: <text>" on stderr, with control characters escaped.
+void notice(std::string_view text);
+/// An error that makes the command exit with 2.
+std::unexpected<Error> usage_error(std::string_view why);
 
 struct Session {
     client::Client& client;
@@ -73,5 +79,6 @@ int token_command(Arguments arguments);
 int cluster_command(Arguments arguments);
 int quorum_command(Arguments arguments);
 int broker_command(Arguments arguments);
+int apply_command(Arguments arguments);
 
 }  // namespace ottla::app

@@ -1,216 +1,114 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla consume TOPIC: prints the values of records, one per line, or whole records as JSON lines: of all
-// partitions, or as a member of a group of those that it is given. A broker that restarts is waited for.
-//
-// In a group, what was printed is committed before anything else is read; a crash in between
-// has records printed again. When the output fails it leaves the group, and commits nothing of that round.
+// ottla consume TOPIC...: prints records as lines of text, by a format string, or as JSON lines.
 #include <fmt/format.h>
 
-#include "app/cli/cli.h"
+#include "app/cli/consume_loop.h"
+#include "app/cli/date_time.h"
+#include "app/cli/record_text.h"
 #include "app/cli/usage.h"
+#include "base/numbers.h"
 #include "base/printable.h"
-#include "client/consumer.h"
-#include "client/group_member.h"
 #include "client/offsets.h"
-#include "client/retry.h"
+#include "ottla/settings.h"
 
 namespace ottla::app {
-
 namespace {
 
-using Positions = std::map<int32_t, Offset>;
-
-constexpr Duration kPoll = std::chrono::milliseconds(500);
-
-class Consume final : public Command {
+class Consume final : public ConsumeLoop {
 public:
-    std::string topic;
-    std::string group;  ///< empty: none
-    client::StartAt start = client::StartAt::latest;
-    std::optional<int64_t> max_records;
-    /// Ends after this long without a record; for ever without it.
-    std::optional<Duration> idle_limit;
-    bool with_keys = false;
+    std::optional<RecordFormat> format;
+    bool has_own_format = false;
+    std::optional<std::string> since;
+    std::optional<std::string> until;
 
     Task<Status> run(Session session) override {
-        client::Consumer consumer(session.client, topic);
-        if (group.empty()) {
-            CO_TRY_STATUS(co_await consumer.start(start, session.deadline()));
-            co_return co_await read(session, consumer, nullptr);
+        if (session.format == OutputFormat::json) {
+            if (has_own_format)
+                co_return usage_error("--format cannot be combined with --output json");
+            format.reset();
         }
-        // A topic that is not there is an error here, and no reason to wait.
-        CO_TRY_STATUS(co_await session.client.topic(topic, false, session.deadline()));
-        client::GroupMember member(session.client, group, topic);
-        member_ = &member;
-        const Status done = co_await read(session, consumer, &member);
-        member_ = nullptr;
-        co_await member.leave();
-        if (is_interrupted_) co_return Status{};
-        co_return done;
-    }
-
-    [[nodiscard]] bool ends_itself() const override { return !group.empty(); }
-    void interrupt() override {
-        is_interrupted_ = true;
-        if (member_ == nullptr || !member_->is_joining()) return;
-        // Who ends now stays in the group as a ghost, and the others wait for it.
-        print_error(
-            "ottla: waiting for the rebalance to finish before leaving the group; a second signal "
-            "exits immediately\n");
+        const WallTime now = session.client.runtime().wall_time();
+        if (since) {
+            CO_TRY(options.start, parse_time_bound("--since", *since, now));
+        }
+        if (until) {
+            CO_TRY(options.until, parse_time_bound("--until", *until, now));
+        }
+        co_return co_await ConsumeLoop::run(session);
     }
 
 private:
-    Task<Status> read(Session session, client::Consumer& consumer, client::GroupMember* member) {
-        Runtime& runtime = session.client.runtime();
-        Instant last_record = runtime.now();
-        while (!is_interrupted_ && (!max_records || printed_ < *max_records)) {
-            if (member != nullptr) {
-                const auto changed = co_await keep_up(session, consumer, *member);
-                if (!changed && !client::is_retriable(changed.error().code)) {
-                    co_return std::unexpected(changed.error());
-                }
-                if (!changed) {
-                    tell_trouble(changed.error());
-                    co_await runtime.sleep_for(kPoll);
-                    continue;
-                }
-                if (*changed) last_record = runtime.now();
+    Result<bool> deliver(const std::string& topic,
+                         std::span<const client::ConsumedRecord> records) override {
+        std::string text;
+        for (const client::ConsumedRecord& record : records) {
+            const RecordView view{
+                topic,      record.partition, record.offset.value(), record.timestamp.value(),
+                record.key, record.value,     record.headers};
+            if (format) {
+                format->append(text, view, for_terminal_);
+            } else {
+                text += for_terminal_ ? printable(record_json(view), SIZE_MAX) : record_json(view);
+                text += '\n';
             }
-            CO_TRY(auto records, co_await consumer.poll(kPoll));
-            tell_trouble(consumer.trouble());
-            tell_gaps(consumer.take_gaps());
-            if (!records.empty()) last_record = runtime.now();
-            const bool idle = idle_limit && runtime.now() - last_record >= *idle_limit;
-            if (records.empty() && idle) break;
-            Positions next = consumer.positions();
-            CO_TRY(const bool has_reader, show(std::move(records), next, session.format));
-            if (!has_reader) break;
-            if (member != nullptr) CO_TRY_STATUS(co_await commit(*member, std::move(next)));
         }
-        co_return Status{};
+        return try_print(text);
     }
-
-    /// True when the group gave it partitions, which it reads from where the group has come to.
-    Task<Result<bool>> keep_up(Session session,
-                               client::Consumer& consumer,
-                               client::GroupMember& member) {
-        CO_TRY(const bool changed, co_await member.keep_up());
-        if (!changed && is_assigned_) co_return false;
-        is_assigned_ = false;
-        CO_TRY(committed_, co_await member.committed());
-        Positions positions = committed_;
-        std::vector<TopicPartition> fresh;
-        for (const int32_t index : member.partitions()) {
-            if (!positions.contains(index)) fresh.push_back({topic, PartitionIndex{index}});
-        }
-        CO_TRY(const auto found,
-               co_await client::offsets_at(session.client, std::move(fresh),
-                                           static_cast<int64_t>(start), session.deadline()));
-        for (const auto& [partition, offset] : found)
-            positions[partition.partition.value()] = offset;
-        consumer.assign(std::move(positions));
-        is_assigned_ = true;
-        co_return true;
-    }
-
-    Task<Status> commit(client::GroupMember& member, Positions next) {
-        if (next == committed_) co_return Status{};
-        const auto done = co_await member.commit(next);
-        if (!done && !client::is_retriable(done.error().code)) {
-            co_return std::unexpected(done.error());
-        }
-        if (!done) {
-            tell_trouble(done.error());  // The next round commits it.
-        } else if (*done) {
-            committed_ = std::move(next);
-        } else {
-            print_error(
-                fmt::format("ottla: group {} rebalanced without this consumer, so its last offsets "
-                            "were not committed: the last records printed will be consumed again\n",
-                            quoted(group)));
-        }
-        co_return Status{};
-    }
-
-    /// Prints them, but no more than were asked for; `next` is where reading goes on.
-    /// False when the reader has left.
-    Result<bool> show(std::vector<client::ConsumedRecord> records,
-                      Positions& next,
-                      OutputFormat format) {
-        const size_t most = max_records ? static_cast<size_t>(*max_records - printed_) : SIZE_MAX;
-        for (size_t i = most; i < records.size(); ++i) {
-            Offset& position = next[records[i].partition];
-            position = std::min(position, records[i].offset);
-        }
-        records.resize(std::min(records.size(), most));
-        std::string lines;
-        for (const auto& record : records) lines += line_of(record, format);
-        printed_ += static_cast<int64_t>(records.size());
-        return try_print(lines);
-    }
-
-    /// One line for an outage, and none for what passes before anybody would read it.
-    void tell_trouble(const std::optional<Error>& trouble) {
-        troubled_rounds_ = trouble ? troubled_rounds_ + 1 : 0;
-        if (troubled_rounds_ != kRoundsUntilTold) return;
-        print_error(
-            fmt::format("ottla: {}; retrying\n",
-                        printable(trouble->detail.empty() ? name_of(trouble->code)
-                                                          : std::string_view(trouble->detail))));
-    }
-
-    void tell_gaps(const std::vector<client::Gap>& gaps) const {
-        for (const client::Gap& gap : gaps) {
-            print_error(
-                fmt::format("ottla: {}-{}: offset {} is out of range; continuing at offset {}\n",
-                            topic, gap.partition, gap.from.value(), gap.to.value()));
-        }
-    }
-
-    std::string line_of(const client::ConsumedRecord& record, OutputFormat format) const {
-        const auto text = [](const std::optional<std::string>& value) {
-            return value ? json_string(*value) : std::string("null");
-        };
-        if (format == OutputFormat::json) {
-            return shown(fmt::format(
-                       "{{\"partition\": {}, \"offset\": {}, \"timestamp\": {}, \"key\": {}, "
-                       "\"value\": {}}}",
-                       record.partition, record.offset.value(), record.timestamp.value(),
-                       text(record.key), text(record.value))) +
-                   "\n";
-        }
-        const std::string value = shown(record.value.value_or("null"));
-        return with_keys ? fmt::format("{}\t{}\n", shown(record.key.value_or("null")), value)
-                         : value + "\n";
-    }
-
-    /// What producers wrote is theirs in a pipe; a terminal is not to obey it.
-    std::string shown(std::string text) const {
-        return for_terminal_ ? printable(text, SIZE_MAX) : text;
-    }
-
-    static constexpr int kRoundsUntilTold = 3;
 
     const bool for_terminal_ = output_is_terminal();
-    int64_t printed_ = 0;
-    int troubled_rounds_ = 0;
-    bool is_interrupted_ = false;
-    client::GroupMember* member_ = nullptr;  ///< while it runs in a group
-    bool is_assigned_ = false;               ///< the consumer has the member's partitions
-    Positions committed_;
 };
+
+Status take_range(Arguments& arguments, Consume& consume) {
+    ConsumeOptions& options = consume.options;
+    TRY(const auto lists, arguments.options("--partition"));
+    for (const std::string& list : lists) {
+        const std::vector<std::string> items = split_list(list);
+        if (items.empty()) return usage_error("--partition requires a partition number");
+        for (const std::string& item : items) {
+            const auto index = whole_number<int32_t>(item);
+            if (!index)
+                return usage_error(fmt::format("--partition {}: must be a list of numbers", list));
+            options.partitions.insert(*index);
+        }
+    }
+    TRY(const auto offset, arguments.option("--offset"));
+    TRY(consume.since, arguments.option("--since"));
+    TRY(consume.until, arguments.option("--until"));
+    options.stops_at_end = arguments.flag("--to-end");
+    const bool from_beginning = arguments.flag("--from-beginning");
+    const int starts = (from_beginning ? 1 : 0) + (offset ? 1 : 0) + (consume.since ? 1 : 0);
+    if (starts > 1) return usage_error("give only one of --from-beginning, --offset and --since");
+    // A range that only has an end begins at the start of the log.
+    if (from_beginning || consume.until || options.stops_at_end) options.start = client::kLogStart;
+    if (offset) TRY_STATUS(options.set_offset(*offset));
+    if (!options.group.empty() && (!lists.empty() || offset || consume.since || consume.until)) {
+        return usage_error(
+            "--group cannot be combined with --partition, --offset, --since or --until; move a "
+            "group with `ottla group reset-offsets`");
+    }
+    return {};
+}
 
 Result<std::unique_ptr<Command>> read_consume(Arguments& arguments) {
     auto consume = std::make_unique<Consume>();
-    const auto topic = arguments.word();
-    if (!topic) return fail(ErrorCode::invalid_argument, std::string(kConsumeUsage));
-    consume->topic = *topic;
-    TRY(consume->group, arguments.option_or("--group", ""));
-    if (arguments.flag("--from-beginning")) consume->start = client::StartAt::earliest;
-    consume->with_keys = arguments.flag("--keys");
-    TRY(consume->max_records, arguments.number("--max-messages", 0, INT64_MAX));
+    ConsumeOptions& options = consume->options;
+    TRY(options.group, arguments.option_or("--group", ""));
+    TRY_STATUS(take_range(arguments, *consume));
+    TRY(const std::string isolation, arguments.option_or("--isolation-level", "read_uncommitted"));
+    TRY_STATUS(options.set_isolation(isolation));
+    TRY(options.max_records, arguments.number("--max-messages", 0, INT64_MAX));
     TRY(const auto idle, arguments.number("--idle-ms", 1, 86'400'000));
-    if (idle) consume->idle_limit = std::chrono::milliseconds(*idle);
+    if (idle) options.idle_timeout = std::chrono::milliseconds(*idle);
+
+    std::string columns = arguments.flag("--headers") ? "%h\t" : "";
+    if (arguments.flag("--keys")) columns += "%k\t";
+    TRY(const auto format, arguments.option("--format"));
+    if (format && !columns.empty())
+        return usage_error("with --format, use %k and %h instead of --keys and --headers");
+    consume->has_own_format = format.has_value();
+    TRY(consume->format, RecordFormat::parse(format.value_or(columns + "%v\n")));
+    options.topics = arguments.words();
+    if (options.topics.empty()) return usage_error(kConsumeUsage);
     return consume;
 }
 

@@ -9,6 +9,7 @@
 #include "app/cli/moving.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
+#include "base/uuid.h"
 #include "client/configs.h"
 
 namespace ottla::app {
@@ -38,9 +39,10 @@ public:
 class Remove final : public Command {
 public:
     std::vector<std::string> names;
+    bool is_confirmed = false;
 
     Task<Status> run(Session session) override {
-        const DeletedTopics deleted = co_await delete_topics(session, names);
+        const DeletedTopics deleted = co_await delete_topics(session, names, is_confirmed);
         Rows rows{.columns = {"deleted"}, .rows = {}};
         for (const std::string& name : deleted.names) rows.rows.push_back({name});
         // What is gone is told, also when another name was wrong.
@@ -67,8 +69,15 @@ public:
     }
 };
 
-std::string joined(const std::vector<int32_t>& numbers) {
-    return fmt::format("{}", fmt::join(numbers, ","));
+/// "a=1,b=2" in a table, an object in JSON.
+Shown settings_cell(const std::vector<client::ConfigEntry>& configs) {
+    std::vector<std::string> plain;
+    std::vector<std::string> json;
+    for (const auto& [name, value] : client::values_from(configs, client::ConfigSource::topic)) {
+        plain.push_back(fmt::format("{}={}", name, value));
+        json.push_back(fmt::format("{}: {}", json_string(name), json_string(value)));
+    }
+    return {fmt::format("{}", fmt::join(plain, ",")), fmt::format("{{{}}}", fmt::join(json, ", "))};
 }
 
 class Describe final : public Command {
@@ -77,35 +86,37 @@ public:
 
     Task<Status> run(Session session) override {
         CO_TRY(const auto metadata, co_await ask_metadata(session, names));
+        names.clear();
+        for (const auto& topic : metadata.topics) names.push_back(topic.name.value_or("?"));
+        CO_TRY(auto configs,
+               co_await client::describe_topic_configs(session.client, names, session.deadline()));
         Rows rows{.columns = {"topic", "partition", "leader", "leader_epoch", "replicas", "isr",
                               "configs"},
                   .rows = {}};
+        const bool is_json = session.format == OutputFormat::json;
+        if (is_json) {
+            rows.columns.insert(rows.columns.end(),
+                                {"replica_ids", "isr_ids", "offline_replica_ids", "settings",
+                                 "topic_id", "internal"});
+        }
         for (const auto& topic : metadata.topics) {
             const std::string name = topic.name.value_or("?");
-            CO_TRY(const std::string configs, co_await overrides_of(session, name));
+            const Shown settings = settings_cell(configs[name]);
             for (const auto& partition : topic.partitions) {
+                const Shown replicas = number_list(partition.replica_nodes);
+                const Shown isr = number_list(partition.isr_nodes);
                 rows.rows.push_back({name, int64_t{partition.partition_index},
                                      int64_t{partition.leader_id}, int64_t{partition.leader_epoch},
-                                     joined(partition.replica_nodes), joined(partition.isr_nodes),
-                                     configs});
+                                     replicas.plain, isr.plain, settings.plain});
+                if (!is_json) continue;
+                auto& row = rows.rows.back();
+                row.insert(row.end(), {replicas, isr, number_list(partition.offline_replicas),
+                                       settings, to_string(topic.topic_id), topic.is_internal});
             }
         }
         std::ranges::sort(rows.rows);
         print(render(rows, session.format));
         co_return Status{};
-    }
-
-private:
-    static Task<Result<std::string>> overrides_of(Session session, std::string topic) {
-        CO_TRY(const auto configs,
-               co_await client::describe_configs(session.client, client::ConfigOf::topic, topic,
-                                                 session.deadline()));
-        std::vector<std::string> set;
-        for (const client::ConfigEntry& config : configs) {
-            if (client::source_of(config) != client::ConfigSource::topic) continue;
-            set.push_back(fmt::format("{}={}", config.name, config.value.value_or("")));
-        }
-        co_return fmt::format("{}", fmt::join(set, ","));
     }
 };
 
@@ -139,12 +150,6 @@ Result<std::unique_ptr<Command>> read_alter(Arguments& arguments) {
                 "specify a change: --partitions N, --config key=value or --delete-config key");
 }
 
-std::vector<std::string> take_words(Arguments& arguments) {
-    std::vector<std::string> words;
-    while (auto word = arguments.word()) words.push_back(*std::move(word));
-    return words;
-}
-
 Result<std::unique_ptr<Command>> read_topic_command(Arguments& arguments) {
     const std::string verb = arguments.word().value_or("");
     if (verb == "create") {
@@ -158,12 +163,13 @@ Result<std::unique_ptr<Command>> read_topic_command(Arguments& arguments) {
     if (verb == "list") return std::make_unique<List>();
     if (verb == "describe") {
         auto describe = std::make_unique<Describe>();
-        describe->names = take_words(arguments);
+        describe->names = arguments.words();
         return describe;
     }
     if (verb == "delete") {
         auto remove = std::make_unique<Remove>();
-        remove->names = take_words(arguments);
+        remove->is_confirmed = arguments.flag("--yes");
+        remove->names = arguments.words();
         if (remove->names.empty())
             return fail(ErrorCode::invalid_argument, "topic delete requires a topic name");
         return remove;

@@ -3,6 +3,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
+
+#include "protocol/api_versions.h"
 #include "protocol/create_partitions.h"
 #include "protocol/delete_topics.h"
 
@@ -22,7 +26,68 @@ int32_t timeout_ms(const Session& session) {
         std::chrono::duration_cast<std::chrono::milliseconds>(session.timeout).count());
 }
 
+/// Empty for an ordinary topic.
+std::string_view internal_content(std::string_view topic) {
+    if (topic == "__consumer_offsets")
+        return "the committed offsets and the membership of all consumer groups";
+    if (topic == "__transaction_state")
+        return "the state of all transactional ids, without which open transactions hang";
+    if (topic == "__share_group_state") return "the delivery state of all share groups";
+    return {};
+}
+
+Status confirm_deletion(const std::vector<std::string>& names) {
+    for (const std::string& name : names) {
+        if (internal_content(name).empty() || !input_is_terminal()) continue;
+        const std::string reply = prompt(fmt::format(
+            "{} is an internal topic. It holds {}.\nDelete it? This cannot be undone. [y/N] ", name,
+            internal_content(name)));
+        if (reply != "y" && reply != "Y" && reply != "yes")
+            return fail(ErrorCode::cancelled, "no topic was deleted");
+    }
+    return {};
+}
+
 }  // namespace
+
+Task<Result<client::Topic>> find_topic(Session session, std::string name, bool creates) {
+    constexpr int kMaxAttempts = 100;
+    for (int attempt = 1;; ++attempt) {
+        auto found = co_await session.client.topic(name, creates, session.deadline());
+        const ErrorCode code = found ? ErrorCode::none : found.error().code;
+        const bool is_coming = code == ErrorCode::unknown_topic_or_partition ||
+                               code == ErrorCode::leader_not_available;
+        if (!creates || !is_coming || attempt == kMaxAttempts) co_return found;
+        co_await session.client.runtime().sleep_for(std::chrono::milliseconds(50));
+    }
+}
+
+Status check_partition(const client::Topic& topic, int32_t partition) {
+    if (topic.leaders.contains(partition)) return {};
+    return usage_error(fmt::format("topic {} has no partition {}: it has {}, numbered from 0",
+                                   topic.name, partition, topic.leaders.size()));
+}
+
+Task<Status> flush_requests(Session session, client::Topic topic) {
+    CO_TRY(topic, co_await session.client.topic(topic.name, false, session.deadline()));
+    std::set<BrokerId> leaders;
+    for (const auto& [partition, leader] : topic.leaders) leaders.insert(leader);
+    leaders.erase(kNoBroker);
+    for (const BrokerId leader : leaders) {
+        CO_TRY(auto* connection, co_await session.client.broker(leader, session.deadline()));
+        CO_TRY_STATUS(
+            co_await connection->call(protocol::ApiVersionsRequest(), session.deadline(), 2));
+    }
+    co_return Status();
+}
+
+Result<TopicFilter> TopicFilter::parse(std::string text) {
+    std::ranges::replace(text, ',', '|');
+    std::erase(text, ' ');
+    auto pattern = coordinator::TopicPattern::parse(text);
+    if (!pattern) return usage_error(pattern.error().detail);
+    return TopicFilter(*std::move(pattern));
+}
 
 Task<Result<protocol::MetadataResponse>> ask_metadata(Session session,
                                                       std::vector<std::string> names) {
@@ -68,6 +133,7 @@ Task<Result<std::optional<CreatedTopic>>> create_topic(Session session, TopicToC
     CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
     protocol::CreateTopicsRequest request;
     request.timeout_ms = timeout_ms(session);
+    request.validate_only = wanted.validate_only;
     request.topics.push_back(std::move(wanted.topic));
     CO_TRY(const auto answer, co_await connection->call(std::move(request), session.deadline()));
     if (answer.topics.size() != 1) {
@@ -84,9 +150,11 @@ Task<Result<std::optional<CreatedTopic>>> create_topic(Session session, TopicToC
 Task<Status> add_partitions(Session session,
                             std::vector<std::string> names,
                             int32_t count,
-                            ReplicaAssignment of_new) {
+                            ReplicaAssignment of_new,
+                            bool validate_only) {
     CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
     protocol::CreatePartitionsRequest request;
+    request.validate_only = validate_only;
     request.timeout_ms = timeout_ms(session);
     for (const std::string& name : names) {
         request.topics.push_back({.name = name, .count = count});
@@ -102,8 +170,12 @@ Task<Status> add_partitions(Session session,
     co_return Status{};
 }
 
-Task<DeletedTopics> delete_topics(Session session, std::vector<std::string> names) {
+Task<DeletedTopics> delete_topics(Session session,
+                                  std::vector<std::string> names,
+                                  bool is_confirmed) {
     DeletedTopics deleted;
+    if (!is_confirmed) deleted.status = confirm_deletion(names);
+    if (!deleted.status) co_return deleted;
     const auto connection = co_await session.client.any(session.deadline());
     if (!connection) {
         deleted.status = std::unexpected(connection.error());
@@ -122,6 +194,9 @@ Task<DeletedTopics> delete_topics(Session session, std::vector<std::string> name
         const std::string name = topic.name.value_or("?");
         if (topic.error_code == 0) {
             deleted.names.push_back(name);
+            if (const std::string_view lost = internal_content(name); !lost.empty()) {
+                notice(fmt::format("deleted the internal topic {}; lost with it: {}", name, lost));
+            }
         } else if (deleted.status) {
             deleted.status = refused(name, topic.error_code, topic.error_message);
         }

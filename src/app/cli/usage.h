@@ -17,7 +17,7 @@ inline constexpr std::string_view kStartUsage =
     "       --when-ready: also log TEXT when the node is ready, for scripts that wait for that "
     "line";
 inline constexpr std::string_view kTopicUsage =
-    "usage: ottla topic list | describe [NAME]... | delete NAME...\n"
+    "usage: ottla topic list | describe [NAME]... | delete NAME... [--yes]\n"
     "       ottla topic create NAME [--partitions N] [--replication-factor N]\n"
     "             [--config key=value]... [--if-not-exists]\n"
     "       ottla topic alter NAME [--partitions N] [--config key=value]...\n"
@@ -63,11 +63,15 @@ inline constexpr std::string_view kAuditUsage =
     "       FILE is read with its rotated files; the default is standard input\n"
     "       --expect: require a line with this hash; --partial: allow expired lines at the start";
 inline constexpr std::string_view kProduceUsage =
-    "usage: ottla produce TOPIC [--partition N] [--key-separator TEXT] [--compression CODEC]";
+    "usage: ottla produce TOPIC [--file PATH]... [--input lines|json|whole] [--key KEY]\n"
+    "             [--key-separator TEXT] [--header KEY=VALUE]... [--partition N | --repartition]\n"
+    "             [--compression none|gzip|snappy|lz4|zstd]";
 inline constexpr std::string_view kConsumeUsage =
-    "usage: ottla consume TOPIC [--group GROUP] [--from-beginning] [--max-messages N]\n"
-    "             [--idle-ms N] [--keys]\n"
-    "       --idle-ms: exit after N ms without a record; --keys: print keys too";
+    "usage: ottla consume TOPIC... [--group GROUP | --partition N[,N]...]\n"
+    "             [--from-beginning | --offset OFFSET | --since TIME] [--until TIME] [--to-end]\n"
+    "             [--max-messages N] [--idle-ms N] [--keys] [--headers] [--format FORMAT]\n"
+    "             [--isolation-level read_uncommitted|read_committed]";
+inline constexpr std::string_view kApplyUsage = "usage: ottla apply FILE [--dry-run] [--prune]";
 inline constexpr std::string_view kQuotaUsage =
     "usage: ottla quota list [ENTITY] | set QUOTA=N... ENTITY | remove QUOTA... ENTITY\n"
     "       ENTITY: --user U | --default-user, --client-id C | --default-client-id,\n"
@@ -78,7 +82,7 @@ inline constexpr std::string_view kAclUsage =
     "usage: ottla acl list [RESOURCE] [--user USER]\n"
     "       ottla acl allow|deny USER OPERATION[,OPERATION]... RESOURCE... [--host ADDRESS]\n"
     "       ottla acl remove [RESOURCE] [--user USER] [--operation OPERATION] | --all\n"
-    "       ottla acl check USER OPERATION RESOURCE [--host ADDRESS]\n"
+    "       ottla acl check USER OPERATION RESOURCE [--host ADDRESS] [--exit-code]\n"
     "       RESOURCE: topic:NAME, group:NAME, transactional-id:NAME, cluster; NAME* is a prefix";
 inline constexpr std::string_view kUserUsage =
     "usage: ottla user list [NAME]... | set NAME < PASSWORD | remove NAME\n"

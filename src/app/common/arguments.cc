@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "app/common/spelling.h"
+
 namespace ottla::app {
 
 std::optional<int32_t> parse_node_id(std::string_view text) {
@@ -29,7 +31,20 @@ std::optional<std::string> Arguments::word() {
     return first;
 }
 
+std::vector<std::string> Arguments::words() {
+    std::vector<std::string> all;
+    while (auto next = word()) all.push_back(*std::move(next));
+    return all;
+}
+
+void Arguments::alias(std::string_view other, std::string_view name) {
+    for (std::string& word : words_) {
+        if (word.substr(0, word.find('=')) == other) word.replace(0, other.size(), name);
+    }
+}
+
 Result<std::vector<std::string>> Arguments::options(std::string_view name) {
+    known_.emplace_back(name);
     std::vector<std::string> values;
     const std::string joined = fmt::format("{}=", name);
     for (auto at = words_.begin(); at != words_.end();) {
@@ -87,7 +102,10 @@ Result<std::optional<int64_t>> Arguments::number(std::string_view name,
     return value;
 }
 
-bool Arguments::flag(std::string_view name) { return std::erase(words_, name) > 0; }
+bool Arguments::flag(std::string_view name) {
+    known_.emplace_back(name);
+    return std::erase(words_, name) > 0;
+}
 
 std::optional<std::string> Arguments::flag_or_option(std::string_view name) {
     const auto at = std::ranges::find(words_, name);
@@ -102,8 +120,10 @@ std::optional<std::string> Arguments::flag_or_option(std::string_view name) {
 
 Status Arguments::finish() const {
     if (words_.empty()) return {};
-    return fail(ErrorCode::invalid_argument,
-                fmt::format("unexpected argument '{}'", words_.front()));
+    const std::string& word = words_.front();
+    const std::string hint =
+        word.starts_with('-') ? suggestion(word.substr(0, word.find('=')), known_) : "";
+    return fail(ErrorCode::invalid_argument, fmt::format("unexpected argument '{}'{}", word, hint));
 }
 
 }  // namespace ottla::app

@@ -23,6 +23,8 @@ public:
 
     /// The next positional word; nothing when there is none before an option or the end.
     std::optional<std::string> word();
+    /// All positional words up to the next option.
+    std::vector<std::string> words();
     /// The value of an option, wherever it stands; invalid_argument when its value is missing.
     /// Given twice: the last one.
     Result<std::optional<std::string>> option(std::string_view name);
@@ -36,11 +38,14 @@ public:
     bool flag(std::string_view name);
     /// An option whose value may be missing: then it is "". Nothing when it does not stand there.
     std::optional<std::string> flag_or_option(std::string_view name);
-    /// invalid_argument naming the first word that nobody took.
+    /// Makes `other` a second spelling of the option `name`.
+    void alias(std::string_view other, std::string_view name);
+    /// invalid_argument naming the first word that nobody took, and a known option that is close.
     Status finish() const;
 
 private:
     std::vector<std::string> words_;
+    std::vector<std::string> known_;  ///< the options that the command has looked for
 };
 
 }  // namespace ottla::app

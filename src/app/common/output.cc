@@ -2,6 +2,7 @@
 #include "app/common/output.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -52,6 +53,19 @@ std::string render_table(const Rows& rows) {
 }
 
 }  // namespace
+
+Shown number_list(const std::vector<int32_t>& numbers) {
+    return {fmt::format("{}", fmt::join(numbers, ",")),
+            fmt::format("[{}]", fmt::join(numbers, ", "))};
+}
+
+std::string byte_size(int64_t bytes) {
+    if (bytes < 1024) return fmt::format("{} B", bytes);
+    auto size = static_cast<double>(bytes) / 1024;
+    std::string_view units = "KMGTPE";
+    for (; size >= 1024; units.remove_prefix(1)) size /= 1024;
+    return fmt::format("{:.1f} {}iB", size, units.front());
+}
 
 std::string plain_text(const Cell& cell) {
     if (const auto* text = std::get_if<std::string>(&cell)) return *text;

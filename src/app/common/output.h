@@ -36,6 +36,11 @@ struct Rows {
     std::vector<std::vector<Cell>> rows;
 };
 
+/// "1,2" in a table, [1, 2] in JSON.
+Shown number_list(const std::vector<int32_t>& numbers);
+/// "1.5 GiB"
+std::string byte_size(int64_t bytes);
+
 /// With a newline at its end.
 std::string render(const Rows& rows, OutputFormat format);
 /// Well-formed UTF-8 without control characters, line ends and tabs excepted.

@@ -57,4 +57,14 @@ void print_error(std::string_view text) { (void)std::fwrite(text.data(), 1, text
 
 bool output_is_terminal() { return isatty(STDOUT_FILENO) == 1; }
 
+bool input_is_terminal() { return isatty(STDIN_FILENO) == 1; }
+
+std::string prompt(std::string_view question) {
+    print_error(question);
+    std::string line;
+    for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar())
+        line += static_cast<char>(c);
+    return line;
+}
+
 }  // namespace ottla::app

@@ -7,6 +7,7 @@
 // acknowledged before it prints. What cannot be written on standard error is lost without harm.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "ottla/result.h"
@@ -26,5 +27,8 @@ Result<bool> try_print(std::string_view text);
 
 /// Whether a person's terminal takes the output, and obeys what control characters in it say.
 bool output_is_terminal();
+bool input_is_terminal();
+/// Writes `question` to standard error, and reads one line of standard input.
+std::string prompt(std::string_view question);
 
 }  // namespace ottla::app

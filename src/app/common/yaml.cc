@@ -7,9 +7,11 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 
 #include "app/common/configuration.h"
+#include "app/common/yaml_tree.h"
 #include "base/java_text.h"
 #include "base/listener_settings.h"
 
@@ -212,7 +214,84 @@ Result<std::string> decode(const std::string& bytes) {
     return text;
 }
 
+class TreeBuilder {
+public:
+    Result<YamlNode> build(const YAML::Node& node, int depth) {
+        constexpr size_t kMaxTreeNodes = 1'000'000;
+        YamlNode tree;
+        tree.line = node.Mark().line + 1;
+        bytes_ += node.Scalar().size();
+        if (depth > kMaxDepth || ++nodes_ > kMaxTreeNodes || bytes_ > kMaxBytes) {
+            return error_at(tree.line, "the document is too large or nested too deeply");
+        }
+        if (!has_plain_tag(node)) return error_at(tree.line, "YAML tags are not supported");
+        if (node.IsScalar()) {
+            tree.kind = YamlNode::Kind::scalar;
+            tree.text = node.Scalar();
+        } else if (node.IsSequence()) {
+            tree.kind = YamlNode::Kind::list;
+            for (const auto& item : node) {
+                TRY(tree.items.emplace_back(), build(item, depth + 1));
+            }
+        } else if (node.IsMap()) {
+            tree.kind = YamlNode::Kind::map;
+            TRY_STATUS(fill_map(node, tree, depth));
+        }
+        return tree;
+    }
+
+private:
+    static std::unexpected<Error> error_at(int line, std::string_view why) {
+        return fail(ErrorCode::invalid_config, fmt::format("line {}: {}", line, why));
+    }
+
+    Status fill_map(const YAML::Node& node, YamlNode& map, int depth) {
+        std::set<std::string> keys;
+        std::vector<YamlNode> merged;
+        for (const auto& entry : node) {
+            TRY(const YamlNode key, build(entry.first, depth + 1));
+            if (key.kind != YamlNode::Kind::scalar)
+                return error_at(key.line, "a key must be plain text");
+            if (!keys.insert(key.text).second)
+                return error_at(key.line, key.text + " is given twice");
+            TRY(YamlNode item, build(entry.second, depth + 1));
+            item.key = key.text;
+            item.line = key.line;
+            if (key.text != "<<") {
+                map.items.push_back(std::move(item));
+            } else if (item.kind == YamlNode::Kind::list) {
+                merged = std::move(item.items);
+            } else {
+                merged.push_back(std::move(item));
+            }
+        }
+        for (YamlNode& other : merged) {
+            if (other.kind != YamlNode::Kind::map)
+                return error_at(other.line, "<< must refer to a map");
+            for (YamlNode& item : other.items) {
+                if (keys.insert(item.key).second) map.items.push_back(std::move(item));
+            }
+        }
+        return {};
+    }
+
+    size_t nodes_ = 0;
+    size_t bytes_ = 0;
+};
+
 }  // namespace
+
+Result<YamlNode> parse_yaml_tree(const std::string& bytes) {
+    if (bytes.size() > kMaxBytes) return fail(ErrorCode::invalid_config, "larger than 16 MiB");
+    TRY(const std::string text, decode(bytes));
+    try {
+        TRY_STATUS(check_single_document(text));
+        return TreeBuilder().build(YAML::Load(text), 0);
+    } catch (const YAML::Exception& error) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("line {}: {}", error.mark.line + 1, error.msg));
+    }
+}
 
 Result<KeyValues> parse_yaml(const std::string& bytes) {
     TRY(const std::string text, decode(bytes));

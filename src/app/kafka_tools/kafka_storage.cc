@@ -23,10 +23,6 @@
 namespace ottla::app {
 namespace {
 
-std::unexpected<Error> usage_error(std::string why) {
-    return fail(ErrorCode::invalid_argument, std::move(why));
-}
-
 std::string random_uuid() {
     std::random_device device;
     const auto bits = [&device] { return (uint64_t{device()} << 32U) | device(); };

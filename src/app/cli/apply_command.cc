@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+// ottla apply FILE: compares topics, ACLs and quotas with a file, prints the differences and removes
+// them. The brokers validate the whole plan before the first change. It never deletes a topic.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "app/cli/acl_words.h"
+#include "app/cli/apply_file.h"
+#include "app/cli/topics.h"
+#include "app/cli/usage.h"
+#include "app/common/text_file.h"
+#include "base/java_text.h"
+#include "client/access.h"
+#include "client/configs.h"
+#include "client/quotas.h"
+#include "ottla/settings.h"
+
+namespace ottla::app {
+namespace apply_verb {
+namespace {
+
+using security::Acl;
+
+/// Brokers report values in a canonical form: without blanks, "true" for "True", 0.5 for 0.50.
+bool is_same_value(const std::string& name, const std::string& a, const std::string& b) {
+    if (split_list(a) == split_list(b)) return true;
+    const Setting* const setting = find_topic_setting(name);
+    if (setting == nullptr) return false;
+    if (setting->type == SettingType::boolean) return ascii_lower(a) == ascii_lower(b);
+    if (setting->type == SettingType::string || setting->type == SettingType::list ||
+        !check_value(*setting, b))
+        return false;
+    return std::strtold(a.c_str(), nullptr) == std::strtold(b.c_str(), nullptr);
+}
+
+std::string quota_text(std::optional<double> value) {
+    return value ? fmt::format("{}", *value) : "(none)";
+}
+
+class Apply final : public Command {
+public:
+    DesiredState desired;
+    bool is_dry_run = false;
+    bool prunes = false;
+
+    Task<Status> run(Session session) override {
+        CO_TRY_STATUS(co_await plan_topics(session));
+        CO_TRY_STATUS(co_await plan_acls(session));
+        CO_TRY_STATUS(co_await plan_quotas(session));
+        const Status valid = co_await change(session, true);
+        if (!valid)
+            co_return fail(valid.error().code, error_text(valid.error()) + "; nothing was changed");
+        if (!plan_.rows.empty() || session.format == OutputFormat::json)
+            print(render(plan_, session.format));
+        if (plan_.rows.empty()) {
+            notice("the cluster already matches the file");
+        } else if (is_dry_run) {
+            notice("dry run, nothing was changed");
+        } else {
+            const Status done = co_await change(session, false);
+            if (!done) {
+                co_return fail(done.error().code, error_text(done.error()) +
+                                                      "; part of the plan may have been applied, "
+                                                      "and running it again continues there");
+            }
+            notice(fmt::format("applied {} changes", plan_.rows.size()));
+        }
+        co_return Status();
+    }
+
+private:
+    void note(std::string action, std::string type, std::string name, std::string detail) {
+        plan_.rows.push_back(
+            {std::move(action), std::move(type), std::move(name), std::move(detail)});
+    }
+
+    Task<Status> plan_topics(Session session) {
+        if (desired.topics.empty()) co_return Status();
+        CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
+        std::vector<std::string> existing;
+        for (const auto& topic : metadata.topics) {
+            const auto wanted = desired.topics.find(topic.name.value_or(""));
+            if (wanted == desired.topics.end() || topic.partitions.empty()) continue;
+            existing.push_back(wanted->first);
+            size_t replicas = SIZE_MAX;  // A partition that is moving has more.
+            for (const auto& partition : topic.partitions)
+                replicas = std::min(replicas, partition.replica_nodes.size());
+            CO_TRY_STATUS(plan_size(wanted->first, static_cast<int32_t>(topic.partitions.size()),
+                                    static_cast<int32_t>(replicas)));
+        }
+        CO_TRY(const auto configs, co_await client::describe_topic_configs(
+                                       session.client, std::move(existing), session.deadline()));
+        for (const auto& [name, topic] : desired.topics) {
+            if (configs.contains(name)) {
+                plan_configs(name,
+                             client::values_from(configs.at(name), client::ConfigSource::topic));
+            } else {
+                plan_creation(name, topic);
+            }
+        }
+        co_return Status();
+    }
+
+    Status plan_size(const std::string& name, int32_t partitions, int32_t replicas) {
+        const DesiredTopic& topic = desired.topics.at(name);
+        if (topic.replication_factor.value_or(replicas) != replicas) {
+            return fail(
+                ErrorCode::invalid_replication_factor,
+                fmt::format(
+                    "topic {0} has replication factor {1}, not {2}. Changing it copies data: run "
+                    "`ottla topic reassign {0} --replication-factor {2}`; nothing was changed",
+                    name, replicas, *topic.replication_factor));
+        }
+        const int32_t wanted = topic.partitions.value_or(partitions);
+        if (wanted < partitions) {
+            return fail(ErrorCode::invalid_partitions,
+                        fmt::format("topic {} has {} partitions, which cannot be reduced to {}; "
+                                    "nothing was changed",
+                                    name, partitions, wanted));
+        }
+        if (wanted == partitions) return {};
+        partition_counts_[name] = wanted;
+        note("alter", "topic", name, fmt::format("partitions: {} -> {}", partitions, wanted));
+        return {};
+    }
+
+    void plan_creation(const std::string& name, const DesiredTopic& topic) {
+        TopicToCreate& create = new_topics_.emplace_back();
+        create.topic.name = name;
+        create.topic.num_partitions = topic.partitions.value_or(-1);
+        create.topic.replication_factor =
+            static_cast<int16_t>(topic.replication_factor.value_or(-1));
+        const auto count = [](std::optional<int32_t> value) {
+            return value ? std::to_string(*value) : "default";
+        };
+        std::string detail = fmt::format("partitions={} replication_factor={}",
+                                         count(topic.partitions), count(topic.replication_factor));
+        for (const auto& [key, value] : topic.configs) {
+            if (!value) continue;
+            create.topic.configs.push_back({.name = key, .value = value});
+            detail += fmt::format(" {}={}", key, *value);
+        }
+        note("create", "topic", name, detail);
+    }
+
+    void plan_configs(const std::string& name, const std::map<std::string, std::string>& current) {
+        auto wanted = desired.topics.at(name).configs;
+        for (const auto& [key, value] : current) {
+            // Throttles belong to a reassignment that is in progress.
+            if (prunes && !key.ends_with(".throttled.replicas")) wanted.try_emplace(key);
+        }
+        for (const auto& [key, value] : wanted) {
+            const auto now = current.find(key);
+            const bool is_set = now != current.end();
+            if (value ? is_set && is_same_value(key, now->second, *value) : !is_set) continue;
+            config_changes_[name].push_back({key, value});
+            note("alter", "topic", name,
+                 fmt::format("{}: {} -> {}", key, is_set ? now->second : "(default)",
+                             value.value_or("(default)")));
+        }
+    }
+
+    void note_acl(std::string action, const Acl& acl) {
+        note(std::move(action), "acl", acl.principal,
+             fmt::format("{} {} on {} from {}", security::name_of(acl.effect),
+                         security::name_of(acl.operation), resource_text(acl), acl.host));
+    }
+
+    Task<Status> plan_acls(Session session) {
+        if (desired.acls.empty()) co_return Status();
+        client::Acls acls(session.client);
+        CO_TRY(const auto listed, co_await acls.list({}, session.deadline()));
+        const std::set<Acl> current(listed.begin(), listed.end());
+        std::set<std::string> principals;
+        for (const Acl& acl : desired.acls) {
+            principals.insert(acl.principal);
+            if (current.contains(acl)) continue;
+            new_acls_.push_back(acl);
+            note_acl("create", acl);
+        }
+        for (const Acl& acl : current) {
+            if (!prunes || !principals.contains(acl.principal) || desired.acls.contains(acl))
+                continue;
+            old_acls_.push_back({acl.resource, acl.name, acl.pattern, acl.principal, acl.host,
+                                 acl.operation, acl.effect});
+            note_acl("delete", acl);
+        }
+        co_return Status();
+    }
+
+    Task<Status> plan_quotas(Session session) {
+        if (desired.quotas.empty()) co_return Status();
+        client::Quotas quotas(session.client);
+        CO_TRY(const auto listed, co_await quotas.list(std::nullopt, session.deadline()));
+        std::map<client::QuotaEntity, std::map<std::string, double>> all;
+        for (const client::QuotaOf& one : listed) all[one.entity] = one.values;
+        for (auto& [entity, wanted] : desired.quotas) {
+            const std::map<std::string, double>& current = all[entity];
+            for (const auto& [key, value] : current) {
+                if (prunes) wanted.try_emplace(key);
+            }
+            std::vector<std::string> parts;
+            for (const auto& [type, name] : entity)
+                parts.push_back(type + "=" + name.value_or("(default)"));
+            for (const auto& [key, value] : wanted) {
+                const auto now =
+                    current.contains(key) ? std::optional(current.at(key)) : std::nullopt;
+                if (now == value) continue;
+                quota_changes_[entity][key] = value;
+                note(!now    ? "create"
+                     : value ? "alter"
+                             : "delete",
+                     "quota", fmt::format("{}", fmt::join(parts, ",")),
+                     fmt::format("{}: {} -> {}", key, quota_text(now), quota_text(value)));
+            }
+        }
+        co_return Status();
+    }
+
+    Task<Status> change(Session session, bool validate_only) {
+        for (TopicToCreate topic : new_topics_) {
+            topic.validate_only = validate_only;
+            CO_TRY_STATUS(co_await create_topic(session, std::move(topic)));
+        }
+        for (const auto& [name, changes] : config_changes_) {
+            CO_TRY_STATUS(co_await client::alter_configs(session.client, client::ConfigOf::topic,
+                                                         name, changes, session.deadline(),
+                                                         validate_only));
+        }
+        for (const auto& [name, count] : partition_counts_) {
+            const std::vector<std::string> names(1, name);
+            CO_TRY_STATUS(co_await add_partitions(session, names, count, {}, validate_only));
+        }
+        client::Quotas quotas(session.client);
+        for (const auto& [entity, changes] : quota_changes_) {
+            CO_TRY_STATUS(
+                co_await quotas.change(entity, changes, session.deadline(), validate_only));
+        }
+        // ACLs come last, because they may take rights from this very user.
+        if (validate_only) co_return Status();
+        client::Acls acls(session.client);
+        if (!new_acls_.empty()) CO_TRY_STATUS(co_await acls.create(new_acls_, session.deadline()));
+        if (!old_acls_.empty()) CO_TRY_STATUS(co_await acls.remove(old_acls_, session.deadline()));
+        co_return Status();
+    }
+
+    Rows plan_{.columns = {"action", "type", "name", "change"}, .rows = {}};
+    std::vector<TopicToCreate> new_topics_;
+    std::map<std::string, int32_t> partition_counts_;
+    std::map<std::string, std::vector<client::ConfigChange>> config_changes_;
+    std::vector<Acl> new_acls_;
+    std::vector<security::AclFilter> old_acls_;
+    std::map<client::QuotaEntity, std::map<std::string, std::optional<double>>> quota_changes_;
+};
+
+Result<std::unique_ptr<Command>> read_apply(Arguments& arguments) {
+    auto apply = std::make_unique<Apply>();
+    apply->is_dry_run = arguments.flag("--dry-run");
+    apply->prunes = arguments.flag("--prune");
+    const auto file = arguments.word();
+    if (!file) return usage_error(kApplyUsage);
+    TRY(const std::string text, read_text_file(*file == "-" ? "/dev/stdin" : *file));
+    auto state = parse_apply_file(text);
+    if (!state) return fail(state.error().code, fmt::format("{}: {}", *file, state.error().detail));
+    apply->desired = *std::move(state);
+    return apply;
+}
+
+}  // namespace
+}  // namespace apply_verb
+
+int apply_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), apply_verb::read_apply);
+}
+
+}  // namespace ottla::app

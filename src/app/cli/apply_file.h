@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// The file of `ottla apply`: the topics, ACLs and quotas that a cluster should have.
+// docs/COMMANDS.md describes the format. pure
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "security/acl.h"
+
+namespace ottla::app {
+
+struct DesiredTopic {
+    std::optional<int32_t> partitions;
+    std::optional<int32_t> replication_factor;
+    /// A null value removes the override.
+    std::map<std::string, std::optional<std::string>> configs;
+};
+
+struct DesiredState {
+    /// As client::QuotaEntity: a null name is the default entity of its type.
+    using Entity = std::map<std::string, std::optional<std::string>>;
+
+    std::map<std::string, DesiredTopic> topics;
+    std::set<security::Acl> acls;
+    /// A null value removes the quota.
+    std::map<Entity, std::map<std::string, std::optional<double>>> quotas;
+};
+
+/// invalid_config with the line. Unknown keys are errors.
+Result<DesiredState> parse_apply_file(const std::string& text);
+
+}  // namespace ottla::app

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads a file or standard input in lines, with bounded memory. It blocks the calling thread.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "ottla/result.h"
+
+namespace ottla::app {
+
+class LineReader {
+public:
+    /// Kafka's default socket.request.max.bytes.
+    static constexpr size_t kMaxLineBytes = size_t{100} * 1024 * 1024;
+
+    /// "-" is standard input. With `is_whole`, the whole file is one line.
+    LineReader(std::string path, bool is_whole);
+    LineReader(const LineReader&) = delete;
+    LineReader& operator=(const LineReader&) = delete;
+    ~LineReader();
+
+    Status open();
+    /// Without its "\n" or "\r\n"; nothing at the end of the input. After message_too_large, the next
+    /// call returns the line that follows.
+    Result<std::optional<std::string>> next();
+    /// Whether `next` would return without waiting for the writer. It may read ahead.
+    bool is_ready();
+    /// "line 7", "events.txt, line 7", or the name of a file that is read whole.
+    [[nodiscard]] std::string position(int64_t line) const;
+    /// Of the last line, from 1.
+    [[nodiscard]] int64_t line_number() const { return line_number_; }
+
+private:
+    /// Whether the buffer holds a complete line. Afterwards `scanned_` is at its end.
+    bool has_line();
+    void fill();
+
+    std::string path_;
+    bool is_whole_;
+    int descriptor_ = -1;
+    std::string buffer_;
+    size_t start_ = 0;
+    size_t scanned_ = 0;
+    bool is_at_end_ = false;
+    bool is_too_long_ = false;
+    int error_ = 0;
+    int64_t line_number_ = 0;
+};
+
+}  // namespace ottla::app

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/produce_loop.h"
+
+#include <fmt/format.h>
+
+#include <list>
+
+#include "app/cli/topics.h"
+
+namespace ottla::app {
+namespace {
+
+constexpr size_t kMaxRoundBytes = size_t{512} * 1024;
+constexpr size_t kRecordOverhead = 32;
+
+}  // namespace
+
+Result<Codec> parse_codec(std::string_view option, std::string_view name) {
+    if (name == "none") return Codec::none;
+    if (name == "gzip") return Codec::gzip;
+    if (name == "snappy") return Codec::snappy;
+    if (name == "lz4") return Codec::lz4;
+    if (name == "zstd") return Codec::zstd;
+    return usage_error(fmt::format("{} {}: must be none, gzip, snappy, lz4 or zstd", option, name));
+}
+
+Task<Status> ProduceLoop::run(Session session) {
+    // A missing file fails the command before anything is sent. Pipes can be opened only once.
+    std::list<LineReader> readers;
+    for (const std::string& file : files)
+        CO_TRY_STATUS(readers.emplace_back(file, sends_whole_files).open());
+    CO_TRY(metadata_, co_await find_topic(session, topic, true));
+    if (metadata_.leaders.empty())
+        co_return fail(ErrorCode::malformed, fmt::format("topic {} has no partitions", topic));
+    CO_TRY_STATUS(check_topic(metadata_));
+    producer_options.observer = this;
+    client::Producer producer(session.client, producer_options);
+    for (; !readers.empty(); readers.pop_front()) {
+        CO_TRY_STATUS(co_await send_file(session, producer, readers.front()));
+    }
+    if (session.format == OutputFormat::json) {
+        print(render(
+            {.columns = {"topic", "records", "rejected"}, .rows = {{topic, sent_, rejected_}}},
+            session.format));
+    }
+    if (rejected_ == 0) co_return Status();
+    co_return fail(ErrorCode::invalid_record,
+                   fmt::format("{} of {} records were rejected; the others were stored", rejected_,
+                               rejected_ + sent_));
+}
+
+Task<Status> ProduceLoop::send_file(Session session,
+                                    client::Producer& producer,
+                                    LineReader& reader) {
+    for (bool has_more = true; has_more;) {
+        Round round;
+        const int64_t first_line = reader.line_number() + 1;
+        CO_TRY(has_more, read_round(reader, round));
+        std::vector<Task<Status>> sends;
+        for (const auto& [partition, records] : round)
+            sends.push_back(send(session, producer, partition, records));
+        const auto results = co_await when_all(session.client.runtime(), std::move(sends));
+        for (const auto& [line, why] : rejections_)
+            notice(fmt::format("{}: {}", reader.position(line), why));
+        rejected_ += std::ssize(std::exchange(rejections_, {}));
+        for (const Status& result : results) {
+            if (result) continue;
+            if (sent_ > 0)
+                notice(fmt::format("records from {} on may not have been stored",
+                                   reader.position(first_line)));
+            co_return result;
+        }
+        // With acks=0 nothing above has waited, and the connection writes only while this task does.
+        if (producer_options.acks == 0) CO_TRY_STATUS(co_await flush_requests(session, metadata_));
+        sticky_partition_ =
+            (sticky_partition_ + 1) % static_cast<int32_t>(metadata_.leaders.size());
+    }
+    co_return Status();
+}
+
+Result<bool> ProduceLoop::read_round(LineReader& reader, Round& round) {
+    show_prompt();
+    size_t bytes = 0;
+    for (size_t count = 0; count < max_batch_records && bytes < kMaxRoundBytes; ++count) {
+        if (count > 0 && !reader.is_ready()) break;
+        auto line = reader.next();
+        if (!line && line.error().code != ErrorCode::message_too_large)
+            return std::unexpected(line.error());
+        if (line && !*line) return false;
+        if (line) bytes += (*line)->size() + kRecordOverhead;
+        const Status added = line ? add(**std::move(line), reader.line_number(), round)
+                                  : std::unexpected(line.error());
+        if (!added) rejections_[reader.line_number()] = added.error().detail;
+    }
+    return true;
+}
+
+Status ProduceLoop::add(std::string line, int64_t number, Round& round) {
+    TRY(auto input, parse(std::move(line)));
+    if (!input) return {};
+    int32_t partition = sticky_partition_;
+    if (input->partition) {
+        partition = *input->partition;
+        TRY_STATUS(check_partition(metadata_, partition));
+    } else if (input->key) {
+        partition =
+            client::partition_of_key(*input->key, static_cast<int32_t>(metadata_.leaders.size()));
+    }
+    client::RecordToSend record{std::move(input->key), std::move(input->value),
+                                std::move(input->headers)};
+    if (input->timestamp) record.timestamp = WallTime{*input->timestamp};
+    round[partition].push_back({number, std::move(record)});
+    return {};
+}
+
+/// A broker rejects a batch as a whole, so a rejected batch is halved until the cause stands alone.
+Task<Status> ProduceLoop::send(Session session,
+                               client::Producer& producer,
+                               int32_t partition,
+                               std::span<const Pending> records) {
+    std::vector<client::RecordToSend> batch;
+    batch.reserve(records.size());
+    for (const Pending& pending : records) batch.push_back(pending.record);
+    const auto appended =
+        co_await producer.append(topic, partition, std::move(batch), session.deadline());
+    if (appended) {
+        sent_ += std::ssize(records);
+    } else if (!client::is_record_error(appended.error().code)) {
+        co_return std::unexpected(appended.error());
+    } else if (records.size() == 1) {
+        rejections_[records.front().line] = error_text(appended.error());
+    } else {
+        CO_TRY_STATUS(
+            co_await send(session, producer, partition, records.first(records.size() / 2)));
+        CO_TRY_STATUS(
+            co_await send(session, producer, partition, records.subspan(records.size() / 2)));
+    }
+    co_return Status();
+}
+
+/// A short leader election is not reported, but a full disk is.
+void ProduceLoop::trying_again(const Error& why, Duration so_far) {
+    if (so_far < std::chrono::seconds(1) || why.code == reported_) return;
+    reported_ = why.code;
+    notice("retrying: " + error_text(why));
+}
+
+}  // namespace ottla::app

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// The loop behind `ottla produce` and kafka-console-producer: one record for each line of the input.
+// Reading blocks the only thread, so everything read so far is acknowledged before it waits for more.
+//
+// A record that cannot be parsed, or that the broker rejects, is reported with its line number and
+// skipped. All others are stored, in input order within each partition, and the command then fails.
+#pragma once
+
+#include <map>
+#include <span>
+
+#include "app/cli/cli.h"
+#include "app/cli/line_reader.h"
+#include "app/cli/record_text.h"
+#include "client/producer.h"
+
+namespace ottla::app {
+
+/// none, gzip, snappy, lz4 or zstd. The error names `option`.
+Result<Codec> parse_codec(std::string_view option, std::string_view name);
+
+class ProduceLoop : public Command, client::RetryObserver {
+public:
+    std::string topic;
+    std::vector<std::string> files{"-"};
+    bool sends_whole_files = false;
+    size_t max_batch_records = 5000;
+    client::ProducerOptions producer_options;
+
+    Task<Status> run(Session session) override;
+
+protected:
+    /// Nothing skips the line.
+    virtual Result<std::optional<InputRecord>> parse(std::string line) = 0;
+    /// Called before anything is read.
+    virtual Status check_topic(const client::Topic&) { return {}; }
+    /// Called before it waits for input.
+    virtual void show_prompt() {}
+
+private:
+    struct Pending {
+        int64_t line;
+        client::RecordToSend record;
+    };
+    using Round = std::map<int32_t, std::vector<Pending>>;
+
+    Task<Status> send_file(Session session, client::Producer& producer, LineReader& reader);
+    /// Returns false at the end of the input.
+    Result<bool> read_round(LineReader& reader, Round& round);
+    Status add(std::string line, int64_t number, Round& round);
+    Task<Status> send(Session session,
+                      client::Producer& producer,
+                      int32_t partition,
+                      std::span<const Pending> records);
+    void trying_again(const Error& why, Duration so_far) override;
+
+    client::Topic metadata_;
+    std::map<int64_t, std::string> rejections_;  ///< of this round, by line
+    int64_t sent_ = 0;
+    int64_t rejected_ = 0;
+    int32_t sticky_partition_ = 0;
+    ErrorCode reported_ = ErrorCode::none;
+};
+
+}  // namespace ottla::app
