@@ -13,7 +13,7 @@ import sys
 import time
 
 # The other commands connect to a broker, and take the options that the overview lists.
-OFFLINE = {"start", "storage", "inspect", "audit"}
+OFFLINE = {"start", "storage", "inspect", "audit", "profile"}
 
 
 @dataclasses.dataclass
@@ -50,7 +50,7 @@ def read_commands(program: str) -> list[Command]:
     for line in table.splitlines():
         name, summary = line.split(maxsplit=1)
         usage = output_of(program, "help", name)
-        options = {"--help", *options_in(usage), *([] if name in OFFLINE else common)}
+        options = {"--help", *options_in(usage.split("\n\n")[0]), *([] if name in OFFLINE else common)}
         commands.append(Command(name, summary, usage, actions_in(name, usage), sorted(options)))
     names = [command.name for command in commands]
     return [
@@ -66,8 +66,9 @@ def roff(text: str) -> str:
 
 
 def roff_usage(usage: str) -> str:
-    lines = re.sub(r"(?m)^(usage: | {7})", "", usage.rstrip())
-    return f".nf\n{roff(lines)}\n.fi\n"
+    syntax, *details = usage.rstrip().split("\n\n")
+    paragraphs = [re.sub(r"(?m)^(usage: | {7})", "", syntax), *details]
+    return ".PP\n".join(f".nf\n{roff(paragraph)}\n.fi\n" for paragraph in paragraphs)
 
 
 def manual_page(program: str, commands: list[Command], tools: list[str]) -> str:
@@ -91,14 +92,31 @@ def shell_cases(commands: list[Command]) -> str:
     )
 
 
+def option_values(commands: list[Command]) -> dict[str, str]:
+    """The options that take one of a few words, with those words."""
+    found = re.findall(r"(--[a-z-]+) ([\w-]+(?:\|[\w-]+)+)", "".join(one.usage for one in commands))
+    return {option: values.replace("|", " ") for option, values in [*found, ("--output", "table|json")]}
+
+
+def value_cases(commands: list[Command], program: str) -> str:
+    """Branches of a `case` over the two previous words that set `values`, for bash and zsh."""
+    profiles = f"""$({program} profile list 2>/dev/null | awk 'NR > 1 {{ print $1 }}')"""
+    lines = [f"        *' {option}') values='{values}' ;;" for option, values in option_values(commands).items()]
+    return "\n".join([*lines, f"        *' --profile' | 'profile use' | 'profile remove') values={profiles} ;;"])
+
+
 def bash_completion(commands: list[Command]) -> str:
     return f"""# bash completion for ottla, generated from its help.
 _ottla() {{
-    local current=${{COMP_WORDS[COMP_CWORD]}} actions='' options='' offered=''
+    local current=${{COMP_WORDS[COMP_CWORD]}} actions='' options='' values='' offered=''
+    case "${{COMP_WORDS[COMP_CWORD > 1 ? COMP_CWORD - 2 : 0]}} ${{COMP_WORDS[COMP_CWORD - 1]}}" in
+{value_cases(commands, '"${COMP_WORDS[0]}"')}
+    esac
     case ${{COMP_WORDS[1]}} in
 {shell_cases(commands)}
     esac
     if (( COMP_CWORD == 1 )); then offered='{" ".join(one.name for one in commands)}'
+    elif [[ -n $values ]]; then offered=$values
     elif [[ $current == -* ]]; then offered=$options
     elif (( COMP_CWORD == 2 )); then offered=$actions
     fi
@@ -111,11 +129,15 @@ complete -o default -F _ottla ottla
 def zsh_completion(commands: list[Command]) -> str:
     return f"""#compdef ottla
 # zsh completion for ottla, generated from its help.
-local actions='' options_of_command=''
+local actions='' options_of_command='' values=''
+case "$words[CURRENT-2] $words[CURRENT-1]" in
+{value_cases(commands, "$words[1]")}
+esac
 case $words[2] in
 {shell_cases(commands).replace(" options=", " options_of_command=")}
 esac
 if (( CURRENT == 2 )); then compadd -- {" ".join(one.name for one in commands)}
+elif [[ -n $values ]]; then compadd -- ${{=values}}
 elif [[ $PREFIX == -* ]]; then compadd -- ${{=options_of_command}}
 elif (( CURRENT == 3 )); then compadd -- ${{=actions}} || _files
 else _files
@@ -128,7 +150,9 @@ def fish_completion(commands: list[Command]) -> str:
         "# fish completion for ottla, generated from its help.",
         'function __ottla_is; set -l words (commandline -opc); test "$words[2]" = $argv[1]; end',
         "function __ottla_at; test (count (commandline -opc)) = $argv[1]; end",
+        "function __ottla_profiles; ottla profile list 2>/dev/null | awk 'NR > 1 { print $1 }'; end",
     ]
+    values = option_values(commands) | {"--profile": "(__ottla_profiles)"}
     for one in commands:
         summary = one.summary.replace("\\", "\\\\").replace("'", "\\'")
         lines.append(f"complete -c ottla -f -n '__ottla_at 1' -a {one.name} -d '{summary}'")
@@ -136,7 +160,11 @@ def fish_completion(commands: list[Command]) -> str:
             files = "" if one.name in OFFLINE else " -f"
             when = f"__ottla_is {one.name}; and __ottla_at 2"
             lines.append(f"complete -c ottla{files} -n '{when}' -a '{' '.join(one.actions)}'")
-        lines += [f"complete -c ottla -n '__ottla_is {one.name}' -l {option[2:]}" for option in one.options]
+        for option in one.options:
+            choices = f" -x -a '{values[option]}'" if option in values else ""
+            lines.append(f"complete -c ottla -n '__ottla_is {one.name}' -l {option[2:]}{choices}")
+    when = "__ottla_is profile; and __ottla_at 3; and __fish_seen_subcommand_from use remove"
+    lines.append(f"complete -c ottla -f -n '{when}' -a '(__ottla_profiles)'")
     return "\n".join(lines) + "\n"
 
 

@@ -6,7 +6,9 @@
 #include <array>
 
 #include "app/cli/cli.h"
+#include "app/cli/help.h"
 #include "app/cli/usage.h"
+#include "app/common/spelling.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "base/printable.h"
 #include "base/version.h"
@@ -36,6 +38,13 @@ constexpr std::array kVerbs = {
          kApplyUsage},
     Verb{"cluster", cluster_command, "health|new-id: check a cluster, or print an id for a new one",
          kClusterUsage},
+    Verb{"doctor", doctor_command, "connect as a client does, and explain what is wrong",
+         kDoctorUsage},
+    Verb{"migrate", migrate_command, "check: can a running Kafka cluster be replaced node by node?",
+         kMigrateUsage},
+    Verb{"feature", feature_command, "list|upgrade|downgrade|disable: feature levels",
+         kFeatureUsage},
+    Verb{"profile", profile_command, "list|set|use|remove: named connections", kProfileUsage},
     Verb{"broker", broker_command, "list|drain|unregister", kBrokerUsage},
     Verb{"quorum", quorum_command, "describe|add-voter|remove-voter: the metadata quorum",
          kQuorumUsage},
@@ -50,8 +59,8 @@ constexpr std::array kVerbs = {
     Verb{"acl", acl_command, "list|allow|deny|remove|check: ACLs", kAclUsage},
     Verb{"user", user_command, "list|set|remove: SCRAM credentials", kUserUsage},
     Verb{"token", token_command, "create|list|renew|expire: delegation tokens", kTokenUsage},
-    Verb{"config", config_command, "describe|alter|document: broker, topic and group configuration",
-         kConfigUsage},
+    Verb{"config", config_command,
+         "describe|alter|check|document: broker, topic and group configuration", kConfigUsage},
 };
 
 bool asks_for_help(std::string_view word) { return word == "--help" || word == "-h"; }
@@ -63,8 +72,9 @@ std::string overview() {
            "\n"
            "Commands that connect to a broker accept --bootstrap-server HOST:PORT (default "
            "localhost:9092),\n"
-           "--command-config FILE, --output table|json, --timeout-ms N and --wait-ms N.\n"
-           "`ottla VERB --help` shows the usage of a command; `ottla version` prints the "
+           "--command-config FILE, --profile NAME, --output table|json (default table),\n"
+           "--timeout-ms N (default 30000) and --wait-ms N (default 0).\n"
+           "`ottla VERB --help` shows defaults and examples; `ottla version` prints the "
            "version.\n";
 }
 
@@ -79,6 +89,14 @@ int run_as(const KafkaTool& tool, std::vector<std::string> words) {
     if (!asked) return tool.run(Arguments(std::move(words)));
     print(fmt::format("{}\n", tool.usage));
     return words.empty() ? 2 : 0;
+}
+
+int run_verb(const Verb& verb, std::vector<std::string> words) {
+    const std::string first = words.empty() ? "" : words.front();
+    const int code = verb.run(Arguments(std::move(words)));
+    const std::string action = code == 2 ? nearest_action(verb.name, verb.usage, first) : "";
+    if (!action.empty()) notice(fmt::format("did you mean ottla {} {}?", verb.name, action));
+    return code;
 }
 
 int run(std::vector<std::string> words) {
@@ -98,14 +116,18 @@ int run(std::vector<std::string> words) {
     for (const Verb& verb : kVerbs) {
         if (verb.name != name) continue;
         if (!asked && std::ranges::none_of(words, asks_for_help)) {
-            return verb.run(Arguments(std::move(words)));
+            return run_verb(verb, std::move(words));
         }
-        print(fmt::format("{}\n", verb.usage));
+        print(fmt::format("{}\n{}", verb.usage, help_of(verb.name)));
         return 0;
     }
     if (name == "version" || name == "--version") return print_version();
     if (!name.empty()) print_error(fmt::format("ottla: unknown command {}\n", quoted(name)));
-    print_error(overview());
+    std::vector<std::string> names{"help", "version"};
+    for (const Verb& verb : kVerbs) names.emplace_back(verb.name);
+    const std::string nearest = nearest_word(name, names);
+    print_error(nearest.empty() ? overview()
+                                : fmt::format("ottla: did you mean ottla {}?\n", nearest));
     return 2;
 }
 

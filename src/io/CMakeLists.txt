@@ -6,6 +6,7 @@ ottla_module(io EXCEPTIONS
         tcp_stream.cc tcp_transport.cc write_back.cc reactor.cc sector_alignment.cc write_ring.cc process_usage.cc
     UNIT gssapi_session.cc
     UNIT http_fetch.cc
+    UNIT certificate_probe.cc
     LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})
 set_source_files_properties(gssapi_session.cc PROPERTIES COMPILE_OPTIONS "${gssapi_CFLAGS}")
 set_source_files_properties(http_fetch.cc PROPERTIES COMPILE_OPTIONS "${curl_CFLAGS}"

@@ -13,6 +13,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+TopicPartition of_t(int32_t index) { return {"t", PartitionIndex{index}}; }
+
 class GroupsTest : public test::BrokerWorld {
 protected:
     void SetUp() override {
@@ -61,9 +63,9 @@ protected:
 TEST_F(GroupsTest, AMemberReadsCommitsAndLeavesAndAdministratorsSeeIt) {
     GroupMember member(*client_, "g", {"t"});
     ASSERT_TRUE(run(member.keep_up()).value());
-    EXPECT_EQ(member.partitions(), (std::vector<int32_t>{0, 1, 2, 3}));
+    EXPECT_EQ(member.partitions(), (std::vector{of_t(0), of_t(1), of_t(2), of_t(3)}));
     EXPECT_TRUE(run(member.committed())->empty());
-    EXPECT_TRUE(run(member.commit({{0, Offset{0}}, {3, Offset{0}}})).value());
+    EXPECT_TRUE(run(member.commit({{of_t(0), Offset{0}}, {of_t(3), Offset{0}}})).value());
 
     const auto described = run(groups_->describe("g", soon()));
     ASSERT_TRUE(described) << described.error().detail;
@@ -117,7 +119,7 @@ TEST_F(GroupsTest, TwoMembersShareATopicAndWhoIsLeftGetsAllOfIt) {
 TEST_F(GroupsTest, AMemberOutlivesItsCoordinator) {
     GroupMember member(*client_, "g", {"t"});
     ASSERT_TRUE(run(member.keep_up()).value());
-    ASSERT_TRUE(run(member.commit({{1, Offset{0}}})).value());
+    ASSERT_TRUE(run(member.commit({{of_t(1), Offset{0}}})).value());
     kill();
     pass(4s);
     EXPECT_FALSE(run(member.keep_up()));

@@ -29,6 +29,15 @@ ottla_fuzzer(credentials base security)
 ottla_fuzzer(configuration base security)
 ottla_fuzzer(http_request base http)
 
+# What users give to commands.
+ottla_fuzzer(command_input base security)
+if(OTTLA_FUZZ)
+    set(parsers cli/acl_words.cc cli/apply_file.cc cli/date_time.cc cli/record_text.cc common/spelling.cc common/yaml.cc)
+    list(TRANSFORM parsers PREPEND ${CMAKE_SOURCE_DIR}/src/app/)
+    target_sources(fuzz_command_input PRIVATE ${parsers})
+    target_link_libraries(fuzz_command_input PRIVATE $<TARGET_PROPERTY:ottla_app,INTERFACE_LINK_LIBRARIES>)
+endif()
+
 ottla_tests(corpus_test.cc)
 ottla_tests(seeds_test.cc)
 set_source_files_properties(corpus_test.cc seeds_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES

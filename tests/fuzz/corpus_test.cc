@@ -47,6 +47,7 @@ TEST(FuzzCorpus, SegmentFiles) { replay("segment_files", fuzz_segment_files); }
 TEST(FuzzCorpus, Catalogue) { replay("catalogue", fuzz_catalogue); }
 TEST(FuzzCorpus, Journal) { replay("journal", fuzz_journal); }
 TEST(FuzzCorpus, Credentials) { replay("credentials", fuzz_credentials); }
+TEST(FuzzCorpus, CommandInput) { replay("command_input", fuzz_command_input); }
 TEST(FuzzCorpus, Configuration) { replay("configuration", fuzz_configuration); }
 TEST(FuzzCorpus, HttpRequest) { replay("http_request", fuzz_http_request); }
 TEST(FuzzCorpus, MetadataSnapshot) { replay("metadata_snapshot", fuzz_metadata_snapshot); }

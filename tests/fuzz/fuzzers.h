@@ -24,6 +24,7 @@ void fuzz_journal(std::span<const std::byte> input);
 void fuzz_metadata_snapshot(std::span<const std::byte> input);
 
 void fuzz_credentials(std::span<const std::byte> input);
+void fuzz_command_input(std::span<const std::byte> input);
 void fuzz_configuration(std::span<const std::byte> input);
 void fuzz_http_request(std::span<const std::byte> input);
 

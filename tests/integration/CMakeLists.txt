@@ -1,6 +1,7 @@
 # Real clients against the real binary; Debian packages only (kcat, python3).
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
-foreach(name kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
+foreach(name records_commands apply doctor help
+        kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
         start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics)
     add_test(NAME integration_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
     # ctest lists a file as skipped if it passed without some of its tests.

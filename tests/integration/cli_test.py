@@ -187,7 +187,7 @@ class Output(unittest.TestCase):
     def test_complaints_that_nobody_reads_are_no_trouble(self):
         with open("/dev/full", "wb") as full:
             self.assertEqual(self.ends("frobnicate", stderr=full)[0], 2)
-            self.assertEqual(self.ends("topic", "list", "--bootstrap-server", "localhost:1", stderr=full)[0], 1)
+            self.assertEqual(self.ends("topic", "list", "--bootstrap-server", f"127.0.0.1:{free_port()}", stderr=full)[0], 1)
 
     def test_closed_standard_streams_are_not_given_to_files_of_the_broker(self):
         with tempfile.TemporaryDirectory() as root:

@@ -224,6 +224,7 @@ class Contents(unittest.TestCase):
             ("ottla cluster n", ["new-id"]),
             ("ottla acl d", ["deny"]),
             ("ottla topic create t --par", ["--partitions"]),
+            ("ottla produce t --input j", ["json"]),
             ("ottla consume t --boot", ["--bootstrap-server"]),
         ):
             for shell, script in scripts.items():

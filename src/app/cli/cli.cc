@@ -6,6 +6,8 @@
 #include <cstdlib>
 
 #include "app/cli/client_file.h"
+#include "app/cli/diagnosis.h"
+#include "app/cli/profiles.h"
 #include "app/cli/usage.h"
 #include "app/common/core_dumps.h"
 #include "app/common/java_web_options.h"
@@ -13,6 +15,7 @@
 #include "base/printable.h"
 #include "io/backend.h"
 #include "ottla/sync.h"
+#include "protocol/describe_cluster.h"
 
 namespace ottla::app {
 
@@ -34,9 +37,16 @@ int complain(const Error& error) {
 
 Result<SessionOptions> take_session_options(Arguments& arguments) {
     SessionOptions options;
-    TRY(const std::string servers, arguments.option_or("--bootstrap-server", "localhost:9092"));
-    TRY(options.bootstrap, client::parse_bootstrap(servers));
-    TRY(const auto file, arguments.option("--command-config"));
+    TRY(auto servers, arguments.option("--bootstrap-server"));
+    TRY(auto file, arguments.option("--command-config"));
+    TRY(const auto name, arguments.option("--profile"));
+    // The credentials of a default profile must not go to a server that the command line names.
+    if (name || !servers) {
+        TRY(const auto profile, choose_profile(name));
+        if (profile && !servers) servers = profile->bootstrap_servers;
+        if (profile && !file && !profile->command_config.empty()) file = profile->command_config;
+    }
+    TRY(options.bootstrap, client::parse_bootstrap(servers.value_or("localhost:9092")));
     if (file) {
         TRY(options.connection, read_client_file(*file));
     }
@@ -80,13 +90,51 @@ Error with_advice(Error error, const client::ConnectionOptions& options) {
         case ErrorCode::sasl_authentication_failed:
             if (!sasl.user.empty()) error.detail += fmt::format(" (user {})", sasl.user);
             break;
-        case ErrorCode::end_of_stream:
-            if (sasl.mechanism.empty())
-                error.detail += " (if the listener requires SASL or TLS, use --command-config)";
-            break;
         default: break;
     }
     return error;
+}
+
+/// Replaces an error that only shows a broken connection by its cause, if a few probes find one.
+Task<Error> with_diagnosis(Ports ports, const SessionOptions& options, Error error) {
+    const ErrorCode code = error.code;
+    const bool is_opaque = code == ErrorCode::end_of_stream ||
+                           code == ErrorCode::connection_reset || code == ErrorCode::malformed ||
+                           code == ErrorCode::illegal_sasl_state;
+    if (!is_opaque || options.is_of_controllers) {
+        const bool is_unreachable =
+            code == ErrorCode::connection_refused || code == ErrorCode::not_found;
+        if (is_unreachable && error.detail.contains("connect to "))
+            error.detail += "; `ottla doctor` checks the addresses";
+        co_return error;
+    }
+    const Target target{ports, options.bootstrap.front(), options.connection,
+                        std::min<Duration>(options.timeout, std::chrono::seconds(2))};
+    const auto again = co_await try_bootstrap(target);
+    if (again) co_return error;
+    const Finding cause = co_await diagnose(target, again.error());
+    if (cause.check != "connection") error.detail = fmt::format("{}: {}", cause.detail, cause.fix);
+    co_return error;
+}
+
+/// Leaves the options as they are if no controller names an active one.
+Task<> find_active_controller(Ports ports, SessionOptions& options) {
+    constexpr int8_t kControllerEndpoints = 2;
+    client::Client client(ports, options.bootstrap, options.connection);
+    const Instant deadline = ports.runtime.now() + options.timeout;
+    const auto connection = co_await client.any(deadline);
+    if (connection) {
+        protocol::DescribeClusterRequest request;
+        request.endpoint_type = kControllerEndpoints;
+        const auto response = co_await (*connection)->call(request, deadline);
+        const auto cluster = response.value_or(protocol::DescribeClusterResponse());
+        for (const auto& node : cluster.brokers) {
+            if (node.broker_id != cluster.controller_id) continue;
+            options.bootstrap.insert(options.bootstrap.begin(),
+                                     {node.host, static_cast<uint16_t>(node.port)});
+        }
+    }
+    co_await client.close();
 }
 
 /// The command itself reports a broker that stays away, or that rejects the connection.
@@ -109,6 +157,7 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
     std::string& client_id = options.connection.client_id;
     if (client_id == client::ConnectionOptions().client_id) client_id = "ottla-cli";
     options.connection.sasl.external = &backend.external_auth();
+    if (options.is_of_controllers) co_await find_active_controller(ports, options);
     client::Client client(ports, options.bootstrap, options.connection);
     co_await wait_for_broker(client, options.wait);
     Event over(ports.runtime);
@@ -116,11 +165,14 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
     if (command.ends_itself()) {
         ports.runtime.spawn(watch_signals(backend, command, over, watching.enter()));
     }
-    const Status done = co_await command.run({client, options.format, options.timeout});
+    const Status done =
+        co_await command.run({client, options.format, options.timeout, &options, &ports});
     over.notify_all();
     co_await watching.close();
     co_await client.close();
-    co_return done ? 0 : complain(with_advice(done.error(), options.connection));
+    if (done) co_return 0;
+    const Error error = co_await with_diagnosis(ports, options, done.error());
+    co_return complain(with_advice(error, options.connection));
 }
 
 }  // namespace

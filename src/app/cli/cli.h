@@ -24,14 +24,19 @@ void notice(std::string_view text);
 /// An error that makes the command exit with 2.
 std::unexpected<Error> usage_error(std::string_view why);
 
+struct SessionOptions;
+
 struct Session {
     client::Client& client;
     OutputFormat format = OutputFormat::table;
     Duration timeout = std::chrono::seconds(30);
+    /// For commands that open connections of their own.
+    const SessionOptions* options = nullptr;
+    const Ports* ports = nullptr;
     [[nodiscard]] Instant deadline() const { return client.runtime().now() + timeout; }
 };
 
-/// Reads --bootstrap-server, --command-config, --output and --timeout-ms; what is left is the command's.
+/// Reads --profile, --bootstrap-server, --command-config, --output and --timeout-ms; what is left is the command's.
 struct SessionOptions {
     std::vector<Endpoint> bootstrap;
     OutputFormat format = OutputFormat::table;
@@ -40,6 +45,8 @@ struct SessionOptions {
     Duration wait{};
     /// How brokers are reached: --command-config says so.
     client::ConnectionOptions connection{};
+    /// `bootstrap` names controllers; the command then talks to the active one (KIP-919).
+    bool is_of_controllers = false;
 };
 Result<SessionOptions> take_session_options(Arguments& arguments);
 
@@ -80,5 +87,10 @@ int cluster_command(Arguments arguments);
 int quorum_command(Arguments arguments);
 int broker_command(Arguments arguments);
 int apply_command(Arguments arguments);
+int config_check_command(Arguments arguments);
+int doctor_command(Arguments arguments);
+int feature_command(Arguments arguments);
+int migrate_command(Arguments arguments);
+int profile_command(Arguments arguments);
 
 }  // namespace ottla::app

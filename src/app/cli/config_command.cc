@@ -118,7 +118,9 @@ int document(const Arguments& arguments) {
 
 int config_command(Arguments arguments) {
     Arguments offline = arguments;
-    if (offline.word() == "document") return config_verbs::document(offline);
+    const auto verb = offline.word();
+    if (verb == "document") return config_verbs::document(offline);
+    if (verb == "check") return config_check_command(std::move(offline));
     return run_parsed(std::move(arguments), config_verbs::read_config_command);
 }
 

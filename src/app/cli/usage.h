@@ -100,7 +100,17 @@ inline constexpr std::string_view kConfigUsage =
     "usage: ottla config describe RESOURCE [--all]\n"
     "       ottla config alter RESOURCE [--set key=value]... [--unset key]...\n"
     "       RESOURCE: topic NAME | broker ID | brokers | group NAME\n"
+    "       ottla config check FILE [--override key=value]... [--strict]\n"
     "       ottla config document";
+inline constexpr std::string_view kDoctorUsage = "usage: ottla doctor [--cluster-id ID]";
+inline constexpr std::string_view kMigrateUsage = "usage: ottla migrate check";
+inline constexpr std::string_view kFeatureUsage =
+    "usage: ottla feature list\n"
+    "       ottla feature upgrade NAME=LEVEL... [--dry-run]\n"
+    "       ottla feature downgrade NAME=LEVEL... | disable NAME... [--unsafe] [--dry-run]";
+inline constexpr std::string_view kProfileUsage =
+    "usage: ottla profile list | use NAME | use --none | remove NAME\n"
+    "       ottla profile set NAME --bootstrap-server HOST:PORT[,...] [--command-config FILE]";
 
 inline constexpr std::string_view kKafkaTopicsUsage =
     "usage: kafka-topics --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION\n"

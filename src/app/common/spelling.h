@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Suggestions for mistyped words. pure
+// Suggestions for mistyped commands, options and keys, by edit distance. A word may differ from its
+// suggestion in about a third of its letters, or be an abbreviation of it. pure
 #pragma once
 
 #include <string>

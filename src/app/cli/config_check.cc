@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// ottla config check FILE: reads a configuration exactly as `ottla start` does, with the environment
+// and --override, but binds no port and touches no log directory.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "app/cli/cli.h"
+#include "app/cli/usage.h"
+#include "app/common/configuration.h"
+#include "app/common/environment.h"
+#include "app/common/mounted_secrets.h"
+#include "app/common/text_file.h"
+#include "app/daemon/machine_name.h"
+#include "base/listener_settings.h"
+#include "base/settings/access.h"
+#include "base/settings/quorum.h"
+#include "config/tls_settings.h"
+#include "io/backend.h"
+#include "ottla/broker.h"
+
+namespace ottla::app {
+namespace config_check {
+namespace {
+
+class WarningList final : public Logger {
+public:
+    void write(LogLevel level, std::string_view line) override {
+        if (level >= LogLevel::warning) lines.emplace_back(line);
+    }
+    std::vector<std::string> lines;
+};
+
+const Setting* row_of(std::string_view key) {
+    const Setting* const row = find_broker_setting(key);
+    return row != nullptr ? row : find_listener_setting(key);
+}
+
+struct Effect {
+    std::string state;
+    std::string note{};
+};
+
+/// Who wins over this broker setting as the default of a topic setting, as log.retention.ms does over
+/// log.retention.hours.
+std::optional<std::string_view> stronger_synonym(const Settings& settings, std::string_view key) {
+    for (const Setting& topic : topic_settings()) {
+        if (std::ranges::count(broker_synonyms(topic.name), key) == 0) continue;
+        const auto source = settings.topic_default_source(topic.name);
+        if (source && *source != key) return source;
+    }
+    return std::nullopt;
+}
+
+Effect effect_of(const Entry& entry, const Configured& configured) {
+    const Setting* const row = row_of(entry.key);
+    if (row == nullptr) {
+        const auto synonyms = find_topic_setting(entry.key) != nullptr
+                                  ? broker_synonyms(entry.key)
+                                  : std::span<const std::string_view>();
+        if (!synonyms.empty())
+            return {"unknown",
+                    fmt::format("this is a topic setting; did you mean {}?", synonyms.front())};
+        const std::string_view nearest = nearest_broker_setting(entry.key);
+        return {"unknown", nearest.empty() ? "" : fmt::format("did you mean {}?", nearest)};
+    }
+    if (std::ranges::count(configured.without_effect, entry.key) != 0) {
+        return {"ignored", "the security feature that it configures is disabled"};
+    }
+    if (!row->honoured())
+        return {"ignored", row->moot.empty() ? "not implemented" : std::string(row->moot)};
+    for (const std::string& warning : configured.warnings) {
+        if (warning.starts_with(entry.key + " is ignored"))
+            return {"ignored", "it matches no listener of this node"};
+    }
+    if (const auto stronger = stronger_synonym(configured.settings, entry.key)) {
+        return {"ignored", fmt::format("{} takes precedence", *stronger)};
+    }
+    return {"effective"};
+}
+
+/// Removes the entries whose values do not fit, and returns the error of each.
+std::map<std::string, std::string> take_invalid(Entries& entries) {
+    std::map<std::string, std::string> errors;
+    Settings scratch;
+    for (const Entry& entry : entries.all) {
+        const Status set = scratch.set(entry.key, entry.value, entry.source);
+        if (!set && set.error().code != ErrorCode::not_found)
+            errors[entry.key] = set.error().detail;
+    }
+    for (const auto& [key, error] : errors) entries.erase(key);
+    return errors;
+}
+
+/// The checks of listeners, quorum, key stores and plugins that a node makes before it starts.
+Status check_node(const Settings& settings, Logger& log) {
+    adopt_krb5_conf();
+    io::Backend backend({.shards = 1});
+    BrokerParts parts{
+        .settings = settings, .shards = {backend.ports(ShardIndex{0})}, .log = log, .faults = {}};
+    parts.host_name = machine_name(settings.list(setting::kControllerQuorumBootstrapServers));
+    for (const std::string& name : broker::key_files(settings)) {
+        if (auto content = read_text_file(name)) parts.key_files.emplace(name, *std::move(content));
+    }
+    parts.key_renewal = &backend;
+    parts.external_auth = &backend.external_auth();
+    TRY_STATUS(make_broker(std::move(parts)));
+    return {};
+}
+
+Result<Collected> read_sources(Arguments& arguments) {
+    Sources sources;
+    sources.read_file = &read_text_file;
+    sources.environment = environment_variables();
+    TRY(sources.overrides, arguments.options("--override"));
+    sources.file_name = arguments.word().value_or("");
+    if (sources.file_name.empty()) return usage_error(kConfigUsage);
+    TRY_STATUS(arguments.finish());
+    TRY(sources.file_text, read_text_file(sources.file_name));
+    TRY(sources.mounted, mounted_secrets(sources.environment, &read_text_file));
+    return collect(sources);
+}
+
+Status check(Arguments& arguments) {
+    TRY(const std::string output, arguments.option_or("--output", "table"));
+    TRY(const OutputFormat format, parse_output_format(output));
+    const bool is_strict = arguments.flag("--strict");
+    TRY(Collected collected, read_sources(arguments));
+    const std::vector<Entry> entries = collected.entries.all;
+    const auto invalid = take_invalid(collected.entries);
+    TRY(const Configured configured, validate(std::move(collected)));
+    const std::vector<std::string> sensitive =
+        configured.settings.list(setting::kOttlaSensitiveSettings);
+
+    Rows rows{.columns = {"setting", "state", "value", "source", "note"}, .rows = {}};
+    for (const Entry& entry : entries) {
+        const Effect effect = invalid.contains(entry.key) ? Effect{"invalid", invalid.at(entry.key)}
+                                                          : effect_of(entry, configured);
+        // The value of a mistyped key may be a password too.
+        const Setting* const row = row_of(entry.key);
+        const bool is_hidden = row == nullptr || row->type == SettingType::password ||
+                               std::ranges::count(sensitive, entry.key) != 0;
+        const Cell none = std::monostate();
+        rows.rows.push_back({entry.key, effect.state, is_hidden ? none : Cell(entry.value),
+                             entry.from, effect.note.empty() ? none : Cell(effect.note)});
+    }
+    std::ranges::sort(rows.rows);
+    print(render(rows, format));
+    WarningList warnings;
+    warnings.lines = configured.warnings;
+    const Status starts = invalid.empty()
+                              ? check_node(configured.settings, warnings)
+                              : fail(ErrorCode::invalid_config, invalid.begin()->second);
+    for (const std::string& warning : warnings.lines) notice("warning: " + warning);
+    if (!starts)
+        return fail(ErrorCode::invalid_config, "a node would not start: " + starts.error().detail);
+    if (is_strict && !warnings.lines.empty())
+        return fail(ErrorCode::invalid_config,
+                    "a node would start, but --strict allows no warnings");
+    notice("the configuration is valid");
+    return {};
+}
+
+}  // namespace
+}  // namespace config_check
+
+int config_check_command(Arguments arguments) {
+    const Status checked = config_check::check(arguments);
+    return checked ? 0 : complain(checked.error());
+}
+
+}  // namespace ottla::app

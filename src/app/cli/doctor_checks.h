@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// How `ottla doctor` judges what it has measured. pure
+#pragma once
+
+#include "app/cli/findings.h"
+
+namespace ottla::app {
+
+Finding judge_certificate(std::string_view address, int64_t ms_until_expiry);
+/// The controller read its clock between `sent` and `received` of this machine's clock, all in ms.
+Finding judge_clock(int32_t controller, int64_t its_time, int64_t sent, int64_t received);
+Finding judge_disk(int32_t broker,
+                   std::string_view directory,
+                   int64_t total_bytes,
+                   int64_t usable_bytes);
+Finding judge_file_limit(int32_t broker, int64_t limit, int64_t replicas);
+
+}  // namespace ottla::app

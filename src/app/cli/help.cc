@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/help.h"
+
+#include <algorithm>
+
+#include "app/common/spelling.h"
+
+namespace ottla::app {
+namespace {
+
+constexpr std::pair<std::string_view, std::string_view> kHelpTexts[] = {
+    {"start", R"(
+  FILE               a server.properties or YAML file; without one, a single node on port 9092
+                     that keeps its data in /tmp/kafka-logs
+  --override K=V     wins over the file and over KAFKA_* variables
+
+Examples:
+  $ ottla start
+  $ ottla start server.properties --override num.partitions=3
+)"},
+    {"topic", R"(
+  --partitions N           default: the brokers' num.partitions; it can only grow
+  --replication-factor N   default: the brokers' default.replication.factor
+  --at-once N              default: 20
+  --yes                    delete an internal topic without asking
+
+Examples:
+  $ ottla topic create orders --partitions 6 --config retention.ms=86400000
+  $ ottla topic describe orders --output json
+  $ ottla topic reassign orders --brokers 1,2,4 --execute
+)"},
+    {"group", R"(
+  describe        the members, offsets and lag of each partition
+  rebalances      the causes of the last rebalances
+  reset-offsets   prints the new offsets; --execute sets them, while the group has no members
+
+Examples:
+  $ ottla group describe billing
+  $ ottla group reset-offsets billing --topic orders --by-duration PT1H --execute
+)"},
+    {"txn", R"(
+  find-hanging   open transactions that no coordinator will end; default: in all topics
+
+Examples:
+  $ ottla txn find-hanging orders
+  $ ottla txn abort billing-1
+)"},
+    {"produce", R"(
+  --file PATH            default: standard input
+  --input lines          a record for each line (default)
+  --input json           an object for each line, as `ottla consume --output json` prints them
+  --input whole          a record for each file, byte for byte
+  --key KEY              the key of records that have none
+  --key-separator TEXT   splits a line into key and value; \t, \0, \\ and \xHH are escapes
+  --partition N          default: the JSON line's, else by the hash of the key, else in turn
+  --repartition          ignore the partitions of JSON lines
+  --compression CODEC    default: none
+  A rejected record is reported with its line. The others are stored, and the exit code is 1.
+
+Examples:
+  $ echo 'id7:paid' | ottla produce orders --key-separator : --header source=cli
+  $ ottla produce images --input whole --file logo.png --key logo
+  $ ottla consume orders --to-end --output json | ottla produce copy --input json
+)"},
+    {"consume", R"(
+  --group GROUP     resume at the group's offsets, and commit what was printed
+  --partition N     default: all partitions
+  --offset OFFSET   a number, -N for the last N of each partition, earliest or latest;
+                    default: latest, but earliest with --until or --to-end
+  --since, --until  TIME is 2026-01-31T12:00:00 (UTC unless it has a zone), milliseconds since
+                    1970, now, or a span before now such as 30s, 15m, 2h or 7d
+  --to-end          exit at the current end; by default it waits for new records
+  --idle-ms N       exit after N ms without a record
+  --isolation-level default: read_uncommitted
+  --format FORMAT   default: '%v\n'. %t topic, %p partition, %o offset, %d timestamp, %k key,
+                    %v value, %h headers, %K and %V sizes, %% a percent sign.
+                    {hex}, {base64} or {json} may follow %k, %v and %h, and {iso} may follow %d.
+  --output json     an object for each record; bytes that are not UTF-8 are also in *_base64
+  At a terminal, the control characters of records are escaped.
+
+Examples:
+  $ ottla consume orders --offset -10 --keys --headers
+  $ ottla consume orders --since 2h --until 1h --output json
+  $ ottla consume orders --partition 0 --to-end --format '%o %d{iso} %v{hex}\n'
+)"},
+    {"apply", R"(
+  FILE        YAML, or - for standard input:
+                topics: [{name: orders, partitions: 6, configs: {retention.ms: 86400000}}]
+                acls: [{principal: billing, operations: [read], resources: ["topic:orders"]}]
+                quotas: [{user: billing, consumer_byte_rate: 10485760}]
+  --dry-run   only print the plan; by default it is also carried out
+  --prune     also remove the other settings, ACLs and quotas of the topics, principals and
+              entities in the file. No topic is ever deleted.
+
+Examples:
+  $ ottla apply topics.yaml --dry-run
+  $ ottla apply topics.yaml
+)"},
+    {"cluster", R"(
+  health exits with 1 if it finds a problem.
+
+Examples:
+  $ ottla cluster health --bootstrap-server node1:9092
+  $ ottla cluster new-id
+)"},
+    {"doctor", R"(
+  Checks DNS, the port, TLS, SASL, the cluster id, advertised addresses, certificates, the clock,
+  disks and file limits. It exits with 1 if it finds a problem. Run it where the client runs.
+  --cluster-id ID   the expected cluster; default: that of the first bootstrap server
+
+Examples:
+  $ ottla doctor --bootstrap-server kafka:9092 --command-config client.properties
+)"},
+    {"migrate", R"(
+  Examines the feature levels, quorum, settings, topics and groups of a running Kafka cluster, and
+  changes nothing. It exits with 1 if something must be done first, or if a check could not run.
+
+Examples:
+  $ ottla migrate check --bootstrap-server kafka:9092
+)"},
+    {"feature", R"(
+  LEVEL       a number; for metadata.version also a release, such as 4.3 or 4.3-IV0
+  --dry-run   only ask the controller whether it would accept the change
+  --unsafe    ask for a downgrade even if it loses metadata
+
+Examples:
+  $ ottla feature list
+  $ ottla feature upgrade kraft.version=1
+  $ ottla feature disable share.version streams.version
+)"},
+    {"profile", R"(
+  Commands use the profile of --profile, else of $OTTLA_PROFILE, else of `ottla profile use`. The
+  last two do not apply to a command with --bootstrap-server. Profiles are stored in
+  ~/.config/ottla/profiles, with the path of FILE but not its content.
+
+Examples:
+  $ ottla profile set prod --bootstrap-server node1:9092 --command-config prod.properties
+  $ ottla profile use prod
+)"},
+    {"broker", R"(
+  --at-once N   default: 20
+
+Examples:
+  $ ottla broker list
+  $ ottla broker drain 4 --execute
+)"},
+    {"quorum", R"(
+  --listener NAME   default: the controller listener of the present voters
+
+Examples:
+  $ ottla quorum describe
+  $ ottla quorum add-voter 4 node4:9093
+)"},
+    {"storage", R"(
+  DIR...   all log.dirs of a stopped node; afterwards Apache Kafka can open them
+
+Examples:
+  $ ottla storage close ./ottla-data
+)"},
+    {"inspect", R"(
+  KIND        default: by the name of each file
+  --records   also print the records of each batch
+
+Examples:
+  $ ottla inspect ottla-data/orders-0 --records
+)"},
+    {"audit", R"(
+  --key-file FILE   the key of the hash chain; default: none
+
+Examples:
+  $ ottla audit verify audit.log
+)"},
+    {"quota", R"(
+  Rates are per second, and apply on each broker separately. By default there is no quota.
+
+Examples:
+  $ ottla quota set producer_byte_rate=1048576 --user billing
+  $ ottla quota remove producer_byte_rate --default-client-id
+)"},
+    {"acl", R"(
+  OPERATION        read, write, create, delete, alter, describe, describe_configs, all, ...
+  --host ADDRESS   default: every host; for check, 127.0.0.1
+  --exit-code      exit with 1 if the operation is denied; by default check exits with 0
+
+Examples:
+  $ ottla acl allow billing read,describe topic:orders 'group:billing*'
+  $ ottla acl check billing write topic:orders --exit-code
+)"},
+    {"user", R"(
+  --mechanism NAME   default: both mechanisms
+  --iterations N     default: 4096
+
+Examples:
+  $ ottla user set billing < password.txt
+  $ ottla user list
+)"},
+    {"token", R"(
+  --owner USER          default: the user who is logged in
+  --max-lifetime-ms N   default: the brokers' delegation.token.max.lifetime.ms
+  --period-ms N         default: delegation.token.expiry.time.ms for renew, at once for expire
+
+Examples:
+  $ ottla token create --renewer scheduler
+  $ ottla token list
+)"},
+    {"config", R"(
+  --all      also show the settings that have their default value
+  check      says which settings of FILE take effect, and exits with 1 if a node would not start
+  --strict   also exit with 1 for a warning, such as an unknown key
+
+Examples:
+  $ ottla config alter topic orders --set retention.ms=3600000
+  $ ottla config describe broker 1 --all
+  $ ottla config check server.properties
+)"},
+};
+
+}  // namespace
+
+std::string_view help_of(std::string_view verb) {
+    for (const auto& [name, text] : kHelpTexts) {
+        if (name == verb) return text;
+    }
+    return {};
+}
+
+std::string nearest_action(std::string_view verb, std::string_view usage, std::string_view word) {
+    constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz-";
+    const std::string start = "ottla " + std::string(verb) + " ";
+    std::vector<std::string> actions;
+    for (size_t at = 0; (at = usage.find(start, at)) != std::string_view::npos;) {
+        at += start.size();
+        // The actions of a line are its first word and those after a bar.
+        std::string_view line = usage.substr(at, usage.find('\n', at) - at);
+        if (line.empty() || !kLetters.contains(line.front())) continue;
+        while (!line.empty()) {
+            line.remove_prefix(std::min(line.find_first_not_of("| "), line.size()));
+            if (!line.starts_with('-'))
+                actions.emplace_back(line.substr(0, line.find_first_not_of(kLetters)));
+            line.remove_prefix(std::min(line.find('|'), line.size()));
+        }
+    }
+    return nearest_word(word, actions);
+}
+
+}  // namespace ottla::app

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+"""ottla apply. It covers app/apply_command."""
+
+import json
+import pathlib
+import re
+import unittest
+
+from harness import Broker, cli
+
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/COMMANDS.md"
+EXAMPLE = re.search(r"(?ms)^```yaml\n(.*?)^```", PAGE.read_text(encoding="utf-8"))[1]
+AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+
+class Apply(unittest.TestCase):
+    def setUp(self):
+        self.broker = self.enterContext(Broker(AUTHORIZER, "super.users=User:ANONYMOUS"))
+
+    def rows(self, *words, stdin=None):
+        return json.loads(cli(self.broker, *words, "--output", "json", stdin=stdin).stdout)
+
+    def apply(self, text, *words):
+        return [(row["action"], row["type"]) for row in self.rows("apply", "-", *words, stdin=text.encode())]
+
+    def state(self):
+        return self.rows("topic", "describe"), self.rows("acl", "list"), self.rows("quota", "list")
+
+    def allowed(self, *question):
+        return cli(self.broker, "acl", "check", *question, "--exit-code", check=False).returncode == 0
+
+    def test_the_documented_file_is_planned_applied_and_then_changes_nothing(self):
+        plan = self.apply(EXAMPLE, "--dry-run")
+        self.assertEqual(self.state(), ([], [], []))
+        self.assertEqual(self.apply(EXAMPLE), plan)
+        self.assertEqual([len(rows) for rows in self.state()], [7, 5, 2])
+        self.assertEqual(self.apply(EXAMPLE, "--prune"), [])
+        self.assertTrue(self.allowed("billing", "read", "topic:orders"))
+        self.assertFalse(self.allowed("billing", "write", "topic:orders"))
+        cli(self.broker, "acl", "check", "billing", "write", "topic:orders")
+
+    def test_only_prune_removes_and_only_from_what_the_file_names(self):
+        self.apply(EXAMPLE)
+        cli(self.broker, "acl", "allow", "other", "read", "topic:orders")
+        smaller = """
+            topics: {orders: {partitions: 8, configs: {min.cleanable.dirty.ratio: 0.50, preallocate: False}}}
+            acls: [{principal: billing, operations: read, resources: "topic:orders"}]
+            quotas: [{user: billing, producer_byte_rate: 1e6}]
+        """
+        self.assertEqual(self.apply(smaller), [("alter", "topic")] * 3 + [("create", "quota")])
+        self.assertEqual(self.apply(smaller), [])
+        self.assertEqual(
+            self.apply(smaller, "--prune"), [("alter", "topic"), *[("delete", "acl")] * 3, ("delete", "quota")]
+        )
+        self.assertEqual([len(rows) for rows in self.state()], [9, 3, 2])
+        self.assertEqual(self.apply("topics: {orders: {configs: {preallocate: null}}}"), [("alter", "topic")])
+        self.assertEqual(list(self.rows("topic", "describe", "orders")[0]["settings"]), ["min.cleanable.dirty.ratio"])
+
+    def test_a_file_with_an_error_changes_nothing(self):
+        self.apply(EXAMPLE)
+        before = self.state()
+        for rest, why in {
+            "- {name: orders, partitions: 2}": "cannot be reduced",
+            "- {name: orders, replication_factor: 2}": "ottla topic reassign orders",
+            "- {name: orders, configs: {retention.ms: soon}}": "retention.ms",
+            "- {name: z, replication_factor: 5}": "INVALID_REPLICATION_FACTOR",
+            "- {name: z, partitons: 1}": "line 3: unknown key partitons (did you mean partitions?)",
+            "- name: a": "line 3: topic a is given twice",
+            "quotas: [{ip: 127.0.0.9, producer_byte_rate: 1}]": "nothing was changed",
+            "acls: [{principal: x, operations: [fly], resources: [cluster]}]": "line 3: ",
+            "- [": "line ",
+        }.items():
+            done = cli(self.broker, "apply", "-", stdin=f"topics:\n- name: a\n{rest}\n".encode(), check=False)
+            self.assertEqual(done.returncode, 1, rest)
+            self.assertIn(why, done.stderr.decode())
+        self.assertEqual(self.state(), before)
+
+
+if __name__ == "__main__":
+    unittest.main()
