@@ -94,7 +94,7 @@ def shell_cases(commands: list[Command]) -> str:
 
 def option_values(commands: list[Command]) -> dict[str, str]:
     """The options that take one of a few words, with those words."""
-    found = re.findall(r"(--[a-z-]+) ([\w-]+(?:\|[\w-]+)+)", "".join(one.usage for one in commands))
+    found = re.findall(r"(--[a-z-]+) ([a-z][\w-]*(?:\|[\w-]+)+)", "".join(one.usage for one in commands))
     return {option: values.replace("|", " ") for option, values in [*found, ("--output", "table|json")]}
 
 

@@ -13,7 +13,8 @@ ottla_module(app EXCEPTIONS COLD
         daemon/node_configuration.cc daemon/start_command.cc
     UNIT cli/cluster_checks.cc cli/placement.cc
     UNIT cli/consume_command.cc cli/consume_loop.cc cli/line_reader.cc cli/produce_command.cc cli/produce_loop.cc
-        cli/record_text.cc
+        cli/record_text.cc kafka_tools/client_properties.cc kafka_tools/kafka_console.cc
+        kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc
     UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/metadata.cc inspect/printers.cc inspect/report.cc inspect/source.cc inspect/sums.cc
     UNIT inspect/journal.cc inspect/segment.cc
@@ -28,10 +29,12 @@ ottla_module(app_commands UNOPTIMIZED
     UNIT cli/apply_command.cc cli/apply_file.cc cli/config_check.cc cli/diagnosis.cc cli/doctor_checks.cc
         cli/doctor_command.cc cli/feature_command.cc cli/feature_levels.cc cli/findings.cc cli/help.cc cli/migrate_command.cc
         cli/profiles.cc cli/requests.cc
-    UNIT cli/moving.cc cli/quorum_command.cc
+    UNIT cli/move_progress.cc cli/moving.cc cli/quorum_command.cc
     UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc
         kafka_tools/offset_csv.cc
+    UNIT kafka_tools/kafka_coordinator_tools.cc kafka_tools/kafka_features.cc kafka_tools/kafka_metadata_quorum.cc
+        kafka_tools/kafka_partition_tools.cc kafka_tools/kafka_reassign_partitions.cc kafka_tools/partition_file.cc
     UNIT kafka_tools/kafka_storage.cc kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc)
 ottla_module(app_container UNOPTIMIZED
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc

@@ -27,7 +27,7 @@ struct Verb {
 constexpr std::array kVerbs = {
     Verb{"start", start_command, "[FILE] [--override key=value]...: run a broker", kStartUsage},
     Verb{"topic", topic_command,
-         "create|list|describe|alter|delete, reassign|balance|elect-leaders", kTopicUsage},
+         "create|list|describe|alter|delete, reassign|balance|moves|elect-leaders", kTopicUsage},
     Verb{"group", group_command, "list|describe|rebalances|reset-offsets|delete", kGroupUsage},
     Verb{"txn", txn_command, "list|describe|find-hanging|abort: transactions", kTxnUsage},
     Verb{"produce", produce_command, "TOPIC: produce one record per line of standard input",
@@ -45,7 +45,7 @@ constexpr std::array kVerbs = {
     Verb{"feature", feature_command, "list|upgrade|downgrade|disable: feature levels",
          kFeatureUsage},
     Verb{"profile", profile_command, "list|set|use|remove: named connections", kProfileUsage},
-    Verb{"broker", broker_command, "list|drain|unregister", kBrokerUsage},
+    Verb{"broker", broker_command, "list|drain|uncordon|unregister", kBrokerUsage},
     Verb{"quorum", quorum_command, "describe|add-voter|remove-voter: the metadata quorum",
          kQuorumUsage},
     Verb{"storage", storage_command,
@@ -75,7 +75,8 @@ std::string overview() {
            "--command-config FILE, --profile NAME, --output table|json (default table),\n"
            "--timeout-ms N (default 30000) and --wait-ms N (default 0).\n"
            "`ottla VERB --help` shows defaults and examples; `ottla version` prints the "
-           "version.\n";
+           "version.\n"
+           "`ottla help tools` lists the names under which this program is one of Kafka's tools.\n";
 }
 
 int print_version() {
@@ -111,6 +112,10 @@ int run(std::vector<std::string> words) {
     if (asked) name = next();  // `ottla help topic` is `ottla topic --help`.
     if (asked && name.empty()) {
         print(overview());
+        return 0;
+    }
+    if (asked && name == "tools") {
+        for (const KafkaTool& tool : kafka_tools()) print(fmt::format("{}\n", tool.name));
         return 0;
     }
     for (const Verb& verb : kVerbs) {

@@ -21,8 +21,11 @@ Task<Result<std::map<BrokerId, ListOffsetsRequest>>> requests_for(
     Client& client, std::vector<TopicPartition> partitions, int64_t timestamp, Instant deadline) {
     using Asked = decltype(protocol::ListOffsetsRequest::topics)::value_type;
     std::map<BrokerId, std::map<std::string, decltype(Asked::partitions)>> by_leader;
+    Topic topic;
     for (const TopicPartition& wanted : partitions) {
-        CO_TRY(const Topic topic, co_await client.topic(wanted.topic, false, deadline));
+        if (topic.leaders.empty() || topic.name != wanted.topic) {
+            CO_TRY(topic, co_await client.topic(wanted.topic, false, deadline));
+        }
         const auto leader = topic.leaders.find(wanted.partition.value());
         if (leader == topic.leaders.end()) {
             co_return fail(

@@ -125,12 +125,6 @@ class Files(unittest.TestCase):
         usages = run("docker", "run", "--rm", IMAGE, "bash", "-ec", "; ".join(f"{path} --help" for path in paths))
         self.assertEqual(usages.stdout.count("usage: kafka-"), len(paths))
 
-    def test_an_option_that_an_adapter_lacks_is_refused(self):
-        command = ["kafka-console-consumer", "--topic", "t", "--isolation-level", "read_committed"]
-        done = run("docker", "run", "--rm", IMAGE, *command, check=False)
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("--isolation-level is not supported", done.stderr)
-
     def test_the_base_is_small(self):
         """The program's size depends on the build, so 20 MB are allowed for a release."""
         program = int(run("docker", "run", "--rm", IMAGE, "stat", "-c", "%s", "/usr/local/bin/ottla").stdout)

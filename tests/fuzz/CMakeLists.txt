@@ -32,7 +32,8 @@ ottla_fuzzer(http_request base http)
 # What users give to commands.
 ottla_fuzzer(command_input base security)
 if(OTTLA_FUZZ)
-    set(parsers cli/acl_words.cc cli/apply_file.cc cli/date_time.cc cli/record_text.cc common/spelling.cc common/yaml.cc)
+    set(parsers cli/acl_words.cc cli/apply_file.cc cli/date_time.cc cli/record_text.cc common/spelling.cc common/yaml.cc
+        kafka_tools/partition_file.cc)
     list(TRANSFORM parsers PREPEND ${CMAKE_SOURCE_DIR}/src/app/)
     target_sources(fuzz_command_input PRIVATE ${parsers})
     target_link_libraries(fuzz_command_input PRIVATE $<TARGET_PROPERTY:ottla_app,INTERFACE_LINK_LIBRARIES>)

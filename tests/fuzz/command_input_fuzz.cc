@@ -3,6 +3,7 @@
 #include "app/cli/apply_file.h"
 #include "app/cli/date_time.h"
 #include "app/cli/record_text.h"
+#include "app/kafka_tools/partition_file.h"
 #include "ottla/buffer.h"
 #include "ottla/check.h"
 #include "tests/fuzz/fuzzers.h"
@@ -23,6 +24,12 @@ void fuzz_command_input(std::span<const std::byte> input) {
     CHECK(app::unescape(*text).size() <= text->size(), "an escape is longer than its byte");
     (void)app::parse_record_json(*text);
     (void)app::parse_apply_file(*text);
+    (void)app::parse_topics_file(*text);
+    if (const auto file = app::parse_partition_file(*text)) {
+        const std::string written = app::partition_file_text(*file);
+        const auto read = app::parse_partition_file(written);
+        CHECK(read && app::partition_file_text(*read) == written, "an assignment is read back");
+    }
     CHECK(app::parse_time_bound("--since", *text, WallTime{1000}).value_or(0) >= 0,
           "negative times mean other things to ListOffsets");
 }

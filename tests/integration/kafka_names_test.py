@@ -19,7 +19,7 @@ class KafkaNames(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(cls.folder.cleanup)
         for name in ("kafka-topics.sh", "kafka-topics", "kafka-configs", "kafka-consumer-groups",
-                     "kafka-broker-api-versions.sh", "kafka-cluster", "kafka-acls", "kafka-features.sh"):
+                     "kafka-broker-api-versions.sh", "kafka-cluster", "kafka-acls", "kafka-mirror-maker.sh"):
             os.symlink(os.path.abspath(OTTLA), os.path.join(cls.folder.name, name))
 
     def tool(self, name, broker, *words, check=True):
@@ -249,9 +249,9 @@ class KafkaNames(unittest.TestCase):
                 file.write("security.protocol=SASL_SSL\n")
             self.assertIn(b"SASL requires sasl.jaas.config",
                           self.tool("kafka-topics", broker, "--list", "--command-config", path, check=False).stderr)
-        unknown = run(os.path.join(self.folder.name, "kafka-features.sh"), "describe", check=False)
+        unknown = run(os.path.join(self.folder.name, "kafka-mirror-maker.sh"), "describe", check=False)
         self.assertEqual(unknown.returncode, 2)
-        self.assertIn(b"does not implement kafka-features (it implements kafka-acls, ", unknown.stderr)
+        self.assertIn(b"does not implement kafka-mirror-maker (it implements kafka-acls, ", unknown.stderr)
         self.assertIn(b"--bootstrap-server", run(os.path.join(self.folder.name, "kafka-topics"), "--list", check=False).stderr)
         self.assertIn(b"usage: kafka-topics ", run(os.path.join(self.folder.name, "kafka-topics"), "--help").stdout)
 

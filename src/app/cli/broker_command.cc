@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla broker list|drain|unregister
+// ottla broker list|drain|uncordon|unregister
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -82,11 +82,50 @@ public:
     MoveWish wish;
 
     Task<Status> run(Session session) override {
+        // A plan that cannot work leaves the broker as it is. The second one has the newest topics too.
+        CO_TRY(Plan plan, co_await make_plan(session));
+        if (wish.execute) {
+            co_await cordon(session);
+            CO_TRY(plan, co_await make_plan(session));
+        }
+        co_return co_await show_and_move(session, std::move(plan.moves), std::move(plan.left),
+                                         wish);
+    }
+
+private:
+    struct Plan {
+        std::vector<Move> moves;
+        std::vector<Left> left;
+    };
+
+    Task<Result<Plan>> make_plan(Session session) const {
         CO_TRY(Placed placed, co_await ask_destinations(session));
         Placement placement(placed.places, std::move(placed.partitions));
         CO_TRY(auto moves, placement.drain(broker));
-        co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
+        co_return Plan{std::move(moves), placement.left()};
     }
+
+    /// A broker that is down, or of an older version, cannot be cordoned, and is drained all the same.
+    Task<> cordon(Session session) const {
+        const Status done = co_await set_cordoned(session, broker, true);
+        if (done) {
+            notice(
+                fmt::format("broker {0} is cordoned, and gets no new partitions until `ottla "
+                            "broker uncordon {0}`",
+                            broker));
+        } else {
+            notice(fmt::format(
+                "broker {} is not cordoned, and can get new partitions while it runs: {}", broker,
+                error_text(done.error())));
+        }
+    }
+};
+
+class Uncordon final : public Command {
+public:
+    int32_t broker = -1;
+
+    Task<Status> run(Session session) override { return set_cordoned(session, broker, false); }
 };
 
 class Unregister final : public Command {
@@ -138,6 +177,11 @@ Result<std::unique_ptr<Command>> read_broker_command(Arguments& arguments) {
         TRY(drain->wish, take_move_wish(arguments));
         TRY(drain->broker, take_id(arguments, verb));
         return drain;
+    }
+    if (verb == "uncordon") {
+        auto uncordon = std::make_unique<Uncordon>();
+        TRY(uncordon->broker, take_id(arguments, verb));
+        return uncordon;
     }
     if (verb == "unregister") {
         auto unregister = std::make_unique<Unregister>();

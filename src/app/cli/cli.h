@@ -45,6 +45,8 @@ struct SessionOptions {
     Duration wait{};
     /// How brokers are reached: --command-config says so.
     client::ConnectionOptions connection{};
+    /// The file that `connection` was read from, for Kafka's tools; empty: none.
+    std::string command_config{};
     /// `bootstrap` names controllers; the command then talks to the active one (KIP-919).
     bool is_of_controllers = false;
 };

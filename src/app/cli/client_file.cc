@@ -31,8 +31,7 @@ bool is_client_setting(std::string_view name) {
 }
 
 /// The settings that a connection needs, with their references to providers replaced.
-Result<KeyValues> client_settings(std::string_view text) {
-    TRY(KeyValues values, parse_properties(text));
+Result<KeyValues> client_settings(KeyValues values) {
     TRY(const ConfigProviders providers,
         ConfigProviders::make(values, environment_variables(), &read_text_file));
     std::erase_if(values, [](const auto& entry) { return !is_client_setting(entry.first); });
@@ -97,9 +96,21 @@ Result<security::SaslIdentity> read_identity(const std::string& file, const KeyV
 
 }  // namespace
 
-Result<client::ConnectionOptions> read_client_file(const std::string& name) {
+Result<KeyValues> read_properties_file(const std::string& name) {
     TRY(const std::string text, read_text_file(name));
-    const Result<KeyValues> parsed = client_settings(text);
+    auto values = parse_properties(text);
+    if (!values) return bad(name, values.error().detail);
+    return values;
+}
+
+Result<client::ConnectionOptions> read_client_file(const std::string& name) {
+    TRY(KeyValues values, read_properties_file(name));
+    return connection_options(name, std::move(values));
+}
+
+Result<client::ConnectionOptions> connection_options(const std::string& name,
+                                                     KeyValues properties) {
+    const Result<KeyValues> parsed = client_settings(std::move(properties));
     if (!parsed) return bad(name, parsed.error().detail);
     const KeyValues& values = *parsed;
     const std::string written = trimmed_property(values, "security.protocol");

@@ -6,11 +6,15 @@
 
 #include <string>
 
+#include "base/properties.h"
 #include "client/connection.h"
 
 namespace ottla::app {
 
 /// invalid_config and invalid_argument name the file and the setting.
 Result<client::ConnectionOptions> read_client_file(const std::string& name);
+/// Its two steps. `name` is for errors.
+Result<KeyValues> read_properties_file(const std::string& name);
+Result<client::ConnectionOptions> connection_options(const std::string& name, KeyValues properties);
 
 }  // namespace ottla::app

@@ -22,12 +22,14 @@ Examples:
   --partitions N           default: the brokers' num.partitions; it can only grow
   --replication-factor N   default: the brokers' default.replication.factor
   --at-once N              default: 20
+  --throttle RATE          bytes per second and broker, such as 50M; default: unlimited
+  moves                    shows the moves in progress, and changes or removes their throttle
   --yes                    delete an internal topic without asking
 
 Examples:
   $ ottla topic create orders --partitions 6 --config retention.ms=86400000
   $ ottla topic describe orders --output json
-  $ ottla topic reassign orders --brokers 1,2,4 --execute
+  $ ottla topic reassign orders --brokers 1,2,4 --execute --throttle 50M
 )"},
     {"group", R"(
   describe        the members, offsets and lag of each partition
@@ -138,11 +140,13 @@ Examples:
   $ ottla profile use prod
 )"},
     {"broker", R"(
-  --at-once N   default: 20
+  drain --execute   also cordons the broker: it gets no new partitions until uncordon
+  --at-once N       default: 20
+  --throttle RATE   bytes per second and broker, such as 50M; default: unlimited
 
 Examples:
   $ ottla broker list
-  $ ottla broker drain 4 --execute
+  $ ottla broker drain 4 --execute --throttle 50M
 )"},
     {"quorum", R"(
   --listener NAME   default: the controller listener of the present voters

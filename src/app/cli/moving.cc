@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "app/cli/move_progress.h"
+#include "app/cli/requests.h"
 #include "app/cli/topics.h"
 #include "client/administration.h"
 
@@ -37,53 +39,106 @@ Rows rows_of(const std::vector<Move>& moves) {
     return rows;
 }
 
-/// How many of `wanted` are still under way.
-Task<Result<size_t>> count_moving(Session session, std::vector<PartitionReplicas> wanted) {
-    client::Administration administration(session.client);
-    CO_TRY(const auto under_way, co_await administration.reassignments(session.deadline()));
-    co_return static_cast<size_t>(
-        std::ranges::count_if(wanted, [&under_way](const PartitionReplicas& one) {
-            return std::ranges::any_of(under_way, [&one](const PartitionReplicas& other) {
-                return other.topic == one.topic && other.partition == one.partition;
-            });
-        }));
+TopicPartition partition_of(const PlacedPartition& placed) {
+    return {placed.topic, PartitionIndex{placed.index}};
 }
 
-/// Tells whenever another partition has arrived.
-Task<Status> wait_for(Session session,
-                      std::vector<PartitionReplicas> wanted,
-                      size_t arrived,
-                      size_t all) {
-    int failed_looks = 0;
-    size_t moving = wanted.size();
-    while (moving > 0) {
-        auto looking = count_moving(session, wanted);
-        const Result<size_t> now = co_await std::move(looking);
-        if (!now && ++failed_looks == kMostFailedLooks) co_return std::unexpected(now.error());
-        if (now) failed_looks = 0;
-        if (now && *now != moving) {
-            moving = *now;
-            print_error(fmt::format("ottla: {} of {} partitions are reassigned\n",
-                                    arrived + wanted.size() - moving, all));
+/// Carries out a plan in groups, and reports on standard error when partitions arrive and at intervals.
+class Mover {
+public:
+    Mover(Session session, std::vector<Move> moves) : session_(session), moves_(std::move(moves)) {
+        for (const Move& move : moves_) {
+            planned_[partition_of(move.from)] = Reassignment::between(move.from.replicas, move.to);
         }
-        if (moving > 0) co_await session.client.runtime().sleep_for(kBetweenLooks);
     }
-    co_return Status();
-}
 
-Task<Status> carry_out(Session session, std::vector<Move> moves, size_t at_once) {
-    client::Administration administration(session.client);
-    for (size_t begun = 0; begun < moves.size();) {
-        std::vector<PartitionReplicas> some;
-        for (size_t i = begun; i < std::min(begun + at_once, moves.size()); ++i) {
-            some.push_back({moves[i].from.topic, moves[i].from.index, moves[i].to});
+    Task<Status> run_throttled(size_t at_once, int64_t rate) {
+        // The lists of throttled replicas are replaced, so they must cover earlier moves too.
+        CO_TRY(Reassignments all, co_await list_reassignments(session_));
+        for (const auto& [partition, move] : planned_) all[partition] = move;
+        const ConfigEdits edits = throttle_edits(all, rate);
+        CO_TRY(const ConfigEdits undo, co_await undo_edits(session_, edits));
+        notice(
+            fmt::format("throttling to {}/s per broker until the moves end; `ottla topic moves "
+                        "--throttle RATE|off` changes that, also if this command is interrupted",
+                        byte_size(rate)));
+        Status done = co_await apply_edits(session_, edits);
+        if (done) done = co_await run(at_once);
+        if (!done) {
+            const auto left = co_await list_reassignments(session_);
+            if (!left || !left->empty()) co_return done;
         }
-        CO_TRY_STATUS(co_await administration.reassign(some, session.deadline()));
-        const size_t count = some.size();
-        CO_TRY_STATUS(co_await wait_for(session, std::move(some), begun, moves.size()));
-        begun += count;
+        CO_TRY_STATUS(co_await apply_edits(session_, undo));
+        notice("the throttle settings are as they were before");
+        co_return done;
     }
-    co_return Status();
+
+    Task<Status> run(size_t at_once) {
+        client::Administration administration(session_.client);
+        copied_at_start_ = (co_await measure()).copied_bytes;
+        began_ = reported_at_ = session_.client.runtime().now();
+        for (size_t begun = 0; begun < moves_.size();) {
+            const size_t end = std::min(begun + at_once, moves_.size());
+            std::vector<PartitionReplicas> some;
+            for (size_t i = begun; i < end; ++i)
+                some.push_back({moves_[i].from.topic, moves_[i].from.index, moves_[i].to});
+            CO_TRY_STATUS(co_await administration.reassign(std::move(some), session_.deadline()));
+            CO_TRY_STATUS(co_await wait_for(begun, end));
+            begun = end;
+        }
+        co_return Status();
+    }
+
+private:
+    Task<CopyProgress> measure() {
+        CopyProgress sum;
+        const auto all = co_await measure_copies(session_, planned_);
+        for (const auto& [partition, one] : all) {
+            sum.total_bytes += one.total_bytes;
+            sum.copied_bytes += one.copied_bytes;
+        }
+        co_return sum;
+    }
+
+    Task<Status> wait_for(size_t begin, size_t end) {
+        Runtime& runtime = session_.client.runtime();
+        size_t arrived = begin;
+        for (int failures = 0; arrived < end;) {
+            const auto active = co_await list_reassignments(session_);
+            failures = active ? 0 : failures + 1;
+            if (failures == kMostFailedLooks) co_return std::unexpected(active.error());
+            size_t now = active ? end : arrived;
+            for (size_t i = begin; active && i < end; ++i)
+                now -= active->count(partition_of(moves_[i].from));
+            // Every 2 s at first, and every 30 s in a long move.
+            const Duration interval = std::clamp<Duration>(
+                (runtime.now() - began_) / 20, std::chrono::seconds(2), std::chrono::seconds(30));
+            if (std::exchange(arrived, now) != now || runtime.now() - reported_at_ >= interval) {
+                const CopyProgress progress = co_await measure();
+                reported_at_ = runtime.now();
+                notice(
+                    fmt::format("{} of {} partitions are reassigned, {}", arrived, moves_.size(),
+                                progress_text(progress, copied_at_start_, reported_at_ - began_)));
+            }
+            if (arrived < end) co_await runtime.sleep_for(kBetweenLooks);
+        }
+        co_return Status();
+    }
+
+    Session session_;
+    std::vector<Move> moves_;
+    Reassignments planned_;
+    int64_t copied_at_start_ = 0;
+    Instant began_;
+    Instant reported_at_;
+};
+
+Task<bool> is_cordoned(Session session, int32_t broker) {
+    session.timeout = std::min<Duration>(session.timeout, std::chrono::seconds(2));
+    const std::vector<TopicPartition> none;
+    const auto directories = co_await describe_log_dirs(session, broker, &none);
+    co_return directories && !directories->empty() &&
+        std::ranges::all_of(*directories, &LogDirs::value_type::is_cordoned);
 }
 
 }  // namespace
@@ -93,6 +148,10 @@ Result<MoveWish> take_move_wish(Arguments& arguments) {
     wish.execute = arguments.flag("--execute");
     TRY(const auto at_once, arguments.number("--at-once", 1, 10'000));
     if (at_once) wish.at_once = static_cast<size_t>(*at_once);
+    TRY(const auto throttle, arguments.option("--throttle"));
+    if (throttle) {
+        TRY(wish.throttle, parse_rate(*throttle));
+    }
     return wish;
 }
 
@@ -118,28 +177,28 @@ Task<Result<Placed>> ask_placement(Session session) {
 
 Task<Result<Placed>> ask_destinations(Session session) {
     // Asked first: of a move that ends between the two answers, both then say the same.
-    CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
-    protocol::ListPartitionReassignmentsRequest request;
-    CO_TRY(const auto under_way, co_await connection->call(std::move(request), session.deadline()));
-    if (under_way.error_code != 0) {
-        const auto code = static_cast<ErrorCode>(under_way.error_code);
-        co_return fail(code,
-                       fmt::format("partition reassignment request failed: {}", name_of(code)));
-    }
+    CO_TRY(const Reassignments active, co_await list_reassignments(session));
     CO_TRY(Placed placed, co_await ask_placement(session));
     for (PlacedPartition& partition : placed.partitions) {
-        for (const auto& topic : under_way.topics) {
-            if (topic.name != partition.topic) continue;
-            for (const auto& moving : topic.partitions) {
-                if (moving.partition_index != partition.index) continue;
-                partition.replicas = moving.replicas;
-                partition.leaving = moving.removing_replicas;
-                for (const int32_t broker : partition.leaving)
-                    std::erase(partition.replicas, broker);
-            }
-        }
+        const auto move = active.find(partition_of(partition));
+        if (move == active.end()) continue;
+        partition.replicas = move->second.replicas;
+        partition.leaving = move->second.removing;
+        for (const int32_t broker : partition.leaving) std::erase(partition.replicas, broker);
+    }
+    CO_TRY_STATUS(co_await session.client.brokers(session.deadline()));
+    for (Place& place : placed.places) {
+        if (!place.is_fenced) place.is_fenced = co_await is_cordoned(session, place.broker);
     }
     co_return placed;
+}
+
+Task<Status> set_cordoned(Session session, int32_t broker, bool is_cordoned) {
+    std::vector<client::ConfigChange> changes{{"cordoned.log.dirs", std::nullopt}};
+    if (is_cordoned) changes.front().value = "*";
+    co_return co_await client::alter_configs(session.client, client::ConfigOf::broker,
+                                             std::to_string(broker), std::move(changes),
+                                             session.deadline());
 }
 
 Task<Status> show_and_move(Session session,
@@ -158,7 +217,10 @@ Task<Status> show_and_move(Session session,
     } else if (!wish.execute) {
         print_error("ottla: dry run, nothing was changed: add --execute to apply this plan\n");
     } else {
-        CO_TRY_STATUS(co_await carry_out(session, std::move(moves), wish.at_once));
+        Mover mover(session, std::move(moves));
+        auto moving = wish.throttle ? mover.run_throttled(wish.at_once, *wish.throttle)
+                                    : mover.run(wish.at_once);
+        CO_TRY_STATUS(co_await std::move(moving));
     }
     if (left.empty()) co_return Status();
     co_return fail(ErrorCode::leader_not_available,

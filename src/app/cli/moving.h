@@ -16,8 +16,10 @@ namespace ottla::app {
 struct MoveWish {
     bool execute = false;
     size_t at_once = 20;
+    /// Bytes per second on each broker.
+    std::optional<int64_t> throttle;
 };
-/// --execute and --at-once N.
+/// --execute, --at-once N and --throttle RATE.
 Result<MoveWish> take_move_wish(Arguments& arguments);
 
 struct Placed {
@@ -25,7 +27,8 @@ struct Placed {
     std::vector<PlacedPartition> partitions;
 };
 Task<Result<Placed>> ask_placement(Session session);
-/// The same for a plan: partitions that are under way count as being where they go.
+/// The same for a plan: partitions that are under way count as being where they go, and a cordoned
+/// broker as fenced.
 Task<Result<Placed>> ask_destinations(Session session);
 
 /// Fails, after all of `moves`, if anything is `left`.
@@ -34,7 +37,10 @@ Task<Status> show_and_move(Session session,
                            std::vector<Left> left,
                            MoveWish wish);
 
-/// What `ottla topic` knows of moving: reassign, balance and elect-leaders; null for another verb.
+/// Sets cordoned.log.dirs, so that the broker gets no new partitions, or removes it.
+Task<Status> set_cordoned(Session session, int32_t broker, bool is_cordoned);
+
+/// What `ottla topic` knows of moving: reassign, balance, moves and elect-leaders; null for another verb.
 Result<std::unique_ptr<Command>> read_moving(std::string_view verb, Arguments& arguments);
 
 }  // namespace ottla::app

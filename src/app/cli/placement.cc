@@ -166,7 +166,7 @@ Result<std::vector<Move>> Placement::put(const std::set<std::string>& topics,
     for (const int32_t broker : brokers) {
         if (all.contains(broker)) continue;
         return fail(ErrorCode::broker_not_available,
-                    fmt::format("broker {} is not registered or is fenced", broker));
+                    fmt::format("broker {} is not registered or is fenced or cordoned", broker));
     }
     const Brokers& among = brokers.empty() ? all : brokers;
     Partitions movable;

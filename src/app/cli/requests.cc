@@ -23,6 +23,21 @@ Task<Result<LogDirs>> describe_log_dirs(Session session,
     co_return std::move(response.results);
 }
 
+std::vector<ReplicaLog> replica_logs(const LogDirs& directories) {
+    std::vector<ReplicaLog> logs;
+    for (const auto& directory : directories) {
+        for (const auto& topic : directory.topics) {
+            for (const auto& one : topic.partitions) {
+                logs.push_back({{topic.name, PartitionIndex{one.partition_index}},
+                                directory.log_dir,
+                                one.partition_size,
+                                one.is_future_key});
+            }
+        }
+    }
+    return logs;
+}
+
 std::string partition_name(const TopicPartition& partition) {
     return fmt::format("{}-{}", partition.topic, partition.partition.value());
 }

@@ -30,6 +30,15 @@ Task<Result<LogDirs>> describe_log_dirs(Session session,
                                         int32_t broker,
                                         const std::vector<TopicPartition>* partitions);
 
+struct ReplicaLog {
+    TopicPartition partition;
+    std::string directory;
+    int64_t size = 0;
+    /// The copy that a move between directories is filling.
+    bool is_future = false;
+};
+std::vector<ReplicaLog> replica_logs(const LogDirs& directories);
+
 /// "orders-3"
 std::string partition_name(const TopicPartition& partition);
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla topic reassign|balance|elect-leaders
+// ottla topic reassign|balance|moves|elect-leaders
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "app/cli/move_progress.h"
 #include "app/cli/moving.h"
 #include "app/cli/topics.h"
 #include "client/administration.h"
@@ -84,6 +85,69 @@ public:
     }
 };
 
+class Moves final : public Command {
+public:
+    std::optional<int64_t> throttle;
+    bool removes_throttles = false;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(const Reassignments active, co_await list_reassignments(session));
+        if (throttle && active.empty())
+            co_return fail(ErrorCode::no_reassignment_in_progress,
+                           "no partition is being reassigned");
+        if (throttle) CO_TRY_STATUS(co_await change_rate(session, active));
+        if (removes_throttles) CO_TRY_STATUS(co_await remove_throttles(session));
+        auto progress = co_await measure_copies(session, active);
+        Rows rows{.columns = {"topic", "partition", "replicas", "adding", "removing",
+                              "copied_bytes", "total_bytes"},
+                  .rows = {}};
+        for (const auto& [partition, move] : active) {
+            rows.rows.push_back({partition.topic, int64_t{partition.partition.value()},
+                                 number_list(move.replicas), number_list(move.adding),
+                                 number_list(move.removing), progress[partition].copied_bytes,
+                                 progress[partition].total_bytes});
+        }
+        print(render(rows, session.format));
+        co_return Status();
+    }
+
+private:
+    /// Keeps the replicas that a running command has listed for its later moves.
+    Task<Status> change_rate(Session session, const Reassignments& active) const {
+        ConfigEdits edits = throttle_edits(active, *throttle);
+        CO_TRY(const ConfigEdits before, co_await undo_edits(session, edits));
+        for (const auto& [resource, old_values] : before) {
+            for (size_t i = 0; resource.first == client::ConfigOf::topic && i < old_values.size();
+                 ++i) {
+                std::optional<std::string>& list = edits[resource][i].value;
+                const std::vector<std::string> items =
+                    split_list(*list + "," + old_values[i].value.value_or(""));
+                const Names merged(items.begin(), items.end());
+                list = merged.contains("*") ? "*" : fmt::format("{}", fmt::join(merged, ","));
+            }
+        }
+        co_return co_await apply_edits(session, std::move(edits));
+    }
+
+    static Task<Status> remove_throttles(Session session) {
+        CO_TRY(const Placed placed, co_await ask_placement(session));
+        CO_TRY(const Names all, topics_among(placed.partitions, {}));
+        CO_TRY(const auto configs,
+               co_await client::describe_topic_configs(
+                   session.client, std::vector(all.begin(), all.end()), session.deadline()));
+        Names topics;
+        for (const auto& [topic, entries] : configs) {
+            for (const auto& [name, value] :
+                 client::values_from(entries, client::ConfigSource::topic)) {
+                if (name.ends_with(".throttled.replicas")) topics.insert(topic);
+            }
+        }
+        std::set<int32_t> brokers;
+        for (const Place& place : placed.places) brokers.insert(place.broker);
+        co_return co_await apply_edits(session, unthrottle_edits(topics, brokers));
+    }
+};
+
 class Elect final : public Command {
 public:
     Names names;
@@ -104,7 +168,7 @@ public:
         for (const client::Election& one : elections) {
             const bool is_done = one.error == ErrorCode::none;
             failed += is_done ? 0 : 1;
-            const std::string why = one.why.empty() ? std::string(name_of(one.error)) : one.why;
+            const std::string why = error_text({one.error, one.why});
             rows.rows.push_back({one.topic, int64_t{one.partition}, is_done ? "elected" : why});
         }
         print(render(rows, session.format));
@@ -167,6 +231,16 @@ Result<std::unique_ptr<Command>> read_balance(Arguments& arguments) {
     return balance;
 }
 
+Result<std::unique_ptr<Command>> read_moves(Arguments& arguments) {
+    auto moves = std::make_unique<Moves>();
+    TRY(const auto throttle, arguments.option("--throttle"));
+    moves->removes_throttles = throttle == "off";
+    if (throttle && !moves->removes_throttles) {
+        TRY(moves->throttle, parse_rate(*throttle));
+    }
+    return moves;
+}
+
 Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
     auto elect = std::make_unique<Elect>();
     if (arguments.flag("--unclean")) elect->type = client::ElectionType::unclean;
@@ -183,6 +257,7 @@ Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
 Result<std::unique_ptr<Command>> read_moving(std::string_view verb, Arguments& arguments) {
     if (verb == "reassign") return read_reassign(arguments);
     if (verb == "balance") return read_balance(arguments);
+    if (verb == "moves") return read_moves(arguments);
     if (verb == "elect-leaders") return read_elect(arguments);
     return nullptr;
 }

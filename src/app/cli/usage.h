@@ -23,8 +23,9 @@ inline constexpr std::string_view kTopicUsage =
     "       ottla topic alter NAME [--partitions N] [--config key=value]...\n"
     "             [--delete-config key]...\n"
     "       ottla topic reassign NAME... [--brokers 1,2,3] [--replication-factor N]\n"
-    "             [--execute [--at-once N]] | --cancel\n"
-    "       ottla topic balance [NAME]... [--execute [--at-once N]]\n"
+    "             [--execute [--at-once N] [--throttle RATE]] | --cancel\n"
+    "       ottla topic balance [NAME]... [--execute [--at-once N] [--throttle RATE]]\n"
+    "       ottla topic moves [--throttle RATE|off]\n"
     "       ottla topic elect-leaders [NAME]... [--unclean]\n"
     "       reassign and balance print a plan; --execute carries it out, --at-once N moves at a "
     "time\n"
@@ -41,7 +42,8 @@ inline constexpr std::string_view kQuorumUsage =
     "       --force: remove a voter although it is still running";
 inline constexpr std::string_view kBrokerUsage =
     "usage: ottla broker list\n"
-    "       ottla broker drain ID [--execute [--at-once N]]\n"
+    "       ottla broker drain ID [--execute [--at-once N] [--throttle RATE]]\n"
+    "       ottla broker uncordon ID\n"
     "       ottla broker unregister ID [--force]\n"
     "       drain prints a plan; --execute carries it out, --at-once N moves at a time\n"
     "       --force: unregister a broker although it still has replicas";
@@ -157,13 +159,15 @@ inline constexpr std::string_view kKafkaDelegationTokensUsage =
     "  --describe [--owner-principal P]...\n"
     "  P is User:NAME; -1 for MS means the cluster's default, or immediately with --expire";
 inline constexpr std::string_view kKafkaStorageUsage =
-    "usage: kafka-storage random-uuid\n"
+    "usage: kafka-storage random-uuid | info --config FILE\n"
+    "       kafka-storage version-mapping [--release-version VERSION]\n"
+    "       kafka-storage feature-dependencies --feature NAME=LEVEL...\n"
     "       kafka-storage format --cluster-id ID --config FILE [--ignore-formatted]\n"
     "             [--standalone | --no-initial-controllers]\n"
     "             [--add-scram 'SCRAM-SHA-256=[name=USER,password=SECRET]']...";
 inline constexpr std::string_view kKafkaAclsUsage =
     "usage: kafka-acls --bootstrap-server HOST:PORT[,...] [--command-config FILE] ACTION\n"
-    "  or with --bootstrap-controller HOST:PORT, which for changes must be the active controller\n"
+    "  or with --bootstrap-controller HOST:PORT\n"
     "  --list [RESOURCE]... [--principal TYPE:NAME]...\n"
     "  --add RESOURCE... PRINCIPAL... [--operation OPERATION]... | [--producer [--idempotent]] "
     "[--consumer]\n"

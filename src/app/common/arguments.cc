@@ -37,6 +37,22 @@ std::vector<std::string> Arguments::words() {
     return all;
 }
 
+std::vector<std::string> Arguments::option_words(std::string_view name) {
+    known_.emplace_back(name);
+    std::vector<std::string> values;
+    std::vector<std::string> others;
+    bool is_inside = false;
+    for (std::string& word : words_) {
+        const bool is_option = word.starts_with("--");
+        if (is_option) is_inside = word.substr(0, word.find('=')) == name;
+        if (is_inside && word == name) continue;
+        (is_inside ? values : others)
+            .push_back(word.substr(is_inside && is_option ? name.size() + 1 : 0));
+    }
+    words_ = std::move(others);
+    return values;
+}
+
 void Arguments::alias(std::string_view other, std::string_view name) {
     for (std::string& word : words_) {
         if (word.substr(0, word.find('=')) == other) word.replace(0, other.size(), name);

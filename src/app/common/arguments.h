@@ -31,6 +31,8 @@ public:
     Result<std::string> option_or(std::string_view name, std::string_view otherwise);
     /// Every value of a repeatable option, in order.
     Result<std::vector<std::string>> options(std::string_view name);
+    /// The same for an option that takes all words up to the next option.
+    std::vector<std::string> option_words(std::string_view name);
     /// The same for an option for which the flag `otherwise` may stand: then nothing, in its place.
     Result<std::vector<std::optional<std::string>>> options_or_flags(std::string_view name,
                                                                      std::string_view otherwise);

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// kafka-storage random-uuid and format. A node formats empty directories itself, but start scripts
+// kafka-storage random-uuid, info and format. A node formats empty directories itself, but start scripts
 // call these, and they choose the cluster id and the first SCRAM users.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <random>
 
+#include "app/cli/client_file.h"
 #include "app/container/this_container.h"
 #include "app/daemon/machine_name.h"
 #include "app/daemon/node_configuration.h"
@@ -177,6 +180,55 @@ Result<int> format_storage(Arguments& arguments) {
     return backend.run(format_and_report(backend.ports(ShardIndex{0}), node, std::move(params)));
 }
 
+void print_section(std::string_view one,
+                   std::string_view many,
+                   const std::vector<std::string>& lines) {
+    if (!lines.empty())
+        print(fmt::format("Found {}:\n  {}\n\n", lines.size() == 1 ? one : many,
+                          fmt::join(lines, "\n  ")));
+}
+
+Result<int> print_info(Arguments& arguments) {
+    arguments.alias("-c", "--config");
+    TRY(const std::string file, required_option(arguments, "--config"));
+    TRY_STATUS(arguments.finish());
+    TRY(const Configured configured, read_node_configuration(file, {}, container::is_in_image()));
+    const Settings& settings = configured.settings;
+    const std::string listed =
+        settings.find(settings.is_set("log.dirs") ? "log.dirs" : "log.dir").value_or("");
+    const std::vector<std::string> paths =
+        split_list(listed + "," + settings.find("metadata.log.dir").value_or(""));
+    std::vector<std::string> found;
+    std::vector<std::string> problems;
+    std::optional<KeyValues> first;
+    for (const std::string& path : std::set(paths.begin(), paths.end())) {
+        std::error_code ignored;
+        if (!std::filesystem::is_directory(path, ignored)) {
+            problems.push_back(path + (std::filesystem::exists(path, ignored)
+                                           ? " is not a directory"
+                                           : " does not exist"));
+            continue;
+        }
+        found.push_back(path);
+        const auto meta = read_properties_file(path + "/meta.properties");
+        if (!meta) {
+            problems.push_back(path + " is not formatted.");
+        } else if (!first) {
+            first = *meta;
+        } else if (trimmed_property(*meta, "cluster.id") !=
+                   trimmed_property(*first, "cluster.id")) {
+            problems.emplace_back("Mismatched cluster IDs between storage directories.");
+        }
+    }
+    print_section("log directory", "log directories", found);
+    std::set<std::string> pairs;
+    for (const auto& [key, value] : first.value_or(KeyValues()))
+        pairs.insert(fmt::format("{}={}", key, value));
+    if (first) print(fmt::format("Found metadata: {{{}}}\n\n", fmt::join(pairs, ", ")));
+    print_section("problem", "problems", problems);
+    return problems.empty() ? 0 : 1;
+}
+
 }  // namespace
 
 int kafka_storage(Arguments arguments) {
@@ -185,10 +237,11 @@ int kafka_storage(Arguments arguments) {
         print(random_uuid() + "\n");
         return 0;
     }
-    const Result<int> done =
-        command == "format"
-            ? format_storage(arguments)
-            : usage_error("kafka-storage supports only the random-uuid and format commands");
+    if (const auto code = run_offline_feature_command(command, arguments)) return *code;
+    Result<int> done = usage_error(
+        "the command must be random-uuid, format, info, version-mapping or feature-dependencies");
+    if (command == "format") done = format_storage(arguments);
+    if (command == "info") done = print_info(arguments);
     return done ? *done : complain(done.error());
 }
 

@@ -10,7 +10,10 @@
 #include "app/cli/client_file.h"
 #include "app/cli/usage.h"
 #include "app/common/environment.h"
+#include "app/common/text_file.h"
 #include "app/container/this_container.h"
+#include "app/kafka_tools/tool_usage.h"
+#include "base/printable.h"
 
 namespace ottla::app {
 
@@ -25,6 +28,20 @@ constexpr std::array kTools = {
     KafkaTool{"kafka-broker-api-versions", kafka_broker_api_versions, kKafkaBrokerApiVersionsUsage},
     KafkaTool{"kafka-cluster", kafka_cluster, kKafkaClusterUsage},
     KafkaTool{"kafka-storage", kafka_storage, kKafkaStorageUsage},
+    KafkaTool{"kafka-console-consumer", kafka_console_consumer, kKafkaConsoleConsumerUsage},
+    KafkaTool{"kafka-console-producer", kafka_console_producer, kKafkaConsoleProducerUsage},
+    KafkaTool{"kafka-consumer-perf-test", kafka_consumer_perf_test, kKafkaConsumerPerfTestUsage},
+    KafkaTool{"kafka-delete-records", kafka_delete_records, kKafkaDeleteRecordsUsage},
+    KafkaTool{"kafka-features", kafka_features, kKafkaFeaturesUsage},
+    KafkaTool{"kafka-get-offsets", kafka_get_offsets, kKafkaGetOffsetsUsage},
+    KafkaTool{"kafka-groups", kafka_groups, kKafkaGroupsUsage},
+    KafkaTool{"kafka-leader-election", kafka_leader_election, kKafkaLeaderElectionUsage},
+    KafkaTool{"kafka-log-dirs", kafka_log_dirs, kKafkaLogDirsUsage},
+    KafkaTool{"kafka-metadata-quorum", kafka_metadata_quorum, kKafkaMetadataQuorumUsage},
+    KafkaTool{"kafka-producer-perf-test", kafka_producer_perf_test, kKafkaProducerPerfTestUsage},
+    KafkaTool{"kafka-reassign-partitions", kafka_reassign_partitions,
+              kKafkaReassignPartitionsUsage},
+    KafkaTool{"kafka-transactions", kafka_transactions, kKafkaTransactionsUsage},
 };
 
 /// Kafka's clients accept the syntax of a listener too: PLAINTEXT://kafka:9092.
@@ -53,8 +70,13 @@ Result<std::optional<std::string>> take_servers(Arguments& arguments, std::strin
     return container::local_broker_address();
 }
 
-Result<SessionOptions> take_options(Arguments& arguments, std::string_view bootstrap_option) {
-    TRY(const auto servers, take_servers(arguments, bootstrap_option));
+Result<SessionOptions> take_options(Arguments& arguments,
+                                    std::string_view bootstrap_option,
+                                    const KeyValues& properties = {}) {
+    TRY(auto servers, take_servers(arguments, bootstrap_option));
+    if (const std::string* listed = find_property(properties, "bootstrap.servers");
+        !servers && listed != nullptr)
+        servers = *listed;
     if (!servers) {
         return fail(ErrorCode::invalid_argument,
                     fmt::format("{} HOST:PORT must be given", bootstrap_option));
@@ -66,6 +88,7 @@ Result<SessionOptions> take_options(Arguments& arguments, std::string_view boots
     TRY(const auto file, arguments.option("--command-config"));
     if (file) {
         TRY(options.connection, read_client_file(*file));
+        options.command_config = *file;
     }
     TRY(const auto timeout, arguments.number("--timeout", 1, 86'400'000));
     if (timeout) options.timeout = std::chrono::milliseconds(*timeout);
@@ -95,6 +118,8 @@ std::string unknown_kafka_tool(std::string_view program) {
         name, fmt::join(known, ", "));
 }
 
+std::span<const KafkaTool> kafka_tools() { return kTools; }
+
 const KafkaTool* find_kafka_tool(std::string_view program) {
     program = name_of(program);
     const auto* found = std::ranges::find(kTools, program, &KafkaTool::name);
@@ -111,9 +136,89 @@ int run_kafka_tool_at_any_node(Arguments arguments, ReadCommand read) {
     constexpr std::string_view kController = "--bootstrap-controller";
     const bool names_controller = Arguments(arguments).flag_or_option(kController).has_value();
     if (!names_controller) return run_kafka_tool(std::move(arguments), read);
-    const auto options = take_options(arguments, kController);
+    auto options = take_options(arguments, kController);
     if (!options) return complain(options.error());
+    options->is_of_controllers = true;
     return run_read(*options, std::move(arguments), read);
+}
+
+Result<KeyValues> take_properties(Arguments& arguments,
+                                  std::string_view file_option,
+                                  std::string_view option) {
+    KeyValues values;
+    TRY(const auto file, arguments.option(file_option));
+    if (file) {
+        TRY(values, read_properties_file(*file));
+    }
+    for (const std::string& text : arguments.option_words(option)) {
+        const size_t equals = std::min(text.find('='), text.size());
+        const std::string key = text.substr(0, equals);
+        std::erase_if(values, [&key](const auto& entry) { return entry.first == key; });
+        values.emplace_back(key, text.substr(std::min(equals + 1, text.size())));
+    }
+    return values;
+}
+
+int run_kafka_client(Arguments arguments, ReadClient read) {
+    const auto run = [&]() -> Result<int> {
+        TRY(const KeyValues properties,
+            take_properties(arguments, "--command-config", "--command-property"));
+        TRY(const auto command, read(arguments, properties));
+        TRY(SessionOptions options, take_options(arguments, "--bootstrap-server", properties));
+        TRY(options.connection, connection_options("client properties", properties));
+        // Java's default.api.timeout.ms and max.block.ms.
+        options.timeout = std::chrono::seconds(60);
+        TRY_STATUS(arguments.finish());
+        return run_session(options, *command);
+    };
+    const Result<int> code = run();
+    return code ? *code : complain(code.error());
+}
+
+Result<std::string> required_option(Arguments& arguments, std::string_view name) {
+    TRY(auto value, arguments.option(name));
+    if (!value) return usage_error(fmt::format("{} is required", name));
+    return *std::move(value);
+}
+
+Result<int64_t> required_number(Arguments& arguments,
+                                std::string_view name,
+                                int64_t min,
+                                int64_t max) {
+    TRY(const auto value, arguments.number(name, min, max));
+    if (!value) return usage_error(fmt::format("{} is required", name));
+    return *value;
+}
+
+Result<std::string> required_file(Arguments& arguments, std::string_view option) {
+    TRY(const std::string name, required_option(arguments, option));
+    return read_text_file(name);
+}
+
+Result<std::vector<int32_t>> parse_numbers(std::string_view option, std::string_view text) {
+    std::vector<int32_t> numbers;
+    for (const std::string& item : split_list(text)) {
+        const auto number = parse_node_id(item);
+        if (!number)
+            return usage_error(
+                fmt::format("{} {}: must be numbers, separated by commas", option, text));
+        numbers.push_back(*number);
+    }
+    return numbers;
+}
+
+std::string tabbed_table(const std::vector<std::vector<std::string>>& rows) {
+    std::vector<size_t> widths(rows.front().size());
+    for (const auto& row : rows) {
+        for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    }
+    std::string text;
+    for (const auto& row : rows) {
+        for (size_t i = 0; i < row.size(); ++i)
+            text += fmt::format("{:<{}}\t", printable(row[i], SIZE_MAX), widths[i]);
+        text += "\n";
+    }
+    return text;
 }
 
 Result<std::string_view> take_action(Arguments& arguments,

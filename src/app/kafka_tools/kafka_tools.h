@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "app/cli/cli.h"
+#include "base/properties.h"
 
 namespace ottla::app {
 
@@ -22,6 +23,8 @@ struct KafkaTool {
     int (*run)(Arguments);
     std::string_view usage;
 };
+/// The one list of the tools: the build, the packages and the image make their links from it.
+std::span<const KafkaTool> kafka_tools();
 /// `program`: argv[0], with its path. Null for any other name.
 const KafkaTool* find_kafka_tool(std::string_view program);
 /// What to tell who calls this program by the name of another of Kafka's tools; empty for any other name.
@@ -35,6 +38,21 @@ int kafka_consumer_groups(Arguments arguments);
 int kafka_broker_api_versions(Arguments arguments);
 int kafka_cluster(Arguments arguments);
 int kafka_storage(Arguments arguments);
+int kafka_console_consumer(Arguments arguments);
+int kafka_console_producer(Arguments arguments);
+int kafka_consumer_perf_test(Arguments arguments);
+int kafka_delete_records(Arguments arguments);
+int kafka_features(Arguments arguments);
+int kafka_get_offsets(Arguments arguments);
+int kafka_groups(Arguments arguments);
+int kafka_leader_election(Arguments arguments);
+int kafka_log_dirs(Arguments arguments);
+int kafka_metadata_quorum(Arguments arguments);
+int kafka_producer_perf_test(Arguments arguments);
+int kafka_reassign_partitions(Arguments arguments);
+int kafka_transactions(Arguments arguments);
+/// The commands version-mapping and feature-dependencies, which two tools have. Nothing for another.
+std::optional<int> run_offline_feature_command(std::string_view command, Arguments arguments);
 
 /// As run_parsed, with the options of Kafka's tools: --bootstrap-server, which must be given, and --command-config
 /// FILE (client_file.h).
@@ -42,11 +60,31 @@ int run_kafka_tool(Arguments arguments, ReadCommand read);
 /// The same for a tool whose requests controllers answer too: --bootstrap-controller may stand in (KIP-919).
 int run_kafka_tool_at_any_node(Arguments arguments, ReadCommand read);
 
+/// The same for a producer or a consumer. Its properties are those of --command-config and
+/// --command-property, and may name the bootstrap servers.
+using ReadClient = Result<std::unique_ptr<Command>> (*)(Arguments&, const KeyValues& properties);
+int run_kafka_client(Arguments arguments, ReadClient read);
+/// The file that `file_option` names, overridden by each key=value of `option`.
+Result<KeyValues> take_properties(Arguments& arguments,
+                                  std::string_view file_option,
+                                  std::string_view option);
+Result<std::string> required_option(Arguments& arguments, std::string_view name);
+Result<int64_t> required_number(Arguments& arguments,
+                                std::string_view name,
+                                int64_t min,
+                                int64_t max);
+/// The content of the file that the required `option` names.
+Result<std::string> required_file(Arguments& arguments, std::string_view option);
+/// Broker ids or partitions, separated by commas. The error names `option`.
+Result<std::vector<int32_t>> parse_numbers(std::string_view option, std::string_view text);
+
 /// invalid_argument unless exactly one of the actions stands there; returns it.
 Result<std::string_view> take_action(Arguments& arguments,
                                      std::span<const std::string_view> actions);
 
 /// Cells in columns of at least these widths, with a blank between them; the last one is not filled up.
 std::string columns(std::span<const size_t> widths, std::span<const std::string> cells);
+/// Every cell is padded to the width of its column, and followed by a tab.
+std::string tabbed_table(const std::vector<std::vector<std::string>>& rows);
 
 }  // namespace ottla::app

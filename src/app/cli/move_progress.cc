@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/move_progress.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "app/cli/requests.h"
+#include "base/java_text.h"
+#include "base/numbers.h"
+#include "protocol/list_partition_reassignments.h"
+
+namespace ottla::app {
+namespace {
+
+using client::ConfigOf;
+
+constexpr const char* kLeaderReplicas = "leader.replication.throttled.replicas";
+constexpr const char* kFollowerReplicas = "follower.replication.throttled.replicas";
+constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
+constexpr const char* kFollowerRate = "follower.replication.throttled.rate";
+
+bool has_broker(const std::vector<int32_t>& brokers, int32_t broker) {
+    return std::ranges::find(brokers, broker) != brokers.end();
+}
+
+Task<Result<ConfigEdits>> without_dead_brokers(Session session, ConfigEdits edits) {
+    CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
+    std::set<std::string> live;
+    for (const BrokerId broker : brokers) live.insert(std::to_string(broker.value()));
+    for (auto at = edits.begin(); at != edits.end();) {
+        const bool is_dead =
+            at->first.first == ConfigOf::broker && !live.contains(at->first.second);
+        at = is_dead ? edits.erase(at) : std::next(at);
+    }
+    co_return edits;
+}
+
+}  // namespace
+
+Reassignment Reassignment::between(const std::vector<int32_t>& from,
+                                   const std::vector<int32_t>& to) {
+    Reassignment move{to, {}, {}};
+    for (const int32_t broker : to) {
+        if (!has_broker(from, broker)) move.adding.push_back(broker);
+    }
+    for (const int32_t broker : from) {
+        if (has_broker(to, broker)) continue;
+        move.removing.push_back(broker);
+        move.replicas.push_back(broker);
+    }
+    return move;
+}
+
+Task<Result<Reassignments>> list_reassignments(Session session) {
+    CO_TRY(const auto response,
+           co_await call_any(session, protocol::ListPartitionReassignmentsRequest()));
+    CO_TRY_STATUS(check_response("cannot list the reassignments", response.error_code,
+                                 response.error_message));
+    Reassignments moves;
+    for (const auto& topic : response.topics) {
+        for (const auto& one : topic.partitions) {
+            moves[{topic.name, PartitionIndex{one.partition_index}}] = {
+                one.replicas, one.adding_replicas, one.removing_replicas};
+        }
+    }
+    co_return moves;
+}
+
+Task<std::map<TopicPartition, CopyProgress>> measure_copies(Session session,
+                                                            const Reassignments& moves) {
+    session.timeout = std::min<Duration>(session.timeout, std::chrono::seconds(5));
+    std::map<int32_t, std::vector<TopicPartition>> by_broker;
+    for (const auto& [partition, move] : moves) {
+        for (const int32_t broker : move.replicas) by_broker[broker].push_back(partition);
+    }
+    std::map<TopicPartition, CopyProgress> progress;
+    const auto live = co_await session.client.brokers(session.deadline());
+    for (const BrokerId broker : live.value_or(std::vector<BrokerId>())) {
+        if (!by_broker.contains(broker.value())) continue;
+        const auto directories =
+            co_await describe_log_dirs(session, broker.value(), &by_broker[broker.value()]);
+        for (const ReplicaLog& log : replica_logs(directories.value_or(LogDirs()))) {
+            const auto move = moves.find(log.partition);
+            if (move == moves.end() || log.is_future) continue;
+            CopyProgress& one = progress[log.partition];
+            one.total_bytes = std::max(one.total_bytes, log.size * std::ssize(move->second.adding));
+            if (has_broker(move->second.adding, broker.value())) one.copied_bytes += log.size;
+        }
+    }
+    co_return progress;
+}
+
+std::string progress_text(CopyProgress now, int64_t copied_at_start, Duration elapsed) {
+    std::string text =
+        fmt::format("{} of {} copied", byte_size(now.copied_bytes), byte_size(now.total_bytes));
+    const int64_t left = now.total_bytes - now.copied_bytes;
+    if (now.copied_bytes <= copied_at_start || left <= 0 || elapsed <= Duration()) return text;
+    const double rate = static_cast<double>(now.copied_bytes - copied_at_start) /
+                        std::chrono::duration<double>(elapsed).count();
+    const double seconds = std::max(static_cast<double>(left) / rate, 1.0);
+    const std::string time = seconds < 120    ? fmt::format("{:.0f} s", seconds)
+                             : seconds < 7200 ? fmt::format("{:.0f} min", seconds / 60)
+                                              : fmt::format("{:.1f} h", seconds / 3600);
+    return fmt::format("{}, {}/s, about {} left", text, byte_size(static_cast<int64_t>(rate)),
+                       time);
+}
+
+Result<int64_t> parse_rate(std::string_view text) {
+    const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+    const int64_t number = whole_number<int64_t>(text.substr(0, digits)).value_or(0);
+    const std::string suffix = ascii_lower(text.substr(digits));
+    int64_t unit = 1;
+    for (const std::string prefix : {"", "k", "m", "g"}) {
+        const bool matches = suffix == prefix || suffix == prefix + "b" || suffix == prefix + "ib";
+        if (matches && number > 0 && number <= INT64_MAX / unit) return number * unit;
+        unit *= 1024;
+    }
+    return usage_error(
+        fmt::format("--throttle {}: must be bytes per second, such as 500000, 800K or 50M", text));
+}
+
+ConfigEdits throttle_edits(const Reassignments& moves, int64_t rate) {
+    ConfigEdits edits;
+    for (const auto& [partition, move] : moves) {
+        auto& lists = edits[{ConfigOf::topic, partition.topic}];
+        if (lists.empty()) lists = {{kLeaderReplicas, ""}, {kFollowerReplicas, ""}};
+        for (const int32_t broker : move.replicas) {
+            std::string& list = *lists[has_broker(move.adding, broker) ? 1 : 0].value;
+            list += fmt::format("{}{}:{}", list.empty() ? "" : ",", partition.partition.value(),
+                                broker);
+            edits[{ConfigOf::broker, std::to_string(broker)}] = {
+                {kLeaderRate, std::to_string(rate)}, {kFollowerRate, std::to_string(rate)}};
+        }
+    }
+    return edits;
+}
+
+ConfigEdits unthrottle_edits(const std::set<std::string>& topics,
+                             const std::set<int32_t>& brokers) {
+    ConfigEdits edits;
+    for (const std::string& topic : topics)
+        edits[{ConfigOf::topic, topic}] = {{kLeaderReplicas, {}}, {kFollowerReplicas, {}}};
+    for (const int32_t broker : brokers) {
+        edits[{ConfigOf::broker, std::to_string(broker)}] = {
+            {kLeaderRate, {}}, {kFollowerRate, {}}, {std::string(kLogDirThrottle), {}}};
+    }
+    return edits;
+}
+
+Task<Result<ConfigEdits>> undo_edits(Session session, ConfigEdits edits) {
+    CO_TRY(edits, co_await without_dead_brokers(session, std::move(edits)));
+    for (auto& [resource, changes] : edits) {
+        CO_TRY(const auto entries,
+               co_await client::describe_configs(session.client, resource.first, resource.second,
+                                                 session.deadline()));
+        const auto own = client::values_from(entries, resource.first == ConfigOf::topic
+                                                          ? client::ConfigSource::topic
+                                                          : client::ConfigSource::this_broker);
+        for (client::ConfigChange& change : changes) {
+            change.value =
+                own.contains(change.name) ? std::optional(own.at(change.name)) : std::nullopt;
+        }
+    }
+    co_return edits;
+}
+
+Task<Status> apply_edits(Session session, ConfigEdits edits) {
+    CO_TRY(edits, co_await without_dead_brokers(session, std::move(edits)));
+    for (const auto& [resource, changes] : edits) {
+        const Status done = co_await client::alter_configs(
+            session.client, resource.first, resource.second, changes, session.deadline());
+        if (!done && done.error().code != ErrorCode::unknown_topic_or_partition) co_return done;
+    }
+    co_return Status();
+}
+
+}  // namespace ottla::app

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+// kafka-console-producer and kafka-console-consumer: Kafka's line reader and message formatter over
+// the loops of `ottla produce` and `ottla consume`. The spellings of Kafka 3 work too.
+#include <fmt/format.h>
+
+#include "app/cli/produce_loop.h"
+#include "app/kafka_tools/client_properties.h"
+#include "app/kafka_tools/kafka_tools.h"
+#include "base/printable.h"
+#include "client/offsets.h"
+
+namespace ottla::app {
+namespace console_tools {
+namespace {
+
+using Nullable = std::optional<std::string>;
+
+std::string_view simple_name(std::string_view java_class) {
+    return java_class.substr(java_class.rfind('.') + 1);
+}
+
+std::unexpected<Error> no_plugin(std::string_view java_class) {
+    return usage_error(fmt::format(
+        "{} is not supported, because it is Java code; Apache Kafka's own tool works with Ottla",
+        java_class));
+}
+
+class ConsoleProducer final : public ProduceLoop {
+public:
+    explicit ConsoleProducer(const KeyValues& reader)
+        : parses_key_(is_true(reader, "parse.key")),
+          parses_headers_(is_true(reader, "parse.headers")),
+          ignores_errors_(is_true(reader, "ignore.error")),
+          key_separator_(property_or(reader, "key.separator", "\t")),
+          headers_delimiter_(property_or(reader, "headers.delimiter", "\t")),
+          headers_separator_(property_or(reader, "headers.separator", ",")),
+          header_key_separator_(property_or(reader, "headers.key.separator", ":")) {
+        if (const std::string* marker = find_property(reader, "null.marker"))
+            null_marker_ = *marker;
+    }
+
+private:
+    void show_prompt() override {
+        if (is_interactive_) print(">");
+    }
+
+    [[nodiscard]] Nullable nullable(std::string_view text) const {
+        return null_marker_ == text ? std::nullopt : Nullable(text);
+    }
+
+    /// Removes the text up to `separator` from `rest`. Nothing if it is missing and errors are ignored.
+    Result<std::optional<std::string_view>> take_until(std::string_view& rest,
+                                                       std::string_view separator,
+                                                       std::string_view name) const {
+        const size_t at = rest.find(separator);
+        if (at == std::string_view::npos && ignores_errors_) return std::nullopt;
+        if (at == std::string_view::npos)
+            return fail(ErrorCode::malformed, fmt::format("No {} found", name));
+        const std::string_view front = rest.substr(0, at);
+        rest.remove_prefix(at + separator.size());
+        return front;
+    }
+
+    Status parse_headers(std::string_view text, InputRecord& record) const {
+        while (!text.empty()) {
+            const size_t end = headers_separator_.empty()
+                                   ? text.size()
+                                   : std::min(text.find(headers_separator_), text.size());
+            std::string_view pair = text.substr(0, end);
+            text.remove_prefix(std::min(end + headers_separator_.size(), text.size()));
+            TRY(const auto key, take_until(pair, header_key_separator_, "header key separator"));
+            record.headers.push_back(
+                {std::string(key.value_or(pair)), key ? nullable(pair) : std::nullopt});
+        }
+        return {};
+    }
+
+    Result<std::optional<InputRecord>> parse(std::string line) override {
+        InputRecord record;
+        std::string_view rest = line;
+        if (parses_headers_) {
+            TRY(const auto headers, take_until(rest, headers_delimiter_, "headers delimiter"));
+            if (headers && nullable(*headers)) TRY_STATUS(parse_headers(*headers, record));
+        }
+        if (parses_key_) {
+            TRY(const auto key, take_until(rest, key_separator_, "key separator"));
+            if (key) record.key = nullable(*key);
+        }
+        record.value = nullable(rest);
+        return record;
+    }
+
+    const bool is_interactive_ = input_is_terminal() && output_is_terminal();
+    bool parses_key_;
+    bool parses_headers_;
+    bool ignores_errors_;
+    std::string key_separator_;
+    std::string headers_delimiter_;
+    std::string headers_separator_;
+    std::string header_key_separator_;
+    Nullable null_marker_;
+};
+
+Result<std::unique_ptr<Command>> read_producer(Arguments& arguments, const KeyValues& given) {
+    TRY(const KeyValues reader, take_properties(arguments, "--reader-config", "--reader-property"));
+    auto producer = std::make_unique<ConsoleProducer>(reader);
+    TRY(producer->topic, required_option(arguments, "--topic"));
+    TRY(const std::string line_reader, arguments.option_or("--line-reader", "LineMessageReader"));
+    if (!line_reader.ends_with("LineMessageReader")) return no_plugin(line_reader);
+    KeyValues properties = given;
+    if (const auto codec = arguments.flag_or_option("--compression-codec")) {
+        properties.emplace_back("compression.type", codec->empty() ? "gzip" : *codec);
+    }
+    for (const auto& [option, key] : {std::pair{"--request-required-acks", "acks"},
+                                      std::pair{"--request-timeout-ms", "request.timeout.ms"},
+                                      std::pair{"--retry-backoff-ms", "retry.backoff.ms"}}) {
+        TRY(const auto value, arguments.option(option));
+        if (value) properties.emplace_back(key, *value);
+    }
+    TRY(producer->producer_options, producer_options_of(properties));
+    if (arguments.flag("--sync")) producer->max_batch_records = 1;
+    // These tune the buffers and retries of the Java producer.
+    for (const char* option : {"--batch-size", "--max-block-ms", "--max-memory-bytes",
+                               "--max-partition-memory-bytes", "--message-send-max-retries",
+                               "--metadata-expiry-ms", "--socket-buffer-size", "--timeout"}) {
+        TRY_STATUS(arguments.number(option, -1, INT64_MAX));
+    }
+    return producer;
+}
+
+/// The size of the big-endian integer that a deserializer reads; 0 for text.
+Result<size_t> integer_size(std::string_view deserializer) {
+    const std::string_view name = simple_name(deserializer);
+    if (name.empty() || name == "StringDeserializer") return 0;
+    if (name == "ShortDeserializer") return 2;
+    if (name == "IntegerDeserializer") return 4;
+    if (name == "LongDeserializer") return 8;
+    return no_plugin(deserializer);
+}
+
+class ConsoleConsumer final : public ConsumeLoop {
+public:
+    size_t key_size = 0;
+    size_t value_size = 0;
+    bool prints = true;
+    bool skips_errors = false;
+
+    explicit ConsoleConsumer(const KeyValues& formatter)
+        : separator_(property_or(formatter, "key.separator", "\t")),
+          line_separator_(property_or(formatter, "line.separator", "\n")),
+          headers_separator_(property_or(formatter, "headers.separator", ",")),
+          null_literal_(property_or(formatter, "null.literal", "null")) {
+        for (const std::string_view field :
+             {"timestamp", "partition", "offset", "delivery", "epoch", "headers", "key", "value"}) {
+            const std::string key = fmt::format("print.{}", field);
+            if (is_true(formatter, key) ||
+                (field == "value" && find_property(formatter, key) == nullptr))
+                fields_.push_back(field);
+        }
+    }
+
+    [[nodiscard]] bool ends_itself() const override { return true; }
+
+    Task<Status> run(Session session) override {
+        const Status done = co_await ConsumeLoop::run(session);
+        print_error(fmt::format("Processed a total of {} messages\n", delivered()));
+        co_return done;
+    }
+
+private:
+    [[nodiscard]] Result<std::string> deserialize(const Nullable& bytes, size_t size) const {
+        if (!bytes) return null_literal_;
+        if (size == 0) return for_terminal_ ? printable(*bytes, SIZE_MAX) : *bytes;
+        if (bytes->size() != size)
+            return fail(
+                ErrorCode::malformed,
+                fmt::format("the deserializer requires {} bytes, not {}", size, bytes->size()));
+        uint64_t number = static_cast<uint8_t>(bytes->front()) >= 0x80 ? UINT64_MAX : 0;
+        for (const char byte : *bytes) number = number << 8U | static_cast<uint8_t>(byte);
+        return std::to_string(static_cast<int64_t>(number));
+    }
+
+    [[nodiscard]] Result<std::string> field_text(std::string_view field,
+                                                 const client::ConsumedRecord& record) const {
+        if (field == "value") return deserialize(record.value, value_size);
+        if (field == "key") return deserialize(record.key, key_size);
+        if (field == "partition") return fmt::format("Partition:{}", record.partition);
+        if (field == "offset") return fmt::format("Offset:{}", record.offset.value());
+        if (field == "delivery") return "Delivery:NOT_PRESENT";
+        if (field == "epoch") return "Epoch:NOT_PRESENT";
+        if (field == "timestamp") {
+            return fmt::format("{}:{}",
+                               record.timestamp_type == TimestampType::create_time
+                                   ? "CreateTime"
+                                   : "LogAppendTime",
+                               record.timestamp.value());
+        }
+        std::string text;
+        for (const client::Header& header : record.headers) {
+            text += fmt::format("{}{}:{}", text.empty() ? "" : headers_separator_,
+                                *deserialize(header.key, 0), *deserialize(header.value, 0));
+        }
+        return text.empty() ? "NO_HEADERS" : text;
+    }
+
+    [[nodiscard]] Result<std::string> line_of(const client::ConsumedRecord& record) const {
+        std::string line;
+        for (size_t i = 0; i < fields_.size(); ++i) {
+            TRY(const std::string text, field_text(fields_[i], record));
+            line += text;
+            line += i + 1 < fields_.size() ? separator_ : line_separator_;
+        }
+        return line;
+    }
+
+    Result<bool> deliver(const std::string& topic,
+                         std::span<const client::ConsumedRecord> records) override {
+        if (!prints) return true;
+        std::string text;
+        for (const client::ConsumedRecord& record : records) {
+            const auto line = line_of(record);
+            if (line) {
+                text += *line;
+                continue;
+            }
+            std::string why = fmt::format("{}-{}, offset {}: {}", topic, record.partition,
+                                          record.offset.value(), line.error().detail);
+            if (!skips_errors) {
+                TRY_STATUS(try_print(text));
+                return fail(ErrorCode::invalid_record, std::move(why));
+            }
+            notice(why + "; skipped");
+        }
+        return try_print(text);
+    }
+
+    const bool for_terminal_ = output_is_terminal();
+    std::vector<std::string_view> fields_;
+    std::string separator_;
+    std::string line_separator_;
+    std::string headers_separator_;
+    std::string null_literal_;
+};
+
+Status take_position(Arguments& arguments, ConsumeOptions& options) {
+    TRY(const auto partition, arguments.number("--partition", 0, INT32_MAX));
+    TRY(const auto offset, arguments.option("--offset"));
+    const bool from_beginning = arguments.flag("--from-beginning");
+    if (partition && (options.include || !options.group.empty()))
+        return usage_error("--partition requires --topic, and cannot be combined with a group");
+    if (offset && (!partition || from_beginning))
+        return usage_error(
+            "--offset requires --partition, and cannot be combined with --from-beginning");
+    if (partition) options.partitions.insert(static_cast<int32_t>(*partition));
+    if (from_beginning) options.start = client::kLogStart;
+    if (offset) TRY_STATUS(options.set_offset(*offset));
+    if (options.offset.value_or(0) < 0) return usage_error("--offset must not be negative");
+    return {};
+}
+
+Result<std::unique_ptr<Command>> read_consumer(Arguments& arguments, const KeyValues& properties) {
+    TRY(const KeyValues formatter,
+        take_properties(arguments, "--formatter-config", "--formatter-property"));
+    auto consumer = std::make_unique<ConsoleConsumer>(formatter);
+    ConsumeOptions& options = consumer->options;
+    TRY_STATUS(take_subscription(arguments, properties, options));
+    TRY_STATUS(take_position(arguments, options));
+    TRY(const auto isolation, arguments.option("--isolation-level"));
+    if (isolation) TRY_STATUS(options.set_isolation(*isolation));
+    TRY(const auto max, arguments.number("--max-messages", -1, INT64_MAX));
+    if (max != -1) options.max_records = max;
+    TRY(const auto timeout, arguments.number("--timeout-ms", -1, INT32_MAX));
+    if (timeout.value_or(-1) >= 0) options.idle_timeout = std::chrono::milliseconds(*timeout);
+    TRY(const std::string name, arguments.option_or("--formatter", "DefaultMessageFormatter"));
+    consumer->prints = simple_name(name) == "DefaultMessageFormatter";
+    if (!consumer->prints && simple_name(name) != "NoOpMessageFormatter") return no_plugin(name);
+    TRY(const std::string of_keys,
+        arguments.option_or("--key-deserializer", trimmed_property(formatter, "key.deserializer")));
+    TRY(const std::string of_values,
+        arguments.option_or("--value-deserializer",
+                            trimmed_property(formatter, "value.deserializer")));
+    TRY(consumer->key_size, integer_size(of_keys));
+    TRY(consumer->value_size, integer_size(of_values));
+    consumer->skips_errors = arguments.flag("--skip-message-on-error");
+    return consumer;
+}
+
+}  // namespace
+}  // namespace console_tools
+
+int kafka_console_producer(Arguments arguments) {
+    arguments.alias("--broker-list", "--bootstrap-server");
+    arguments.alias("--producer.config", "--command-config");
+    arguments.alias("--producer-property", "--command-property");
+    arguments.alias("--property", "--reader-property");
+    return run_kafka_client(std::move(arguments), console_tools::read_producer);
+}
+
+int kafka_console_consumer(Arguments arguments) {
+    arguments.alias("--consumer.config", "--command-config");
+    arguments.alias("--consumer-property", "--command-property");
+    arguments.alias("--property", "--formatter-property");
+    return run_kafka_client(std::move(arguments), console_tools::read_consumer);
+}
+
+}  // namespace ottla::app
