@@ -6,6 +6,7 @@
 #include <array>
 
 #include "app/cli/cli.h"
+#include "app/cli/completion.h"
 #include "app/cli/help.h"
 #include "app/cli/usage.h"
 #include "app/common/spelling.h"
@@ -61,13 +62,15 @@ constexpr std::array kVerbs = {
     Verb{"token", token_command, "create|list|renew|expire: delegation tokens", kTokenUsage},
     Verb{"config", config_command,
          "describe|alter|check|document: broker, topic and group configuration", kConfigUsage},
+    Verb{"completion", completion_command, "bash|zsh|fish: print the shell completion",
+         kCompletionUsage},
 };
 
 bool asks_for_help(std::string_view word) { return word == "--help" || word == "-h"; }
 
 std::string overview() {
     std::string text = "usage: ottla VERB ...\n\n";
-    for (const Verb& verb : kVerbs) text += fmt::format("  {:<8} {}\n", verb.name, verb.prose);
+    for (const Verb& verb : kVerbs) text += fmt::format("  {:<10} {}\n", verb.name, verb.prose);
     return text +
            "\n"
            "Commands that connect to a broker accept --bootstrap-server HOST:PORT (default "
@@ -95,7 +98,8 @@ int run_as(const KafkaTool& tool, std::vector<std::string> words) {
 int run_verb(const Verb& verb, std::vector<std::string> words) {
     const std::string first = words.empty() ? "" : words.front();
     const int code = verb.run(Arguments(std::move(words)));
-    const std::string action = code == 2 ? nearest_action(verb.name, verb.usage, first) : "";
+    const std::string action =
+        code == 2 ? nearest_word(first, actions_of(verb.name, verb.usage)) : "";
     if (!action.empty()) notice(fmt::format("did you mean ottla {} {}?", verb.name, action));
     return code;
 }
@@ -108,6 +112,12 @@ int run(std::vector<std::string> words) {
         return word;
     };
     std::string name = next();
+    if (name == "__complete") {
+        std::map<std::string, std::string_view> usages;
+        for (const Verb& verb : kVerbs) usages.emplace(verb.name, verb.usage);
+        print_completions(usages, words);
+        return 0;
+    }
     const bool asked = name == "help" || asks_for_help(name);
     if (asked) name = next();  // `ottla help topic` is `ottla topic --help`.
     if (asked && name.empty()) {

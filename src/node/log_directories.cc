@@ -135,8 +135,11 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
     options.metadata_dir = directories_.front()->path();
     options.node = facts_.id;
     options.controller_endpoints = voter_endpoints(facts_);
-    for (const auto& level : metadata::levels_of_new_clusters())
-        options.features.push_back({level, 0});
+    if (first_records.empty() ||
+        !std::holds_alternative<protocol::FeatureLevelRecord>(first_records.front().record)) {
+        for (const auto& level : metadata::levels_of_new_clusters())
+            options.features.push_back({level, 0});
+    }
     std::ranges::move(first_records, std::back_inserter(options.features));
     auto formatting = raft::format_if_empty(ports_, pointers(), std::move(options));
     auto formatted = co_await std::move(formatting);

@@ -32,7 +32,7 @@ public:
     /// cluster.id: of a cluster that is founded; one that is there keeps its own, as under Kafka's images.
     [[nodiscard]] Result<std::optional<std::string>> wanted_cluster_id() const;
     /// Before anything else. `cluster_id`: of new directories. Refused, they stay as they were found.
-    /// `first_records`: what a new cluster begins with, besides its feature levels.
+    /// `first_records`: what a new cluster begins with; after the default feature levels, unless it starts with others.
     Task<Status> format(raft::Beginning beginning,
                         std::optional<std::string> cluster_id,
                         std::vector<raft::VersionedRecord> first_records = {});

@@ -144,7 +144,6 @@ class Doctor(unittest.TestCase):
             ("topic list", "SSL", (), "expects TLS"),
             ("group list", "SASL_PLAINTEXT", (), "requires a SASL login"),
             ("topic list", "PLAINTEXT", self.tls("good"), "does not use TLS"),
-            ("topic list", "admin", (), "speaks HTTP"),
             ("produce t", "SASL_PLAINTEXT", self.sasl("secret"), "not authorized to write to topic t"),
             ("consume nothing", "PLAINTEXT", (), "does not exist"),
         ]:

@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Help, suggestions, completion and profiles. It covers app/help, app/profiles and app/spelling."""
+"""Help, suggestions, completion and profiles. It covers app/help, app/completion, app/profiles and app/spelling."""
 
 import json
 import os
 import pathlib
 import re
 import shlex
+import shutil
 import socket
 import subprocess
 import sys
 import tempfile
 import unittest
 
+import shells
 from harness import OTTLA, Broker, cli, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -78,22 +80,34 @@ class Help(unittest.TestCase):
         listed = json.loads(self.ottla("profile", "list", "--output", "json").stdout)
         self.assertEqual([(row["profile"], row["current"]) for row in listed], [("closed", False), ("plain", False)])
 
-    def test_bash_completes_words_and_values(self):
-        """tests/packages also runs zsh and fish."""
+    def test_shells_complete_words_values_and_names(self):
+        """bash, and the other two if they are installed. tests/packages installs them."""
         run(sys.executable, str(ROOT / "packaging/help_files.py"), PROGRAM, str(self.folder))
-        script = """. ./ottla.bash; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _ottla; echo "${COMPREPLY[@]}" """
-        for line, expected in {
-            "do": "doctor",
-            "feature d": "disable downgrade",
-            "consume t --iso": "--isolation-level",
-            "consume t --isolation-level read_c": "read_committed",
-            "topic list --output j": "json",
-            "topic list --profile c": "closed",
-            "profile use c": "closed",
-        }.items():
-            words = ["bash", "-c", script, "bash", PROGRAM, *line.split()]
-            offered = subprocess.check_output(words, cwd=self.folder, env=self.environment, text=True)
-            self.assertEqual(offered.strip(), expected, line)
+        scripts = {"bash": "ottla.bash", "zsh": "_ottla", "fish": "ottla.fish"}
+        with Broker("offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0") as broker:
+            cli(broker, "produce", "orders", stdin=b"x\n")
+            for group in ("billing", "b$(id)"):
+                cli(broker, "consume", "orders", "--to-end", "--group", group)
+            server = f"--bootstrap-server {broker.address} --timeout-ms 60000"
+            for line, expected in {
+                "do": "doctor",
+                "feature d": "disable downgrade",
+                "completion ": "bash fish zsh",
+                "inspect j": "journal",
+                "consume t --iso": "--isolation-level",
+                "consume t --isolation-level read_c": "read_committed",
+                "topic list --output ": "json table",
+                "topic list --profile c": "closed",
+                "profile use c": "closed",
+                f"consume --keys {server} o": "orders",
+                f"topic describe {server} o": "orders",
+                f"consume t {server} --group b": "billing",
+            }.items():
+                for shell in filter(shutil.which, scripts):
+                    offered = shells.complete(
+                        shell, self.folder / scripts[shell], f"{PROGRAM} {line}", self.environment
+                    )
+                    self.assertEqual(offered, expected.split(), f"{shell}: {line}")
 
 
 if __name__ == "__main__":

@@ -125,6 +125,22 @@ class Effects(unittest.TestCase):
         self.assertEqual(self.read("hangs"), [b"behind"])
 
 
+class Storage(unittest.TestCase):
+    def test_a_cluster_starts_with_the_levels_that_it_was_formatted_with(self):
+        broker = Broker()
+        config = pathlib.Path(broker.directory, "server.properties")
+        config.write_text(f"listeners=PLAINTEXT://{broker.address}\nlog.dirs={broker.data}\n")
+        words = ["format", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", config, "--release-version", "4.0", "--feature"]
+        self.assertEqual(ottla_tool("storage", *words, "share.version=1").returncode, 1)
+        self.assertEqual(ottla_tool("storage", *words, "transaction.version=1").returncode, 0)
+        with broker:
+            levels = {row["feature"]: row["level"] for row in ask(broker, "feature", "list") if row["level"]}
+            self.assertEqual(
+                levels, {"group.version": 1, "kraft.version": 1, "metadata.version": 25, "transaction.version": 1}
+            )
+            cli(broker, "produce", "t", stdin=b"x\n")
+
+
 class Quorum(unittest.TestCase):
     def test_a_controller_is_added_and_removed(self):
         with FoundedAlone() as cluster:

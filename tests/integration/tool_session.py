@@ -16,7 +16,9 @@ from local_cluster import LocalCluster, ask, wait_until
 
 TRANSCRIPT = pathlib.Path(__file__).with_suffix(".txt")
 # Log lines, deprecation warnings and advertising of the Java tools.
-NOISE = re.compile(r"(?m)^(\[\d{4}-|\tat |org\.apache\.kafka|The consumer rebalance protocol|.* deprecated).*\n")
+NOISE = re.compile(
+    r"(?m)^(\[\d{4}-|\tat |org\.apache\.kafka|Bootstrap metadata:|The consumer rebalance protocol|.* deprecated).*\n"
+)
 
 
 def ottla_tool(name, *words, stdin=b""):
@@ -173,6 +175,8 @@ def cluster_levels(do):
     do("metadata-quorum --command-config FILE add-controller --dry-run", file=config, mask=rf"(?<=id ){uuid}")
     do("storage info -c FILE", file=config, mask=rf"(?<==){uuid}")
     do("storage info -c FILE", file=config.replace("/data", "/none"))
+    for _ in range(2):
+        do(f"storage format -g -t {'A' * 21}g -c FILE -r 4.0", file=config.replace("/data", "/none"))
 
 
 def transcript(run):

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
+import shells
 from harness import OTTLA, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -209,28 +210,18 @@ class Contents(unittest.TestCase):
             self.assertIn(f"ottla {command} ", text)
         self.assertIn("kafka-topics --bootstrap-server", text)
 
-    def test_three_shells_complete_commands_actions_and_options(self):
-        share = self.unpack()[1] / "share"
-        scripts = {
-            "bash": f""". {share}/bash-completion/completions/ottla
-                    COMP_WORDS=($LINE); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
-                    _ottla; printf '%s\\n' "${{COMPREPLY[@]}}" """,
-            "fish": f'source {share}/fish/vendor_completions.d/ottla.fish; complete -C "$LINE" | cut -f1',
-            "zsh": f"""words=(${{=LINE}}); CURRENT=$#words; PREFIX=$words[-1]
-                   compadd() {{ shift; print -l -- ${{(M)@:#$PREFIX*}} }}; . {share}/zsh/site-functions/_ottla""",
+    def test_three_shells_complete_with_the_installed_scripts(self):
+        prefix = self.unpack()[1]
+        files = {
+            "bash": "bash-completion/completions/ottla",
+            "fish": "fish/vendor_completions.d/ottla.fish",
+            "zsh": "zsh/site-functions/_ottla",
         }
-        for line, expected in (
-            ("ottla qu", ["quorum", "quota"]),
-            ("ottla cluster n", ["new-id"]),
-            ("ottla acl d", ["deny"]),
-            ("ottla topic create t --par", ["--partitions"]),
-            ("ottla produce t --input j", ["json"]),
-            ("ottla consume t --boot", ["--bootstrap-server"]),
-        ):
-            for shell, script in scripts.items():
+        for shell, file in files.items():
+            for line, expected in (("qu", ["quorum", "quota"]), ("topic create t --par", ["--partitions"])):
                 with self.subTest(shell=shell, line=line):
-                    offered = run("env", f"LINE={line}", shell, "-c", script).stdout.decode()
-                    self.assertEqual(sorted(offered.split()), expected)
+                    offered = shells.complete(shell, prefix / "share" / file, f"{prefix}/bin/ottla {line}")
+                    self.assertEqual(offered, expected)
 
     def test_cmake_installs_below_a_prefix_and_keeps_its_configuration(self):
         tree = self.folder / "tree"

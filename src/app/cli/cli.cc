@@ -109,7 +109,7 @@ Task<Error> with_diagnosis(Ports ports, const SessionOptions& options, Error err
         co_return error;
     }
     const Target target{ports, options.bootstrap.front(), options.connection,
-                        std::min<Duration>(options.timeout, std::chrono::seconds(2))};
+                        std::min<Duration>(options.timeout, std::chrono::seconds(5))};
     const auto again = co_await try_bootstrap(target);
     if (again) co_return error;
     const Finding cause = co_await diagnose(target, again.error());

@@ -90,6 +90,7 @@ int quorum_command(Arguments arguments);
 int broker_command(Arguments arguments);
 int apply_command(Arguments arguments);
 int config_check_command(Arguments arguments);
+int completion_command(Arguments arguments);
 int doctor_command(Arguments arguments);
 int feature_command(Arguments arguments);
 int migrate_command(Arguments arguments);

@@ -124,6 +124,17 @@ std::optional<WallTime> certificate_expiry(const Target& target) {
 
 Task<Finding> diagnose(Target target, Error failure) {
     if (auto known = explain_directly(target, failure)) co_return *known;
+    // First, because an HTTP server lets every other probe run into its timeout.
+    const auto is_http = co_await speaks_http(target);
+    if (!is_http) {
+        co_return problem(
+            "connection", target, "cannot be reached: " + is_http.error().detail,
+            "check that the machine is up, and that routes and firewalls let this port through");
+    }
+    if (*is_http)
+        co_return problem(
+            "port", target, "speaks HTTP, not Kafka's protocol",
+            "use the port of a broker listener, usually 9092; 9644 is the admin port");
     const bool has_tls = target.options.tls != nullptr;
     const bool has_sasl = !target.options.sasl.mechanism.empty();
     const auto mechanisms = co_await sasl_mechanisms(target);
@@ -139,16 +150,6 @@ Task<Finding> diagnose(Target target, Error failure) {
                           "is a broker, but failed to serve this client: " + error_text(failure),
                           "see the broker's log, and `ottla cluster health` at another broker");
     }
-    const auto is_http = co_await speaks_http(target);
-    if (!is_http) {
-        co_return problem(
-            "connection", target, "cannot be reached: " + is_http.error().detail,
-            "check that the machine is up, and that routes and firewalls let this port through");
-    }
-    if (*is_http)
-        co_return problem(
-            "port", target, "speaks HTTP, not Kafka's protocol",
-            "use the port of a broker listener, usually 9092; 9644 is the admin port");
     const auto expiry = certificate_expiry(target);
     if (expiry && has_tls) co_return explain_tls(target, failure, *expiry);
     if (expiry) {

@@ -201,7 +201,8 @@ private:
         client::Administration administration(session.client);
         const int64_t sent = runtime.wall_time().value();
         const auto quorum = co_await administration.quorum(session.deadline());
-        if (!quorum && quorum.error().code == ErrorCode::cluster_authorization_failed) {
+        if (!quorum && (quorum.error().code == ErrorCode::cluster_authorization_failed ||
+                        quorum.error().code == ErrorCode::unsupported_version)) {
             add(State::unknown, "clock", error_text(quorum.error()));
         } else if (!quorum) {
             add(State::problem, "cluster",

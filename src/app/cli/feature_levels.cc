@@ -65,6 +65,15 @@ Task<Result<std::map<std::string, Status>>> update_features(Session session,
     co_return outcomes;
 }
 
+LevelMap levels_of_release(int16_t version) {
+    LevelMap levels{{std::string(metadata::kMetadataVersion), version}};
+    for (const ReleaseLevel& row : kReleaseLevels) {
+        int16_t& level = levels[std::string(row.feature)];
+        if (version >= row.since) level = row.level;
+    }
+    return levels;
+}
+
 std::string level_name(std::string_view feature, int16_t level) {
     const bool has_name = feature == metadata::kMetadataVersion && level >= kFirstNamedLevel &&
                           level <= metadata::kNewestMetadataVersion;

@@ -31,6 +31,21 @@ Task<Result<std::map<std::string, Status>>> update_features(Session session,
                                                             LevelChange change,
                                                             bool validate_only);
 
+/// From metadata.version `since` on, Kafka formats a cluster with this level.
+struct ReleaseLevel {
+    std::string_view feature;
+    int16_t since;
+    int16_t level;
+};
+/// In the order in which Kafka's tools print them.
+inline constexpr ReleaseLevel kReleaseLevels[] = {
+    {"kraft.version", 21, 1},  {"transaction.version", 24, 2},
+    {"group.version", 22, 1},  {"eligible.leader.replicas.version", 26, 1},
+    {"share.version", 28, 1},  {"share.version", 31, 2},
+    {"streams.version", 29, 1}};
+/// Every feature, metadata.version and those at level 0 too.
+LevelMap levels_of_release(int16_t version);
+
 /// "4.3-IV0" for a known level of metadata.version, otherwise the number.
 std::string level_name(std::string_view feature, int16_t level);
 /// The metadata.version "4.3-IV0", or the last one of the release "4.3".

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "app/common/spelling.h"
-
 namespace ottla::app {
 namespace {
 
@@ -139,6 +137,14 @@ Examples:
   $ ottla profile set prod --bootstrap-server node1:9092 --command-config prod.properties
   $ ottla profile use prod
 )"},
+    {"completion", R"(
+  Prints a script that completes commands, options, profiles, topics and groups. The packages
+  install it; otherwise load it in the shell's start file.
+
+Examples:
+  $ source <(ottla completion bash)
+  $ ottla completion fish > ~/.config/fish/completions/ottla.fish
+)"},
     {"broker", R"(
   drain --execute   also cordons the broker: it gets no new partitions until uncordon
   --at-once N       default: 20
@@ -228,7 +234,7 @@ std::string_view help_of(std::string_view verb) {
     return {};
 }
 
-std::string nearest_action(std::string_view verb, std::string_view usage, std::string_view word) {
+std::vector<std::string> actions_of(std::string_view verb, std::string_view usage) {
     constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz-";
     const std::string start = "ottla " + std::string(verb) + " ";
     std::vector<std::string> actions;
@@ -236,7 +242,9 @@ std::string nearest_action(std::string_view verb, std::string_view usage, std::s
         at += start.size();
         // The actions of a line are its first word and those after a bar.
         std::string_view line = usage.substr(at, usage.find('\n', at) - at);
-        if (line.empty() || !kLetters.contains(line.front())) continue;
+        if (line.starts_with('[')) line.remove_prefix(1);
+        if (line.empty() || line.front() == '-' || !kLetters.contains(line.front())) continue;
+        line = line.substr(0, line.find("[--output"));
         while (!line.empty()) {
             line.remove_prefix(std::min(line.find_first_not_of("| "), line.size()));
             if (!line.starts_with('-'))
@@ -244,7 +252,7 @@ std::string nearest_action(std::string_view verb, std::string_view usage, std::s
             line.remove_prefix(std::min(line.find('|'), line.size()));
         }
     }
-    return nearest_word(word, actions);
+    return actions;
 }
 
 }  // namespace ottla::app

@@ -147,6 +147,8 @@ Status run(Arguments& arguments) {
 }  // namespace
 }  // namespace profile_verbs
 
+std::vector<std::string> profile_names() { return profile_verbs::names(); }
+
 Result<std::optional<Profile>> choose_profile(std::optional<std::string> name) {
     if (!name) {
         name = environment_variables()["OTTLA_PROFILE"];

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "ottla/result.h"
 
@@ -16,6 +17,7 @@ struct Profile {
     std::string command_config;  ///< empty: none
 };
 
+std::vector<std::string> profile_names();
 /// The profile `name`; without one, that of $OTTLA_PROFILE or of `ottla profile use`, if there is one.
 Result<std::optional<Profile>> choose_profile(std::optional<std::string> name);
 

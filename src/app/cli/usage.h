@@ -104,6 +104,7 @@ inline constexpr std::string_view kConfigUsage =
     "       RESOURCE: topic NAME | broker ID | brokers | group NAME\n"
     "       ottla config check FILE [--override key=value]... [--strict]\n"
     "       ottla config document";
+inline constexpr std::string_view kCompletionUsage = "usage: ottla completion bash|zsh|fish";
 inline constexpr std::string_view kDoctorUsage = "usage: ottla doctor [--cluster-id ID]";
 inline constexpr std::string_view kMigrateUsage = "usage: ottla migrate check";
 inline constexpr std::string_view kFeatureUsage =
@@ -163,6 +164,7 @@ inline constexpr std::string_view kKafkaStorageUsage =
     "       kafka-storage version-mapping [--release-version VERSION]\n"
     "       kafka-storage feature-dependencies --feature NAME=LEVEL...\n"
     "       kafka-storage format --cluster-id ID --config FILE [--ignore-formatted]\n"
+    "             [--release-version VERSION] [--feature NAME=LEVEL]...\n"
     "             [--standalone | --no-initial-controllers]\n"
     "             [--add-scram 'SCRAM-SHA-256=[name=USER,password=SECRET]']...";
 inline constexpr std::string_view kKafkaAclsUsage =

@@ -13,28 +13,6 @@ namespace {
 
 using metadata::kMetadataVersion;
 
-/// From metadata.version `since` on, Kafka formats a cluster with this level.
-struct DefaultLevel {
-    std::string_view feature;
-    int16_t since;
-    int16_t level;
-};
-/// In the order of Kafka's output.
-constexpr DefaultLevel kDefaultLevels[] = {
-    {"kraft.version", 21, 1},  {"transaction.version", 24, 2},
-    {"group.version", 22, 1},  {"eligible.leader.replicas.version", 26, 1},
-    {"share.version", 28, 1},  {"share.version", 31, 2},
-    {"streams.version", 29, 1}};
-
-LevelMap levels_of_release(int16_t version) {
-    LevelMap levels{{std::string(kMetadataVersion), version}};
-    for (const DefaultLevel& row : kDefaultLevels) {
-        int16_t& level = levels[std::string(row.feature)];
-        if (version >= row.since) level = row.level;
-    }
-    return levels;
-}
-
 Status print_version_mapping(Arguments& arguments) {
     TRY(const std::string release,
         arguments.option_or("--release-version",
@@ -43,7 +21,7 @@ Status print_version_mapping(Arguments& arguments) {
     TRY(const int16_t version, parse_release(release));
     print(fmt::format("metadata.version={} ({})\n", version, release));
     LevelMap levels = levels_of_release(version);
-    for (const DefaultLevel& row : kDefaultLevels) {
+    for (const ReleaseLevel& row : kReleaseLevels) {
         if (const auto one = levels.extract(std::string(row.feature)))
             print(fmt::format("{}={}\n", one.key(), one.mapped()));
     }

@@ -9,6 +9,7 @@
 #include <random>
 
 #include "app/cli/client_file.h"
+#include "app/cli/feature_levels.h"
 #include "app/container/this_container.h"
 #include "app/daemon/machine_name.h"
 #include "app/daemon/node_configuration.h"
@@ -19,6 +20,7 @@
 #include "base/uuid.h"
 #include "config/storage_settings.h"
 #include "io/backend.h"
+#include "metadata/features.h"
 #include "node/log_directories.h"
 #include "node/quorum_setup.h"
 #include "security/scram.h"
@@ -75,7 +77,9 @@ struct FormatParams {
     bool ignores_formatted = false;
     /// Nothing: as the configuration implies.
     std::optional<raft::Beginning> beginning;
-    std::vector<raft::VersionedRecord> users;
+    int16_t metadata_version = metadata::kNewClusterMetadataVersion;
+    /// The feature levels, then the SCRAM users.
+    std::vector<raft::VersionedRecord> records;
 };
 
 Result<std::vector<std::string>> values_of(Arguments& arguments,
@@ -85,6 +89,46 @@ Result<std::vector<std::string>> values_of(Arguments& arguments,
     TRY(auto more, arguments.options(name));
     std::ranges::move(more, std::back_inserter(values));
     return values;
+}
+
+/// The levels of the release, as far as Ottla serves them, and those of --feature.
+Status take_levels(Arguments& arguments, FormatParams& params) {
+    TRY(const auto texts, values_of(arguments, "-f", "--feature"));
+    TRY(LevelMap levels, parse_levels(texts, false));
+    TRY(const auto releases, values_of(arguments, "-r", "--release-version"));
+    int16_t& version = params.metadata_version;
+    if (const auto given = levels.extract(std::string(metadata::kMetadataVersion)))
+        version = given.mapped();
+    if (!releases.empty()) {
+        TRY(version, parse_release(releases.back()));
+    }
+    if (version < metadata::kMinMetadataVersion) {
+        notice("using metadata.version 3.9-IV0, the oldest that Ottla supports");
+        version = metadata::kMinMetadataVersion;
+    }
+    for (const auto& [name, level] : levels_of_release(version)) {
+        levels.try_emplace(name, name == metadata::kMetadataVersion
+                                     ? level
+                                     : std::min(level, metadata::find_feature(name)->serves));
+    }
+    for (const auto& [name, level] : levels) {
+        const metadata::Feature* const feature = metadata::find_feature(name);
+        if (level > 0 && (feature == nullptr || level > feature->serves ||
+                          version < feature->needs_metadata_version)) {
+            return fail(ErrorCode::unsupported_version,
+                        fmt::format("Ottla does not support {}={} with metadata.version {}", name,
+                                    level, level_name(metadata::kMetadataVersion, version)));
+        }
+        // The kind of quorum decides kraft.version, and the metadata log has its own record for it.
+        if (level == 0 || name == metadata::kKraftVersion) continue;
+        protocol::FeatureLevelRecord record;
+        record.name = name;
+        record.feature_level = level;
+        params.records.insert(
+            name == metadata::kMetadataVersion ? params.records.begin() : params.records.end(),
+            raft::VersionedRecord{record, 0});
+    }
+    return {};
 }
 
 Result<FormatParams> read_format(Arguments& arguments) {
@@ -110,13 +154,10 @@ Result<FormatParams> read_format(Arguments& arguments) {
     }
     if (flag("-s", "--standalone") || !controllers.empty())
         params.beginning = raft::Beginning::alone;
+    TRY_STATUS(take_levels(arguments, params));
     TRY(const auto users, values_of(arguments, "-S", "--add-scram"));
     for (const std::string& user : users) {
-        TRY(params.users.emplace_back(), parse_scram_user(user));
-    }
-    TRY(const auto versions, values_of(arguments, "-r", "--release-version"));
-    if (!versions.empty()) {
-        print_error("ottla: --release-version is ignored: a new cluster gets the default levels\n");
+        TRY(params.records.emplace_back(), parse_scram_user(user));
     }
     TRY_STATUS(arguments.finish());
     return params;
@@ -139,11 +180,15 @@ Task<Status> format_directories(Ports ports, const broker::NodeFacts& node, Form
     }
     CO_TRY(auto cluster_id, directories->wanted_cluster_id());
     auto formatting = directories->format(params.beginning.value_or(raft::Beginning::alone),
-                                          std::move(cluster_id), std::move(params.users));
+                                          std::move(cluster_id), std::move(params.records));
     CO_TRY_STATUS(co_await std::move(formatting));
     CO_TRY_STATUS(co_await directories->format_added({}));
+    std::string_view kind =
+        params.beginning == raft::Beginning::alone ? "dynamic metadata voter" : "metadata";
     for (const std::string& path : directories->paths()) {
-        print(fmt::format("Formatting {} for cluster {}.\n", path, params.cluster_id));
+        print(fmt::format("Formatting {} directory {} with metadata.version {}.\n",
+                          std::exchange(kind, "data"), path,
+                          level_name(metadata::kMetadataVersion, params.metadata_version)));
     }
     co_return Status();
 }
