@@ -52,7 +52,10 @@ Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
         const ReplayedLog* const replayed = recovery.find(log.name);
         if (replayed == nullptr) continue;
         log.log_start = std::max(log.log_start, replayed->log_start);
+        // The records that replace lost or truncated ones are not committed yet.
+        if (log.end) log.high_watermark = std::min(log.high_watermark, *log.end);
         if (!replayed->cut) continue;
+        log.high_watermark = std::min(log.high_watermark, *replayed->cut);
         log.recovery_point = std::min(log.recovery_point, *replayed->cut);
         log.cleaned = std::min(log.cleaned, *replayed->cut);
     }

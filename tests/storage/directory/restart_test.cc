@@ -395,6 +395,49 @@ private:
     int values_ = 0;
 };
 
+TEST(Restart, ATruncationBelowTheHighWatermarkLowersTheStoredOne) {
+    StoreBench bench(1, forgetful_settings());
+    bench.start();
+    Log& log = bench.create("t");
+    append_durably(bench, log, {"one", "two", "three", "four"});
+    log.note_high_watermark(Offset{4});
+    checkpoint(bench);
+    ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{1})));
+    append_durably(bench, log, {"not", "committed"});
+    for (int restart = 0; restart < 2; ++restart) {
+        bench.kill();
+        bench.start();
+        EXPECT_EQ(bench.find("t")->log_end(), Offset{3});
+        EXPECT_EQ(bench.find("t")->noted_high_watermark(), Offset{1});
+    }
+}
+
+TEST(Restart, NoCrashRaisesAHighWatermark) {
+    for (uint64_t seed = 1; seed <= 100; ++seed) {
+        RandomWork work(seed);
+        StoreBench& bench = work.bench;
+        bench.start();
+        for (int life = 0; life < 3; ++life) {
+            work.work(60);
+            std::map<std::string, Offset> before;
+            for (const std::string name : {"a", "b", "c"}) {
+                Log* log = bench.find(name);
+                if (log == nullptr) continue;
+                ASSERT_TRUE(bench.append(*log, "makes every truncation durable", {}));
+                bench.wait_until_durable(*log);
+                before[name] = log->noted_high_watermark();
+            }
+            bench.power_cut();
+            bench.start();
+            for (const auto& [name, high_watermark] : before) {
+                const Log& log = *bench.find(name);
+                ASSERT_LE(log.noted_high_watermark(), std::max(high_watermark, log.log_start()))
+                    << "seed " << seed << ", log " << name;
+            }
+        }
+    }
+}
+
 TEST(Restart, PicturesAndFilesTellTheSame) {
     int pictured = 0;
     for (uint64_t seed = 1; seed <= 150; ++seed) {
