@@ -281,7 +281,8 @@ TEST(PosixFileSystem, ASecondLockInOneProcessIsRefusedWithoutLosingTheFirst) {
 // ---- lanes ------------------------------------------------------------------------------------
 
 /// Cancels a whole queue: those not yet taken end as cancelled, the others as usual, all of them end.
-Task<int> cancels_a_queue(Ports ports, std::string path) {
+/// Returns how many were cancelled.
+Task<size_t> cancels_a_queue(Ports ports, std::string path) {
     auto opened =
         co_await ports.files.open(path, {.write = true, .create = true, .lane = IoLane::journal});
     const std::unique_ptr<File> file = std::move(opened).value();
@@ -301,14 +302,23 @@ Task<int> cancels_a_queue(Ports ports, std::string path) {
         EXPECT_EQ(op.error().code, ErrorCode::cancelled);
         ++cancelled;
     }
-    EXPECT_GT(cancelled, 0U) << "one thread cannot have taken two hundred";
+    co_return cancelled;
+}
+
+/// The scheduler may let the thread keep up with the queue, and then nothing is left to cancel.
+Task<int> cancels_queues(Ports ports, std::string path) {
+    size_t cancelled = 0;
+    for (int round = 0; round < 500 && cancelled == 0; ++round) {
+        cancelled = co_await cancels_a_queue(ports, path);
+    }
+    EXPECT_GT(cancelled, 0U);
     co_return 0;
 }
 
 TEST(PosixFile, WhatNoThreadHasTakenIsCancelledAndTheRestCompletes) {
     const TemporaryDirectory directory;
     Process process;
-    process.run(cancels_a_queue(process.on(0), directory.file("f")));
+    process.run(cancels_queues(process.on(0), directory.file("f")));
 }
 
 Task<int> writes_metadata_behind_a_queue(Ports ports, std::string directory) {
