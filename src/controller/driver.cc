@@ -58,6 +58,12 @@ private:
     FoundMetadata& judge_;
 };
 
+Buffer standby_response(int16_t version) {
+    const protocol::BrokerHeartbeatResponse standby{
+        .error_code = wire_code(ErrorCode::not_controller), .ottla_is_standby = true};
+    return protocol::encode(version, standby).flatten();
+}
+
 }  // namespace
 
 ControllerDriver::ControllerDriver(Ports ports,
@@ -310,7 +316,8 @@ Result<raft::Proposed> ControllerDriver::propose(
 Result<Buffer> ControllerDriver::describe_quorum(const ControllerAsk& ask) const {
     TRY(const auto request,
         protocol::decode<protocol::DescribeQuorumRequest>(ask.body, ask.version));
-    auto response = raft::describe_quorum(raft_->raft(), request, ports_.runtime.wall_time());
+    auto response = raft::describe_quorum(raft_->raft(), request, ports_.runtime.wall_time(),
+                                          ports_.runtime.now() - raft_->raft().now());
     for (auto& node : response.nodes) {
         // A static quorum knows no endpoints; the controllers registered theirs.
         const auto* const known = published_->controllers.find(BrokerId{node.node_id});
@@ -342,11 +349,7 @@ Task<Result<std::optional<Buffer>>> ControllerDriver::raise_kraft_version(Contro
 }
 
 Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
-    if (!is_active() && note_heartbeat(ask)) {
-        const protocol::BrokerHeartbeatResponse standby{
-            .error_code = wire_code(ErrorCode::not_controller), .ottla_is_standby = true};
-        co_return protocol::encode(ask.version, standby).flatten();
-    }
+    if (!is_active() && note_heartbeat(ask)) co_return standby_response(ask.version);
     CO_TRY_STATUS(require_active());
     access_.follow(controller_.image());
     const Auditing auditing{options_.audit, ports_.runtime.wall_time()};
@@ -376,6 +379,10 @@ Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
     CO_TRY(const raft::Proposed end, propose(decision.records));
     const Status committed = co_await hold_response(permitted.ask, end);
     if (committed) co_return permitted.complete(std::move(decision.answer));
+    // Without the standby's flag the broker would stop its heartbeats to this controller.
+    if (!is_active() && note_heartbeat(permitted.ask)) {
+        co_return standby_response(permitted.ask.version);
+    }
     // The next leader may commit it all the same.
     const bool proposed = !decision.records.empty();
     co_return fail(proposed ? ErrorCode::request_timed_out : committed.error().code,

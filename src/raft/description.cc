@@ -64,7 +64,8 @@ DescribeQuorumResponse::Node node_of(const Voter& voter) {
 
 DescribeQuorumResponse describe_quorum(const Raft& raft,
                                        const DescribeQuorumRequest& request,
-                                       WallTime now) {
+                                       WallTime now,
+                                       Duration idle) {
     if (!asks_for_the_quorum(request)) {
         return refuse(request, ErrorCode::unknown_topic_or_partition,
                       "The only partition with a quorum is __cluster_metadata-0.");
@@ -92,14 +93,14 @@ DescribeQuorumResponse describe_quorum(const Raft& raft,
             state.last_fetch_timestamp = now.value();
             state.last_caught_up_timestamp = now.value();
         } else if (const Follower* const follower = raft.followers().find(voter.key)) {
-            state = state_of(*follower, raft.now(), now);
+            state = state_of(*follower, raft.now() + idle, now);
         }
         response.nodes.push_back(node_of(voter));
     }
     for (const Follower& follower : raft.followers().all()) {
         const bool is_gone = raft.now() - follower.last_fetch > kObserverSession;
         if (voters.has(follower.key) || is_gone) continue;
-        quorum.observers.push_back(state_of(follower, raft.now(), now));
+        quorum.observers.push_back(state_of(follower, raft.now() + idle, now));
     }
     return response;
 }

@@ -8,9 +8,11 @@
 
 namespace ottla::raft {
 
-/// `now` is when the leader itself is caught up. The only partition there is is __cluster_metadata-0.
+/// `now` is when the leader itself is caught up, `idle` the time since `raft` was last told the time.
+/// The only partition there is is __cluster_metadata-0.
 protocol::DescribeQuorumResponse describe_quorum(const Raft& raft,
                                                  const protocol::DescribeQuorumRequest& request,
-                                                 WallTime now);
+                                                 WallTime now,
+                                                 Duration idle = {});
 
 }  // namespace ottla::raft

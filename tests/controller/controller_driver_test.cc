@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "controller/heartbeat_timing.h"
 #include "storage/segment/atomic_file.h"
 #include "tests/controller/quorum_bench.h"
 
@@ -168,6 +169,28 @@ TEST(ControllerDriver, AnswersOfAnEpochThatEndedAreNotReleasedByTheNextOne) {
     EXPECT_EQ(bench.bench.run(bench.create("doubtful")),
               wire_code(ErrorCode::topic_already_exists));
     EXPECT_EQ(bench.bench.run(bench.create("after")), int16_t{0});
+}
+
+/// From a broker in another process. Returns whether the response asks for more heartbeats.
+Task<Result<int16_t>> is_told_of_standby(QuorumBench& bench) {
+    protocol::BrokerHeartbeatRequest request;
+    request.broker_id = 1;
+    request.broker_epoch = bench.broker_epoch;
+    declare({.interval = std::chrono::milliseconds(100)}, request);
+    CO_TRY(const auto response, co_await bench.driver->ask(request, Asker()));
+    EXPECT_EQ(response.error_code, wire_code(ErrorCode::not_controller));
+    co_return response.ottla_is_standby ? 1 : 0;
+}
+
+TEST(ControllerDriver, AHeartbeatThatWasHeldWhenTheTermEndedGetsAStandbysResponse) {
+    QuorumBench bench(9);
+    bench.start();
+    std::vector<Task<Result<int16_t>>> tasks;
+    tasks.push_back(bench.create("uncommitted"));
+    tasks.push_back(is_told_of_standby(bench));
+    tasks.push_back(resign(bench));
+    const auto done = bench.bench.run(when_all(bench.ports().runtime, std::move(tasks)));
+    EXPECT_EQ(done[1], int16_t{1});
 }
 
 /// What a client was told, and what was on its way when the lights went out.
