@@ -1,6 +1,7 @@
 # A fuzzer is a function over hostile bytes, fuzz_NAME(bytes) in NAME_fuzz.cc, that CHECKs what must
 # hold. ottla_unit replays corpus/NAME through it; with OTTLA_FUZZ it also becomes the libFuzzer
-# program fuzz_NAME (`./dev fuzz NAME`), of the modules that are named. A crash that was found joins the corpus.
+# program fuzz_NAME (`./dev fuzz NAME`), of the modules that are named, else of all.
+# A crash that was found joins the corpus.
 function(ottla_fuzzer name)
     ottla_tests(${name}_fuzz.cc)
     if(OTTLA_FUZZ)
@@ -10,6 +11,9 @@ function(ottla_fuzzer name)
         target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
         list(TRANSFORM ARGN PREPEND ottla_)
         target_link_libraries(fuzz_${name} PRIVATE ${ARGN} Threads::Threads)
+        if(NOT ARGN)
+            ottla_link_all(fuzz_${name})
+        endif()
         ottla_use_precompiled(fuzz_${name} ottla_exceptions_pch)
     endif()
 endfunction()
@@ -28,6 +32,7 @@ ottla_fuzzer(metadata_snapshot base protocol records storage metadata raft)
 ottla_fuzzer(credentials base security)
 ottla_fuzzer(configuration base security)
 ottla_fuzzer(http_request base http)
+ottla_fuzzer(image)
 
 # What users give to commands.
 ottla_fuzzer(command_input base security)

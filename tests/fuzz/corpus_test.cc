@@ -50,6 +50,7 @@ TEST(FuzzCorpus, Credentials) { replay("credentials", fuzz_credentials); }
 TEST(FuzzCorpus, CommandInput) { replay("command_input", fuzz_command_input); }
 TEST(FuzzCorpus, Configuration) { replay("configuration", fuzz_configuration); }
 TEST(FuzzCorpus, HttpRequest) { replay("http_request", fuzz_http_request); }
+TEST(FuzzCorpus, Image) { replay("image", fuzz_image); }
 TEST(FuzzCorpus, MetadataSnapshot) { replay("metadata_snapshot", fuzz_metadata_snapshot); }
 
 }  // namespace

@@ -27,5 +27,6 @@ void fuzz_credentials(std::span<const std::byte> input);
 void fuzz_command_input(std::span<const std::byte> input);
 void fuzz_configuration(std::span<const std::byte> input);
 void fuzz_http_request(std::span<const std::byte> input);
+void fuzz_image(std::span<const std::byte> input);
 
 }  // namespace ottla

@@ -81,8 +81,13 @@ Settings ClusterWorld::settings_of(const BrokerNode& node) const {
         if (layout.has_dynamic_quorum) set("controller.quorum.auto.join.enable", "true");
     }
     set("process.roles", joined(roles));
-    if (!node.lost_directories.empty())
+    // As the Helm chart does. An operator may leave a partition with one replica, which is not rebuilt.
+    if (is_replicated() && options.seed % 3 == 1 && !mood.has_operator) {
+        set("ottla.rebuild.lost.directories", "true");
+        if (!layout.has_dynamic_quorum) set("ottla.new.cluster.requires.all.voters", "true");
+    } else if (!node.lost_directories.empty()) {
         set("ottla.lost.directories", joined(node.lost_directories));
+    }
     set("node.id", std::to_string(node.id));
     set("controller.listener.names", "CONTROLLER");
     set("listeners", joined(listeners));
