@@ -1,4 +1,4 @@
 ottla_module(config COLD
     UNIT descriptors.cc internal_topics.cc listener_protection.cc memory_plan.cc storage_settings.cc tls_settings.cc
         topic_config.cc
-    UNIT node_facts.cc)
+    UNIT cordoned.cc node_facts.cc)

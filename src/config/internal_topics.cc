@@ -5,6 +5,7 @@
 
 #include "base/coordinator_topics.h"
 #include "base/settings/quorum.h"
+#include "controller/placement.h"
 
 namespace ottla::broker {
 
@@ -30,7 +31,10 @@ Topic automatic_topic(const std::string& name,
     const CoordinatorTopic* const internal = find_coordinator_topic(name);
     if (internal == nullptr) return topic;
     topic.num_partitions = static_cast<int32_t>(settings.number(internal->partitions));
-    topic.replication_factor = replicas(*internal, settings, image.brokers.size());
+    const auto usable = std::ranges::count_if(image.brokers, [&image](const auto& one) {
+        return !controller::is_cordoned(image, one.first);
+    });
+    topic.replication_factor = replicas(*internal, settings, static_cast<size_t>(usable));
     topic.configs = {{"cleanup.policy", "compact"},
                      {"segment.bytes", settings.text(internal->segment_bytes)}};
     if (internal->min_isr) {

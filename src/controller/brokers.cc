@@ -190,7 +190,7 @@ Decision<BrokerRegistrationResponse> Controller::register_broker(
     record.rack = request.rack;
     record.log_dirs = request.log_dirs;
     if (known != nullptr && known->cordoned_log_dirs) {
-        // Our brokers cordon nothing themselves; what Kafka's did stays until it says otherwise.
+        // They stay cordoned until a heartbeat says otherwise.
         record.cordoned_log_dirs = known->cordoned_log_dirs;
         std::erase_if(*record.cordoned_log_dirs, [&](const Uuid& directory) {
             return std::ranges::find(request.log_dirs, directory) == request.log_dirs.end();

@@ -7,6 +7,7 @@
 #include "controller/broker_records.h"
 #include "controller/controller.h"
 #include "controller/placement.h"
+#include "metadata/features.h"
 
 namespace ottla::controller {
 namespace {
@@ -23,6 +24,25 @@ std::vector<Uuid> lost_directories(const metadata::Broker& broker,
         if (std::ranges::find(offline, directory) != offline.end()) lost.push_back(directory);
     }
     return lost;
+}
+
+/// Nothing if the registration already says what the heartbeat says.
+std::optional<protocol::MetadataRecord> cordon_change(const metadata::MetadataImage& image,
+                                                      const metadata::Broker& broker,
+                                                      const BrokerHeartbeatRequest& request) {
+    if (!request.cordoned_log_dirs) return std::nullopt;
+    if (image.metadata_version() < metadata::kCordonedRecordsVersion) return std::nullopt;
+    std::vector<Uuid> cordoned;
+    bool is_new = false;
+    for (const Uuid& directory : broker.log_dirs) {
+        const bool is_wanted = std::ranges::count(*request.cordoned_log_dirs, directory) > 0;
+        if (is_wanted) cordoned.push_back(directory);
+        is_new = is_new || is_wanted != broker.is_cordoned(directory);
+    }
+    if (!is_new) return std::nullopt;
+    auto record = change_of(broker);
+    record.cordoned_log_dirs = std::move(cordoned);
+    return record;
 }
 
 }  // namespace
@@ -82,6 +102,9 @@ Decision<BrokerHeartbeatResponse> Controller::heartbeat(
     // The broker's epoch is the offset of its registration: it must have seen itself.
     response.is_caught_up = request.current_metadata_offset >= request.broker_epoch;
     response.is_fenced = broker.fenced;
+    if (auto change = cordon_change(image_, broker, request)) {
+        decision.records.push_back(*std::move(change));
+    }
     const std::vector<Uuid> lost = lost_directories(broker, request);
     if (request.want_shut_down) {
         shut_down(broker, decision);

@@ -12,6 +12,17 @@
 
 namespace ottla::controller {
 
+bool is_cordoned(const metadata::MetadataImage& image, BrokerId broker) {
+    const metadata::Broker* const found = image.broker(broker);
+    if (found == nullptr) return false;
+    // This also holds for a broker that is down, and cannot report its directories.
+    const std::string* const configured = image.config_value(
+        metadata::ResourceType::broker, fmt::to_string(broker.value()), "cordoned.log.dirs");
+    if (configured != nullptr && *configured == "*") return true;
+    const auto cordoned = [found](const Uuid& directory) { return found->is_cordoned(directory); };
+    return !found->log_dirs.empty() && std::ranges::all_of(found->log_dirs, cordoned);
+}
+
 bool is_active(const metadata::MetadataImage& image, BrokerId broker) {
     const metadata::Broker* found = image.broker(broker);
     return found != nullptr && !found->fenced && !found->in_controlled_shutdown;
@@ -109,9 +120,17 @@ Result<std::vector<NewPartition>> place_replicas(const metadata::MetadataImage& 
     std::vector<BrokerId> live;
     std::vector<BrokerId> fenced;
     for (const auto& [id, broker] : image.brokers) {
-        (is_active(image, id) ? live : fenced).push_back(id);
+        if (!is_cordoned(image, id)) (is_active(image, id) ? live : fenced).push_back(id);
     }
     const auto wanted = static_cast<size_t>(replication_factor);
+    const size_t usable = live.size() + fenced.size();
+    if (usable < image.brokers.size() && (wanted > usable || live.empty())) {
+        return fail(
+            ErrorCode::invalid_replication_factor,
+            fmt::format("cannot place {} replica(s): {} of the {} registered brokers are "
+                        "cordoned (cordoned.log.dirs), and {} of the others are live",
+                        wanted, image.brokers.size() - usable, image.brokers.size(), live.size()));
+    }
     if (live.empty()) {
         return fail(
             ErrorCode::invalid_replication_factor,

@@ -25,6 +25,8 @@ struct NewPartition {
 
 /// Registered, not fenced, not shutting down: may lead and be in an ISR.
 bool is_active(const metadata::MetadataImage& image, BrokerId broker);
+/// All its log directories are cordoned (KIP-1066): only an explicit assignment gives it new replicas.
+bool is_cordoned(const metadata::MetadataImage& image, BrokerId broker);
 /// Does a replica that is assigned to `directory` have one? Not in a directory that is offline or lost; whose
 /// directory is not known yet will lie in one that works (KIP-858).
 bool serves(const metadata::Broker& broker, const Uuid& directory);

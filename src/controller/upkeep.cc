@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "base/interval.h"
@@ -14,6 +15,16 @@ namespace ottla::controller {
 namespace {
 
 using Records = std::vector<protocol::MetadataRecord>;
+
+/// A broker has been live for this long before it gets leaderships back.
+constexpr Duration kReturnDelay = std::chrono::seconds(3);
+constexpr Duration kReturnCheckInterval = std::chrono::seconds(1);
+/// More returns in a row than this are a crash loop.
+constexpr int kMaxReturns = 3;
+
+bool takes_replicas(const metadata::MetadataImage& image, BrokerId broker) {
+    return is_active(image, broker) && !is_cordoned(image, broker);
+}
 
 Duration balance_interval(const Settings& settings) {
     return interval_of<std::chrono::seconds>(
@@ -27,7 +38,7 @@ std::vector<BrokerId> least_loaded(const metadata::MetadataImage& image,
                                    const std::map<BrokerId, size_t>& load) {
     std::vector<BrokerId> brokers;
     for (const auto& [id, broker] : image.brokers) {
-        if (is_active(image, id)) brokers.push_back(id);
+        if (takes_replicas(image, id)) brokers.push_back(id);
     }
     const auto load_of = [&load](BrokerId broker) {
         const auto found = load.find(broker);
@@ -96,7 +107,9 @@ std::optional<protocol::PartitionChangeRecord> better_leader(const ElectionView&
 
 Records grow_internal_topics(const ElectionView& view, const Settings& settings) {
     size_t active = 0;
-    for (const auto& [id, broker] : view.image.brokers) active += is_active(view.image, id) ? 1 : 0;
+    for (const auto& [id, broker] : view.image.brokers) {
+        active += takes_replicas(view.image, id) ? 1 : 0;
+    }
     Records records;
     for (const CoordinatorTopic& one : kCoordinatorTopics) {
         const metadata::TopicPtr topic = view.image.topic(one.name);
@@ -120,12 +133,64 @@ Records balance_leaders(const ElectionView& view, bool moves_leaders) {
     return records;
 }
 
+void Upkeep::note_returns(const Controller& controller, Instant now) {
+    const Settings& settings = controller.settings();
+    if (!has_choice(controller) || !settings.flag(setting::kAutoLeaderRebalanceEnable) ||
+        settings.is_set(setting::kLeaderImbalanceCheckIntervalSeconds)) {
+        return;
+    }
+    const metadata::MetadataImage& image = controller.image();
+    std::erase_if(returns_, [&image](const auto& one) { return !image.broker(one.first); });
+    for (const auto& [id, broker] : image.brokers) {
+        Return& known = returns_[id];
+        if (!is_active(image, id)) {
+            known.live_since.reset();
+            known.awaits_leaderships = false;
+        } else if (!known.live_since) {
+            known.count =
+                now - known.last_return < balance_interval(settings) ? known.count + 1 : 1;
+            known.live_since = known.last_return = now;
+            known.awaits_leaderships = known.count <= kMaxReturns;
+            next_return_check_ = std::min(next_return_check_, now + kReturnDelay);
+        }
+    }
+}
+
+Records Upkeep::return_leaderships(const Controller& controller, Instant now) {
+    if (now < next_return_check_) return {};
+    const ElectionView view = controller.view();
+    Records records;
+    std::set<BrokerId> waiting;
+    for (const auto& [name, topic] : view.image.topics) {
+        for (const auto& [index, partition] : topic->partitions) {
+            const BrokerId preferred = partition->replicas.front();
+            if (partition->leader == preferred || partition->leader == kNoBroker) continue;
+            const auto known = returns_.find(preferred);
+            if (known == returns_.end() || !known->second.awaits_leaderships) continue;
+            waiting.insert(preferred);
+            if (now - known->second.last_return < kReturnDelay) continue;
+            if (records.size() >= kMaxRecordsPerRequest) return records;
+            if (auto change = better_leader(view, *topic, index, *partition)) {
+                records.emplace_back(*std::move(change));
+            }
+        }
+    }
+    const Duration limit = balance_interval(controller.settings());
+    for (auto& [id, known] : returns_) {
+        known.awaits_leaderships = waiting.contains(id) && now - known.last_return < limit;
+    }
+    next_return_check_ = waiting.empty() ? kNever : now + kReturnCheckInterval;
+    return records;
+}
+
 Records Upkeep::next(const Controller& controller, Instant now) {
+    note_returns(controller, now);
     if (Records records = controller.fence_silent(); !records.empty()) return records;
     const ElectionView view = controller.view();
     if (Records records = grow_internal_topics(view, controller.settings()); !records.empty()) {
         return records;
     }
+    if (Records records = return_leaderships(controller, now); !records.empty()) return records;
     if (!has_choice(controller) || now < balanced_ + balance_interval(controller.settings())) {
         return {};
     }
@@ -139,7 +204,8 @@ Records Upkeep::next(const Controller& controller, Instant now) {
 Instant Upkeep::due(const Controller& controller, Instant now) const {
     const Instant turn = controller.watches_brokers() ? now + controller.sessions().turn() : kNever;
     if (!has_choice(controller)) return turn;
-    return std::min(turn, balanced_ + balance_interval(controller.settings()));
+    return std::min(
+        {turn, next_return_check_, balanced_ + balance_interval(controller.settings())});
 }
 
 }  // namespace ottla::controller

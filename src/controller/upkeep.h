@@ -6,12 +6,16 @@
 //              they were made when the first node was alone
 //   balance    every leader.imbalance.check.interval.seconds, where auto.leader.rebalance.enable: the preferred
 //              replicas lead again, and leaders are found that had to wait for a topic's own setting
+//   return     unless that interval is set: a broker that has been live for some seconds gets its leaderships back as
+//              its replicas come into sync. One that keeps failing waits for the interval
 //
 // The driver calls `next` after everything that could make a difference and when `due` has come, writes what it
 // says and calls again, until there is nothing left to do.
 // pure
 #pragma once
 
+#include <map>
+#include <optional>
 #include <vector>
 
 #include "controller/controller.h"
@@ -21,7 +25,10 @@ namespace ottla::controller {
 class Upkeep {
 public:
     /// This controller takes office.
-    void begin_term(Instant now) { balanced_ = now; }
+    void begin_term(Instant now) {
+        *this = Upkeep();
+        balanced_ = now;
+    }
     /// The records of the next step; nothing when all is well.
     [[nodiscard]] std::vector<protocol::MetadataRecord> next(const Controller& controller,
                                                              Instant now);
@@ -29,7 +36,22 @@ public:
     [[nodiscard]] Instant due(const Controller& controller, Instant now) const;
 
 private:
+    struct Return {
+        /// Nothing while it is fenced or stopping.
+        std::optional<Instant> live_since;
+        Instant last_return{};
+        /// Returns that each followed the last one within the interval.
+        int count = 0;
+        bool awaits_leaderships = false;
+    };
+
+    void note_returns(const Controller& controller, Instant now);
+    std::vector<protocol::MetadataRecord> return_leaderships(const Controller& controller,
+                                                             Instant now);
+
     Instant balanced_{};
+    std::map<BrokerId, Return> returns_;
+    Instant next_return_check_ = kNever;
 };
 
 /// Reassignments of those whose partitions have fewer replicas than configured, as far as live brokers allow.

@@ -186,6 +186,19 @@ TEST_F(ReturningBroker, ItIsStillEligibleAfterMinIsrChangedAndThenTheOnlyOne) {
     expect_complete(5, 4);
 }
 
+TEST_F(ReturningBroker, ItLeadsAgainWithinSecondsUnlessItKeepsFailing) {
+    begin("1");
+    world_.run_for(301s);
+    for (int restart = 1; restart <= 4; ++restart) {
+        shut_down(5);
+        ASSERT_EQ(state("t").leader_id, 6);
+        come_back(5);
+        EXPECT_EQ(state("t").leader_id, restart <= 3 ? 5 : 6) << "restart " << restart;
+    }
+    world_.run_for(301s);
+    EXPECT_EQ(state("t").leader_id, 5);
+}
+
 TEST_F(ReturningBroker, UncleanElectionsNeedNoBalancingOfLeaders) {
     configure_nodes("auto.leader.rebalance.enable", "false");
     configure_nodes("leader.imbalance.check.interval.seconds", "2");

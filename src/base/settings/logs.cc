@@ -17,7 +17,9 @@ constexpr Setting kLogsRows[] = {
      "The compression type of stored batches; `producer` keeps the producer's compression."},
     {"compression.zstd.level", int32, "3", "-131072..22", kDynamic,
      "The zstd level used when the broker compresses a batch."},
-    {"cordoned.log.dirs", list, "", "", kPerBroker, {}},
+    {kCordonedLogDirs, list, "", "", kPerBroker,
+     "The log directories that take no new replicas, or `*` for all. A broker whose directories "
+     "are all cordoned gets new partitions only by explicit assignment."},
     {kLogCleanerBackoffMs, int64, "15000", "0..", kDynamic,
      "How long the log cleaner sleeps when no log needs compaction."},
     {kLogCleanerDedupeBufferSize, int64, "134217728", "", kDynamic,

@@ -7,6 +7,7 @@
 
 namespace ottla::setting {
 
+inline constexpr ListKey kCordonedLogDirs{"cordoned.log.dirs"};
 inline constexpr NumberKey kLogCleanerBackoffMs{"log.cleaner.backoff.ms"};
 inline constexpr NumberKey kLogCleanerDedupeBufferSize{"log.cleaner.dedupe.buffer.size"};
 inline constexpr FlagKey kLogCleanerEnable{"log.cleaner.enable"};

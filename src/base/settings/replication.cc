@@ -20,7 +20,8 @@ constexpr Setting kReplicationRows[] = {
      "follower.replication.throttled.replicas."},
     {kLeaderImbalanceCheckIntervalSeconds, int64, "300", "1..", kStatic,
      "How often the controller checks for partitions whose leadership should return to the "
-     "preferred replica."},
+     "preferred replica. Unless this is set, a restarted broker also gets its leaderships back a "
+     "few seconds after it is in sync."},
     {kLeaderReplicationThrottledRate, int64, "9223372036854775807", "0..", kDynamic,
      "The limit, in bytes per second, at which this broker serves followers of the replicas in "
      "leader.replication.throttled.replicas."},
@@ -34,12 +35,8 @@ constexpr Setting kReplicationRows[] = {
      kDynamic,
      {},
      "Each shard has its own fetcher for each leader."},
-    {"replica.alter.log.dirs.io.max.bytes.per.second",
-     int64,
-     "9223372036854775807",
-     "0..",
-     kDynamic,
-     {}},
+    {kReplicaAlterLogDirsIoMaxBytesPerSecond, int64, "9223372036854775807", "0..", kDynamic,
+     "The limit, in bytes per second, for all moves between this broker's log directories."},
     {kReplicaFetchBackoffMs, int32, "1000", "0..", kStatic,
      "The maximum backoff of a follower after a fetch error for a partition."},
     {kReplicaFetchMaxBytes, int32, "1048576", "0..", kStatic,

@@ -14,6 +14,8 @@ inline constexpr NumberKey kLeaderImbalanceCheckIntervalSeconds{
     "leader.imbalance.check.interval.seconds"};
 inline constexpr NumberKey kLeaderReplicationThrottledRate{"leader.replication.throttled.rate"};
 inline constexpr NumberKey kMinInsyncReplicas{"min.insync.replicas"};
+inline constexpr NumberKey kReplicaAlterLogDirsIoMaxBytesPerSecond{
+    "replica.alter.log.dirs.io.max.bytes.per.second"};
 inline constexpr NumberKey kReplicaFetchBackoffMs{"replica.fetch.backoff.ms"};
 inline constexpr NumberKey kReplicaFetchMaxBytes{"replica.fetch.max.bytes"};
 inline constexpr NumberKey kReplicaFetchMinBytes{"replica.fetch.min.bytes"};

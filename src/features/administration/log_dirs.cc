@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "config/cordoned.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
 #include "server/by_owner.h"
@@ -53,6 +54,8 @@ Moves plan_moves(const AdminContext& context,
     std::map<std::string, size_t> answers;
     for (const auto& dir : request.dirs) {
         const bool served = context.services().store.serves(dir.path);
+        const bool is_cordoned =
+            broker::is_cordoned(context.services().metadata.settings(), dir.path);
         for (const auto& topic : dir.topics) {
             const auto [at, fresh] = answers.emplace(topic.name, response.results.size());
             if (fresh) response.results.emplace_back().topic_name = topic.name;
@@ -69,7 +72,9 @@ Moves plan_moves(const AdminContext& context,
                     own.error_code = to_wire(ErrorCode::log_dir_not_found);
                 else if (!there)
                     own.error_code = to_wire(ErrorCode::unknown_topic_or_partition);
-                if (!served || !there) continue;
+                else if (is_cordoned)
+                    own.error_code = to_wire(ErrorCode::invalid_replica_assignment);
+                if (own.error_code != 0) continue;
                 const broker::PartitionKey key{known->id, PartitionIndex{index}};
                 moves.add(context.router().owner_of(key), {key, dir.path},
                           {place, answer.partitions.size() - 1});
@@ -81,7 +86,6 @@ Moves plan_moves(const AdminContext& context,
 
 /// What all shards have in one directory.
 struct DirectoryPicture {
-    Uuid directory_id;
     bool is_offline = false;
     std::vector<storage::LogUse> logs;
 };
@@ -94,7 +98,6 @@ Task<std::map<std::string, DirectoryPicture>> picture_of_all(AdminContext contex
         const auto uses = co_await std::move(asking);
         for (const storage::DirectoryUse& use : uses) {
             DirectoryPicture& picture = all[use.log_dir];
-            picture.directory_id = use.directory_id;
             picture.is_offline = picture.is_offline || use.is_offline;
             picture.logs.insert(picture.logs.end(), use.logs.begin(), use.logs.end());
         }
@@ -150,11 +153,10 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
     DescribeLogDirsResponse response;
     const Wanted wanted = wanted_by(request);
     std::map<std::string, DirectoryPicture> all = co_await picture_of_all(context);
-    const metadata::Broker* self = context.image().broker(context.node().id);
     for (auto& [path, picture] : all) {
         DescribeLogDirsResponse::DescribeLogDirsResult result;
         result.log_dir = path;
-        result.is_cordoned = self != nullptr && self->is_cordoned(picture.directory_id);
+        result.is_cordoned = broker::is_cordoned(context.services().metadata.settings(), path);
         if (picture.is_offline) {
             result.error_code = to_wire(ErrorCode::kafka_storage_error);
             response.results.push_back(std::move(result));
@@ -169,7 +171,6 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
             }
         }
         response.results.push_back(std::move(result));
-        self = context.image().broker(context.node().id);
     }
     co_return response;
 }

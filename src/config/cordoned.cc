@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/cordoned.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "base/settings/logs.h"
+
+namespace ottla::broker {
+
+namespace {
+
+bool is_same_directory(std::string_view one, std::string_view other) {
+    while (one.ends_with('/')) one.remove_suffix(1);
+    while (other.ends_with('/')) other.remove_suffix(1);
+    return one == other;
+}
+
+}  // namespace
+
+bool is_cordoned(const Settings& settings, std::string_view log_dir) {
+    return std::ranges::any_of(settings.list(setting::kCordonedLogDirs),
+                               [log_dir](const std::string& one) {
+                                   return one == "*" || is_same_directory(one, log_dir);
+                               });
+}
+
+Status check_cordoned(const Settings& settings) {
+    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
+    const auto directories = settings.list(old_name ? setting::kLogDir : setting::kLogDirs);
+    const auto entries = settings.list(setting::kCordonedLogDirs);
+    for (const std::string& entry : entries) {
+        const auto is_entry = [&entry](const auto& one) { return is_same_directory(one, entry); };
+        if ((entry == "*" && entries.size() == 1) || std::ranges::any_of(directories, is_entry)) {
+            continue;
+        }
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("cordoned.log.dirs: {} is not a log directory of this broker; use "
+                                "entries of log.dirs ({}), or * alone for all of them",
+                                entry, fmt::join(directories, ", ")));
+    }
+    return {};
+}
+
+}  // namespace ottla::broker
