@@ -3,8 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/replication.h"
 #include "ottla/log.h"
 #include "shard/controller_client.h"
+#include "shard/metadata_view.h"
 #include "shard/partition_table.h"
 #include "storage/log/log_store.h"
 
@@ -14,6 +16,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kAskAgain = 500ms;
+/// A changed throttle takes effect within this time.
+constexpr Duration kMaxThrottleWait = 1s;
+constexpr Duration kMaxThrottleCredit = 100ms;
 
 PartitionKey key_of(const storage::Log& log) { return {log.topic_id(), log.name().partition}; }
 
@@ -52,6 +57,28 @@ Task<> RequestedMoves::resume(storage::Log& log, std::vector<storage::FoundCopy>
     if (resumed) co_return;
     log_.write(LogLevel::warning,
                fmt::format("cannot resume the move of {}: {}", path, resumed.error().detail));
+}
+
+Task<Duration> RequestedMoves::throttle(size_t bytes) {
+    const int64_t limit =
+        metadata_.settings().number(setting::kReplicaAlterLogDirsIoMaxBytesPerSecond);
+    if (limit == INT64_MAX) {
+        excess_bytes_ = 0;
+        co_return Duration();
+    }
+    if (runtime_.shard() != ShardIndex{0}) {
+        auto work = [bytes](RequestedMoves& first) { return first.throttle(bytes); };
+        co_return co_await on(ShardIndex{0}, work);
+    }
+    using Seconds = std::chrono::duration<double>;
+    const auto rate = static_cast<double>(std::max<int64_t>(limit, 1));
+    const Instant now = runtime_.now();
+    const double allowed = rate * Seconds(now - std::exchange(excess_at_, now)).count();
+    // The time that copying itself takes counts towards the rate; a long pause does not.
+    const double max_credit = rate * Seconds(kMaxThrottleCredit).count();
+    excess_bytes_ = std::max(excess_bytes_ - allowed, -max_credit) + static_cast<double>(bytes);
+    const Seconds wait = std::min<Seconds>(Seconds(excess_bytes_ / rate), kMaxThrottleWait);
+    co_return wait < 1ms ? Duration() : std::chrono::duration_cast<Duration>(wait);
 }
 
 void RequestedMoves::move_caught_up(storage::Log& log, const std::string& log_dir) {

@@ -14,15 +14,18 @@
 #include "ottla/task.h"
 #include "shard/placement.h"
 #include "shard/services.h"
+#include "shard/shard_router.h"
 #include "storage/log/log_store.h"
 
 namespace ottla::broker {
 
-class RequestedMoves final : public storage::MoveObserver {
+class RequestedMoves final : public Sharded, public storage::MoveObserver {
 public:
     /// `background`: closed when the shard stops.
     RequestedMoves(const Services& services, Gate& background)
-        : runtime_(services.ports.runtime),
+        : Sharded(services.router),
+          runtime_(services.ports.runtime),
+          metadata_(services.metadata),
           log_(services.log),
           partitions_(services.partitions),
           store_(services.store),
@@ -35,6 +38,8 @@ public:
     /// Copies that a start found of this log.
     Task<> resume(storage::Log& log, std::vector<storage::FoundCopy> copies);
 
+    /// replica.alter.log.dirs.io.max.bytes.per.second, which shard 0 keeps for all moves of the broker.
+    Task<Duration> throttle(size_t bytes) override;
     void move_caught_up(storage::Log& log, const std::string& log_dir) override;
     void move_ended(storage::Log& log, const std::string& log_dir, const Status& how) override;
 
@@ -43,11 +48,15 @@ private:
     Task<> assign(PartitionKey key, std::string log_dir);
 
     Runtime& runtime_;
+    const MetadataView& metadata_;
     Logger& log_;
     PartitionTable& partitions_;
     storage::LogStore& store_;
     ControllerClient& controller_;
     Gate& background_;
+    /// On shard 0: bytes that were copied ahead of the rate, and when that was computed.
+    double excess_bytes_ = 0;
+    Instant excess_at_;
 };
 
 }  // namespace ottla::broker

@@ -126,6 +126,7 @@ Task<Status> LogMove::catch_up() {
         const Offset upper = from().ends.durable();
         const Offset before = to().ends.end();
         if (before < upper) CO_TRY_STATUS(co_await copy_piece(upper));
+        CO_TRY_STATUS(co_await obey_throttle());
         const bool near = to().ends.end() >= upper || exhausted_;
         if (near && !told_ && wanted_.observer != nullptr) {
             told_ = true;
@@ -133,6 +134,21 @@ Task<Status> LogMove::catch_up() {
         }
         if (near && permitted_) co_return Status();
         if (to().ends.end() == before && near) co_await pause(to().home.settings().disk_interval);
+    }
+}
+
+/// Not while appends are held: what is copied then is counted if the swap has to be tried again.
+Task<Status> LogMove::obey_throttle() {
+    size_t bytes = std::exchange(unthrottled_bytes_, 0);
+    if (bytes == 0 || wanted_.observer == nullptr) co_return Status();
+    while (true) {
+        const Duration wait = co_await wanted_.observer->throttle(std::exchange(bytes, 0));
+        if (wait <= Duration()) co_return may_go_on();
+        const Instant until = runtime().now() + wait;
+        while (runtime().now() < until) {
+            CO_TRY_STATUS(may_go_on());
+            co_await pause(until - runtime().now());
+        }
     }
 }
 
@@ -192,6 +208,7 @@ Task<Status> LogMove::copy_piece(Offset upper) {
     // The log's start went past all that the copy has, and over what it never had: a producer's last batch
     // perhaps, or the end of a transaction.
     if (first > end) to().producers.clear();
+    unthrottled_bytes_ += bytes;
     co_return append_all(*slice);
 }
 

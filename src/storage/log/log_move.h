@@ -73,6 +73,7 @@ private:
     Task<> pause(Duration most);
     Task<Status> begin();
     Task<Status> catch_up();
+    Task<Status> obey_throttle();
     Task<Status> follow();
     Task<Status> copy_piece(Offset upper);
     Task<bool> has_room(size_t bytes);
@@ -104,6 +105,8 @@ private:
     bool swapped_ = false;
     /// The last copy_piece found nothing up to where it was to read.
     bool exhausted_ = false;
+    /// Copied since the throttle was last told.
+    size_t unthrottled_bytes_ = 0;
     /// The lowest end of the log since the copy was cut.
     std::optional<Offset> cut_;
     Event changed_;

@@ -124,6 +124,9 @@ protected:
 /// Told, on the log's shard, how a move comes along. It may call back into the LogStore.
 class MoveObserver {
 public:
+    /// The move has copied `bytes` more. Returns how long it has to wait before it calls again with 0;
+    /// zero lets it go on.
+    virtual Task<Duration> throttle(size_t /*bytes*/) { co_return Duration(); }
     /// The copy has all that the log has. Nothing changes places before permit_swap.
     virtual void move_caught_up(Log& log, const std::string& log_dir) = 0;
     /// Good: the log is in `log_dir` now. `cancelled`: somebody wanted it so. Else what went wrong; the log
