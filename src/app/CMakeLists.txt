@@ -29,7 +29,7 @@ ottla_module(app_commands UNOPTIMIZED
     UNIT cli/apply_command.cc cli/apply_file.cc cli/config_check.cc cli/diagnosis.cc cli/doctor_checks.cc
         cli/doctor_command.cc cli/feature_command.cc cli/feature_levels.cc cli/findings.cc cli/help.cc cli/migrate_command.cc
         cli/completion.cc cli/profiles.cc cli/requests.cc
-    UNIT cli/move_progress.cc cli/moving.cc cli/quorum_command.cc
+    UNIT cli/move_progress.cc cli/moving.cc cli/quorum_command.cc cli/take_survey.cc
     UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc
         kafka_tools/offset_csv.cc

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/settings/network.h"
+
 namespace ottla {
 
 namespace {
@@ -14,8 +16,12 @@ constexpr std::string_view kOthers[] = {"connections.max.reauth.ms",
                                         "ottla.oauthbearer.allow.unsecured",
                                         "ottla.saslauthd.socket", "principal.builder.class"};
 
+bool is_connection_limit(std::string_view name) {
+    return name == "max.connections" || name == "max.connection.creation.rate";
+}
+
 bool is_of_listeners(std::string_view name) {
-    return name.starts_with("ssl.") || name.starts_with("sasl.") ||
+    return name.starts_with("ssl.") || name.starts_with("sasl.") || is_connection_limit(name) ||
            std::ranges::find(kOthers, name) != std::end(kOthers);
 }
 
@@ -41,7 +47,9 @@ const Setting* find_listener_setting(std::string_view name) {
     name.remove_prefix(listener + 1);
     if (const Setting* const row = row_of(name)) return row;
     const size_t mechanism = name.find('.');
-    return mechanism == std::string_view::npos ? nullptr : row_of(name.substr(mechanism + 1));
+    if (mechanism == std::string_view::npos) return nullptr;
+    name.remove_prefix(mechanism + 1);
+    return is_connection_limit(name) ? nullptr : row_of(name);
 }
 
 bool is_listener_store_setting(std::string_view name) {
@@ -49,6 +57,16 @@ bool is_listener_store_setting(std::string_view name) {
     return row != nullptr &&
            (row->name.starts_with("ssl.keystore.") || row->name.starts_with("ssl.truststore.") ||
             row->name == "ssl.key.password");
+}
+
+bool is_fixed_listener_setting(const Settings& settings, std::string_view name) {
+    const Setting* const row = find_listener_setting(name);
+    if (row == nullptr || is_connection_limit(row->name) || is_listener_store_setting(name)) {
+        return false;
+    }
+    return std::ranges::any_of(settings.list(setting::kListeners), [name](const std::string& one) {
+        return name.starts_with(listener_prefix(one.substr(0, one.find("://"))));
+    });
 }
 
 std::string listener_prefix(std::string_view listener) {

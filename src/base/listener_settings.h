@@ -19,6 +19,10 @@ const Setting* find_listener_setting(std::string_view name);
 /// Does it name the key store or trust store of one listener? Those may change while a node runs (KIP-226).
 bool is_listener_store_setting(std::string_view name);
 
+/// Does it name a setting of one of the `listeners` in `settings` that cannot change while that listener is open?
+/// Those are all but its stores and its connection limits.
+bool is_fixed_listener_setting(const Settings& settings, std::string_view name);
+
 /// "listener.name.inside." for INSIDE.
 std::string listener_prefix(std::string_view listener);
 

@@ -19,13 +19,9 @@ YAML), then `KAFKA_*` environment variables, then `--override key=value`; the la
 - **No effect**: the setting is accepted and reported with Kafka's default, so existing files keep working, but it changes
   nothing. "not needed" comes with the reason; "not implemented" is a feature of Kafka that Ottla lacks.
 
-Three limits of dynamic changes:
-
-- A change of `cordoned.log.dirs` is refused unless the value is empty.
-- `replica.alter.log.dirs.io.max.bytes.per.second` is accepted because `kafka-reassign-partitions` sets it, but moves
-  between directories are not throttled.
-- `max.connections` and `max.connection.creation.rate` apply to the whole broker. With the prefix `listener.name.NAME.`
-  they are ignored with a warning at the start, and refused as a dynamic change.
+Settings that start with `ssl.` or `sasl.`, `max.connections` and `max.connection.creation.rate` can be given for one
+listener, with the prefix `listener.name.NAME.`. [Operating](OPERATIONS.md#add-or-remove-a-listener) describes which of
+them can change on a running broker.
 
 `ottla config document` generates this page from `src/base/settings`.
 )";

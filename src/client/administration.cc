@@ -47,9 +47,13 @@ Task<Result<DescribeClusterResponse>> Administration::cluster(Instant deadline) 
 
 Task<Result<Quorum>> Administration::quorum(Instant deadline) {
     CO_TRY(Connection * connection, co_await client_.any(deadline));
+    co_return co_await describe_quorum(*connection, deadline);
+}
+
+Task<Result<Quorum>> describe_quorum(Connection& connection, Instant deadline) {
     protocol::DescribeQuorumRequest request;
     request.topics.push_back({std::string(kMetadataTopic), {{0}}});
-    CO_TRY(auto answer, co_await connection->call(std::move(request), deadline));
+    CO_TRY(auto answer, co_await connection.call(std::move(request), deadline));
     CO_TRY_STATUS(
         refused("cannot describe the metadata quorum", answer.error_code, answer.error_message));
     if (answer.topics.empty() || answer.topics[0].partitions.empty()) {

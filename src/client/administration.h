@@ -39,6 +39,9 @@ struct Election {
     std::string why;
 };
 
+/// The broker forwards it to the active controller, and waits while there is none.
+Task<Result<Quorum>> describe_quorum(Connection& connection, Instant deadline);
+
 class Administration {
 public:
     explicit Administration(Client& client) : client_(client) {}

@@ -42,6 +42,10 @@ public:
     /// A connection to any broker: the one that was asked last while it is good, else the next that answers.
     Task<Result<Connection*>> any(Instant deadline);
     Task<Result<Connection*>> broker(BrokerId id, Instant deadline);
+    /// Whoever listens there.
+    Task<Result<Connection*>> at(Endpoint address, Instant deadline) {
+        return connections_.to(std::move(address), deadline);
+    }
     /// What the cluster says about a topic, cached until `forget`. unknown_topic_or_partition if there
     /// is none.
     Task<Result<Topic>> topic(std::string name, bool create, Instant deadline);

@@ -10,7 +10,23 @@
 namespace ottla::metadata {
 namespace {
 
-constexpr std::string_view kCordonedDirectories{"cordoned.log.dirs"};
+/// Of the settings that are dynamic per broker and have no listener's prefix, those that a running broker follows.
+constexpr std::string_view kFollowed[] = {"cordoned.log.dirs", "listener.security.protocol.map",
+                                          "listeners"};
+
+Status only_in_file(std::string_view name) {
+    return fail(ErrorCode::invalid_config,
+                fmt::format("{} can be set only in the broker's configuration file", name));
+}
+
+/// The listeners of the configuration file are open before a node knows the metadata.
+Status check_here(const Settings& configured,
+                  Scope scope,
+                  std::string_view name,
+                  std::string_view value) {
+    TRY_STATUS(check_dynamic(scope, name, value));
+    return is_fixed_listener_setting(configured, name) ? only_in_file(name) : Status();
+}
 
 Settings::Source source_of(Scope scope) {
     return scope == Scope::all_brokers ? Settings::Source::all_brokers
@@ -40,30 +56,23 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
             ErrorCode::invalid_config,
             fmt::format("{} can be updated only per broker, not as a cluster-wide default", name));
     }
-    if (name == kCordonedDirectories && !split_list(value).empty()) {
-        // Whoever sets it is about to take a disk away.
-        return fail(
-            ErrorCode::invalid_config,
-            fmt::format("{} is not supported: new partitions would still be placed there", name));
+    const bool is_of_listener = name != setting->name;
+    if (is_of_listener || std::ranges::count(kFollowed, name) > 0) {
+        return check_value(*setting, value);
     }
-    if (is_listener_store_setting(name)) return check_value(*setting, value);
     if (const std::string own = fmt::format("listener.name.NAME.{}", name);
         setting->honoured() && is_listener_store_setting(own)) {
         return fail(ErrorCode::invalid_config,
                     fmt::format("{} can be updated only per listener: use {}", name, own));
     }
-    const bool is_of_listener = name != setting->name;
-    if (is_of_listener || (setting->update == Update::per_broker && setting->honoured())) {
-        // Listeners are open before a node knows the metadata.
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("{} can be set only in the broker's configuration file", name));
-    }
+    if (setting->update == Update::per_broker && setting->honoured()) return only_in_file(name);
     return check_value(*setting, value);
 }
 
 Settings with_dynamic(Settings settings, const ConfigValues& values) {
+    const Settings configured = settings;
     for (const auto& [name, value] : values) {
-        if (!check_dynamic(Scope::this_broker, name, value)) continue;
+        if (!check_here(configured, Scope::this_broker, name, value)) continue;
         const Status set = settings.set(name, value, Settings::Source::this_broker);
         CHECK(set.has_value(), "what may act was checked");
     }
@@ -99,7 +108,7 @@ void EffectiveSettings::take(Scope scope, const ConfigValues& found, const Confi
             continue;
         }
         std::string text = plain_value(*setting, value);
-        if (const Status may = check_dynamic(scope, name, value); !may) {
+        if (const Status may = check_here(configured_, scope, name, value); !may) {
             const auto old = before.find(name);
             const bool stays = old != before.end();
             ignored_.push_back(fmt::format(

@@ -14,6 +14,7 @@
 #include "config/storage_settings.h"
 #include "features/observability/admin.h"
 #include "node/admin_port.h"
+#include "node/broker_listeners.h"
 #include "node/certificates.h"
 #include "node/features.h"
 #include "node/initial_topics.h"
@@ -106,6 +107,8 @@ public:
         admin_port_ = std::make_unique<node::AdminPort>(services);
         admin_->add_routes(admin_port_->router());
         certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
+        listeners_ =
+            std::make_unique<node::BrokerListeners>(services, *server_, *certificates_, *node_);
         if (facts_.is_broker && !topics.empty())
             initial_topics_.emplace(services, std::move(topics));
     }
@@ -120,6 +123,7 @@ public:
 
     Task<Status> stop() override {
         phase_ = admin::Phase::stopping;
+        co_await listeners_->stop();
         co_await node_->hand_over();
         co_await node_->begin_leaving();
         co_await server_->stop();
@@ -136,7 +140,7 @@ public:
     BrokerId id() const override { return facts_.id; }
 
     std::optional<Endpoint> endpoint(std::string_view listener) const override {
-        for (const server::BoundListener& bound : bound_) {
+        for (const node::AdvertisedListener& bound : listeners_->bound()) {
             if (listener.empty() || bound.name == listener) return bound.endpoint;
         }
         for (const server::BoundListener& bound : controllers_bound_) {
@@ -155,8 +159,12 @@ private:
         CO_TRY(controllers_bound_, co_await std::move(serving));
         CO_TRY_STATUS(co_await node_->join_quorum());
         // Not before: a client that connects while the others are looked for would wait with this node.
-        CO_TRY(bound_, co_await server_->listen(facts_.listeners));
-        CO_TRY_STATUS(co_await node_->join(advertise()));
+        CO_TRY_STATUS(co_await listeners_->open());
+        std::vector<node::AdvertisedListener> bound = listeners_->bound();
+        for (const auto& [name, endpoint] : controllers_bound_) bound.push_back({name, endpoint});
+        co_await node_->check_addresses(listeners_->advertised(), std::move(bound));
+        CO_TRY_STATUS(co_await node_->join(listeners_->advertised()));
+        co_await listeners_->follow();
         if (initial_topics_) co_await initial_topics_->start();
         co_await server_->serve();
         phase_ = admin::Phase::serving;
@@ -170,24 +178,7 @@ private:
     std::vector<std::string> listeners_without_keys() const override {
         return server_->listeners_without_keys();
     }
-
-    /// What the metadata says about this broker: advertised.listeners, else where it listens. As in Kafka an
-    /// empty host is the machine's name.
-    std::vector<node::AdvertisedListener> advertise() const {
-        std::vector<node::AdvertisedListener> advertised;
-        const std::string machine = facts_.host_name.empty() ? "localhost" : facts_.host_name;
-        for (const broker::ListenerConfig& one : facts_.advertised) {
-            const uint16_t port = one.port == 0 ? endpoint(one.name)->port : one.port;
-            advertised.push_back({one.name, {one.host.empty() ? machine : one.host, port}});
-        }
-        if (!advertised.empty()) return advertised;
-        for (const server::BoundListener& bound : bound_) {
-            const std::string& host = bound.endpoint.host;
-            const bool everywhere = host.empty() || host == "0.0.0.0" || host == "::";
-            advertised.push_back({bound.name, {everywhere ? machine : host, bound.endpoint.port}});
-        }
-        return advertised;
-    }
+    std::vector<std::string> address_problems() const override { return node_->report().problems; }
 
     broker::NodeFacts facts_;
     std::vector<Ports> ports_;
@@ -200,9 +191,9 @@ private:
     std::unique_ptr<admin::Admin> admin_;
     std::unique_ptr<node::AdminPort> admin_port_;
     std::unique_ptr<node::Certificates> certificates_;
+    std::unique_ptr<node::BrokerListeners> listeners_;
     std::optional<node::InitialTopics> initial_topics_;
     admin::Phase phase_ = admin::Phase::starting;
-    std::vector<server::BoundListener> bound_;
     std::vector<server::BoundListener> controllers_bound_;
 };
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/listener_settings.h"
+#include "base/settings/network.h"
 #include "base/settings/tls.h"
 #include "ottla/log.h"
 #include "ottla/metrics.h"
@@ -38,24 +39,46 @@ Certificates::Certificates(const broker::Services& services, KeyRenewal* renewal
       renewal_(renewal),
       wake_(services.ports.runtime),
       inside_(services.ports.runtime) {
-    for (const auto& [listener, protection] : facts_.protections)
-        add(listener, true, protection->tls);
+    for (const auto& [listener, protection] : facts_.protections) {
+        add({.listener = listener,
+             .serves = true,
+             .known = protection->tls,
+             .protocol = protection->protocol});
+    }
     const broker::PeerListeners peers = broker::peer_listeners(facts_.settings);
-    add(peers.broker, false, facts_.to_brokers.tls);
-    add(peers.controller, false, facts_.to_controllers.tls);
-    if (!places_.empty()) services.metadata.watch_settings(*this);
+    add({.listener = peers.broker, .serves = false, .known = facts_.to_brokers.tls});
+    add({.listener = peers.controller, .serves = false, .known = facts_.to_controllers.tls});
+    services.metadata.watch_settings(*this);
 }
 
-void Certificates::add(std::string listener, bool serves, const TlsProfilePtr& profile) {
-    if (!profile) return;
-    Place place{.listener = std::move(listener), .serves = serves, .known = profile};
-    if (serves) {
+void Certificates::listener_added(const std::string& listener,
+                                  const broker::ListenerProtection& protection) {
+    if (!protection.tls) return;
+    add({.listener = listener,
+         .serves = true,
+         .known = protection.tls,
+         .protocol = protection.protocol});
+    if (!std::exchange(is_watching_, true)) runtime_.spawn(watch());
+}
+
+void Certificates::listener_removed(const std::string& listener) {
+    for (Place& place : places_) {
+        if (!place.serves || place.listener != listener || place.is_removed) continue;
+        place.is_removed = true;
+        place.valid_until.reset();
+        place.shown->set(INT64_MAX);  // A metric cannot be withdrawn, and this raises no alert.
+    }
+}
+
+void Certificates::add(Place place) {
+    if (!place.known) return;
+    if (place.serves) {
         place.shown = &metrics_.gauge("ottla_certificate_expiry_timestamp_seconds",
                                       "Expiry time of the TLS certificate of a listener, in Unix "
                                       "seconds.",
                                       fmt::format("listener=\"{}\"", place.listener));
     }
-    keep(place, profile);
+    keep(place, place.known);
     places_.push_back(std::move(place));
 }
 
@@ -67,8 +90,9 @@ void Certificates::keep(Place& place, TlsProfilePtr profile) {
 }
 
 Task<> Certificates::start(Settings settings) {
-    if (places_.empty()) co_return;
     settings_ = std::move(settings);
+    if (places_.empty()) co_return;
+    is_watching_ = true;
     co_await look_everywhere();
     runtime_.spawn(watch());
 }
@@ -80,7 +104,12 @@ void Certificates::settings_changed(const Settings& settings) {
 }
 
 Task<Status> Certificates::check_settings(Settings proposed) {
+    const auto listeners = broker::parse_listeners(proposed.text(setting::kListeners));
     for (const Place& place : places_) {
+        const bool stays =
+            !place.serves || !listeners ||
+            std::ranges::count(*listeners, place.listener, &broker::ListenerConfig::name) > 0;
+        if (place.is_removed || !stays) continue;
         const Stores stores = co_await read_stores(place, proposed);
         CO_TRY(const TlsProfilePtr next, make_profile(place, proposed, stores.files));
         if (*next == *place.current) continue;
@@ -167,9 +196,10 @@ Task<Certificates::Stores> Certificates::read_stores(const Place& place, Setting
 }
 
 Task<> Certificates::look(Place& place) {
+    if (place.is_removed) co_return;
     const Settings settings = settings_;  // They may change while files are read.
     Stores stores = co_await read_stores(place, settings);
-    if (stores.basis == place.basis) co_return;
+    if (place.is_removed || stores.basis == place.basis) co_return;
     place.basis = std::move(stores.basis);
     const auto profile = make_profile(place, settings, stores.files);
     if (profile && **profile == *place.current) co_return;
@@ -192,8 +222,7 @@ Result<TlsProfilePtr> Certificates::make_profile(const Place& place,
                                                  const Settings& settings,
                                                  const broker::KeyFiles& files) const {
     if (!place.serves) return broker::connecting_profile(settings, place.listener, files);
-    const auto protocol = facts_.protections.at(place.listener)->protocol;
-    return broker::serving_profile(settings, place.listener, protocol, files);
+    return broker::serving_profile(settings, place.listener, place.protocol, files);
 }
 
 void Certificates::warn_of_ends() {

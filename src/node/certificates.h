@@ -6,8 +6,8 @@
 // certificate is a metric, and a daily warning when it is near. On shard 0; without TLS it does nothing.
 #pragma once
 
+#include <list>
 #include <string>
-#include <vector>
 
 #include "base/tls_profile.h"
 #include "config/node_facts.h"
@@ -25,6 +25,9 @@ public:
     /// Before the first connection: `settings` may name other stores than the configuration file.
     Task<> start(Settings settings);
     Task<> stop();
+    /// A listener was opened or closed at run time.
+    void listener_added(const std::string& listener, const broker::ListenerProtection& protection);
+    void listener_removed(const std::string& listener);
 
 private:
     /// Where this node shows a certificate, or trusts somebody's.
@@ -36,6 +39,8 @@ private:
         std::string basis{};  // the settings and files that were looked at last
         std::optional<WallTime> valid_until{};
         Gauge* shown = nullptr;
+        metadata::SecurityProtocol protocol{};
+        bool is_removed = false;
     };
 
     struct Stores {
@@ -50,7 +55,7 @@ private:
     Task<Stores> read_stores(const Place& place, Settings settings);
     [[nodiscard]] Status check_change(const Place& place, const TlsProfile& next) const;
     Task<> look_everywhere();
-    void add(std::string listener, bool serves, const TlsProfilePtr& profile);
+    void add(Place place);
     void keep(Place& place, TlsProfilePtr profile);
     Task<> watch();
     Task<> look(Place& place);
@@ -65,10 +70,12 @@ private:
     Metrics& metrics_;
     const broker::NodeFacts& facts_;
     KeyRenewal* const renewal_;
-    std::vector<Place> places_;
+    /// Only grows, because coroutines hold references into it.
+    std::list<Place> places_;
     Settings settings_;
     bool settings_are_new_ = false;
     Instant next_warning_;
+    bool is_watching_ = false;
     bool stopping_ = false;
     Event wake_;
     Gate inside_;

@@ -6,11 +6,13 @@
 
 #include <algorithm>
 
+#include "base/loopback.h"
 #include "base/protocol_map.h"
 #include "base/settings/access.h"
 #include "base/settings/network.h"
 #include "base/settings/quorum.h"
 #include "base/tls_profile.h"
+#include "ottla/transport.h"
 #include "security/authorizer.h"
 
 namespace ottla::node {
@@ -27,10 +29,6 @@ std::unexpected<Error> refuse(std::string why) {
 const ListenerConfig* find(const Listeners& listeners, std::string_view name) {
     const auto found = std::ranges::find(listeners, name, &ListenerConfig::name);
     return found == listeners.end() ? nullptr : &*found;
-}
-
-bool is_loopback(std::string_view host) {
-    return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
 bool requires_login(const ListenerProtection& listener) {
@@ -61,6 +59,7 @@ public:
             TRY_STATUS(check_mechanism(peers_.controller, "sasl.mechanism.controller.protocol"));
             warn_of_loopback_controller();
         }
+        warn_of_voter_port();
         TRY_STATUS(warn_of_unusual_listeners());
         warn_of_open_listeners();
         return std::move(warnings_);
@@ -87,8 +86,9 @@ private:
             "replicate from it; set inter.broker.listener.name to one of: {}",
             peers_.broker, is_bound ? "advertised.listeners" : "listeners", fmt::join(names, ", "));
         if (has_peers_) return refuse(std::move(problem));
-        const bool can_be_joined = std::ranges::any_of(
-            node_.controller_listeners, [](const auto& one) { return !is_loopback(one.host); });
+        const bool can_be_joined =
+            std::ranges::any_of(node_.controller_listeners,
+                                [](const auto& one) { return !is_loopback_host(one.host); });
         if (can_be_joined || settings_.is_set(setting::kInterBrokerListenerName) ||
             settings_.is_set(setting::kSecurityInterBrokerProtocol)) {
             warnings_.push_back(std::move(problem));
@@ -131,16 +131,35 @@ private:
     /// Only a warning: a proxy on this machine may forward to it.
     void warn_of_loopback_controller() {
         const ListenerConfig& bound = *find(node_.controller_listeners, peers_.controller);
-        if (!is_loopback(bound.host)) return;
+        if (!is_loopback_host(bound.host)) return;
+        const std::optional<ListenerConfig> entry = own_voter_entry();
+        if (!entry || is_loopback_host(entry->host)) return;
+        warnings_.push_back(fmt::format(
+            "listener {} is bound to {}, but the other controllers connect to this one at {}",
+            bound.name, bound.host, entry->host));
+    }
+
+    /// Whoever maps one port to another says so in advertised.listeners.
+    void warn_of_voter_port() {
+        const ListenerConfig* const bound = find(node_.controller_listeners, peers_.controller);
+        const ListenerConfig* const told = find(node_.controller_endpoints, peers_.controller);
+        const std::optional<ListenerConfig> entry = own_voter_entry();
+        if (bound == nullptr || told == nullptr || !entry) return;
+        if (entry->port == bound->port || entry->port == told->port) return;
+        warnings_.push_back(fmt::format(
+            "listener {} is bound to port {}, but controller.quorum.voters tells the other nodes "
+            "to connect to this controller at {}: correct one of the two",
+            bound->name, bound->port, to_string(Endpoint{entry->host, entry->port})));
+    }
+
+    [[nodiscard]] std::optional<ListenerConfig> own_voter_entry() const {
         const std::string own_prefix = fmt::format("{}@", node_.id.value());
         for (const std::string& voter : settings_.list(setting::kControllerQuorumVoters)) {
             if (!voter.starts_with(own_prefix)) continue;
             const auto address = broker::parse_listeners("V://" + voter.substr(own_prefix.size()));
-            if (!address || is_loopback(address->front().host)) continue;
-            warnings_.push_back(fmt::format(
-                "listener {} is bound to {}, but the other controllers connect to this one at {}",
-                bound.name, bound.host, address->front().host));
+            if (address && !address->empty()) return address->front();
         }
+        return std::nullopt;
     }
 
     Status warn_of_unusual_listeners() {

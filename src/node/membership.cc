@@ -8,6 +8,7 @@
 #include "base/interval.h"
 #include "base/settings/quorum.h"
 #include "controller/heartbeat_timing.h"
+#include "metadata/features.h"
 #include "protocol/api_versions.h"
 
 namespace ottla::node {
@@ -141,8 +142,28 @@ Task<> Membership::register_again() {
                fmt::format("{}; continuing to send heartbeats", registered.error().detail));
 }
 
+void Membership::amend(decltype(protocol::BrokerRegistrationRequest::listeners) listeners) {
+    registration_.listeners = std::move(listeners);
+    has_amendment_ = true;
+    if (!std::exchange(is_amending_, true)) ports_.runtime.spawn(register_amendments());
+}
+
+Task<> Membership::register_amendments() {
+    const Gate::Pass pass = inside_.enter();
+    while (pass && !leaving_ && !closed_ && std::exchange(has_amendment_, false)) {
+        std::erase_if(registration_.log_dirs, [this](const Uuid& directory) {
+            return std::ranges::count(lost_directories_, directory) > 0;
+        });
+        const Status registered = co_await register_now(again_);
+        if (registered || closed_) continue;
+        log_.write(LogLevel::error, fmt::format("the changed listeners are not advertised: {}",
+                                                registered.error().detail));
+    }
+    is_amending_ = false;
+}
+
 Task<Status> Membership::wait_until_live(Patience& patience) {
-    while (!live_) {
+    while (!live_ && !is_unreachable_) {
         const bool go_on =
             co_await patience.wait_for("the active controller to unfence this broker");
         if (!go_on) co_return fail(ErrorCode::cancelled, "stopped before this broker was unfenced");
@@ -154,6 +175,9 @@ void Membership::applied(const metadata::MetadataImage& image) {
     applied_end_ = image.end;
     const metadata::Broker* const self = image.broker(self_);
     live_ = self != nullptr && !self->fenced && self->epoch == epoch_;
+    const bool was_cordoned = self != nullptr && self->cordoned_log_dirs.has_value();
+    reports_cordoned_ = image.metadata_version() >= metadata::kCordonedRecordsVersion &&
+                        (was_cordoned || !cordoned_.empty());
     const auto brokers = image.live_brokers();
     alone_ = std::ranges::all_of(brokers, [this](const auto* one) { return one->id == self_; });
     // Who stops waits until everybody acts on what that changed.
@@ -164,6 +188,17 @@ void Membership::applied(const metadata::MetadataImage& image) {
 
 void Membership::lost(const Uuid& directory) {
     lost_directories_.push_back(directory);
+    beat_now();
+}
+
+void Membership::cordon(std::vector<Uuid> directories) {
+    if (directories == cordoned_) return;
+    cordoned_ = std::move(directories);
+    beat_now();
+}
+
+void Membership::set_unreachable(bool is) {
+    is_unreachable_ = is;
     beat_now();
 }
 
@@ -291,7 +326,7 @@ Task<Result<Membership::Response>> Membership::ask_there(Line& line, Request req
 
 Task<> Membership::pause(const Line& line, BrokerId controller) {
     if (line.told != news_ && line.failures == 0) co_return;
-    const bool in_a_hurry = !live_ || leaving_;
+    const bool in_a_hurry = (!live_ && !is_unreachable_) || leaving_;
     auto wake = wake_.wait();
     // A controller in this process lives as long as its broker.
     if (controller == self_ && !in_a_hurry) {
@@ -325,7 +360,8 @@ Membership::Request Membership::heartbeat(const Line& line) const {
     request.broker_epoch = epoch_.value();
     // The last one that is applied, not the one behind it.
     request.current_metadata_offset = applied_end_.value() - 1;
-    request.want_fence = wants_fence_;
+    request.want_fence = wants_fence_ || is_unreachable_;
+    if (reports_cordoned_) request.cordoned_log_dirs = cordoned_;
     request.want_shut_down = leaving_;
     // Without another broker it would change nothing, but that they are missed when this one starts again.
     if (!alone_) request.offline_log_dirs = lost_directories_;

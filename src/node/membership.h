@@ -72,6 +72,12 @@ public:
     /// This node acts on that image.
     void applied(const metadata::MetadataImage& image);
     void lost(const Uuid& directory);
+    /// These directories take no new replicas (KIP-1066).
+    void cordon(std::vector<Uuid> directories);
+    /// Other brokers could not fetch from this one: it asks to stay fenced, and its start goes on.
+    void set_unreachable(bool is);
+    /// Registers again in the background, as the same incarnation and with the same epoch.
+    void amend(decltype(protocol::BrokerRegistrationRequest::listeners) listeners);
     /// For as long as a disk hangs.
     void want_fence(bool wants);
     [[nodiscard]] bool wants_fence() const { return wants_fence_; }
@@ -105,6 +111,7 @@ private:
 
     Task<Status> register_now(Patience& patience);
     Task<> register_again();
+    Task<> register_amendments();
     Task<> keep_beating(BrokerId controller);
     Task<> beat(BrokerId controller);
     Task<Result<Response>> ask_here(Request request);
@@ -133,6 +140,12 @@ private:
     BrokerEpoch epoch_{-1};
     Offset applied_end_{0};
     std::vector<Uuid> lost_directories_;
+    std::vector<Uuid> cordoned_;
+    /// The metadata version knows cordoned directories, and this broker has some or had some.
+    bool reports_cordoned_ = false;
+    bool is_unreachable_ = false;
+    bool has_amendment_ = false;
+    bool is_amending_ = false;
     bool live_ = false;
     bool alone_ = true;
     bool wants_fence_ = false;

@@ -9,6 +9,7 @@
 #include "base/settings/quorum.h"
 #include "base/settings/requests.h"
 #include "base/uuid.h"
+#include "config/cordoned.h"
 #include "config/peer_options.h"
 #include "config/topic_config.h"
 #include "features/observability/cluster_view.h"
@@ -27,7 +28,6 @@ using namespace std::chrono_literals;
 /// How long a node waits for its own metadata before it says that something is wrong.
 constexpr Duration kStartLimit = 60s;
 constexpr Duration kApplyLimit = 30s;
-constexpr Duration kFullDiskInterval = 500ms;
 /// How long the active controller is looked for, as clients wait for their brokers.
 constexpr Duration kControllerPatience = 30s;
 /// Bounds how long a lost AlterPartition request can make a leader wait for a dead follower.
@@ -40,17 +40,6 @@ Task<Status> prepare_store(broker::Shard& shard,
     co_return co_await shard.store().prepare(std::move(directories));
 }
 
-Task<Status> begin_writing(broker::Shard& shard, std::string log_dir) {
-    CO_TRY_STATUS(co_await shard.store().begin_writing(log_dir));
-    shard.partitions().replica_events().begin_following(log_dir);
-    co_return Status();
-}
-
-Task<Status> lose_directory(broker::Shard& shard, std::string log_dir, Error why) {
-    shard.store().take_offline(log_dir, why);
-    co_return Status();
-}
-
 client::ConnectionOptions options_for(const broker::NodeFacts& facts) {
     return broker::peer_options(facts.to_controllers, facts.settings);
 }
@@ -59,10 +48,6 @@ Uuid next_id(Runtime& runtime) {
     const uint64_t high = runtime.random();
     const uint64_t low = runtime.random();
     return make_uuid(high, low);
-}
-
-double milliseconds(Duration span) {
-    return std::chrono::duration<double, std::milli>(span).count();
 }
 
 }  // namespace
@@ -97,6 +82,7 @@ Node::Node(broker::NodeFacts& facts,
                   channel_,
                   *this,
                   log_),
+      addresses_(ports_, log_),
       published_changed_(ports_.runtime),
       applied_(ports_.runtime),
       failed_(ports_.runtime),
@@ -191,6 +177,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     if (is_known) partitions_.finish_deletions(quorum_->found().topics());
     ports_.runtime.spawn(apply_loop());
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(patience_));
+    ports_.runtime.spawn(watch_controller());
     if (facts_.is_broker) ports_.runtime.spawn(watch_quorum());
     if (facts_.is_broker) ports_.runtime.spawn(watch_disks());
     assign_misplaced();
@@ -206,61 +193,6 @@ Task<Status> Node::wait_for_lost_logs() {
         while (published_.size() > 1) published_.pop_front();  // load_image reads only the last.
         const bool go_on = co_await patience_.wait_for(std::move(awaited));
         if (!go_on) co_return fail(ErrorCode::cancelled, "the node was stopped before it joined");
-    }
-}
-
-void Node::start_finishing_recovery() {
-    if (!std::exchange(finishing_recovery_, true))
-        ports_.runtime.spawn(finish_recovery_in_background());
-}
-
-Task<> Node::finish_recovery_in_background() {
-    const Gate::Pass pass = background_.enter();
-    if (pass) co_await finish_recovery();
-}
-
-Task<> Node::finish_recovery() {
-    const auto served = directories_->served();
-    for (size_t i = 0; i < served.size(); ++i) {
-        const Status finished = co_await finish_recovery_of(i);
-        if (!finished) co_await take_offline(served[i].path, finished.error());
-    }
-}
-
-/// A full disk is waited for, as the journals wait for it: the old ones are kept meanwhile.
-Task<Status> Node::finish_recovery_of(size_t index) {
-    const std::string path = directories_->served()[index].path;
-    Status finished = co_await directories_->finish_recovery(index);
-    while (!finished && finished.error().code == ErrorCode::no_space && !leaving_) {
-        auto sleep = ports_.runtime.sleep_for(kFullDiskInterval);
-        auto leaving = failed_.wait();
-        co_await when_any(sleep, leaving);
-        finished = co_await directories_->finish_recovery(index);
-    }
-    CO_TRY_STATUS(finished);
-    for (uint32_t i = 0; i < shards_.size(); ++i) {
-        auto work = [path](broker::Shard& there) { return begin_writing(there, path); };
-        CO_TRY_STATUS(co_await shards_[0]->on(ShardIndex{i}, std::move(work)));
-    }
-    const storage::RestartFigures& took = directories_->restart(index);
-    if (took.groups == 0) co_return Status();
-    log_.write(
-        LogLevel::info,
-        fmt::format("log directory {}: recovered from an unclean shutdown with {:.1f} MiB of "
-                    "journals, {} writes: read in {:.0f} ms, replayed in {:.0f} ms, then synced in "
-                    "{:.0f} ms",
-                    path, static_cast<double>(took.journal_bytes) / (1024 * 1024), took.groups,
-                    milliseconds(took.finding), milliseconds(took.replaying),
-                    milliseconds(took.syncing)));
-    co_return Status();
-}
-
-Task<> Node::take_offline(std::string log_dir, Error why) {
-    for (uint32_t i = 0; i < shards_.size(); ++i) {
-        auto work = [log_dir, why](broker::Shard& there) {
-            return lose_directory(there, log_dir, why);
-        };
-        (void)co_await shards_[0]->on(ShardIndex{i}, std::move(work));
     }
 }
 
@@ -392,6 +324,7 @@ Task<Status> Node::load_image() {
     applied_end_ = image->end;
     CO_TRY_STATUS(co_await note_durability(image));
     CO_TRY_STATUS(co_await partitions_.load(image));
+    report_cordoned();
     membership_.applied(*image);
     co_return Status();
 }
@@ -404,6 +337,20 @@ Status Node::check_not_replaced(const metadata::MetadataImage& image) const {
                 fmt::format("another process has registered as broker {}: this one was replaced, "
                             "or two nodes have the same node.id",
                             facts_.id.value()));
+}
+
+void Node::report_cordoned() {
+    const Settings& settings = frontend_.services().metadata.settings();
+    std::vector<Uuid> cordoned;
+    for (const storage::ServedDirectory& served : directories_->served()) {
+        if (broker::is_cordoned(settings, served.path)) cordoned.push_back(served.directory_id);
+    }
+    membership_.cordon(std::move(cordoned));
+}
+
+void Node::advertise(std::vector<AdvertisedListener> listeners) {
+    membership_.amend(
+        broker_registration(facts_, *quorum_->image(), std::move(listeners)).listeners);
 }
 
 Task<Status> Node::note_durability(metadata::ImagePtr image) {
@@ -441,7 +388,8 @@ Task<> Node::apply_loop() {
         published_.pop_front();
         const metadata::ImagePtr image = next.image;
         Status applied = check_not_replaced(*image);
-        if (applied && !next.changes.configs.empty()) applied = co_await note_durability(image);
+        const bool has_configs = !next.changes.configs.empty();
+        if (applied && has_configs) applied = co_await note_durability(image);
         if (applied) applied = co_await partitions_.apply(image, std::move(next.changes));
         if (!applied) {
             fail_with(applied.error());
@@ -449,6 +397,7 @@ Task<> Node::apply_loop() {
         }
         applied_end_ = image->end;
         applied_.notify_all();
+        if (has_configs) report_cordoned();
         membership_.applied(*image);
         patience_.stir();
         assign_misplaced();

@@ -30,6 +30,7 @@
 #include "config/node_facts.h"
 #include "controller/driver.h"
 #include "controller/event_counters.h"
+#include "node/address_check.h"
 #include "node/incarnation_files.h"
 #include "node/log_directories.h"
 #include "node/membership.h"
@@ -60,7 +61,12 @@ public:
 
     Task<Status> open(storage::StorageSettings storage);
     Task<Status> join_quorum();
+    /// Before `join`, with all listeners bound: can the other nodes reach this one?
+    Task<> check_addresses(std::vector<AdvertisedListener> advertised,
+                           std::vector<AdvertisedListener> bound);
     Task<Status> join(std::vector<AdvertisedListener> listeners);
+    /// After `join`: the broker's listeners have changed.
+    void advertise(std::vector<AdvertisedListener> listeners);
     /// After join, once clients are served; in the background.
     void start_finishing_recovery();
     /// A start that waits for other nodes fails soon, with `cancelled`. No effect on one that is done.
@@ -84,6 +90,7 @@ public:
 
     // ControllerLink
     Task<Result<Buffer>> ask(controller::ControllerAsk ask) override;
+    [[nodiscard]] broker::NodeReport report() const override;
     [[nodiscard]] BrokerEpoch broker_epoch() const override { return membership_.epoch(); }
     [[nodiscard]] Instant metadata_valid_until() override;
     Task<Status> assign_directories(std::vector<broker::AssignedLog> logs) override;
@@ -128,6 +135,10 @@ private:
     void follow_controllers();
     Task<> close_quorum();
     Task<> apply_loop();
+    /// Warns while there is no active controller.
+    Task<> watch_controller();
+    /// Tells the controller which directories cordoned.log.dirs names.
+    void report_cordoned();
     /// Tells the shards whether the quorum is heard (replication/isolation.h).
     Task<> watch_quorum();
     /// Gives way to the other brokers while a disk does not answer (docs/adr/0100).
@@ -171,6 +182,7 @@ private:
     peers::ControllerChannel channel_;
     Patience patience_;
     Membership membership_;
+    AddressCheck addresses_;
     std::deque<Published> published_;
     Offset applied_end_{0};
     Instant valid_until_;

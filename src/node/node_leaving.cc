@@ -44,6 +44,7 @@ Task<> Node::begin_leaving() {
         auto work = [](broker::Shard& there) { return there.stop_waiting_for_space(); };
         (void)co_await shards_[0]->on(ShardIndex{index}, std::move(work));
     }
+    co_await addresses_.close();
     co_await membership_.close();
     // While this node is still reachable: whoever follows it hears that it leads no more.
     co_await close_quorum();

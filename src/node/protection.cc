@@ -170,8 +170,7 @@ Status check_found_protection(const Settings& configured, const Settings& found)
         TRY(const auto there, broker::protocol_of(found, listener.name));
         const bool is_here =
             std::ranges::find(own, listener.name, &broker::ListenerConfig::name) != own.end();
-        const bool is_open = there == metadata::SecurityProtocol::plaintext;
-        if (is_here ? there == broker::protocol_of(configured, listener.name) : is_open) continue;
+        if (!is_here || there == broker::protocol_of(configured, listener.name)) continue;
         return fail(ErrorCode::invalid_config,
                     fmt::format("listener {}: its security protocol {} does not match this node's "
                                 "configuration file, which is the one that Ottla uses",
@@ -250,6 +249,30 @@ Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files) 
     return check_electors(facts);
 }
 
+Status check_authentication(const std::string& listener,
+                            const broker::ListenerProtection& protection,
+                            ExternalAuth* external,
+                            Logger& log) {
+    const broker::SaslRules& rules = protection.sasl;
+    if (rules.bearer && rules.bearer->tokens.is_unsecured) {
+        log.write(LogLevel::warning,
+                  fmt::format("listener {} accepts unsecured OAUTHBEARER tokens: any client can "
+                              "authenticate as any user",
+                              listener));
+    }
+    Status usable;
+    if (external == nullptr && (rules.gssapi || !rules.saslauthd_socket.empty())) {
+        usable = fail(ErrorCode::invalid_config,
+                      "Kerberos and saslauthd are not available in this process");
+    } else if (rules.gssapi) {
+        usable = external->check_acceptor(rules.gssapi->login);
+    }
+    if (!usable)
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("listener {}: {}", listener, usable.error().detail));
+    return {};
+}
+
 Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, Logger& log) {
     facts.external_auth = external;
     for (broker::PeerIdentity* identity : {&facts.to_brokers, &facts.to_controllers}) {
@@ -257,24 +280,7 @@ Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, L
         identity->sasl.log = &log;
     }
     for (const auto& [listener, protection] : facts.protections) {
-        const broker::SaslRules& rules = protection->sasl;
-        if (rules.bearer && rules.bearer->tokens.is_unsecured) {
-            log.write(
-                LogLevel::warning,
-                fmt::format("listener {} accepts unsecured OAUTHBEARER tokens: any client can "
-                            "authenticate as any user",
-                            listener));
-        }
-        Status usable;
-        if (external == nullptr && (rules.gssapi || !rules.saslauthd_socket.empty())) {
-            usable = fail(ErrorCode::invalid_config,
-                          "Kerberos and saslauthd are not available in this process");
-        } else if (rules.gssapi) {
-            usable = external->check_acceptor(rules.gssapi->login);
-        }
-        if (!usable)
-            return fail(ErrorCode::invalid_config,
-                        fmt::format("listener {}: {}", listener, usable.error().detail));
+        TRY_STATUS(check_authentication(listener, *protection, external, log));
     }
     return {};
 }

@@ -24,13 +24,18 @@ Status check_protection(const Settings& settings,
 /// The same of what only this node's own configuration says for certain: in a cluster's dynamic one it may be
 /// a remnant of listeners that are not here.
 Status check_own_protection(const Settings& settings);
-/// `found`: the same with what the cluster's dynamic configuration adds. This node goes by its own, so both have to say
-/// the same of its listeners.
+/// `found`: the same with what the cluster's dynamic configuration adds. The listeners of the file keep their
+/// protocols, so both have to say the same of them.
 Status check_found_protection(const Settings& configured, const Settings& found);
 
 /// Fills in how listeners are protected and what this node shows to others. `files`: those of broker::key_files.
 Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files);
 
+/// Whether this process can carry out the logins of that listener. Warns of unsecured tokens.
+Status check_authentication(const std::string& listener,
+                            const broker::ListenerProtection& protection,
+                            ExternalAuth* external,
+                            Logger& log);
 /// After read_protection: gives listeners and logins what they need of the process, and checks the keytabs.
 Status attach_authentication(broker::NodeFacts& facts, ExternalAuth* external, Logger& log);
 

@@ -50,7 +50,8 @@ protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts&
     request.broker_id = facts.id.value();
     request.cluster_id = facts.cluster_id;
     for (AdvertisedListener& listener : listeners) {
-        const int16_t protocol = protocol_of(facts, listener.name);
+        const int16_t protocol = listener.protocol ? static_cast<int16_t>(*listener.protocol)
+                                                   : protocol_of(facts, listener.name);
         request.listeners.push_back({std::move(listener.name), std::move(listener.endpoint.host),
                                      listener.endpoint.port, protocol});
     }

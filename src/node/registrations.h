@@ -18,6 +18,8 @@ namespace ottla::node {
 struct AdvertisedListener {
     std::string name;
     Endpoint endpoint;
+    /// Of one that was added at run time; else the node's facts know it.
+    std::optional<metadata::SecurityProtocol> protocol{};
 };
 
 /// For a node among others, whose clients would be sent here for what the cluster has finalized.

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
+#include "base/listener_settings.h"
 #include "base/settings/network.h"
 #include "base/settings/quotas.h"
 
@@ -48,13 +50,34 @@ void ConnectionQuota::configure(const Settings& settings) {
     most_per_address_ = settings.number(setting::kMaxConnectionsPerIp);
     overrides_ = address_limits(settings.text(setting::kMaxConnectionsPerIpOverrides))
                      .value_or(std::map<std::string, int64_t>());
-    const Duration pace = pace_of(settings.number(setting::kMaxConnectionCreationRate));
-    // Who waits for a turn that was given at another pace asks for a new one.
-    if (std::exchange(pace_, pace) != pace) {
-        turn_ = {};
-        pace_changed_.notify_all();
-    }
+    settings_ = settings;
+    set_pace(pace_, settings.number(setting::kMaxConnectionCreationRate));
+    for (auto& [listener, limits] : listeners_) configure_listener(listener, limits);
     changed_.notify_all();
+}
+
+ConnectionQuota::ListenerLimits& ConnectionQuota::limits_of(const std::string& listener) {
+    const auto [found, is_new] = listeners_.try_emplace(listener);
+    if (is_new) configure_listener(listener, found->second);
+    return found->second;
+}
+
+void ConnectionQuota::configure_listener(const std::string& listener, ListenerLimits& limits) {
+    const auto own = [&](std::string_view name) {
+        const std::string key = listener_prefix(listener).append(name);
+        return !listener.empty() && settings_.is_set(key) ? settings_.number(NumberKey(key))
+                                                          : kNoLimit;
+    };
+    limits.max = own(setting::kMaxConnections);
+    set_pace(limits.pace, own(setting::kMaxConnectionCreationRate));
+}
+
+/// Who waits for a turn that was given at another pace asks for a new one.
+void ConnectionQuota::set_pace(Pace& pace, int64_t per_second) {
+    const Duration interval = pace_of(per_second);
+    if (std::exchange(pace.interval, interval) == interval) return;
+    pace.turn = {};
+    pace_changed_.notify_all();
 }
 
 int64_t ConnectionQuota::limit_of(const std::string& address) const {
@@ -63,23 +86,23 @@ int64_t ConnectionQuota::limit_of(const std::string& address) const {
 }
 
 /// Turns that nobody took are worth something for a second.
-Instant ConnectionQuota::next_turn() const {
+Instant ConnectionQuota::next_turn(const Pace& pace) const {
     const Instant quiet{runtime_.now().since_start - std::chrono::seconds(1)};
-    return std::max(turn_, quiet) + pace_;
+    return std::max(pace.turn, quiet) + pace.interval;
 }
 
-void ConnectionQuota::report_rate() {
+void ConnectionQuota::report_rate(const Pace& pace) {
     limits_.reached(broker::Limit::connection_rate,
-                    static_cast<uint64_t>(std::chrono::seconds(1) / pace_));
+                    static_cast<uint64_t>(std::chrono::seconds(1) / pace.interval));
 }
 
-Task<> ConnectionQuota::wait_for_turn() {
-    while (pace_ != Duration::zero() && !closed_) {
+Task<> ConnectionQuota::wait_for_turn(Pace& pace) {
+    while (pace.interval != Duration::zero() && !closed_) {
         const Instant now = runtime_.now();
-        turn_ = next_turn();
-        if (turn_ <= now) co_return;
-        report_rate();
-        auto turn = runtime_.sleep_for(turn_ - now);
+        pace.turn = next_turn(pace);
+        if (pace.turn <= now) co_return;
+        report_rate(pace);
+        auto turn = runtime_.sleep_for(pace.turn - now);
         auto anew = pace_changed_.wait();
         const size_t first = co_await when_any(turn, anew);
         if (first == 0) co_return;
@@ -101,34 +124,43 @@ void ConnectionQuota::report_full(Guests guests) {
                     static_cast<uint64_t>(capacity));
 }
 
-Task<Status> ConnectionQuota::admit(std::string address, Guests guests) {
-    if (guests == Guests::clients) {
-        auto waiting = wait_for_turn();
-        co_await std::move(waiting);
+bool ConnectionQuota::must_wait(const Slot& slot, bool is_silent) {
+    if (is_full(slot.guests)) {
+        if (!is_silent) report_full(slot.guests);
+        return true;
     }
-    if (!closed_ && is_full(guests)) report_full(guests);
-    while (!closed_ && is_full(guests)) co_await changed_.wait();
-    co_return take_place(address, guests);
+    const ListenerLimits& own = limits_of(slot.listener);
+    if (own.count < own.max) return false;
+    if (!is_silent) limits_.reached(broker::Limit::max_connections, static_cast<uint64_t>(own.max));
+    return true;
 }
 
-Status ConnectionQuota::try_admit(const std::string& address, Guests guests, bool is_retry) {
-    if (is_full(guests)) {
-        if (!is_retry) report_full(guests);
+Task<Status> ConnectionQuota::admit(std::string address, Slot slot) {
+    co_await wait_for_turn(limits_of(slot.listener).pace);
+    if (slot.guests == Guests::clients) co_await wait_for_turn(pace_);
+    for (bool is_retry = false; !closed_ && must_wait(slot, is_retry); is_retry = true) {
+        co_await changed_.wait();
+    }
+    co_return take_place(address, slot);
+}
+
+Status ConnectionQuota::try_admit(const std::string& address, const Slot& slot, bool is_retry) {
+    if (must_wait(slot, is_retry)) return fail(ErrorCode::would_block);
+    Pace unlimited;
+    const std::array paces{&limits_of(slot.listener).pace,
+                           slot.guests == Guests::clients ? &pace_ : &unlimited};
+    for (const Pace* const pace : paces) {
+        if (pace->interval == Duration::zero() || next_turn(*pace) <= runtime_.now()) continue;
+        if (!is_retry) report_rate(*pace);
         return fail(ErrorCode::would_block);
     }
-    if (guests == Guests::clients && pace_ != Duration::zero()) {
-        if (next_turn() > runtime_.now()) {
-            if (!is_retry) report_rate();
-            return fail(ErrorCode::would_block);
-        }
-        turn_ = next_turn();
-    }
-    return take_place(address, guests);
+    for (Pace* const pace : paces) pace->turn = next_turn(*pace);
+    return take_place(address, slot);
 }
 
-Status ConnectionQuota::take_place(const std::string& address, Guests guests) {
+Status ConnectionQuota::take_place(const std::string& address, const Slot& slot) {
     if (closed_) return fail(ErrorCode::cancelled, "the server is stopping");
-    auto& counts = counts_of(guests);
+    auto& counts = counts_of(slot.guests);
     int64_t& here = counts[address];
     if (here >= limit_of(address)) {
         if (here == 0) counts.erase(address);
@@ -139,15 +171,17 @@ Status ConnectionQuota::take_place(const std::string& address, Guests guests) {
     }
     ++here;
     ++count_;
+    ++limits_of(slot.listener).count;
     return {};
 }
 
-Task<Status> ConnectionQuota::release(std::string address, Guests guests) {
-    auto& counts = counts_of(guests);
+Task<Status> ConnectionQuota::release(std::string address, Slot slot) {
+    auto& counts = counts_of(slot.guests);
     const auto here = counts.find(address);
     CHECK(here != counts.end(), "who leaves was admitted");
     if (--here->second == 0) counts.erase(here);
     --count_;
+    --limits_of(slot.listener).count;
     changed_.notify_all();
     co_return Status();
 }

@@ -8,6 +8,7 @@
 //   max.connection.creation.rate   more a second wait for their turn, those of one quiet second at once
 //   connection_creation_rate       a quota of an address (KIP-612): more are kept waiting and then turned away, so that
 //                                  a client that connects in a loop is slowed down
+//   listener.name.NAME.max.connections and .max.connection.creation.rate   the same for one listener, in addition
 // As Kafka does. Other nodes come in beyond max.connections and at any pace, on listeners of their own: clients that
 // keep them out would stop replication. For the same reason their connections are counted apart from those of clients
 // at the same address. Every limit that is reached is reported. `admit` holds a place until `release`; a lower limit ends no connection that is there.
@@ -35,6 +36,15 @@ public:
         unverified_peers,
     };
 
+    /// As what a connection is counted.
+    struct Slot {
+        Slot(Guests kind = Guests::clients, std::string name = {})
+            : guests(kind), listener(std::move(name)) {}
+        Guests guests;
+        /// Empty for another node, which no listener's limit holds back.
+        std::string listener;
+    };
+
     /// `possible`: more connections than that have no descriptors.
     ConnectionQuota(Runtime& runtime,
                     const Settings& settings,
@@ -48,29 +58,47 @@ public:
     void configure(const Settings& settings);
     /// A place for a client at `address`. policy_violation names the limit that refuses it;
     /// cancelled after `close`.
-    Task<Status> admit(std::string address, Guests guests = Guests::clients);
+    Task<Status> admit(std::string address, Slot slot = {});
     /// The same without waiting: would_block instead. A retry reports no limit.
-    Status try_admit(const std::string& address, Guests guests, bool is_retry);
+    Status try_admit(const std::string& address, const Slot& slot, bool is_retry);
     /// The next of them would have to wait.
     [[nodiscard]] bool is_full(Guests guests) const;
-    Task<Status> release(std::string address, Guests guests = Guests::clients);
+    Task<Status> release(std::string address, Slot slot = {});
     /// Zero: a new connection of `address` may ask for a place. Else it is one too many for `rate` a second, does not
     /// count, and should wait for so long before it is closed.
     Duration excess(const std::string& address, double rate);
     /// The limits, as they are now. The pace is the time between two new connections.
     [[nodiscard]] int64_t limit() const { return most_; }
     [[nodiscard]] int64_t limit_of(const std::string& address) const;
-    [[nodiscard]] Duration pace() const { return pace_; }
+    [[nodiscard]] Duration pace() const { return pace_.interval; }
     /// Who waits for a place fails.
     void close();
 
 private:
-    Task<> wait_for_turn();
-    [[nodiscard]] Instant next_turn() const;
+    /// Spaces new connections out to a rate.
+    struct Pace {
+        /// Between two new connections; zero without a limit.
+        Duration interval{};
+        /// When the last one would have come, if all had kept to the pace.
+        Instant turn{};
+    };
+    struct ListenerLimits {
+        int64_t max = INT32_MAX;
+        int64_t count = 0;
+        Pace pace;
+    };
+
+    ListenerLimits& limits_of(const std::string& listener);
+    void configure_listener(const std::string& listener, ListenerLimits& limits);
+    void set_pace(Pace& pace, int64_t per_second);
+    Task<> wait_for_turn(Pace& pace);
+    [[nodiscard]] Instant next_turn(const Pace& pace) const;
+    /// Reports the limit unless `is_silent`.
+    bool must_wait(const Slot& slot, bool is_silent);
     [[nodiscard]] int64_t capacity_for(Guests guests) const;
     void report_full(Guests guests);
-    void report_rate();
-    Status take_place(const std::string& address, Guests guests);
+    void report_rate(const Pace& pace);
+    Status take_place(const std::string& address, const Slot& slot);
     std::map<std::string, int64_t>& counts_of(Guests guests) {
         return guests == Guests::peers ? peers_per_address_ : per_address_;
     }
@@ -82,10 +110,10 @@ private:
     int64_t most_ = 0;
     int64_t most_per_address_ = 0;
     std::map<std::string, int64_t> overrides_;
-    /// Between two new connections; none where there is no limit.
-    Duration pace_{};
-    /// The next one's, if everybody kept to the pace.
-    Instant turn_{};
+    Settings settings_;
+    Pace pace_;
+    /// By listener; entries stay, because coroutines hold references to them.
+    std::map<std::string, ListenerLimits> listeners_;
     int64_t count_ = 0;
     std::map<std::string, int64_t> per_address_;
     std::map<std::string, int64_t> peers_per_address_;

@@ -62,7 +62,7 @@ Task<Status> ShardServer::enter(uint64_t id, Session& session, bool is_node) {
     if (provisional == provisional_.end())
         co_return fail(ErrorCode::cancelled, "the connection was closed to admit a newer one");
     provisional->second.is_client = !is_node;
-    const Guests kind = is_node ? Guests::peers : provisional->second.guests;
+    const Slot kind = is_node ? Slot(Guests::peers) : provisional->second.slot;
     std::optional<Error> error = is_node ? std::nullopt : provisional->second.refusal;
     while (!error && !session.is_gone) {
         auto admitting = ask_for_place(session.peer.host, kind, Attempt::retry);

@@ -38,16 +38,16 @@ constexpr broker::ConnectionMemory::Sizes kControllerMemory{.produce_requests = 
 Task<Result<Duration>> place_for(const broker::MetadataView& view,
                                  ConnectionQuota& quota,
                                  std::string address,
-                                 ConnectionQuota::Guests guests,
+                                 ConnectionQuota::Slot slot,
                                  bool waits,
                                  bool is_retry) {
     const auto rate = is_retry ? std::nullopt : metadata::connection_rate(view.image(), address);
     const Duration excess = rate ? quota.excess(address, *rate) : Duration();
     if (excess > Duration()) co_return excess;
     if (waits) {
-        CO_TRY_STATUS(co_await quota.admit(std::move(address), guests));
+        CO_TRY_STATUS(co_await quota.admit(std::move(address), std::move(slot)));
     } else {
-        CO_TRY_STATUS(quota.try_admit(address, guests, is_retry));
+        CO_TRY_STATUS(quota.try_admit(address, slot, is_retry));
     }
     co_return Duration();
 }
@@ -87,58 +87,15 @@ ShardServer::ShardServer(Frontend& frontend,
                 frontend_.audit()},
       quota_(quota),
       is_for_controllers_(office != nullptr),
+      protections_(node_.protections),
       descriptors_(broker::share_descriptors(node_.settings, node_.shard_count)),
       stops_(runtime_),
       inside_(runtime_) {}
 
-Task<Result<std::vector<BoundListener>>> ShardServer::listen(
-    std::vector<broker::ListenerConfig> wanted) {
-    const auto backlog = static_cast<int>(node_.settings.number(setting::kSocketListenBacklogSize));
-    std::vector<BoundListener> bound;
-    for (const broker::ListenerConfig& one : wanted) {
-        const Endpoint endpoint{one.host, one.port};
-        // 0.0.0.0 takes IPv6 too. Its IPv4-mapped form leaves that to another listener on the same port (KIP-797).
-        const bool shares_port =
-            one.port != 0 &&
-            std::ranges::count(wanted, one.port, &broker::ListenerConfig::port) > 1;
-        const Endpoint local{shares_port && one.host == "0.0.0.0" ? "::ffff:0.0.0.0" : one.host,
-                             one.port};
-        auto listener =
-            frontend_.services().ports.transport.listen(local, backlog, tls_of(one.name));
-        if (!listener) {
-            co_return fail(listener.error().code,
-                           fmt::format("cannot listen on {} for listener {}: {}",
-                                       to_string(endpoint), one.name, listener.error().detail));
-        }
-        const broker::ListenerProtectionPtr protection = protection_of(one.name);
-        if (protection && protection->sasl.bearer &&
-            !protection->sasl.bearer->tokens.is_unsecured) {
-            token_keys_.emplace(one.name,
-                                std::make_unique<TokenKeys>(frontend_.services(), one.name,
-                                                            *protection->sasl.bearer));
-        }
-        bound.push_back({one.name, (*listener)->local()});
-        listeners_.push_back({one.name, *std::move(listener)});
-    }
-    co_return bound;
-}
-
-broker::ListenerProtectionPtr ShardServer::protection_of(std::string_view listener) const {
-    const auto& known = node_.protections;
-    const auto found = known.find(listener);
-    return found == known.end() ? nullptr : found->second;
-}
-
-TlsProfilePtr ShardServer::tls_of(std::string_view listener) const {
-    const broker::ListenerProtectionPtr protection = protection_of(listener);
-    return protection ? protection->tls : nullptr;
-}
-
 Task<Status> ShardServer::serve() {
     for (auto& [listener, keys] : token_keys_) keys->start();
-    for (Bound& bound : listeners_) {
-        runtime_.spawn(accept_loop(*bound.listener, bound.name));
-    }
+    for (const Bound& bound : listeners_) runtime_.spawn(accept_loop(bound));
+    is_serving_ = true;
     if (!is_for_controllers_) runtime_.spawn(close_all_when_withdrawn());
     co_return Status();
 }
@@ -171,14 +128,15 @@ void ShardServer::add_listeners_without_keys(std::vector<std::string>& names) co
     }
 }
 
-Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
+Task<> ShardServer::accept_loop(Bound bound) {
     const Gate::Pass pass = inside_.enter();
+    const std::string& name = bound.name;
     const broker::ListenerProtectionPtr protection = protection_of(name);
     const bool limits_logins =
         !is_for_controllers_ && protection && (protection->has_tls() || protection->has_sasl());
     std::deque<uint64_t> unauthenticated;
-    while (pass && !stopping_) {
-        auto accept = listener.accept();
+    while (pass && !stopping_ && is_open(bound)) {
+        auto accept = bound.listener->accept();
         Result<std::unique_ptr<Stream>> stream = co_await accept;
         if (stream && (*stream)->peer().host.empty()) {
             // Gone already. What it sent could be read yet, but rules and quotas go by addresses.
@@ -188,7 +146,7 @@ Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
             if (limits_logins) {
                 co_await limit_unauthenticated(unauthenticated, most_unauthenticated(name));
             }
-            const std::optional<uint64_t> id = co_await take_in(*std::move(stream), name);
+            const std::optional<uint64_t> id = co_await take_in(*std::move(stream), bound);
             if (id && limits_logins) unauthenticated.push_back(*id);
         } else if (stream.error().code == ErrorCode::cancelled) {
             co_return;
@@ -201,17 +159,22 @@ Task<> ShardServer::accept_loop(Listener& listener, std::string name) {
     }
 }
 
-Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> stream,
-                                                   std::string listener) {
+Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> stream, Bound bound) {
+    const std::string& listener = bound.name;
     const std::string address = stream->peer().host;
     const bool is_shared = expects_brokers(listener);
     Guests guests = guests_of(listener);
     if (is_shared && guests == Guests::peers) guests = Guests::unverified_peers;
-    auto asking = ask_for_place(address, guests, is_shared ? Attempt::first : Attempt::wait);
+    const Slot slot(guests, is_for_controllers_ ? "" : listener);
+    auto asking = ask_for_place(address, slot, is_shared ? Attempt::first : Attempt::wait);
     const Result<Duration> delay = co_await std::move(asking);
     if (delay && *delay == Duration()) {
+        if (!is_open(bound)) {
+            co_await leaves(address, slot);
+            co_return std::nullopt;
+        }
         const uint64_t id = welcome(std::move(stream), listener);
-        connections_.at(id).slot = guests;
+        connections_.at(id).slot = slot;
         runtime_.spawn(run_connection(id));
         co_return id;
     }
@@ -225,9 +188,9 @@ Task<std::optional<uint64_t>> ShardServer::take_in(std::unique_ptr<Stream> strea
         co_return std::nullopt;
     }
     co_await make_provisional_room();
-    if (stopping_) co_return std::nullopt;
+    if (stopping_ || !is_open(bound)) co_return std::nullopt;
     const uint64_t id = welcome(std::move(stream), listener);
-    provisional_[id] = {.refusal = is_refused ? std::optional(why) : std::nullopt, .guests = guests};
+    provisional_[id] = {.refusal = is_refused ? std::optional(why) : std::nullopt, .slot = slot};
     connections_.at(id).connection->set_entry_gate(*this, id);
     runtime_.spawn(run_connection(id));
     co_return id;
@@ -249,7 +212,9 @@ ConnectionQuota::Guests ShardServer::guests_of(std::string_view listener) const 
 }
 
 bool ShardServer::is_node_listener(std::string_view listener) const {
-    return node_.listeners.size() <= 1 || guests_of(listener) == ConnectionQuota::Guests::peers;
+    const bool is_only = node_.listeners.size() <= 1 && node_.protections.contains(listener);
+    return is_only || node_.protections.empty() ||
+           guests_of(listener) == ConnectionQuota::Guests::peers;
 }
 
 /// Whoever came first of those that nobody knows yet has had the most time to say who it is. Without any,
@@ -270,7 +235,8 @@ size_t ShardServer::most_unauthenticated(std::string_view listener) const {
     const broker::NodeFacts& facts = node_;
     const int64_t places =
         std::min(metadata_.settings().number(setting::kMaxConnections), descriptors_.connections);
-    const int64_t share = places / 2 / facts.shard_count / std::ssize(listeners_);
+    const int64_t share =
+        places / 2 / facts.shard_count / std::max<int64_t>(std::ssize(listeners_), 1);
     // With very few, silent connections would keep a broker in the backlog for minutes.
     const size_t least = expects_brokers(listener) ? descriptors_.provisional : 1;
     return std::max(least, static_cast<size_t>(std::min(share, kMostUnauthenticated)));
@@ -302,21 +268,19 @@ Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids, size_t most
     }
 }
 
-Task<Result<Duration>> ShardServer::ask_for_place(std::string address,
-                                                  Guests guests,
-                                                  Attempt attempt) {
+Task<Result<Duration>> ShardServer::ask_for_place(std::string address, Slot slot, Attempt attempt) {
     if (stopping_) co_return fail(ErrorCode::cancelled, "the server is stopping");
     // Controllers are served on the shard of the quota.
-    if (is_for_controllers_ && quota_.is_full(guests)) make_room();
-    auto work = [this, address, guests, attempt](Frontend& first) {
-        return place_for(first.services().metadata, quota_, address, guests,
-                         attempt == Attempt::wait, attempt == Attempt::retry);
+    if (is_for_controllers_ && quota_.is_full(slot.guests)) make_room();
+    auto work = [this, address, slot, attempt](Frontend& first) {
+        return place_for(first.services().metadata, quota_, address, slot, attempt == Attempt::wait,
+                         attempt == Attempt::retry);
     };
     auto asking = frontend_.on(ShardIndex{0}, std::move(work));
     const Result<Duration> answer = co_await std::move(asking);
     if (!stopping_) co_return answer;
     if (answer && *answer == Duration()) {
-        auto leaving = leaves(std::move(address), guests);
+        auto leaving = leaves(std::move(address), slot);
         co_await std::move(leaving);
     }
     co_return fail(ErrorCode::cancelled, "the server is stopping");
@@ -336,8 +300,8 @@ Task<> ShardServer::turn_away(std::unique_ptr<Stream> stream, Duration patience)
     stream->close();
 }
 
-Task<> ShardServer::leaves(std::string address, Guests guests) {
-    auto work = [this, address, guests](Frontend&) { return quota_.release(address, guests); };
+Task<> ShardServer::leaves(std::string address, Slot slot) {
+    auto work = [this, address, slot](Frontend&) { return quota_.release(address, slot); };
     auto leaving = frontend_.on(ShardIndex{0}, std::move(work));
     (void)co_await std::move(leaving);
 }
@@ -366,7 +330,7 @@ Task<> ShardServer::run_connection(uint64_t id) {
     Connection& connection = *connections_.at(id).connection;
     std::unique_ptr<MovingConnection> moving = co_await connection.run_here();
     std::string address = connection.session().peer.host;
-    const std::optional<Guests> slot = connections_.at(id).slot;
+    const std::optional<Slot> slot = connections_.at(id).slot;
     connections_.erase(id);
     provisional_.erase(id);
     dispatch_.traffic().disconnected();
@@ -404,9 +368,10 @@ Task<bool> ShardServer::has_fewer_connections_than(size_t count) const {
     co_return !stopping_ && connections_.size() < count;
 }
 
-Task<bool> ShardServer::take_over(std::unique_ptr<MovingConnection> moving, Guests slot) {
+Task<bool> ShardServer::take_over(std::unique_ptr<MovingConnection> moving, Slot slot) {
     std::unique_ptr<Stream> stream = moving->stream->attach(frontend_.services().ports.transport);
-    if (stopping_) co_return false;
+    const bool is_listening = std::ranges::count(listeners_, moving->listener, &Bound::name) > 0;
+    if (stopping_ || !is_listening) co_return false;
     const uint64_t id = welcome(std::move(stream), moving->listener);
     Accepted& accepted = connections_.at(id);
     accepted.slot = slot;

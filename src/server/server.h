@@ -6,6 +6,7 @@
 //   serve_controllers()  binds those of controllers, on shard 0 alone, and accepts at once: others may need this
 //                        node's vote before it serves anybody
 //   serve()              accepts clients from now on
+//   add_listener(), remove_listener()   at any time after listen(), on every shard (server_listeners.cc)
 //   stop()               listeners closed, connections closed, returns when none is left on any shard
 //
 // In a cluster, a connection to the inter-broker listener that finds no slot is provisional: it may finish its
@@ -54,14 +55,24 @@ public:
     Task<Result<std::vector<BoundListener>>> listen(std::vector<broker::ListenerConfig> wanted);
     Task<Status> serve();
     Task<Status> stop();
+    Task<Result<BoundListener>> add_listener(broker::ListenerConfig wanted,
+                                             broker::ListenerProtectionPtr protection);
+    /// Closes its connections too.
+    Task<Status> remove_listener(std::string name);
     void add_listeners_without_keys(std::vector<std::string>& names) const;
 
 private:
     using Guests = ConnectionQuota::Guests;
+    using Slot = ConnectionQuota::Slot;
+    struct Bound {
+        std::string name;
+        /// Shared with its accept loop.
+        std::shared_ptr<Listener> listener;
+    };
     struct Accepted {
         std::unique_ptr<Connection> connection;
         /// As what it is counted; nothing while it is provisional.
-        std::optional<Guests> slot;
+        std::optional<Slot> slot;
     };
     enum class Attempt : uint8_t { wait, first, retry };
     /// A connection without a slot.
@@ -69,21 +80,23 @@ private:
         /// A limit of its address refuses it, unless it is a broker.
         std::optional<Error> refusal;
         /// As what it is counted if it is a client.
-        Guests guests = Guests::clients;
+        Slot slot;
         bool is_client = false;
     };
 
-    Task<> accept_loop(Listener& listener, std::string name);
+    Result<BoundListener> bind(const broker::ListenerConfig& wanted, bool shares_port);
+    [[nodiscard]] bool is_open(const Bound& bound) const;
+    Task<> accept_loop(Bound bound);
     Task<> run_connection(uint64_t id);
     Task<bool> has_capacity_on(ShardIndex target) override;
     Task<bool> has_fewer_connections_than(size_t count) const;
     /// False: this shard is stopping, and the connection is closed.
-    Task<bool> take_over(std::unique_ptr<MovingConnection> moving, Guests slot);
+    Task<bool> take_over(std::unique_ptr<MovingConnection> moving, Slot slot);
     Task<> close_all_when_withdrawn();
     /// Zero: it has a place. Else it is turned away after that time.
-    Task<Result<Duration>> ask_for_place(std::string address, Guests guests, Attempt attempt);
+    Task<Result<Duration>> ask_for_place(std::string address, Slot slot, Attempt attempt);
     /// The connection's id; nothing if it was turned away.
-    Task<std::optional<uint64_t>> take_in(std::unique_ptr<Stream> stream, std::string listener);
+    Task<std::optional<uint64_t>> take_in(std::unique_ptr<Stream> stream, Bound bound);
     void log_refusal(const std::string& address, const Error& why);
     [[nodiscard]] bool expects_brokers(std::string_view listener) const;
     [[nodiscard]] bool may_be_broker_address(const std::string& address) const;
@@ -96,7 +109,7 @@ private:
     [[nodiscard]] size_t most_unauthenticated(std::string_view listener) const;
     Task<> limit_unauthenticated(std::deque<uint64_t>& ids, size_t most);
     Task<> turn_away(std::unique_ptr<Stream> stream, Duration patience);
-    Task<> leaves(std::string address, Guests guests);
+    Task<> leaves(std::string address, Slot slot);
     /// Returns the connection's id; it is not running yet.
     uint64_t welcome(std::unique_ptr<Stream> stream, const std::string& name);
     /// Null: none.
@@ -113,17 +126,17 @@ private:
     const bool is_for_controllers_;
     std::span<const std::unique_ptr<ShardServer>> shards_;
     Counter* moves_ = nullptr;
-    struct Bound {
-        std::string name;
-        std::unique_ptr<Listener> listener;
-    };
     std::vector<Bound> listeners_;
+    std::map<std::string, broker::ListenerProtectionPtr, std::less<>> protections_;
+    /// Of removed listeners, whose connections may still be closing.
+    std::vector<std::pair<broker::ListenerProtectionPtr, std::unique_ptr<TokenKeys>>> retired_keys_;
     std::map<std::string, std::unique_ptr<TokenKeys>> token_keys_;  // by listener, where tokens are taken
     const broker::Descriptors descriptors_;
     std::map<uint64_t, Accepted> connections_;
     std::map<uint64_t, Provisional> provisional_;
     uint64_t next_id_ = 0;
     size_t turned_away_ = 0;  // those that still wait for it
+    bool is_serving_ = false;
     bool stopping_ = false;
     Event stops_;
     Gate inside_;
@@ -143,6 +156,9 @@ public:
         ControllerOffice& office, std::vector<broker::ListenerConfig> wanted);
     Task<> serve();
     Task<> stop();
+    Task<Result<BoundListener>> add_listener(broker::ListenerConfig wanted,
+                                             broker::ListenerProtectionPtr protection);
+    Task<> remove_listener(std::string name);
     [[nodiscard]] const ConnectionQuota& quota() const { return quota_; }
     /// Those whose OAUTHBEARER logins wait for the issuer's keys, on shard 0.
     [[nodiscard]] std::vector<std::string> listeners_without_keys() const;

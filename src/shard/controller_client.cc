@@ -23,6 +23,12 @@ BrokerEpoch ControllerClient::broker_epoch() const {
     return link_->broker_epoch();
 }
 
+Task<NodeReport> ControllerClient::report() {
+    if (runtime().shard() == kLinkShard) co_return link_->report();
+    auto work = [](ControllerClient& there) { return there.report(); };
+    co_return co_await on(kLinkShard, work);
+}
+
 Task<Status> ControllerClient::assign_directories(std::vector<AssignedLog> logs) {
     auto work = [held = std::move(logs)](ControllerClient& there) mutable {
         return there.link_->assign_directories(std::move(held));

@@ -36,6 +36,7 @@ public:
     /// On shard 0 only.
     [[nodiscard]] BrokerEpoch broker_epoch() const;
     // The calls of ControllerLink with these names.
+    Task<NodeReport> report();
     Task<Status> assign_directories(std::vector<AssignedLog> logs);
     Task<Status> log_moved(AssignedLog log);
     Task<Status> recreate_log(PartitionKey key, LeaderEpoch epoch);

@@ -9,6 +9,7 @@
 #include "controller/ask.h"
 #include "ottla/result.h"
 #include "ottla/task.h"
+#include "ottla/transport.h"
 #include "shard/placement.h"
 
 namespace ottla::broker {
@@ -19,11 +20,29 @@ struct AssignedLog {
     std::string log_dir;
 };
 
+/// What this node sees itself, also without a controller.
+struct NodeReport {
+    struct Voter {
+        BrokerId id = kNoBroker;
+        Endpoint address;
+        /// Zero in a static quorum.
+        Uuid directory;
+    };
+    /// The one that this node leads or follows: not one that fell silent.
+    BrokerId active_controller = kNoBroker;
+    LeaderEpoch quorum_epoch = kNoLeaderEpoch;
+    Offset metadata_end{0};
+    std::vector<Voter> voters;
+    /// Addresses at which other nodes cannot reach this one, a sentence each.
+    std::vector<std::string> problems;
+};
+
 class ControllerLink {
 public:
     virtual ~ControllerLink() = default;
     /// The bytes of the controller's answer, wherever it runs, once this node shows what the answer says.
     virtual Task<Result<Buffer>> ask(controller::ControllerAsk ask) = 0;
+    [[nodiscard]] virtual NodeReport report() const = 0;
     /// Of this incarnation; -1 until it is registered.
     [[nodiscard]] virtual BrokerEpoch broker_epoch() const = 0;
     /// Until then this node may assume that no other broker has taken over a partition that it leads.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A cluster of three on a bad day, as `ottla cluster health` tells it.
+// covers app/cli/survey
 #include "app/cli/cluster_checks.h"
 
 #include <gtest/gtest.h>
@@ -55,6 +56,36 @@ TEST(ClusterChecks, AFencedBrokerIsWeakAndAPartitionWithoutALeaderIsBroken) {
               "weak: 5 partitions are under-replicated: t-0, t-1, t-2, ...");
     topic.partitions[4].leader_id = -1;
     EXPECT_EQ(told(check_leaders(metadata)), "broken: 1 partitions have no leader: t-4");
+}
+
+TEST(ClusterChecks, AVoterIsUnconfirmedUntilItFetchesAgainOrIsOverdue) {
+    EXPECT_TRUE(has_unconfirmed_voter(quorum_of({{1, 100'000}, {2, 100'000}}), 100'000));
+    EXPECT_FALSE(has_unconfirmed_voter(quorum_of({{1, 100'300}, {2, 100'250}}), 100'000));
+    const Quorum overdue = quorum_of({{1, 103'000}, {2, 102'900}, {3, 99'900}});
+    EXPECT_FALSE(has_unconfirmed_voter(overdue, 100'000));
+    EXPECT_EQ(check_voters(overdue).verdict, Verdict::weak);
+}
+
+TEST(ClusterChecks, WithoutAControllerNothingIsCalledGood) {
+    Survey survey;
+    survey.brokers.push_back({.id = 1, .address = {"a", 1}, .view = survey.cluster});
+    survey.brokers.push_back({.id = 2, .address = {"localhost", 2}});
+    protocol::MetadataResponse metadata;
+    metadata.topics.emplace_back().name = "t";
+    metadata.topics[0].partitions.push_back({.leader_id = 2, .isr_nodes = {1, 2}});
+    for (const Check& check : checks_without_controller(survey, metadata, "lost")) {
+        EXPECT_EQ(check.verdict, check.what == "controller" ? Verdict::broken : Verdict::unknown);
+    }
+    EXPECT_EQ(told(check_addresses(survey, nullptr)),
+              "good: not checked for brokers that advertise a loopback address on another "
+              "machine: 2");
+
+    survey.brokers[1].failure = "connection refused";
+    EXPECT_EQ(told(checks_without_controller(survey, metadata, "lost").at(3)),
+              "broken: 1 partitions have no leader that responds: t-0");
+    EXPECT_EQ(told(check_addresses(survey, nullptr)),
+              "broken: broker 2 does not respond at its advertised address localhost:2 "
+              "(connection refused)");
 }
 
 }  // namespace

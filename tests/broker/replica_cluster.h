@@ -117,6 +117,7 @@ public:
     Task<Status> assign_directories(std::vector<broker::AssignedLog>) override {
         co_return Status();
     }
+    broker::NodeReport report() const override { return {}; }
     void recreate_log(const broker::PartitionKey&, LeaderEpoch) override {}
     void log_moved(const broker::AssignedLog&) override {}
     void directory_lost(const std::string&, const Error&) override {}

@@ -68,6 +68,7 @@ public:
     Task<Status> assign_directories(std::vector<broker::AssignedLog>) override {
         co_return Status();
     }
+    broker::NodeReport report() const override { return {}; }
     void recreate_log(const broker::PartitionKey&, LeaderEpoch) override {}
     void log_moved(const broker::AssignedLog&) override {}
     std::vector<std::string> created;

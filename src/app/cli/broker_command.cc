@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "app/cli/cluster_checks.h"
 #include "app/cli/moving.h"
+#include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
 #include "client/administration.h"
 #include "protocol/describe_log_dirs.h"
@@ -44,11 +46,22 @@ Cell cell_of(const std::optional<int64_t>& number) {
     return std::monostate{};
 }
 
+/// Without an active controller, nobody is fenced or unfenced.
+const char* state_of(const Survey& survey, int32_t id) {
+    const SurveyedBroker* const broker = survey.find(id);
+    if (broker == nullptr) return "unknown";
+    const bool is_stale = survey.has_lost_quorum();
+    if (broker->is_fenced) return is_stale && !broker->is_unreachable() ? "unknown" : "fenced";
+    if (broker->is_unreachable()) return "unreachable";
+    return is_stale && !broker->view ? "unknown" : "live";
+}
+
 class List final : public Command {
 public:
     Task<Status> run(Session session) override {
-        client::Administration administration(session.client);
-        CO_TRY(const auto cluster, co_await administration.cluster(session.deadline()));
+        CO_TRY(const Survey survey, co_await take_survey(session));
+        const protocol::DescribeClusterResponse& cluster = survey.cluster;
+        if (survey.has_lost_quorum()) print_error("ottla: " + describe_lost_quorum(survey) + "\n");
         CO_TRY(const Placed placed, co_await ask_placement(session));
         CO_TRY_STATUS(co_await session.client.brokers(session.deadline()));
         Rows rows{.columns = {"broker", "state", "rack", "address", "replicas", "preferred_leaders",
@@ -63,9 +76,11 @@ public:
                 leaders += is_there && partition.replicas.front() == broker.broker_id ? 1 : 0;
             }
             Disk disk;
-            if (!broker.is_fenced) disk = co_await ask_disk(session, broker.broker_id);
+            const SurveyedBroker* const asked = survey.find(broker.broker_id);
+            const bool responds = asked != nullptr && asked->view && !asked->is_unreachable();
+            if (!broker.is_fenced && responds) disk = co_await ask_disk(session, broker.broker_id);
             rows.rows.push_back(
-                {int64_t{broker.broker_id}, broker.is_fenced ? "fenced" : "live",
+                {int64_t{broker.broker_id}, state_of(survey, broker.broker_id),
                  broker.rack ? Cell(*broker.rack) : Cell(std::monostate{}),
                  to_string(Endpoint{broker.host, static_cast<uint16_t>(broker.port)}), replicas,
                  leaders, cell_of(disk.used), cell_of(disk.free)});

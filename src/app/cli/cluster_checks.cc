@@ -14,12 +14,16 @@ using Quorum = protocol::DescribeQuorumResponse::PartitionData;
 using TopicPartition = protocol::MetadataResponse::MetadataResponsePartition;
 
 constexpr int64_t kSilentMs = 10'000;
+/// Ottla's voters fetch three times a second, Apache Kafka's twice.
+constexpr int64_t kFetchOverdueMs = 2500;
+constexpr int64_t kRoundingMs = 5;
 constexpr size_t kMostNamed = 3;
 
 /// The first few, and that there are more.
-std::string named(const std::vector<std::string>& names) {
+std::string named(const std::vector<std::string>& names, std::string_view separator = ", ") {
     const auto shown = std::span(names).first(std::min(names.size(), kMostNamed));
-    return fmt::format("{}{}", fmt::join(shown, ", "), names.size() > kMostNamed ? ", ..." : "");
+    if (shown.size() == names.size()) return fmt::format("{}", fmt::join(shown, separator));
+    return fmt::format("{}{}...", fmt::join(shown, separator), separator);
 }
 
 template <class Matches>
@@ -44,6 +48,7 @@ std::string_view name_of(Verdict verdict) {
         case Verdict::good: return "good";
         case Verdict::weak: return "weak";
         case Verdict::broken: return "broken";
+        case Verdict::unknown: return "unknown";
     }
     return "?";
 }
@@ -56,13 +61,28 @@ Check check_controller(const Quorum& quorum) {
                         quorum.leader_epoch)};
 }
 
-Check check_voters(const Quorum& quorum) {
-    int64_t now = -1;  // As the leader's clock has it.
+int64_t leader_time(const Quorum& quorum) {
+    int64_t now = -1;
     for (const auto& voter : quorum.current_voters) now = std::max(now, voter.last_fetch_timestamp);
+    return now;
+}
+
+bool has_unconfirmed_voter(const Quorum& quorum, int64_t since) {
+    const int64_t now = leader_time(quorum);
+    return now >= 0 && std::ranges::any_of(quorum.current_voters, [&](const auto& voter) {
+               return voter.replica_id != quorum.leader_id &&
+                      voter.last_fetch_timestamp <= since + kRoundingMs &&
+                      now - voter.last_fetch_timestamp < kFetchOverdueMs;
+           });
+}
+
+Check check_voters(const Quorum& quorum) {
+    const int64_t now = leader_time(quorum);
     std::vector<std::string> silent;
     for (const auto& voter : quorum.current_voters) {
         const bool follows = now < 0 || voter.replica_id == quorum.leader_id ||
-                             now - voter.last_caught_up_timestamp < kSilentMs;
+                             (now - voter.last_caught_up_timestamp < kSilentMs &&
+                              now - voter.last_fetch_timestamp < kFetchOverdueMs);
         if (!follows) silent.push_back(std::to_string(voter.replica_id));
     }
     const size_t all = quorum.current_voters.size();
@@ -99,6 +119,103 @@ Check check_replicas(const protocol::MetadataResponse& metadata) {
     if (weak.empty()) return {"replicas", Verdict::good, "all replicas are in sync"};
     return {"replicas", Verdict::weak,
             fmt::format("{} partitions are under-replicated: {}", weak.size(), named(weak))};
+}
+
+Check check_addresses(const Survey& survey, const Quorum* quorum) {
+    const auto is_running = [quorum](int32_t id) {
+        const auto has_fetched = [&](const auto& one) {
+            return one.replica_id == id &&
+                   leader_time(*quorum) - one.last_fetch_timestamp < kFetchOverdueMs;
+        };
+        return quorum != nullptr && (std::ranges::any_of(quorum->current_voters, has_fetched) ||
+                                     std::ranges::any_of(quorum->observers, has_fetched));
+    };
+    std::vector<std::string> problems;
+    std::vector<std::string> skipped;
+    Verdict verdict = Verdict::good;
+    for (const SurveyedBroker& broker : survey.brokers) {
+        if (broker.is_unreachable()) {
+            const bool runs = broker.view || is_running(broker.id);
+            verdict = std::max(verdict, broker.is_fenced ? Verdict::weak : Verdict::broken);
+            problems.push_back(fmt::format(
+                "broker {} {} not respond at its advertised address {} ({})", broker.id,
+                runs ? "is running, but does" : "does", to_string(broker.address), broker.failure));
+        } else if (!broker.view) {
+            skipped.push_back(std::to_string(broker.id));
+        }
+        if (!broker.view) continue;
+        for (const std::string& problem : broker.view->ottla_problems) {
+            verdict = std::max(verdict, Verdict::weak);
+            problems.push_back(fmt::format("node {}: {}", broker.id, problem));
+        }
+        if (quorum != nullptr && Survey::has_no_controller(*broker.view)) {
+            verdict = std::max(verdict, Verdict::weak);
+            problems.push_back(
+                fmt::format("node {} cannot reach the active controller", broker.id));
+        }
+    }
+    if (!problems.empty()) return {"addresses", verdict, named(problems, "; ")};
+    if (skipped.empty()) {
+        return {"addresses", verdict, "every broker responds at its advertised address"};
+    }
+    return {"addresses", verdict,
+            fmt::format("not checked for brokers that advertise a loopback address on another "
+                        "machine: {}",
+                        named(skipped))};
+}
+
+std::vector<Check> checks_without_controller(const Survey& survey,
+                                             const protocol::MetadataResponse& metadata,
+                                             std::string why) {
+    const auto is_unreachable = [&survey](int32_t id) {
+        const SurveyedBroker* const broker = survey.find(id);
+        return broker != nullptr && broker->is_unreachable();
+    };
+    const std::string stale = "the metadata may be stale without an active controller";
+    std::vector<Check> checks{{"controller", Verdict::broken, std::move(why)},
+                              {"voters", Verdict::unknown, "only an active controller knows"},
+                              {"brokers", Verdict::unknown, stale},
+                              {"leaders", Verdict::unknown, stale},
+                              {"replicas", Verdict::unknown, stale}};
+    std::vector<std::string> down;
+    for (const SurveyedBroker& broker : survey.brokers) {
+        if (broker.is_unreachable()) down.push_back(std::to_string(broker.id));
+    }
+    if (!down.empty()) {
+        checks[2] = {"brokers", Verdict::broken,
+                     fmt::format("{} of {} do not respond: {}", down.size(), survey.brokers.size(),
+                                 named(down))};
+    }
+    const auto leaderless = partitions_where(metadata, [&](const TopicPartition& one) {
+        return one.leader_id < 0 || is_unreachable(one.leader_id);
+    });
+    if (!leaderless.empty()) {
+        checks[3] = {"leaders", Verdict::broken,
+                     fmt::format("{} partitions have no leader that responds: {}",
+                                 leaderless.size(), named(leaderless))};
+    }
+    const auto stalled = partitions_where(metadata, [&](const TopicPartition& one) {
+        return std::ranges::any_of(one.isr_nodes, is_unreachable);
+    });
+    if (!stalled.empty()) {
+        checks[4] = {"replicas", Verdict::broken,
+                     fmt::format("{} partitions cannot commit, because a member of their ISR does "
+                                 "not respond: {}",
+                                 stalled.size(), named(stalled))};
+    }
+    return checks;
+}
+
+std::string describe_lost_quorum(const Survey& survey) {
+    std::vector<std::string> voters;
+    for (const auto& voter : survey.cluster.ottla_voters) {
+        voters.push_back(std::to_string(voter.node_id));
+    }
+    return fmt::format(
+        "node {} has no active controller: a majority of the voters{} is down or cut off; start "
+        "them again, or see \"Two of three nodes are lost\" in docs/OPERATIONS.md",
+        survey.cluster.ottla_node_id,
+        voters.empty() ? "" : fmt::format(" ({})", fmt::join(voters, ", ")));
 }
 
 }  // namespace ottla::app

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "app/cli/survey.h"
 #include "protocol/describe_cluster.h"
 #include "protocol/describe_quorum.h"
 #include "protocol/metadata.h"
@@ -15,8 +16,9 @@ namespace ottla::app {
 
 enum class Verdict : uint8_t {
     good,
-    weak,   ///< everything is served, and the next failure may be one too many
-    broken  ///< somebody is not served
+    weak,    ///< everything is served, and the next failure may be one too many
+    broken,  ///< somebody is not served
+    unknown  ///< what is known may be stale
 };
 std::string_view name_of(Verdict verdict);
 
@@ -32,5 +34,21 @@ Check check_voters(const protocol::DescribeQuorumResponse::PartitionData& quorum
 Check check_brokers(const protocol::DescribeClusterResponse& cluster);
 Check check_leaders(const protocol::MetadataResponse& metadata);
 Check check_replicas(const protocol::MetadataResponse& metadata);
+
+/// The leader's clock, in milliseconds.
+int64_t leader_time(const protocol::DescribeQuorumResponse::PartitionData& quorum);
+/// A voter has not fetched since `since`, but is not overdue yet: it may have just failed.
+bool has_unconfirmed_voter(const protocol::DescribeQuorumResponse::PartitionData& quorum,
+                           int64_t since);
+/// Brokers that do not respond at their advertised addresses, and addresses that nodes have found wrong themselves.
+/// `quorum` tells which fenced brokers are running; it may be null.
+Check check_addresses(const Survey& survey,
+                      const protocol::DescribeQuorumResponse::PartitionData* quorum);
+/// What stands for the five checks above when no active controller responds. `why` is the reason.
+std::vector<Check> checks_without_controller(const Survey& survey,
+                                             const protocol::MetadataResponse& metadata,
+                                             std::string why);
+/// Says which nodes report a lost quorum, and what to do.
+std::string describe_lost_quorum(const Survey& survey);
 
 }  // namespace ottla::app

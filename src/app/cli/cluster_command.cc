@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // ottla cluster health | new-id
+#include <fmt/format.h>
+
 #include "app/cli/cli.h"
 #include "app/cli/cluster_checks.h"
-#include "app/cli/topics.h"
+#include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
 #include "base/uuid.h"
 #include "client/administration.h"
@@ -11,32 +13,78 @@ namespace ottla::app {
 
 namespace {
 
+/// The state of the quorum once every voter has either fetched again or is overdue. Its first response may still
+/// count voters that have just failed.
+Task<Result<client::Quorum>> ask_confirmed_quorum(Session session, std::optional<Endpoint> source) {
+    constexpr Duration kPollInterval = std::chrono::milliseconds(50);
+    constexpr int kMaxPolls = 100;
+    CO_TRY(client::Quorum quorum, co_await ask_quorum(session, source));
+    const int64_t since = leader_time(quorum.state);
+    for (int poll = 0; poll < kMaxPolls && has_unconfirmed_voter(quorum.state, since); ++poll) {
+        CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
+        CO_TRY(quorum, co_await ask_quorum(session, source));
+    }
+    co_return quorum;
+}
+
+Task<Result<std::vector<Check>>> run_checks(Session session) {
+    CO_TRY(Survey survey, co_await take_survey(session));
+    Result<client::Quorum> quorum = fail(ErrorCode::not_controller);
+    if (!survey.has_lost_quorum()) {
+        const Instant began = session.client.runtime().now();
+        quorum = co_await ask_confirmed_quorum(session, survey.source);
+        if (session.client.runtime().now() - began > std::chrono::seconds(1)) {
+            CO_TRY(survey, co_await take_survey(session));
+        }
+    }
+    CO_TRY(client::Connection* const source, co_await connect_to_source(session, survey.source));
+    protocol::MetadataRequest request;
+    request.allow_auto_topic_creation = false;
+    CO_TRY(const auto metadata, co_await source->call(std::move(request), session.deadline()));
+    std::vector<Check> checks;
+    if (survey.has_lost_quorum()) {
+        checks = checks_without_controller(survey, metadata, describe_lost_quorum(survey));
+    } else if (!quorum && quorum.error().code == ErrorCode::cluster_authorization_failed) {
+        const std::string why = "this user lacks the ACL Describe on the cluster";
+        checks = {{"controller", Verdict::unknown, why},
+                  {"voters", Verdict::unknown, why},
+                  check_brokers(survey.cluster),
+                  check_leaders(metadata),
+                  check_replicas(metadata)};
+    } else if (!quorum) {
+        const std::string why = "no active controller responds: " + quorum.error().detail;
+        checks = checks_without_controller(survey, metadata, why);
+    } else if (Check voters = check_voters(quorum->state); voters.verdict == Verdict::broken) {
+        checks = checks_without_controller(
+            survey, metadata,
+            fmt::format("node {} has lost its majority", quorum->state.leader_id));
+        checks[1] = std::move(voters);
+    } else {
+        checks = {check_controller(quorum->state), std::move(voters), check_brokers(survey.cluster),
+                  check_leaders(metadata), check_replicas(metadata)};
+    }
+    checks.push_back(check_addresses(survey, quorum ? &quorum->state : nullptr));
+    co_return checks;
+}
+
 class Health final : public Command {
 public:
     Task<Status> run(Session session) override {
-        client::Administration administration(session.client);
-        CO_TRY(const auto cluster, co_await administration.cluster(session.deadline()));
-        CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
-        auto asking = administration.quorum(session.deadline());
-        const auto quorum = co_await std::move(asking);
-        std::vector<Check> checks;
-        if (quorum) {
-            checks = {check_controller(quorum->state), check_voters(quorum->state)};
-        } else {
-            checks = {{"controller", Verdict::broken, quorum.error().detail}};
-        }
-        checks.push_back(check_brokers(cluster));
-        checks.push_back(check_leaders(metadata));
-        checks.push_back(check_replicas(metadata));
+        CO_TRY(const std::vector<Check> checks, co_await run_checks(session));
         Rows rows{.columns = {"check", "state", "why"}, .rows = {}};
-        bool is_good = true;
+        bool has_problem = false;
+        bool has_unknown = false;
         for (const Check& check : checks) {
-            is_good = is_good && check.verdict == Verdict::good;
+            const bool is_unknown = check.verdict == Verdict::unknown;
+            has_unknown = has_unknown || is_unknown;
+            has_problem = has_problem || (!is_unknown && check.verdict != Verdict::good);
             rows.rows.push_back({check.what, std::string(name_of(check.verdict)), check.why});
         }
         print(render(rows, session.format));
-        if (is_good) co_return Status{};
-        co_return fail(ErrorCode::unknown_server_error, "the cluster is not healthy");
+        if (!has_problem && !has_unknown) co_return Status{};
+        co_return fail(ErrorCode::unknown_server_error,
+                       has_problem ? "the cluster is not healthy"
+                                   : "no problem was found, but some checks could not be made");
     }
 };
 

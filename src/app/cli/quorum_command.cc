@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "app/cli/cli.h"
+#include "app/cli/cluster_checks.h"
+#include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
 #include "base/uuid.h"
 #include "client/administration.h"
@@ -40,11 +42,22 @@ void warn_of_two(int64_t voters) {
 class Describe final : public Command {
 public:
     Task<Status> run(Session session) override {
-        client::Administration administration(session.client);
-        CO_TRY(const client::Quorum quorum, co_await administration.quorum(session.deadline()));
         Rows rows{.columns = {"node", "role", "epoch", "log_end", "lag", "caught_up_ms_ago",
                               "address", "directory"},
                   .rows = {}};
+        const Instant deadline = session.deadline();
+        Result<client::Quorum> response = co_await ask_quorum(session, std::nullopt);
+        while (!response && response.error().code == ErrorCode::request_timed_out) {
+            CO_TRY(const Survey survey, co_await take_survey(session));
+            if (survey.has_lost_quorum()) {
+                add_own_views(survey, rows);
+                print(render(rows, session.format));
+                co_return fail(ErrorCode::not_controller, describe_lost_quorum(survey));
+            }
+            if (session.client.runtime().now() >= deadline) break;
+            response = co_await ask_quorum(session, survey.source);
+        }
+        CO_TRY(const client::Quorum quorum, std::move(response));
         for (const Replica& voter : quorum.state.current_voters) {
             const bool leads = voter.replica_id == quorum.state.leader_id;
             rows.rows.push_back(row_of(quorum, voter, leads ? "leader" : "voter"));
@@ -57,6 +70,23 @@ public:
     }
 
 private:
+    /// Without a leader: each voter as it describes itself.
+    static void add_own_views(const Survey& survey, Rows& rows) {
+        const Cell unknown = std::monostate{};
+        for (const auto& voter : survey.cluster.ottla_voters) {
+            const SurveyedBroker* const node = survey.find(voter.node_id);
+            const bool responds = node != nullptr && node->view && node->view->ottla_node_id >= 0;
+            const char* role = "unknown";
+            if (node != nullptr && node->is_unreachable()) role = "unreachable";
+            if (responds) role = "voter";
+            rows.rows.push_back({int64_t{voter.node_id}, role,
+                                 responds ? Cell(int64_t{node->view->ottla_quorum_epoch}) : unknown,
+                                 responds ? Cell(node->view->ottla_metadata_end) : unknown, unknown,
+                                 unknown,
+                                 to_string(Endpoint{voter.host, static_cast<uint16_t>(voter.port)}),
+                                 to_string(voter.directory_id)});
+        }
+    }
     static std::vector<Cell> row_of(const client::Quorum& quorum,
                                     const Replica& one,
                                     std::string role) {

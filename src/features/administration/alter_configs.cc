@@ -8,6 +8,8 @@
 
 #include "base/listener_settings.h"
 #include "base/printable.h"
+#include "base/settings/logs.h"
+#include "config/cordoned.h"
 #include "controller/refusal.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
@@ -66,11 +68,22 @@ metadata::ConfigValues values_after(
     const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
     constexpr int8_t kSet = 0;
     constexpr int8_t kDelete = 1;
+    constexpr int8_t kAppend = 2;
     metadata::ConfigValues values =
         context.services().metadata.effective().dynamic(metadata::Scope::this_broker);
     for (const auto& config : resource.configs) {
         if (config.config_operation == kDelete) values.erase(config.name);
-        if (config.config_operation == kSet && config.value) values[config.name] = *config.value;
+        if (config.config_operation == kDelete || !config.value) continue;
+        if (config.config_operation == kSet) {
+            values[config.name] = *config.value;
+            continue;
+        }
+        std::vector<std::string> items = split_list(values[config.name]);
+        for (std::string& item : split_list(*config.value)) {
+            std::erase(items, item);
+            if (config.config_operation == kAppend) items.push_back(std::move(item));
+        }
+        values[config.name] = fmt::format("{}", fmt::join(items, ","));
     }
     return values;
 }
@@ -83,7 +96,34 @@ metadata::ConfigValues values_after(const Context&,
     return values;
 }
 
-/// Only this node can tell whether the key stores that it is given are usable.
+/// A listener keeps the security settings that it was opened with.
+Status check_open_listeners(const metadata::EffectiveSettings& now,
+                            const Settings& proposed,
+                            const metadata::ConfigValues& after) {
+    const metadata::ConfigValues& before = now.dynamic(metadata::Scope::this_broker);
+    for (const auto* values : {&after, &before}) {
+        for (const auto& [name, value] : *values) {
+            if (values == &after && is_fixed_listener_setting(now.configured(), name)) {
+                return fail(ErrorCode::invalid_config,
+                            fmt::format("{} can be set only in the broker's configuration file, "
+                                        "which defines that listener",
+                                        name));
+            }
+            const bool stays_open = is_fixed_listener_setting(now.settings(), name) &&
+                                    is_fixed_listener_setting(proposed, name);
+            const bool is_same = before.contains(name) && after.contains(name) &&
+                                 now.settings().find(name) == proposed.find(name);
+            if (!stays_open || is_same) continue;
+            return fail(ErrorCode::invalid_config,
+                        fmt::format("{} cannot change while its listener is open: add a new "
+                                    "listener, or remove this one first",
+                                    name));
+        }
+    }
+    return {};
+}
+
+/// Only this node can tell whether the key stores, listeners and directories that it is given are usable.
 template <class Resource>
 Task<Status> check_own_change(AdminContext context, Resource resource) {
     CO_TRY_STATUS(check_broker(context, resource.resource_name));
@@ -91,18 +131,25 @@ Task<Status> check_own_change(AdminContext context, Resource resource) {
     if (!context.may_cluster(security::Operation::alter_configs, Audited::if_denied)) {
         co_return std::unexpected(controller::not_authorized(security::ResourceType::cluster));
     }
+    const metadata::EffectiveSettings& effective = context.services().metadata.effective();
+    const metadata::ConfigValues after = values_after(context, resource);
+    const Settings proposed = metadata::with_dynamic(effective.configured(), after);
+    Status checked = check_open_listeners(effective, proposed, after);
+    if (checked && after.contains(std::string_view(setting::kCordonedLogDirs))) {
+        checked = broker::check_cordoned(proposed);
+    }
     const bool replaces_all = std::is_same_v<Resource, AlterConfigsRequest::AlterConfigsResource>;
-    const bool names_store = std::ranges::any_of(resource.configs, [](const auto& config) {
-        return is_listener_store_setting(config.name);
+    const bool names_listener = std::ranges::any_of(resource.configs, [](const auto& config) {
+        return is_listener_store_setting(config.name) || config.name == "listeners" ||
+               config.name == "listener.security.protocol.map";
     });
-    if (!replaces_all && !names_store) co_return Status();
-    const Settings proposed = metadata::with_dynamic(
-        context.services().metadata.effective().configured(), values_after(context, resource));
-    auto work = [proposed](broker::Administration& first) {
-        return first.metadata().check_settings(proposed);
-    };
-    auto checking = context.on(ShardIndex{0}, std::move(work));
-    Status checked = co_await std::move(checking);
+    if (checked && (replaces_all || names_listener)) {
+        auto work = [proposed](broker::Administration& first) {
+            return first.metadata().check_settings(proposed);
+        };
+        auto checking = context.on(ShardIndex{0}, std::move(work));
+        checked = co_await std::move(checking);
+    }
     if (!checked) checked.error().code = ErrorCode::invalid_request;  // As Kafka: KAFKA-13609.
     co_return checked;
 }

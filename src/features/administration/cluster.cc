@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/format.h>
 
+#include "base/loopback.h"
 #include "base/printable.h"
 #include "features/administration/apis.h"
 #include "server/common.h"
+#include "shard/controller_client.h"
 
 namespace ottla::server {
 
@@ -35,6 +37,39 @@ void list_controllers(const Context& context, protocol::DescribeClusterResponse&
             const Endpoint endpoint = dialled ? context.session.local : Endpoint{at.host, at.port};
             response.brokers.push_back({id.value(), endpoint.host, endpoint.port, {}, false});
         }
+    }
+}
+
+/// By their inter-broker addresses. Their loopback addresses mean nothing on this machine.
+std::vector<int32_t> brokers_on_other_machines(const Context& context) {
+    const std::string listener = broker::peer_listeners(context.node().settings).broker;
+    const metadata::Broker* const self = context.image().broker(context.node().id);
+    const metadata::ListenerEndpoint* const own = self ? self->endpoint(listener) : nullptr;
+    std::vector<int32_t> ids;
+    for (const auto& [id, broker] : context.image().brokers) {
+        const metadata::ListenerEndpoint* const other = broker->endpoint(listener);
+        if (own == nullptr || other == nullptr) continue;
+        if (other->host != own->host && !is_loopback_host(other->host)) ids.push_back(id.value());
+    }
+    return ids;
+}
+
+void add_own_view(const Context& context,
+                  broker::NodeReport report,
+                  protocol::DescribeClusterResponse& response) {
+    response.ottla_node_id = context.node().id.value();
+    response.ottla_active_controller = report.active_controller.value();
+    response.ottla_quorum_epoch = report.quorum_epoch.value();
+    response.ottla_metadata_end = report.metadata_end.value();
+    const std::string& peer = context.session.peer.host;
+    if (is_loopback_host(peer) || peer == context.session.local.host) {
+        response.ottla_remote_brokers = brokers_on_other_machines(context);
+    }
+    if (!context.may_cluster(security::Operation::describe, Audited::never)) return;
+    response.ottla_problems = std::move(report.problems);
+    for (const broker::NodeReport::Voter& voter : report.voters) {
+        response.ottla_voters.push_back(
+            {voter.id.value(), voter.address.host, voter.address.port, voter.directory});
     }
 }
 
@@ -76,6 +111,10 @@ Task<protocol::DescribeClusterResponse> handle_describe_cluster(
     }
     if (request.include_cluster_authorized_operations) {
         response.cluster_authorized_operations = cluster_operations(context);
+    }
+    if (request.ottla_include_view) {
+        broker::NodeReport report = co_await context.services().controller.report();
+        add_own_view(context, std::move(report), response);
     }
     co_return response;
 }

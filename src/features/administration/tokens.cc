@@ -20,11 +20,9 @@ using security::ResourceType;
 
 bool may_have_tokens(const Context& context) {
     const Session& session = context.session;
-    const auto& protections = context.node().protections;
-    const auto found = protections.find(session.listener);
-    if (found == protections.end() || session.is_by_token) return false;
-    return found->second->has_sasl() ||
-           (found->second->has_tls() && session.principal != "ANONYMOUS");
+    if (session.is_by_token) return false;
+    return session.authentication != nullptr ||
+           (session.has_tls && session.principal != "ANONYMOUS");
 }
 
 template <class Request>

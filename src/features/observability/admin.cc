@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cmath>
 #include <set>
 
 #include "base/version.h"
@@ -132,6 +133,7 @@ Task<Health> Admin::view_health() {
     const metadata::Broker* const self = metadata_.image().broker(node_.id);
     health.is_fenced = self == nullptr || self->fenced || monitor_.is_withdrawn();
     health.listeners_without_keys = node_view_.listeners_without_keys();
+    health.address_problems = node_view_.address_problems();
     auto counting = view_cluster();
     health.cluster = co_await std::move(counting);
     co_return health;
@@ -181,22 +183,28 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
     const auto gauge = [&out](std::string_view name, std::string_view help, int64_t value) {
         out.gauge(name, help, static_cast<double>(value));
     };
+    const BrokerId active = node_view_.active_controller();
+    // Without a controller, failures do not reach the metadata.
+    const auto current = [&](std::string_view name, std::string_view help, int64_t value) {
+        out.gauge(name, help, active == kNoBroker ? std::nan("") : static_cast<double>(value));
+    };
     const metadata::MetadataImage& image = metadata_.image();
     gauge("ottla_cluster_brokers", "Registered brokers.",
           static_cast<int64_t>(image.brokers.size()));
-    gauge("ottla_cluster_live_brokers", "Brokers that are not fenced.",
-          static_cast<int64_t>(image.live_brokers().size()));
+    current("ottla_cluster_live_brokers", "Brokers that are not fenced; NaN without a controller.",
+            static_cast<int64_t>(image.live_brokers().size()));
     gauge("ottla_cluster_topics", "Topics in the cluster.",
           static_cast<int64_t>(image.topics.size()));
     gauge("ottla_cluster_partitions", "Partitions in the cluster.", cluster.partitions);
-    gauge("ottla_cluster_offline_partitions", "Partitions without a leader.", cluster.offline);
-    gauge("ottla_cluster_under_replicated_partitions",
-          "Under-replicated partitions in the cluster.", cluster.under_replicated);
+    current("ottla_cluster_offline_partitions",
+            "Partitions without a leader; NaN without a controller.", cluster.offline);
+    current("ottla_cluster_under_replicated_partitions",
+            "Under-replicated partitions in the cluster; NaN without a controller.",
+            cluster.under_replicated);
     gauge("ottla_cluster_reassigning_partitions", "Partitions with a reassignment in progress.",
           cluster.reassigning);
     gauge("ottla_replicas_not_in_sync", "Replicas on this node that are not in the ISR.",
           cluster.behind);
-    const BrokerId active = node_view_.active_controller();
     gauge("ottla_active_controller", "1 on the node that leads the metadata quorum.",
           active == node_.id ? 1 : 0);
     gauge("ottla_controller_known", "1 while this node knows an active controller.",

@@ -30,6 +30,7 @@ public:
     [[nodiscard]] virtual Phase phase() const = 0;
     [[nodiscard]] virtual BrokerId active_controller() const = 0;
     [[nodiscard]] virtual std::vector<std::string> listeners_without_keys() const = 0;
+    [[nodiscard]] virtual std::vector<std::string> address_problems() const = 0;
 
 protected:
     ~NodeView() = default;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "base/printable.h"
 
@@ -98,8 +99,9 @@ std::string Exposition::text() const {
     for (const auto& [name, family] : families_) {
         out += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name, family.help, name, family.type);
         for (const auto& [labels, value] : family.values) {
-            out += labels.empty() ? fmt::format("{} {}\n", name, value)
-                                  : fmt::format("{}{{{}}} {}\n", name, labels, value);
+            const std::string text = std::isnan(value) ? "NaN" : fmt::format("{}", value);
+            out += labels.empty() ? fmt::format("{} {}\n", name, text)
+                                  : fmt::format("{}{{{}}} {}\n", name, labels, text);
         }
         for (const auto& [labels, times] : family.times) print(name, labels, times, out);
     }

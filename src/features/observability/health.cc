@@ -9,7 +9,7 @@ namespace ottla::admin {
 std::vector<std::string> Health::why_not_ready() const {
     if (phase == Phase::starting) return {"the node is starting"};
     if (phase == Phase::stopping) return {"the node is stopping"};
-    std::vector<std::string> reasons;
+    std::vector<std::string> reasons = address_problems;
     if (active_controller == kNoBroker) reasons.emplace_back("there is no active controller");
     for (const std::string& listener : listeners_without_keys) {
         reasons.push_back(

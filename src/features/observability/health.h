@@ -22,6 +22,8 @@ struct Health {
     ClusterView cluster{};
     /// Their OAUTHBEARER logins wait for the issuer's keys.
     std::vector<std::string> listeners_without_keys{};
+    /// Addresses at which other nodes cannot reach this one, a sentence each.
+    std::vector<std::string> address_problems{};
 
     /// A sentence for each reason; empty: it is ready.
     [[nodiscard]] std::vector<std::string> why_not_ready() const;

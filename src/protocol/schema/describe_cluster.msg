@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The nodes of the cluster; v1 asks for controllers, v2 also for fenced brokers.
+# Tags from 20000 on are Ottla's own; Kafka skips them. With them a node tells what it sees itself (ADR 109).
 api 60 DescribeCluster broker controller
 versions 0-2
 flexible 0
@@ -8,6 +9,7 @@ request
   include_cluster_authorized_operations bool
   endpoint_type                         int8 = 1 v1+  # 1 brokers, 2 controllers
   include_fenced_brokers                bool     v2+
+  ottla_include_view                    bool     tag 20000
 
 response
   throttle_time_ms              int32
@@ -23,3 +25,14 @@ response
     rack      string?
     is_fenced bool    v2+
   cluster_authorized_operations int32 = -2147483648
+  ottla_node_id                 int32 = -1 tag 20000  # who responds; -1: the other tags say nothing
+  ottla_active_controller       int32 = -1 tag 20001  # the one that this node leads or follows now
+  ottla_quorum_epoch            int32 tag 20002
+  ottla_metadata_end            int64 tag 20003
+  ottla_remote_brokers          [int32] tag 20004  # for a client on this node's machine: those on other machines
+  ottla_problems                [string] tag 20005  # this and the voters need Describe on the cluster
+  ottla_voters                  [OttlaVoter] tag 20006
+    node_id      int32
+    host         string
+    port         int32
+    directory_id uuid

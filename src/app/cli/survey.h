@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// Survey: what each broker says when it is asked directly, at the address that it advertises. Without an active
+// controller the metadata goes stale, and this is all that can be known (docs/adr/0109).
+// pure
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ottla/result.h"
+#include "ottla/transport.h"
+#include "protocol/describe_cluster.h"
+
+namespace ottla::app {
+
+struct SurveyedBroker {
+    int32_t id = -1;
+    Endpoint address;
+    bool is_fenced = false;
+    /// Its response. Only Ottla's has the node's own view.
+    std::optional<protocol::DescribeClusterResponse> view{};
+    /// Why there is none. Empty if it was not asked: it advertises a loopback address on another machine.
+    std::string failure{};
+
+    [[nodiscard]] bool is_unreachable() const { return !failure.empty(); }
+};
+
+struct Survey {
+    /// The response of the node that knows most.
+    protocol::DescribeClusterResponse cluster;
+    /// Where that node is; nothing for the bootstrap server.
+    std::optional<Endpoint> source;
+    /// By id.
+    std::vector<SurveyedBroker> brokers;
+
+    /// Every node that responded says that it has no active controller.
+    [[nodiscard]] bool has_lost_quorum() const { return has_no_controller(cluster); }
+    /// Null: no such broker is registered.
+    [[nodiscard]] const SurveyedBroker* find(int32_t id) const {
+        for (const SurveyedBroker& broker : brokers) {
+            if (broker.id == id) return &broker;
+        }
+        return nullptr;
+    }
+    static bool has_no_controller(const protocol::DescribeClusterResponse& view) {
+        return view.ottla_node_id >= 0 && view.ottla_active_controller < 0;
+    }
+};
+
+}  // namespace ottla::app

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/take_survey.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/loopback.h"
+
+namespace ottla::app {
+
+namespace {
+
+constexpr Duration kSurveyTimeout = std::chrono::seconds(2);
+/// Longer than an election takes.
+constexpr Duration kQuorumTimeout = std::chrono::seconds(3);
+
+Task<Result<protocol::DescribeClusterResponse>> ask_view(client::Connection& connection,
+                                                         Instant deadline) {
+    protocol::DescribeClusterRequest request;
+    request.include_fenced_brokers = true;
+    request.ottla_include_view = true;
+    CO_TRY(auto view, co_await connection.call(request, deadline));
+    if (view.error_code == 0) co_return view;
+    const auto code = static_cast<ErrorCode>(view.error_code);
+    co_return fail(code, view.error_message.value_or(std::string(name_of(code))));
+}
+
+Task<SurveyedBroker> ask_broker(Session session, SurveyedBroker broker, std::string cluster_id) {
+    const Instant deadline =
+        session.client.runtime().now() + std::min(session.timeout, kSurveyTimeout);
+    const auto connection = co_await session.client.at(broker.address, deadline);
+    if (!connection) {
+        broker.failure = connection.error().detail;
+        co_return broker;
+    }
+    auto view = co_await ask_view(**connection, deadline);
+    if (!view) {
+        broker.failure = view.error().detail;
+    } else if (view->cluster_id != cluster_id) {
+        broker.failure = fmt::format("a broker of cluster {} listens there", view->cluster_id);
+    } else if (view->ottla_node_id >= 0 && view->ottla_node_id != broker.id) {
+        broker.failure = fmt::format("broker {} listens there", view->ottla_node_id);
+    } else {
+        broker.view = *std::move(view);
+    }
+    co_return broker;
+}
+
+bool knows_more(const protocol::DescribeClusterResponse& one,
+                const protocol::DescribeClusterResponse& other) {
+    return std::pair(!Survey::has_no_controller(one), one.ottla_metadata_end) >
+           std::pair(!Survey::has_no_controller(other), other.ottla_metadata_end);
+}
+
+}  // namespace
+
+Task<Result<Survey>> take_survey(Session session) {
+    CO_TRY(client::Connection* const first, co_await session.client.any(session.deadline()));
+    CO_TRY(const auto cluster, co_await ask_view(*first, session.deadline()));
+    Survey survey{.cluster = cluster, .source = {}, .brokers = {}};
+    std::vector<Task<SurveyedBroker>> asking;
+    for (const auto& one : cluster.brokers) {
+        SurveyedBroker broker{.id = one.broker_id,
+                              .address = {one.host, static_cast<uint16_t>(one.port)},
+                              .is_fenced = one.is_fenced};
+        if (is_loopback_host(one.host) &&
+            std::ranges::count(cluster.ottla_remote_brokers, broker.id) > 0) {
+            survey.brokers.push_back(std::move(broker));
+        } else {
+            asking.push_back(ask_broker(session, std::move(broker), cluster.cluster_id));
+        }
+    }
+    auto all = when_all(session.client.runtime(), std::move(asking));
+    std::vector<SurveyedBroker> asked = co_await std::move(all);
+    for (SurveyedBroker& broker : asked) {
+        if (broker.view && knows_more(*broker.view, survey.cluster)) {
+            survey.cluster = *broker.view;
+            survey.source = broker.address;
+        }
+        // A broker may be reachable at the bootstrap address alone.
+        if (!broker.view && broker.id == cluster.ottla_node_id) broker.view = cluster;
+        survey.brokers.push_back(std::move(broker));
+    }
+    for (SurveyedBroker& broker : survey.brokers) {
+        for (const auto& known : survey.cluster.brokers) {
+            if (known.broker_id == broker.id) broker.is_fenced = known.is_fenced;
+        }
+    }
+    std::ranges::sort(survey.brokers, {}, &SurveyedBroker::id);
+    co_return survey;
+}
+
+Task<Result<client::Connection*>> connect_to_source(Session session,
+                                                    std::optional<Endpoint> source) {
+    if (source) return session.client.at(*std::move(source), session.deadline());
+    return session.client.any(session.deadline());
+}
+
+Task<Result<client::Quorum>> ask_quorum(Session session, std::optional<Endpoint> source) {
+    CO_TRY(client::Connection* const connection,
+           co_await connect_to_source(session, std::move(source)));
+    const Duration timeout = std::min(session.timeout, kQuorumTimeout);
+    co_return co_await client::describe_quorum(*connection,
+                                               session.client.runtime().now() + timeout);
+}
+
+}  // namespace ottla::app
