@@ -8,9 +8,9 @@ ottla_module(groups COLD
         consumer/client_blobs.cc consumer/consumer_change.cc consumer/consumer_group.cc consumer/consumer_groups.cc
         consumer/consumer_groups_rules.cc consumer/consumer_records.cc group_requests.cc groups_admin.cc
         groups_migration.cc migration.cc rebalance_causes.cc unserved_groups.cc
-    UNIT classic/classic_groups_join.cc group_coordinators.cc handlers/group_admin.cc
+    UNIT group_coordinators.cc handlers/group_admin.cc
         handlers/transaction_offsets.cc transaction_offsets.cc
     UNIT handlers/apis.cc handlers/consumer_groups.cc handlers/coordinator_call.cc handlers/group_offsets.cc
-        handlers/groups.cc consumer/consumer_groups_classic.cc
-    UNIT consumer/reconciliation.cc
+        handlers/groups.cc
+    UNIT consumer/reconciliation.cc classic/classic_groups_join.cc consumer/consumer_groups_classic.cc groups.cc
     LINK PkgConfig::xxhash)

@@ -17,25 +17,40 @@
 #pragma once
 
 #include <array>
+#include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "coordinator/machine.h"
-#include "features/groups/classic/classic_groups.h"
-#include "features/groups/consumer/consumer_groups.h"
+#include "features/groups/cluster_facts.h"
+#include "features/groups/consumer/home.h"
 #include "features/groups/group_settings.h"
+#include "features/groups/group_type.h"
 #include "features/groups/offsets/group_offsets.h"
 #include "features/groups/unserved_groups.h"
+#include "protocol/consumer_group_describe.h"
+#include "protocol/consumer_group_heartbeat.h"
 #include "protocol/delete_groups.h"
 #include "protocol/describe_groups.h"
+#include "protocol/heartbeat.h"
+#include "protocol/join_group.h"
+#include "protocol/leave_group.h"
 #include "protocol/list_groups.h"
 #include "protocol/offset_commit.h"
 #include "protocol/offset_delete.h"
 #include "protocol/offset_fetch.h"
+#include "protocol/sync_group.h"
 #include "protocol/txn_offset_commit.h"
 
 namespace ottla::coordinator {
+
+// Declared only, so that a change of a protocol does not rebuild the handlers.
+class ClassicGroup;
+class ClassicGroups;
+class ConsumerGroup;
+class ConsumerGroups;
 
 /// One group of an OffsetFetch; `topics` are names, whatever the version asked by.
 struct OffsetsAsked {
@@ -47,14 +62,11 @@ struct OffsetsAsked {
     int32_t member_epoch = -1;
 };
 
-class Groups final : public Machine, private ConsumerGroups::Home {
+class Groups final : public Machine, private ConsumerGroupsHome {
 public:
     /// The facts are those of the shard, and outlive this.
-    Groups(GroupSettings settings, ClusterFacts& cluster)
-        : settings_(std::move(settings)),
-          cluster_(cluster),
-          classic_(settings_),
-          consumers_(settings_, cluster, *this) {}
+    Groups(GroupSettings settings, ClusterFacts& cluster);
+    ~Groups() override;
     Groups(const Groups&) = delete;
     Groups& operator=(const Groups&) = delete;
     /// Some settings may change at any time.
@@ -111,26 +123,18 @@ public:
     Status replay(const RecordPlace& place, const StateRecord& record) override;
     void end_transaction(const RecordPlace& marker, bool committed) override;
     void loaded(Turn turn) override;
-    void written(uint64_t id, const Status& outcome, Turn turn) override {
-        classic_.written(id, outcome, turn);
-    }
+    void written(uint64_t id, const Status& outcome, Turn turn) override;
     [[nodiscard]] Instant next_deadline() const override;
     void expire(Turn turn) override;
 
-    [[nodiscard]] const ClassicGroup* find(const std::string& group) const {
-        return classic_.find(group);
-    }
-    /// f(const std::string& group, const RebalanceCauses&) for the groups of both protocols.
-    template <class F>
-    void for_each_causes(F f) const {
-        for (const auto& [id, group] : classic_.all()) f(id, group.causes);
-        for (const auto& [id, group] : consumers_.all()) f(id, group.causes);
-    }
+    [[nodiscard]] const ClassicGroup* find(const std::string& group) const;
+    /// Calls `f` for each group of both protocols and each cause that it has rebalanced for.
+    void for_each_rebalance_count(
+        const std::function<void(const std::string& group, std::string_view cause, int64_t count)>&
+            f) const;
     [[nodiscard]] const GroupOffsets& offsets() const { return offsets_; }
-    [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const {
-        return consumers_.find(group);
-    }
-    [[nodiscard]] size_t size() const { return classic_.all().size() + consumers_.all().size(); }
+    [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const;
+    [[nodiscard]] size_t size() const;
 
 private:
     // groups_migration.cc
@@ -170,15 +174,17 @@ private:
 
     GroupSettings settings_;
     ClusterFacts& cluster_;
-    ClassicGroups classic_;
-    ConsumerGroups consumers_;
+    struct Protocols;
+    const std::unique_ptr<Protocols> protocols_;
+    ClassicGroups& classic_;
+    ConsumerGroups& consumers_;
     UnservedGroups unserved_;
     struct Type {
         GroupType* groups;
         PeriodicWalk expiry{};
     };
     /// The classic type is the first.
-    std::array<Type, 3> types_{{{&classic_}, {&consumers_}, {&unserved_}}};
+    std::array<Type, 3> types_;
     GroupOffsets offsets_;
     /// Behind the last record that made a group come or go.
     Offset groups_changed_{0};

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "features/groups/classic/classic_groups.h"
+#include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/groups.h"
 
 namespace ottla::coordinator {

@@ -3,6 +3,8 @@
 // group.consumer.migration.policy allows.
 #include <fmt/format.h>
 
+#include "features/groups/classic/classic_groups.h"
+#include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/consumer/consumer_records.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_requests.h"

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/interval.h"
+#include "features/groups/classic/classic_groups.h"
 #include "features/groups/groups.h"
 #include "protocol/coordinator_record.h"
 

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "features/groups/classic/classic_groups.h"
+#include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/consumer/consumer_records.h"
 #include "features/groups/groups.h"
 #include "features/groups/migration.h"

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "features/groups/classic/classic_groups.h"
+#include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/groups.h"
 
 namespace ottla::coordinator {

@@ -24,6 +24,7 @@
 #include "features/groups/cluster_facts.h"
 #include "features/groups/consumer/consumer_change.h"
 #include "features/groups/consumer/consumer_group.h"
+#include "features/groups/consumer/home.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/group_type.h"
 #include "protocol/consumer_group_describe.h"
@@ -37,16 +38,7 @@ namespace ottla::coordinator {
 
 class ConsumerGroups final : public GroupType {
 public:
-    /// The machine that these groups are a part of.
-    class Home {
-    public:
-        /// All members of the group speak the classic protocol, and it has become a classic group.
-        /// `why` it has to rebalance; empty when every member has what it should.
-        virtual void begin_as_classic(const std::string& group, std::string why, Turn turn) = 0;
-
-    protected:
-        ~Home() = default;
-    };
+    using Home = ConsumerGroupsHome;
 
     /// All of them outlive this.
     ConsumerGroups(const GroupSettings& settings, ClusterFacts& cluster, Home& home)

@@ -20,7 +20,7 @@ using protocol::JoinGroupResponse;
 using protocol::SyncGroupResponse;
 
 /// From here on a client is given its id first.
-constexpr int16_t kFirstWithKnownId = 4;
+constexpr int16_t kFirstJoinWithKnownId = 4;
 constexpr std::string_view kConsumer = "consumer";
 
 const std::string& protocol_of(const ConsumerMember& member) {
@@ -96,7 +96,7 @@ Result<JoinGroupResponse> ConsumerGroups::join_member(const Asker& who,
     JoinGroupResponse response;
     response.member_id = id;
     const bool needs_id = request.member_id.empty() && !request.group_instance_id;
-    if (needs_id && who.version >= kFirstWithKnownId) {
+    if (needs_id && who.version >= kFirstJoinWithKnownId) {
         response.error_code = wire_code(ErrorCode::member_id_required);
         return response;
     }

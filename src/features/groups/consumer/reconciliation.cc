@@ -5,7 +5,7 @@ namespace ottla::coordinator {
 
 namespace {
 
-using State = ConsumerMember::State;
+using MemberState = ConsumerMember::State;
 
 /// Who does not say what it reads may read anything.
 bool reads_any(const std::optional<Assignment>& reads, const Ownership& of) {
@@ -40,7 +40,7 @@ ConsumerMember drop_unsubscribed(const ConsumerMember& member, const Reconciliat
     if (next.assigned == member.assigned) return member;
     move_to_epoch(next, member.epoch);
     if (reads_any(input.reads, next.revoking)) {
-        next.state = State::unrevoked;
+        next.state = MemberState::unrevoked;
     } else {
         next.revoking = member.revoking;
     }
@@ -91,7 +91,7 @@ ConsumerMember step_towards_target(const ConsumerMember& member, const Reconcili
     ConsumerMember next = member;
     next.assigned = std::move(parts.kept);
     if (!parts.given_up.empty() && reads_any(input.reads, parts.given_up)) {
-        next.state = State::unrevoked;
+        next.state = MemberState::unrevoked;
         next.revoking = std::move(parts.given_up);
         move_to_epoch(next, member.epoch);
         return next;
@@ -102,7 +102,7 @@ ConsumerMember step_towards_target(const ConsumerMember& member, const Reconcili
         }
     }
     next.revoking.clear();
-    next.state = parts.some_unreleased ? State::unreleased : State::stable;
+    next.state = parts.some_unreleased ? MemberState::unreleased : MemberState::stable;
     move_to_epoch(next, input.target.epoch);
     return next;
 }
@@ -111,14 +111,14 @@ ConsumerMember step_towards_target(const ConsumerMember& member, const Reconcili
 
 Result<ConsumerMember> reconcile(const ConsumerMember& member, const ReconciliationInput& input) {
     switch (member.state) {
-        case State::stable:
+        case MemberState::stable:
             if (member.epoch != input.target.epoch) return step_towards_target(member, input);
             return input.subscription_changed ? drop_unsubscribed(member, input) : member;
-        case State::unrevoked:
+        case MemberState::unrevoked:
             if (!reads_any(input.reads, member.revoking)) return step_towards_target(member, input);
             return input.subscription_changed ? drop_unsubscribed(member, input) : member;
-        case State::unreleased: return step_towards_target(member, input);
-        case State::unknown: break;
+        case MemberState::unreleased: return step_towards_target(member, input);
+        case MemberState::unknown: break;
     }
     if (!input.reads || !input.reads->empty()) {
         return fail(ErrorCode::fenced_member_epoch,

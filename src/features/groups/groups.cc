@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/groups/groups.h"
+
+#include "features/groups/classic/classic_groups.h"
+#include "features/groups/consumer/consumer_groups.h"
+
+namespace ottla::coordinator {
+
+struct Groups::Protocols {
+    Protocols(const GroupSettings& settings, ClusterFacts& cluster, ConsumerGroupsHome& home)
+        : classic(settings), consumers(settings, cluster, home) {}
+
+    ClassicGroups classic;
+    ConsumerGroups consumers;
+};
+
+Groups::Groups(GroupSettings settings, ClusterFacts& cluster)
+    : settings_(std::move(settings)),
+      cluster_(cluster),
+      protocols_(
+          std::make_unique<Protocols>(settings_, cluster, static_cast<ConsumerGroupsHome&>(*this))),
+      classic_(protocols_->classic),
+      consumers_(protocols_->consumers),
+      types_{{{&classic_}, {&consumers_}, {&unserved_}}} {}
+
+Groups::~Groups() = default;
+
+void Groups::written(uint64_t id, const Status& outcome, Turn turn) {
+    classic_.written(id, outcome, turn);
+}
+
+const ClassicGroup* Groups::find(const std::string& group) const { return classic_.find(group); }
+
+const ConsumerGroup* Groups::find_consumer(std::string_view group) const {
+    return consumers_.find(group);
+}
+
+size_t Groups::size() const { return classic_.all().size() + consumers_.all().size(); }
+
+void Groups::for_each_rebalance_count(
+    const std::function<void(const std::string&, std::string_view, int64_t)>& f) const {
+    const auto visit = [&f](const std::string& group, const RebalanceCauses& causes) {
+        for (const auto& [kind, count] : causes.counts()) f(group, name_of(kind), count);
+    };
+    for (const auto& [id, group] : classic_.all()) visit(id, group.causes);
+    for (const auto& [id, group] : consumers_.all()) visit(id, group.causes);
+}
+
+}  // namespace ottla::coordinator
