@@ -114,6 +114,21 @@ Status check_plugins(const Settings& settings) {
     return {};
 }
 
+/// Of a listener that was added dynamically. A dynamic ssl.client.auth for all listeners has no effect here.
+Status check_client_auth(const Settings& configured,
+                         const Settings& found,
+                         const std::string& listener) {
+    constexpr std::string_view kName = "ssl.client.auth";
+    TRY(const auto protocol, broker::protocol_of(found, listener));
+    if (protocol != metadata::SecurityProtocol::ssl || has_own_text(found, listener, kName) ||
+        found.find(kName) == configured.find(kName)) {
+        return {};
+    }
+    return fail(ErrorCode::invalid_config,
+                fmt::format("listener {}: a dynamic {} would not be enforced without the prefix {}",
+                            listener, kName, listener_prefix(listener)));
+}
+
 }  // namespace
 
 std::vector<std::string> listeners_in_use(const Settings& settings) {
@@ -170,6 +185,7 @@ Status check_found_protection(const Settings& configured, const Settings& found)
         TRY(const auto there, broker::protocol_of(found, listener.name));
         const bool is_here =
             std::ranges::find(own, listener.name, &broker::ListenerConfig::name) != own.end();
+        if (!is_here) TRY_STATUS(check_client_auth(configured, found, listener.name));
         if (!is_here || there == broker::protocol_of(configured, listener.name)) continue;
         return fail(ErrorCode::invalid_config,
                     fmt::format("listener {}: its security protocol {} does not match this node's "

@@ -110,7 +110,7 @@ TEST_F(FoundDirectoryTest, ProtectionInTheClustersOwnSettingsIsRefusedAsInAFile)
     ASSERT_TRUE(start());  // It only tunes what is off.
     stop();
     append({protocol::ConfigRecord{brokers, "1", "listeners", "PLAINTEXT://:9092,SSL://:9094"}});
-    expect_refused("cluster metadata: listener SSL: its security protocol SSL");
+    expect_refused("cluster metadata: listener SSL: a dynamic ssl.client.auth would not be");
     append({protocol::ConfigRecord{brokers, "1", "listeners", std::nullopt}});
     EXPECT_TRUE(start());
 }

@@ -63,10 +63,14 @@ TEST_F(EffectiveSettingsTest, WhatKafkaWouldNotChangeWhileABrokerRunsIsIgnored) 
     EXPECT_EQ(effective_.ignored().size(), 3U);
     EXPECT_TRUE(effective_.dynamic(Scope::all_brokers).empty());
     change("", {});
-    change("3", {{"listeners", "A://:1"}, {"ssl.protocol", "TLSv1.3"}});
+    change("3", {{"listener.name.plaintext.ssl.client.auth", "required"},
+                 {"listener.name.added.ssl.client.auth", "required"},
+                 {"listeners", "PLAINTEXT://:9092,ADDED://:1"},
+                 {"ssl.protocol", "TLSv1.3"}});
     ASSERT_EQ(effective_.ignored().size(), 1U);
-    EXPECT_NE(effective_.ignored()[0].find("listeners"), std::string::npos);
-    EXPECT_EQ(effective_.settings().text(setting::kListeners), "PLAINTEXT://:9092");
+    EXPECT_NE(effective_.ignored()[0].find("listener.name.plaintext."), std::string::npos);
+    EXPECT_EQ(effective_.settings().text(setting::kListeners), "PLAINTEXT://:9092,ADDED://:1");
+    EXPECT_TRUE(effective_.settings().is_set("listener.name.added.ssl.client.auth"));
 }
 
 TEST_F(EffectiveSettingsTest, WhatChangesNothingHereIsNamedOnce) {

@@ -127,8 +127,8 @@ TEST_F(ReturningBroker, WithTheRebuildSettingAnEmptyLeaderCopiesFromItsSuccessor
     begin("1");
     come_back_empty({5});
     EXPECT_EQ(lines_with("copying its 1 replica(s) from their leaders"), 1);
-    EXPECT_EQ(state("t").leader_id, 6);
-    expect_complete(6, 3);
+    EXPECT_EQ(lines_with("expands the ISR from [6] to [6, 5]"), 1);
+    expect_complete(5, 3);
     come_back_empty({6});
     expect_complete(5, 3);
 }

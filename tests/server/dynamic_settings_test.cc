@@ -110,6 +110,11 @@ constexpr Change kChanges[] = {
 /// Obeyed by what a single shard does not have: the rates of replicas (ReplicationRates tests), the controller's
 /// elections (tests/controller).
 constexpr std::string_view kObeyedElsewhere[] = {
+    // tests/integration/listeners_test.py and placement_test.py
+    "cordoned.log.dirs",
+    "listener.security.protocol.map",
+    "listeners",
+    "replica.alter.log.dirs.io.max.bytes.per.second",
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
     "max.decompressed.message.bytes",
@@ -231,7 +236,7 @@ TEST_F(DynamicSettingsTest, TheOthersAreNamedAsWithoutEffect) {
         change("1", {{std::string(setting.name), value}});
         ASSERT_EQ(log_.lines.size(), 1U);
         EXPECT_NE(log_.lines[0].find(setting.name), std::string::npos);
-        // Listeners are the file's, whatever the metadata says.
+        // TLS and SASL for all listeners are the file's, whatever the metadata says.
         const ConfigAnswer told = describe(4, "1", setting.name);
         EXPECT_EQ(told.config_source, setting.honoured() ? 5 : 2);
     }
