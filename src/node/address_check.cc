@@ -38,7 +38,7 @@ Task<> AddressCheck::check(Address address) {
         "to port {}. {}",
         address.setting, to_string(address.told), address.bound.port, address.consequence);
     log_.write(LogLevel::warning, problem);
-    if (address.on_change) address.on_change(true);
+    if (address.observer != nullptr) address.observer->set_unreachable(true);
     ports_.runtime.spawn(retry_until_it_works(std::move(address)));
 }
 
@@ -68,7 +68,7 @@ Task<> AddressCheck::retry_until_it_works(Address address) {
         problems_.erase(address.setting);
         log_.write(LogLevel::info,
                    fmt::format("{} accepts connections now", to_string(address.told)));
-        if (address.on_change) address.on_change(false);
+        if (address.observer != nullptr) address.observer->set_unreachable(false);
         co_return;
     }
 }

@@ -6,7 +6,6 @@
 // again until it works. Any other failure is a warning. Belongs to shard 0; close it before it is destroyed.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -20,6 +19,13 @@ namespace ottla::node {
 
 class AddressCheck {
 public:
+    class Observer {
+    public:
+        virtual void set_unreachable(bool is) = 0;
+
+    protected:
+        ~Observer() = default;
+    };
     struct Address {
         /// The setting that names it, for messages.
         std::string setting;
@@ -27,8 +33,8 @@ public:
         Endpoint bound;
         /// What follows while it is wrong, for messages.
         std::string consequence;
-        /// Called with true when it is found wrong, and with false when it works after all.
-        std::function<void(bool)> on_change;
+        /// Null, or told when the address is found wrong and when it works after all.
+        Observer* observer = nullptr;
     };
 
     AddressCheck(Ports ports, Logger& log)

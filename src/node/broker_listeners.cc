@@ -38,7 +38,7 @@ BrokerListeners::BrokerListeners(const broker::Services& services,
                                  Node& node)
     : ports_(services.ports),
       log_(services.log),
-      facts_(services.node),
+      config_(services.node),
       metadata_(services.metadata),
       server_(server),
       certificates_(certificates),
@@ -49,10 +49,10 @@ BrokerListeners::BrokerListeners(const broker::Services& services,
 }
 
 Task<Status> BrokerListeners::open() {
-    CO_TRY(const auto all, co_await server_.listen(facts_.listeners));
+    CO_TRY(const auto all, co_await server_.listen(config_.listeners));
     for (size_t i = 0; i < all.size(); ++i) {
-        const ListenerConfig& config = facts_.listeners[i];
-        open_.push_back({config, all[i].endpoint, facts_.protections.at(config.name)->protocol});
+        const ListenerConfig& config = config_.listeners[i];
+        open_.push_back({config, all[i].endpoint, config_.protections.at(config.name)->protocol});
     }
     co_return Status();
 }
@@ -71,9 +71,9 @@ std::vector<AdvertisedListener> BrokerListeners::bound() const {
 }
 
 std::vector<AdvertisedListener> BrokerListeners::advertised() const {
-    const std::string machine = facts_.host_name.empty() ? "localhost" : facts_.host_name;
+    const std::string machine = config_.host_name.empty() ? "localhost" : config_.host_name;
     std::vector<AdvertisedListener> all;
-    for (const ListenerConfig& one : facts_.advertised) {
+    for (const ListenerConfig& one : config_.advertised) {
         const Open* const listener = find(one.name);
         if (listener == nullptr) continue;
         const uint16_t port = one.port == 0 ? listener->bound.port : one.port;
@@ -81,8 +81,8 @@ std::vector<AdvertisedListener> BrokerListeners::advertised() const {
             {one.name, {one.host.empty() ? machine : one.host, port}, listener->protocol});
     }
     for (const Open& one : open_) {
-        const bool is_configured = named(facts_.listeners, one.config.name) != nullptr;
-        if (is_configured && !facts_.auto_advertise) continue;
+        const bool is_configured = named(config_.listeners, one.config.name) != nullptr;
+        if (is_configured && !config_.auto_advertise) continue;
         const std::string& host = one.bound.host;
         const bool is_wildcard = host.empty() || host == "0.0.0.0" || host == "::";
         all.push_back(
@@ -95,11 +95,11 @@ Result<std::vector<ListenerConfig>> BrokerListeners::wanted_by(const Settings& s
     TRY(std::vector<ListenerConfig> wanted, broker::client_listeners(settings));
     TRY(const auto controllers, broker::controller_listeners(settings));
     for (const ListenerConfig& one : controllers) {
-        const ListenerConfig* const configured = named(facts_.controller_listeners, one.name);
+        const ListenerConfig* const configured = named(config_.controller_listeners, one.name);
         if (configured != nullptr && *configured == one) continue;
         return needs_restart(one.name, "is a controller listener, which cannot change at run time");
     }
-    const std::string for_brokers = broker::peer_listeners(facts_.settings).broker;
+    const std::string for_brokers = broker::peer_listeners(config_.settings).broker;
     for (const Open& one : open_) {
         const std::string& name = one.config.name;
         const ListenerConfig* const next = named(wanted, name);
@@ -108,7 +108,7 @@ Result<std::vector<ListenerConfig>> BrokerListeners::wanted_by(const Settings& s
                 return needs_restart(name,
                                      "is the inter-broker listener, which has to stay as it is");
             }
-            if (named(facts_.advertised, name) != nullptr) {
+            if (named(config_.advertised, name) != nullptr) {
                 return needs_restart(name,
                                      "is in advertised.listeners, so it has to stay as it is");
             }
@@ -126,7 +126,7 @@ Result<std::vector<ListenerConfig>> BrokerListeners::wanted_by(const Settings& s
         if (one.port == 0 || (listener != nullptr && listener->config == one)) continue;
         const auto port = &ListenerConfig::port;
         if (std::ranges::count(wanted, one.port, port) > 1 ||
-            std::ranges::count(facts_.controller_listeners, one.port, port) > 0) {
+            std::ranges::count(config_.controller_listeners, one.port, port) > 0) {
             return fail(
                 ErrorCode::invalid_config,
                 fmt::format("listener {}: another listener has port {}", one.name, one.port));
@@ -148,12 +148,12 @@ Task<Result<broker::ListenerProtectionPtr>> BrokerListeners::read_protection_of(
         CO_TRY(protection.tls,
                broker::serving_profile(settings, listener.name, protection.protocol, files));
     }
-    CO_TRY_STATUS(check_authentication(listener.name, protection, facts_.external_auth, log_));
+    CO_TRY_STATUS(check_authentication(listener.name, protection, config_.external_auth, log_));
     co_return std::make_shared<const broker::ListenerProtection>(std::move(protection));
 }
 
 Task<Status> BrokerListeners::check_settings(Settings proposed) {
-    if (!facts_.is_broker) co_return Status();
+    if (!config_.is_broker) co_return Status();
     CO_TRY(const auto wanted, wanted_by(proposed));
     for (const ListenerConfig& one : wanted) {
         if (const Open* const listener = find(one.name); listener && listener->config == one)
@@ -215,7 +215,7 @@ Task<> BrokerListeners::reconcile() {
 }
 
 Task<> BrokerListeners::follow() {
-    if (!facts_.is_broker) co_return;
+    if (!config_.is_broker) co_return;
     co_await reconcile();
     ports_.runtime.spawn(watch());
 }

@@ -58,7 +58,7 @@ private:
 
     Ports ports_;
     Logger& log_;
-    const broker::NodeFacts& facts_;
+    const broker::NodeFacts& config_;
     const broker::MetadataView& metadata_;
     server::Server& server_;
     Certificates& certificates_;

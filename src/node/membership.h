@@ -19,6 +19,7 @@
 #include <memory>
 
 #include "client/connector.h"
+#include "node/address_check.h"
 #include "node/patience.h"
 #include "ottla/settings.h"
 #include "peers/controller_channel.h"
@@ -43,7 +44,7 @@ MembershipOptions membership_options(BrokerId self,
                                      const Settings& settings,
                                      client::ConnectionOptions connection);
 
-class Membership {
+class Membership final : public AddressCheck::Observer {
 public:
     Membership(Ports ports,
                const MembershipOptions& options,
@@ -75,7 +76,7 @@ public:
     /// These directories take no new replicas (KIP-1066).
     void cordon(std::vector<Uuid> directories);
     /// Other brokers could not fetch from this one: it asks to stay fenced, and its start goes on.
-    void set_unreachable(bool is);
+    void set_unreachable(bool is) override;
     /// Registers again in the background, as the same incarnation and with the same epoch.
     void amend(decltype(protocol::BrokerRegistrationRequest::listeners) listeners);
     /// For as long as a disk hangs.

@@ -60,7 +60,7 @@ Task<> Node::check_addresses(std::vector<AdvertisedListener> advertised,
             .told = *told_brokers,
             .bound = *for_brokers,
             .consequence = "This broker stays fenced until the address works",
-            .on_change = [this](bool is_wrong) { membership_.set_unreachable(is_wrong); }};
+            .observer = &membership_};
         co_await addresses_.check(std::move(address));
     }
     const std::optional<Endpoint> for_controllers = find(bound, peer_listeners_.controller);
@@ -71,8 +71,7 @@ Task<> Node::check_addresses(std::vector<AdvertisedListener> advertised,
                                                            : "controller.quorum.voters",
             .told = *told_controllers,
             .bound = *for_controllers,
-            .consequence = "The quorum may not survive the failure of another controller",
-            .on_change = {}};
+            .consequence = "The quorum may not survive the failure of another controller"};
         co_await addresses_.check(std::move(address));
     }
 }

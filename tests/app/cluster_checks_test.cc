@@ -68,8 +68,8 @@ TEST(ClusterChecks, AVoterIsUnconfirmedUntilItFetchesAgainOrIsOverdue) {
 
 TEST(ClusterChecks, WithoutAControllerNothingIsCalledGood) {
     Survey survey;
-    survey.brokers.push_back({.id = 1, .address = {"a", 1}, .view = survey.cluster});
-    survey.brokers.push_back({.id = 2, .address = {"localhost", 2}});
+    survey.brokers.push_back({.id = 1, .address = "a:1", .view = survey.cluster});
+    survey.brokers.push_back({.id = 2, .address = "localhost:2"});
     protocol::MetadataResponse metadata;
     metadata.topics.emplace_back().name = "t";
     metadata.topics[0].partitions.push_back({.leader_id = 2, .isr_nodes = {1, 2}});

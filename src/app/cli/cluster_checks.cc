@@ -139,7 +139,7 @@ Check check_addresses(const Survey& survey, const Quorum* quorum) {
             verdict = std::max(verdict, broker.is_fenced ? Verdict::weak : Verdict::broken);
             problems.push_back(fmt::format(
                 "broker {} {} not respond at its advertised address {} ({})", broker.id,
-                runs ? "is running, but does" : "does", to_string(broker.address), broker.failure));
+                runs ? "is running, but does" : "does", broker.address, broker.failure));
         } else if (!broker.view) {
             skipped.push_back(std::to_string(broker.id));
         }

@@ -15,14 +15,15 @@ namespace {
 
 /// The state of the quorum once every voter has either fetched again or is overdue. Its first response may still
 /// count voters that have just failed.
-Task<Result<client::Quorum>> ask_confirmed_quorum(Session session, std::optional<Endpoint> source) {
+Task<Result<client::Quorum>> request_confirmed_quorum(Session session,
+                                                      std::optional<Endpoint> source) {
     constexpr Duration kPollInterval = std::chrono::milliseconds(50);
     constexpr int kMaxPolls = 100;
-    CO_TRY(client::Quorum quorum, co_await ask_quorum(session, source));
+    CO_TRY(client::Quorum quorum, co_await request_quorum(session, source));
     const int64_t since = leader_time(quorum.state);
     for (int poll = 0; poll < kMaxPolls && has_unconfirmed_voter(quorum.state, since); ++poll) {
         CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
-        CO_TRY(quorum, co_await ask_quorum(session, source));
+        CO_TRY(quorum, co_await request_quorum(session, source));
     }
     co_return quorum;
 }
@@ -32,12 +33,13 @@ Task<Result<std::vector<Check>>> run_checks(Session session) {
     Result<client::Quorum> quorum = fail(ErrorCode::not_controller);
     if (!survey.has_lost_quorum()) {
         const Instant began = session.client.runtime().now();
-        quorum = co_await ask_confirmed_quorum(session, survey.source);
+        quorum = co_await request_confirmed_quorum(session, source_of(survey));
         if (session.client.runtime().now() - began > std::chrono::seconds(1)) {
             CO_TRY(survey, co_await take_survey(session));
         }
     }
-    CO_TRY(client::Connection* const source, co_await connect_to_source(session, survey.source));
+    CO_TRY(client::Connection* const source,
+           co_await connect_to_source(session, source_of(survey)));
     protocol::MetadataRequest request;
     request.allow_auto_topic_creation = false;
     CO_TRY(const auto metadata, co_await source->call(std::move(request), session.deadline()));

@@ -46,7 +46,7 @@ public:
                               "address", "directory"},
                   .rows = {}};
         const Instant deadline = session.deadline();
-        Result<client::Quorum> response = co_await ask_quorum(session, std::nullopt);
+        Result<client::Quorum> response = co_await request_quorum(session, std::nullopt);
         while (!response && response.error().code == ErrorCode::request_timed_out) {
             CO_TRY(const Survey survey, co_await take_survey(session));
             if (survey.has_lost_quorum()) {
@@ -55,7 +55,7 @@ public:
                 co_return fail(ErrorCode::not_controller, describe_lost_quorum(survey));
             }
             if (session.client.runtime().now() >= deadline) break;
-            response = co_await ask_quorum(session, survey.source);
+            response = co_await request_quorum(session, source_of(survey));
         }
         CO_TRY(const client::Quorum quorum, std::move(response));
         for (const Replica& voter : quorum.state.current_voters) {

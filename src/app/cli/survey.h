@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "ottla/result.h"
-#include "ottla/transport.h"
 #include "protocol/describe_cluster.h"
 
 namespace ottla::app {
 
 struct SurveyedBroker {
     int32_t id = -1;
-    Endpoint address;
+    /// host:port
+    std::string address;
     bool is_fenced = false;
     /// Its response. Only Ottla's has the node's own view.
     std::optional<protocol::DescribeClusterResponse> view{};
@@ -29,8 +29,8 @@ struct SurveyedBroker {
 struct Survey {
     /// The response of the node that knows most.
     protocol::DescribeClusterResponse cluster;
-    /// Where that node is; nothing for the bootstrap server.
-    std::optional<Endpoint> source;
+    /// Its id; nothing for the bootstrap server.
+    std::optional<int32_t> source;
     /// By id.
     std::vector<SurveyedBroker> brokers;
 

@@ -15,8 +15,8 @@ constexpr Duration kSurveyTimeout = std::chrono::seconds(2);
 /// Longer than an election takes.
 constexpr Duration kQuorumTimeout = std::chrono::seconds(3);
 
-Task<Result<protocol::DescribeClusterResponse>> ask_view(client::Connection& connection,
-                                                         Instant deadline) {
+Task<Result<protocol::DescribeClusterResponse>> request_view(client::Connection& connection,
+                                                             Instant deadline) {
     protocol::DescribeClusterRequest request;
     request.include_fenced_brokers = true;
     request.ottla_include_view = true;
@@ -26,15 +26,18 @@ Task<Result<protocol::DescribeClusterResponse>> ask_view(client::Connection& con
     co_return fail(code, view.error_message.value_or(std::string(name_of(code))));
 }
 
-Task<SurveyedBroker> ask_broker(Session session, SurveyedBroker broker, std::string cluster_id) {
+Task<SurveyedBroker> survey_broker(Session session,
+                                   SurveyedBroker broker,
+                                   Endpoint address,
+                                   std::string cluster_id) {
     const Instant deadline =
         session.client.runtime().now() + std::min(session.timeout, kSurveyTimeout);
-    const auto connection = co_await session.client.at(broker.address, deadline);
+    const auto connection = co_await session.client.at(std::move(address), deadline);
     if (!connection) {
         broker.failure = connection.error().detail;
         co_return broker;
     }
-    auto view = co_await ask_view(**connection, deadline);
+    auto view = co_await request_view(**connection, deadline);
     if (!view) {
         broker.failure = view.error().detail;
     } else if (view->cluster_id != cluster_id) {
@@ -57,26 +60,27 @@ bool knows_more(const protocol::DescribeClusterResponse& one,
 
 Task<Result<Survey>> take_survey(Session session) {
     CO_TRY(client::Connection* const first, co_await session.client.any(session.deadline()));
-    CO_TRY(const auto cluster, co_await ask_view(*first, session.deadline()));
+    CO_TRY(const auto cluster, co_await request_view(*first, session.deadline()));
     Survey survey{.cluster = cluster, .source = {}, .brokers = {}};
-    std::vector<Task<SurveyedBroker>> asking;
+    std::vector<Task<SurveyedBroker>> requests;
     for (const auto& one : cluster.brokers) {
-        SurveyedBroker broker{.id = one.broker_id,
-                              .address = {one.host, static_cast<uint16_t>(one.port)},
-                              .is_fenced = one.is_fenced};
+        const Endpoint address{one.host, static_cast<uint16_t>(one.port)};
+        SurveyedBroker broker{
+            .id = one.broker_id, .address = to_string(address), .is_fenced = one.is_fenced};
         if (is_loopback_host(one.host) &&
             std::ranges::count(cluster.ottla_remote_brokers, broker.id) > 0) {
             survey.brokers.push_back(std::move(broker));
         } else {
-            asking.push_back(ask_broker(session, std::move(broker), cluster.cluster_id));
+            requests.push_back(
+                survey_broker(session, std::move(broker), address, cluster.cluster_id));
         }
     }
-    auto all = when_all(session.client.runtime(), std::move(asking));
-    std::vector<SurveyedBroker> asked = co_await std::move(all);
-    for (SurveyedBroker& broker : asked) {
+    auto all = when_all(session.client.runtime(), std::move(requests));
+    std::vector<SurveyedBroker> responses = co_await std::move(all);
+    for (SurveyedBroker& broker : responses) {
         if (broker.view && knows_more(*broker.view, survey.cluster)) {
             survey.cluster = *broker.view;
-            survey.source = broker.address;
+            survey.source = broker.id;
         }
         // A broker may be reachable at the bootstrap address alone.
         if (!broker.view && broker.id == cluster.ottla_node_id) broker.view = cluster;
@@ -91,13 +95,21 @@ Task<Result<Survey>> take_survey(Session session) {
     co_return survey;
 }
 
+std::optional<Endpoint> source_of(const Survey& survey) {
+    for (const auto& one : survey.cluster.brokers) {
+        if (one.broker_id == survey.source)
+            return Endpoint{one.host, static_cast<uint16_t>(one.port)};
+    }
+    return std::nullopt;
+}
+
 Task<Result<client::Connection*>> connect_to_source(Session session,
                                                     std::optional<Endpoint> source) {
     if (source) return session.client.at(*std::move(source), session.deadline());
     return session.client.any(session.deadline());
 }
 
-Task<Result<client::Quorum>> ask_quorum(Session session, std::optional<Endpoint> source) {
+Task<Result<client::Quorum>> request_quorum(Session session, std::optional<Endpoint> source) {
     CO_TRY(client::Connection* const connection,
            co_await connect_to_source(session, std::move(source)));
     const Duration timeout = std::min(session.timeout, kQuorumTimeout);

@@ -10,10 +10,11 @@ namespace ottla::app {
 
 /// Fails only if no bootstrap server responds. Takes at most two seconds more if brokers do not.
 Task<Result<Survey>> take_survey(Session session);
-/// A connection to the node that knows most.
+/// The address of the node that knows most; nothing for the bootstrap server.
+std::optional<Endpoint> source_of(const Survey& survey);
 Task<Result<client::Connection*>> connect_to_source(Session session,
                                                     std::optional<Endpoint> source);
 /// Waits for an active controller for a few seconds at most.
-Task<Result<client::Quorum>> ask_quorum(Session session, std::optional<Endpoint> source);
+Task<Result<client::Quorum>> request_quorum(Session session, std::optional<Endpoint> source);
 
 }  // namespace ottla::app

@@ -129,10 +129,9 @@ void GroupCoordinators::report(std::vector<GroupPosition>& positions,
     for (const auto& [key, one] : all()) {
         if (!one->state.is_serving()) continue;
         const auto& groups = static_cast<const coordinator::Groups&>(*one->machine);
-        groups.for_each_rebalance_count(
-            [&](const std::string& group, std::string_view cause, int64_t count) {
-                rebalances.push_back({group, cause, count});
-            });
+        for (auto& [group, cause, count] : groups.rebalance_counts()) {
+            rebalances.push_back({std::move(group), cause, count});
+        }
         groups.offsets().for_each_group([&](const std::string& group, const auto& topics) {
             for (const auto& [topic, partitions] : topics) {
                 for (const auto& [index, committed] : partitions) {

@@ -7,8 +7,8 @@
 namespace ottla::coordinator {
 
 struct Groups::Protocols {
-    Protocols(const GroupSettings& settings, ClusterFacts& cluster, ConsumerGroupsHome& home)
-        : classic(settings), consumers(settings, cluster, home) {}
+    Protocols(const GroupSettings& settings, ClusterFacts& cluster, ConsumerGroupsOwner& owner)
+        : classic(settings), consumers(settings, cluster, owner) {}
 
     ClassicGroups classic;
     ConsumerGroups consumers;
@@ -17,16 +17,16 @@ struct Groups::Protocols {
 Groups::Groups(GroupSettings settings, ClusterFacts& cluster)
     : settings_(std::move(settings)),
       cluster_(cluster),
-      protocols_(
-          std::make_unique<Protocols>(settings_, cluster, static_cast<ConsumerGroupsHome&>(*this))),
+      protocols_(std::make_unique<Protocols>(
+          settings_, cluster, static_cast<ConsumerGroupsOwner&>(*this))),
       classic_(protocols_->classic),
       consumers_(protocols_->consumers),
       types_{{{&classic_}, {&consumers_}, {&unserved_}}} {}
 
 Groups::~Groups() = default;
 
-void Groups::written(uint64_t id, const Status& outcome, Turn turn) {
-    classic_.written(id, outcome, turn);
+void Groups::written(uint64_t id, const Status& outcome, Turn step) {
+    classic_.written(id, outcome, step);
 }
 
 const ClassicGroup* Groups::find(const std::string& group) const { return classic_.find(group); }
@@ -37,13 +37,15 @@ const ConsumerGroup* Groups::find_consumer(std::string_view group) const {
 
 size_t Groups::size() const { return classic_.all().size() + consumers_.all().size(); }
 
-void Groups::for_each_rebalance_count(
-    const std::function<void(const std::string&, std::string_view, int64_t)>& f) const {
-    const auto visit = [&f](const std::string& group, const RebalanceCauses& causes) {
-        for (const auto& [kind, count] : causes.counts()) f(group, name_of(kind), count);
+std::vector<Groups::RebalanceCount> Groups::rebalance_counts() const {
+    std::vector<RebalanceCount> all;
+    const auto collect = [&all](const std::string& group, const RebalanceCauses& causes) {
+        for (const auto& [kind, count] : causes.counts())
+            all.push_back({group, name_of(kind), count});
     };
-    for (const auto& [id, group] : classic_.all()) visit(id, group.causes);
-    for (const auto& [id, group] : consumers_.all()) visit(id, group.causes);
+    for (const auto& [id, group] : classic_.all()) collect(id, group.causes);
+    for (const auto& [id, group] : consumers_.all()) collect(id, group.causes);
+    return all;
 }
 
 }  // namespace ottla::coordinator

@@ -17,7 +17,6 @@
 #pragma once
 
 #include <array>
-#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -25,7 +24,7 @@
 
 #include "coordinator/machine.h"
 #include "features/groups/cluster_facts.h"
-#include "features/groups/consumer/home.h"
+#include "features/groups/consumer/owner.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/group_type.h"
 #include "features/groups/offsets/group_offsets.h"
@@ -62,7 +61,7 @@ struct OffsetsAsked {
     int32_t member_epoch = -1;
 };
 
-class Groups final : public Machine, private ConsumerGroupsHome {
+class Groups final : public Machine, private ConsumerGroupsOwner {
 public:
     /// The facts are those of the shard, and outlive this.
     Groups(GroupSettings settings, ClusterFacts& cluster);
@@ -128,10 +127,13 @@ public:
     void expire(Turn turn) override;
 
     [[nodiscard]] const ClassicGroup* find(const std::string& group) const;
-    /// Calls `f` for each group of both protocols and each cause that it has rebalanced for.
-    void for_each_rebalance_count(
-        const std::function<void(const std::string& group, std::string_view cause, int64_t count)>&
-            f) const;
+    struct RebalanceCount {
+        std::string group;
+        std::string_view cause;
+        int64_t count = 0;
+    };
+    /// For each group of both protocols, and each cause that it has rebalanced for.
+    [[nodiscard]] std::vector<RebalanceCount> rebalance_counts() const;
     [[nodiscard]] const GroupOffsets& offsets() const { return offsets_; }
     [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const;
     [[nodiscard]] size_t size() const;

@@ -30,7 +30,7 @@ std::string new_member_id(const std::string& prefix, const Uuid& id) {
     return text;
 }
 
-JoinGroupResponse refuse(const std::string& member, ErrorCode code) {
+JoinGroupResponse join_error(const std::string& member, ErrorCode code) {
     JoinGroupResponse response;
     response.error_code = wire_code(code);
     response.member_id = member;
@@ -77,13 +77,13 @@ void ClassicGroups::join(Ticket ticket,
                          Turn turn) {
     const bool is_new_group = find(request.group_id) == nullptr;
     if (is_new_group && !request.member_id.empty()) {
-        turn.effects.reply(ticket, refuse(request.member_id, ErrorCode::unknown_member_id));
+        turn.effects.reply(ticket, join_error(request.member_id, ErrorCode::unknown_member_id));
         return;
     }
     ClassicGroup& group = find_or_make(request.group_id, turn.moment.wall);
     if (!has_capacity(group, request.member_id)) {
         drop_member(group, request.member_id, turn);
-        turn.effects.reply(ticket, refuse("", ErrorCode::group_max_size_reached));
+        turn.effects.reply(ticket, join_error("", ErrorCode::group_max_size_reached));
     } else if (request.member_id.empty()) {
         join_new(ticket, who, request, group, turn);
     } else {
@@ -104,7 +104,7 @@ void ClassicGroups::join_new(Ticket ticket,
                              ClassicGroup& group,
                              Turn turn) {
     if (!group.supports(request.protocol_type, distinct_protocols(request.protocols))) {
-        turn.effects.reply(ticket, refuse("", ErrorCode::inconsistent_group_protocol));
+        turn.effects.reply(ticket, join_error("", ErrorCode::inconsistent_group_protocol));
         return;
     }
     const std::string id =
@@ -119,7 +119,7 @@ void ClassicGroups::join_new(Ticket ticket,
     } else if (who.version >= kFirstWithKnownId) {
         group.add_pending(id);
         set_deadline(group, Due::member, id, request.session_timeout_ms, turn);
-        turn.effects.reply(ticket, refuse(id, ErrorCode::member_id_required));
+        turn.effects.reply(ticket, join_error(id, ErrorCode::member_id_required));
     } else {
         add_member(ticket, who, request, group, id, turn);
     }
@@ -141,7 +141,7 @@ void ClassicGroups::join_known(Ticket ticket,
         code = group.check_member(id, request.group_instance_id);
     }
     if (code != ErrorCode::none) {
-        turn.effects.reply(ticket, refuse(id, code));
+        turn.effects.reply(ticket, join_error(id, code));
     } else if (group.is_pending(id)) {
         add_member(ticket, who, request, group, id, turn);
     } else {
@@ -165,7 +165,7 @@ void ClassicGroups::join_again(Ticket ticket,
     const auto overtaken = group.update(member, std::move(protocols), request.rebalance_timeout_ms,
                                         request.session_timeout_ms, ticket);
     if (overtaken) {
-        turn.effects.reply(*overtaken, refuse(member.id, ErrorCode::rebalance_in_progress));
+        turn.effects.reply(*overtaken, join_error(member.id, ErrorCode::rebalance_in_progress));
     }
     RebalanceCause cause = {
         says_the_same ? RebalanceKind::member_rejoined : RebalanceKind::subscription_changed,
@@ -214,7 +214,7 @@ void ClassicGroups::replace_static(Ticket ticket,
     const auto [member, tickets] = group.rename(old_id, new_id);
     deadlines_.cancel({group.id(), Due::member, old_id});
     if (tickets.joining) {
-        turn.effects.reply(*tickets.joining, refuse(old_id, ErrorCode::fenced_instance_id));
+        turn.effects.reply(*tickets.joining, join_error(old_id, ErrorCode::fenced_instance_id));
     }
     if (tickets.syncing) {
         turn.effects.reply(

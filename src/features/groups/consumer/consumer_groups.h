@@ -24,7 +24,7 @@
 #include "features/groups/cluster_facts.h"
 #include "features/groups/consumer/consumer_change.h"
 #include "features/groups/consumer/consumer_group.h"
-#include "features/groups/consumer/home.h"
+#include "features/groups/consumer/owner.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/group_type.h"
 #include "protocol/consumer_group_describe.h"
@@ -38,7 +38,7 @@ namespace ottla::coordinator {
 
 class ConsumerGroups final : public GroupType {
 public:
-    using Home = ConsumerGroupsHome;
+    using Home = ConsumerGroupsOwner;
 
     /// All of them outlive this.
     ConsumerGroups(const GroupSettings& settings, ClusterFacts& cluster, Home& home)

@@ -9,14 +9,14 @@
 
 namespace ottla::coordinator {
 
-class ConsumerGroupsHome {
+class ConsumerGroupsOwner {
 public:
     /// All members of the group speak the classic protocol, and it has become a classic group.
     /// `why` it has to rebalance; empty when every member has what it should.
-    virtual void begin_as_classic(const std::string& group, std::string why, Turn turn) = 0;
+    virtual void begin_as_classic(const std::string& group, std::string why, Turn step) = 0;
 
 protected:
-    ~ConsumerGroupsHome() = default;
+    ~ConsumerGroupsOwner() = default;
 };
 
 }  // namespace ottla::coordinator
