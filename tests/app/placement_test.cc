@@ -128,7 +128,7 @@ TEST(Placement, TopicsArePutWhereSomebodyWantsThem) {
     for (const Move& move : *more) EXPECT_EQ(move.copies(), 1U);
     const auto nobody = Placement(brokers({1, 2}), t).put({"t"}, {1, 9}, std::nullopt);
     ASSERT_FALSE(nobody);
-    EXPECT_EQ(nobody.error().detail, "broker 9 is not registered or is fenced");
+    EXPECT_EQ(nobody.error().detail, "broker 9 is not registered or is fenced or cordoned");
 }
 
 TEST(Placement, WhoIsGoneNeitherCountsNorStaysThePreferredLeader) {

@@ -186,6 +186,10 @@ class ConfigCheck(unittest.TestCase):
         self.assertEqual(self.check("num.partition=3", "--strict")[0], 1)
         self.assertEqual(self.check("num.partitions=3", "--strict")[0], 0)
 
+    def test_a_file_of_typos_gets_a_suggestion_too(self):
+        done = run(OTTLA, "config", "check", "/dev/stdin", stdin=b"log.retention.hour=1\n", check=False)
+        self.assertIn(b"did you mean log.retention.hours", done.stderr)
+
     def test_it_fails_where_a_start_would(self):
         code, rows, _ = self.check("num.partitions=many\nlog.segment.bytes=-4")
         self.assertEqual((code, [row["state"] for row in rows.values()]), (1, ["effective", "invalid", "invalid"]))

@@ -8,6 +8,7 @@ It covers app/kafka_metadata_quorum and app/kafka_coordinator_tools.
 
 import json
 import pathlib
+import subprocess
 import unittest
 
 from dynamic_quorum_test import FoundedAlone, having, voters
@@ -101,6 +102,14 @@ class Effects(unittest.TestCase):
         words = ["--topic", "red", "--from-beginning", "--max-messages", "1", "--property", "print.headers=true"]
         _, shown = at_terminal("--bootstrap-server", self.broker.address, *words, name="kafka-console-consumer")
         self.assertIn(b"\\x1b:\\x1b\t\\x1b[31m", shown)
+
+    def test_the_console_consumer_waits_for_its_topic(self):
+        words = ["kafka-console-consumer", "--bootstrap-server", self.broker.address, "--topic", "late", "--from-beginning"]
+        words += ["--max-messages", "1", "--timeout-ms", "120000", "--command-property", "allow.auto.create.topics=false"]
+        with subprocess.Popen(words, executable=OTTLA, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as consumer:
+            self.assertIn(b"waiting for it", consumer.stderr.readline())
+            cli(self.broker, "produce", "late", stdin=b"x\n")
+            self.assertEqual(consumer.communicate(timeout=120)[0], b"x\n")
 
     def test_a_hanging_transaction_is_found_and_aborted(self):
         connection = Connection(self.broker.port)

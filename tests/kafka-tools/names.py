@@ -49,13 +49,17 @@ def migration(checks):
         suite.equal(bool(found), bool(done.returncode), "whether it fails")
         return found
 
-    with suite.ApacheKafka() as kafka:
+    plugin = "org.apache.kafka.common.security.authenticator.SaslClientCallbackHandler"
+    with suite.ApacheKafka(f"sasl.server.callback.handler.class={plugin}") as kafka:
         with checks.check("the fixes that `ottla migrate check` names make Apache Kafka replaceable"):
             harness.cli(kafka, "produce", "t", stdin=b"x\n")
             found = problems()
-            suite.equal(["features"] * 2, [row["check"] for row in found], f"the problems of {found}")
-            for row in found:
+            suite.equal(["features", "features", "settings"], [row["check"] for row in found], f"the problems of {found}")
+            for row in found[:2]:
                 harness.cli(kafka, *row["fix"].split()[1:])
+            kafka.stop()
+            kafka.overrides = []
+            kafka.start()
             suite.until(lambda: not problems(), "a cluster without problems")
         with checks.check("`ottla doctor` and our tools work with Apache Kafka"):
             rows = json.loads(harness.cli(kafka, "doctor", "--output", "json", check=False).stdout)

@@ -15,6 +15,8 @@ namespace ottla::app {
 namespace {
 
 constexpr Duration kPollTimeout = std::chrono::milliseconds(500);
+/// Between rounds over several topics that brought nothing.
+constexpr Duration kPausePerTopic = std::chrono::milliseconds(20);
 /// An outage is reported once, and not at all if it ends within this many rounds.
 constexpr int kRoundsUntilReport = 3;
 
@@ -67,6 +69,21 @@ void ConsumeLoop::interrupt() {
         "immediately");
 }
 
+Task<Result<client::Topic>> ConsumeLoop::wait_for_topic(Session session, std::string name) const {
+    Runtime& runtime = session.client.runtime();
+    const Instant deadline = options.idle_timeout ? runtime.now() + *options.idle_timeout : kNever;
+    for (bool is_first = true;; is_first = false) {
+        auto found = co_await find_topic(session, name, options.creates_topics);
+        const bool is_missing =
+            !found && found.error().code == ErrorCode::unknown_topic_or_partition;
+        if (!is_missing || !options.waits_for_topics || is_interrupted_ ||
+            runtime.now() >= deadline)
+            co_return found;
+        if (is_first) notice(fmt::format("topic {} does not exist; waiting for it", name));
+        co_await runtime.sleep_for(kPollTimeout);
+    }
+}
+
 Task<Status> ConsumeLoop::find_partitions(Session session) {
     if (options.include) {
         CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
@@ -85,8 +102,7 @@ Task<Status> ConsumeLoop::find_partitions(Session session) {
             consumers_.try_emplace(name, session.client, name, options.fetch_bytes);
         if (!is_new) continue;
         entry->second.set_isolation(options.isolation);
-        CO_TRY(const client::Topic topic,
-               co_await find_topic(session, name, options.creates_topics));
+        CO_TRY(const client::Topic topic, co_await wait_for_topic(session, name));
         for (const int32_t index : options.partitions) CO_TRY_STATUS(check_partition(topic, index));
         for (const auto& [index, leader] : topic.leaders) {
             if (options.partitions.empty() || options.partitions.contains(index)) {
@@ -182,15 +198,17 @@ Task<Status> ConsumeLoop::read(Session session) {
         } else if (options.idle_timeout &&
                    runtime.now() - last_progress_ >= *options.idle_timeout) {
             break;
+        } else if (consumers_.size() > 1) {
+            co_await runtime.sleep_for(
+                std::min(kPollTimeout, kPausePerTopic * std::ssize(consumers_)));
         }
     }
     co_return Status();
 }
 
 Task<Result<bool>> ConsumeLoop::poll_topics() {
-    // While one topic has a backlog, the others must not slow it down.
-    const auto count = static_cast<int64_t>(consumers_.size());
-    const Duration wait = had_progress_ && count > 1 ? Duration() : kPollTimeout / count;
+    // Topics are polled one after the other, so with several of them none may make the others wait.
+    const Duration wait = consumers_.size() > 1 ? Duration() : kPollTimeout;
     had_progress_ = false;
     std::optional<Error> trouble;
     for (auto& [topic, consumer] : consumers_) {

@@ -21,6 +21,8 @@ struct ConsumeOptions {
     /// Adds the topics that match at the start, except internal ones.
     std::optional<std::string> include;
     bool creates_topics = false;
+    /// Until they exist, or for `idle_timeout`; otherwise a missing topic is an error.
+    bool waits_for_topics = false;
     std::string group;             ///< empty: none
     std::set<int32_t> partitions;  ///< empty: all
     /// Without `offset`: a time in milliseconds, or ListOffsets' -1 (log end) or -2 (log start).
@@ -59,6 +61,7 @@ protected:
 private:
     using Offsets = std::map<TopicPartition, Offset>;
 
+    Task<Result<client::Topic>> wait_for_topic(Session session, std::string name) const;
     Task<Status> find_partitions(Session session);
     /// The log end for a partition that has no record at or after `timestamp`.
     Task<Result<Offsets>> offsets_or_ends(Session session,

@@ -135,10 +135,14 @@ Result<KeyValues> read_file_text(const Sources& sources) {
         return find_broker_setting(value.first) != nullptr;
     };
     if (std::ranges::any_of(*values, is_known)) return values;
+    const std::string_view near =
+        values->empty() ? "" : nearest_broker_setting(values->front().first);
+    const std::string hint =
+        near.empty() ? "" : fmt::format("; did you mean {} for {}?", near, values->front().first);
     return fail(ErrorCode::invalid_config,
                 fmt::format("{}: not a configuration file: it contains no known setting (see "
-                            "docs/CONFIG.md); omit the file to use the defaults",
-                            name));
+                            "docs/CONFIG.md); omit the file to use the defaults{}",
+                            name, hint));
 }
 
 /// Replaces references to providers in the values of settings. Returns the keys that had one.

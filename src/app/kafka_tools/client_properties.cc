@@ -58,6 +58,7 @@ Status take_subscription(Arguments& arguments,
     if (topic.has_value() == options.include.has_value())
         return usage_error("exactly one of --topic and --include is required");
     if (topic) options.topics.push_back(*topic);
+    options.waits_for_topics = true;
     options.creates_topics = trimmed_property(properties, "allow.auto.create.topics") != "false";
     TRY(options.group, arguments.option_or("--group", trimmed_property(properties, "group.id")));
     const std::string reset = trimmed_property(properties, "auto.offset.reset");
