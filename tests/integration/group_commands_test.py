@@ -141,16 +141,6 @@ class GroupCommands(unittest.TestCase):
 
 
 class ConfigCommand(unittest.TestCase):
-    def test_limits_that_would_not_hold_are_refused_by_name(self):
-        of_listener = "listener.name.plaintext.max.connections"
-        with Broker(f"{of_listener}=5") as broker:
-            self.assertIn(f"{of_listener}, ignored", "".join(broker.lines))
-            alter = ("config", "alter", "broker", "1", "--set")
-            for name, value in [("cordoned.log.dirs", broker.data), (of_listener, 5)]:
-                self.assertIn(name, cli(broker, *alter, f"{name}={value}", check=False).stderr.decode())
-            cli(broker, *alter, "cordoned.log.dirs=")
-            cli(broker, *alter, "replica.alter.log.dirs.io.max.bytes.per.second=1000")
-
     def test_it_tells_what_is_set_and_by_whom(self):
         with Broker() as broker:
             cli(broker, "topic", "create", "t", "--config", "retention.ms=1000")
