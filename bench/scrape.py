@@ -16,11 +16,12 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
 from harness import free_port  # noqa: E402
-from many import Limited, produce  # noqa: E402
+from many import Limited  # noqa: E402
 from messages import Connection  # noqa: E402
 from wire import batch  # noqa: E402
 
 ROUND_SECONDS = 2
+NOT_LEADER = 6
 
 
 def scrape(url: str) -> tuple[float, bytes]:
@@ -36,16 +37,18 @@ def scrape_for_a_round(url: str) -> None:
 
 
 def fill(client: Connection, topics: int, each: int, records: bytes) -> None:
-    for first in range(0, topics, max(1, 2000 // each)):
-        names = [f"scraped-{number}" for number in range(first, min(topics, first + max(1, 2000 // each)))]
+    client.succeed("FindCoordinator", 3, {"key": "readers"})
+    at_once = max(1, 2000 // each)
+    for first in range(0, topics, at_once):
+        names = [f"scraped-{number}" for number in range(first, min(topics, first + at_once))]
         client.succeed("CreateTopics", 4, {"timeout_ms": 600_000, "topics": [
             {"name": name, "num_partitions": each, "replication_factor": 1} for name in names]})
-    client.succeed("FindCoordinator", 3, {"key": "readers"})
-    offsets = [{"partition_index": index} for index in range(each)]
-    for number in range(topics):
-        produce(client, f"scraped-{number}", range(each), records)
-        client.succeed("OffsetCommit", 7, {"group_id": "readers",
-                                           "topics": [{"name": f"scraped-{number}", "partitions": offsets}]})
+        batches = [{"index": index, "records": records} for index in range(each)]
+        client.succeed("Produce", 7, {"acks": -1, "timeout_ms": 600_000, "topic_data": [
+            {"name": name, "partition_data": batches} for name in names]}, retried={NOT_LEADER})
+        offsets = [{"partition_index": index} for index in range(each)]
+        client.succeed("OffsetCommit", 7, {"group_id": "readers", "topics": [
+            {"name": name, "partitions": offsets} for name in names]})
 
 
 def produce_for_a_round(client: Connection, records: bytes) -> list[float]:
@@ -72,11 +75,13 @@ def main() -> None:
         client = Connection(broker.port, 600)
         fill(client, options.topics, options.partitions // options.topics, records)
         broker.wait_until_idle()
+        cpu = broker.cpu()
         scrapes = [scrape(url) for _ in range(10)]
+        cpu_ms = (broker.cpu() - cpu) * 1000 / len(scrapes)
         times, body = [took * 1000 for took, _ in scrapes], scrapes[-1][1]
         lines = body.count(b"\n")
-        print(f"scrape: median {statistics.median(times):.1f} ms, max {max(times):.1f} ms, {lines} lines, "
-              f"{len(body) / 1e6:.2f} MB")
+        print(f"scrape: median {statistics.median(times):.1f} ms, max {max(times):.1f} ms, {cpu_ms:.0f} ms of CPU, "
+              f"{lines} lines, {len(body) / 1e6:.2f} MB")
         latencies: dict[str, list[float]] = {"no scrapes": [], "a scrape a second": []}
         for _ in range(options.rounds):
             latencies["no scrapes"] += produce_for_a_round(client, records)

@@ -34,6 +34,7 @@ struct JsonBuilder {
             if (value.is_int64()) json.integer_ = value.get_int64();
         } else if (value.is_bool()) {
             json.kind_ = Json::Kind::boolean;
+            json.number_ = value.get_bool() ? 1 : 0;
         }
         return json;
     }

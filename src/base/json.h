@@ -30,6 +30,7 @@ public:
     [[nodiscard]] std::optional<int64_t> as_integer() const { return integer_; }
     /// The content of a string.
     [[nodiscard]] const std::string& value() const { return text_; }
+    [[nodiscard]] bool is_true() const { return kind_ == Kind::boolean && number_ != 0; }
 
     /// Null if this is not an object with that key.
     [[nodiscard]] const Json* find(std::string_view key) const;

@@ -33,10 +33,7 @@ Status AdminPort::listen_on(TextKey key, http::Server& server, const TlsProfileP
                     fmt::format("{}={}: must be a single host:port", key.name, text));
     }
     const auto bound = server.listen({parsed->front().host, parsed->front().port}, tls);
-    if (bound) {
-        is_listening_ = true;
-        return {};
-    }
+    if (bound) return {};
     const std::string why = fmt::format("{}={}: {}", key.name, text, bound.error().detail);
     if (node_.settings.is_set(key)) return fail(bound.error().code, why);
     // Of several nodes on one machine, the first has the default port.

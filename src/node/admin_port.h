@@ -18,7 +18,6 @@ public:
     [[nodiscard]] http::Router& router() { return router_; }
     /// An address that is in use is an error, except for the default one.
     Status listen();
-    [[nodiscard]] bool is_listening() const { return is_listening_; }
     Task<> close();
 
 private:
@@ -29,7 +28,6 @@ private:
     http::Router router_;
     http::Server plaintext_;
     http::Server secure_;
-    bool is_listening_ = false;
 };
 
 }  // namespace ottla::node

@@ -12,6 +12,7 @@
 #include "base/settings/remote_storage.h"
 #include "base/settings/startup.h"
 #include "config/storage_settings.h"
+#include "features/console/console.h"
 #include "features/observability/admin.h"
 #include "node/admin_port.h"
 #include "node/broker_listeners.h"
@@ -109,6 +110,8 @@ public:
         certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
         listeners_ =
             std::make_unique<node::BrokerListeners>(services, *server_, *certificates_, *node_);
+        console_ = std::make_unique<console::Console>(first.console, *admin_, *listeners_);
+        console_->add_routes(admin_port_->router());
         if (facts_.is_broker && !topics.empty())
             initial_topics_.emplace(services, std::move(topics));
     }
@@ -130,6 +133,7 @@ public:
         if (initial_topics_) co_await initial_topics_->stop();
         co_await audit_->stop();
         co_await admin_->close();
+        co_await console_->close();
         co_await admin_port_->close();
         co_await certificates_->stop();
         co_return co_await node_->leave();
@@ -168,6 +172,7 @@ private:
         if (initial_topics_) co_await initial_topics_->start();
         co_await server_->serve();
         phase_ = admin::Phase::serving;
+        console_->start();
         node_->start_finishing_recovery();
         co_return Status();
     }
@@ -192,6 +197,7 @@ private:
     std::unique_ptr<node::AdminPort> admin_port_;
     std::unique_ptr<node::Certificates> certificates_;
     std::unique_ptr<node::BrokerListeners> listeners_;
+    std::unique_ptr<console::Console> console_;
     std::optional<node::InitialTopics> initial_topics_;
     admin::Phase phase_ = admin::Phase::starting;
     std::vector<server::BoundListener> controllers_bound_;

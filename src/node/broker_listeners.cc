@@ -63,6 +63,17 @@ const BrokerListeners::Open* BrokerListeners::find(std::string_view name) const 
     return found == open_.end() ? nullptr : &*found;
 }
 
+console::Protections BrokerListeners::protections() const {
+    console::Protections all = config_.protections;
+    for (const ListenerConfig& one : config_.listeners) {
+        if (!open_.empty() && find(one.name) == nullptr) all.erase(one.name);
+    }
+    for (const Open& one : open_) {
+        if (one.added) all[one.config.name] = one.added;
+    }
+    return all;
+}
+
 std::vector<AdvertisedListener> BrokerListeners::bound() const {
     std::vector<AdvertisedListener> all;
     all.reserve(open_.size());
@@ -180,7 +191,7 @@ Task<Status> BrokerListeners::add(ListenerConfig listener, Settings settings) {
     log_.write(LogLevel::info,
                fmt::format("opened listener {} on {} with {}", listener.name,
                            to_string(opened.endpoint), broker::name_of(protection->protocol)));
-    open_.push_back({std::move(listener), opened.endpoint, protection->protocol});
+    open_.push_back({std::move(listener), opened.endpoint, protection->protocol, protection});
     co_return Status();
 }
 

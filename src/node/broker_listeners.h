@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "config/node_facts.h"
+#include "features/console/access.h"
 #include "node/certificates.h"
 #include "node/node.h"
 #include "server/server.h"
@@ -18,7 +19,7 @@
 
 namespace ottla::node {
 
-class BrokerListeners final : private broker::SettingsWatcher {
+class BrokerListeners final : public console::ListenerSource, private broker::SettingsWatcher {
 public:
     BrokerListeners(const broker::Services& services,
                     server::Server& server,
@@ -34,12 +35,15 @@ public:
     [[nodiscard]] std::vector<AdvertisedListener> bound() const;
     /// advertised.listeners, else where it listens. As in Kafka, an empty host is the machine's name.
     [[nodiscard]] std::vector<AdvertisedListener> advertised() const;
+    [[nodiscard]] console::Protections protections() const override;
 
 private:
     struct Open {
         broker::ListenerConfig config;
         Endpoint bound;
         metadata::SecurityProtocol protocol{};
+        /// Null for a listener of the configuration file.
+        broker::ListenerProtectionPtr added{};
     };
 
     // broker::SettingsWatcher

@@ -2,6 +2,7 @@
 #include "node/features.h"
 
 #include "features/administration/administration.h"
+#include "features/console/calls.h"
 #include "features/fetch/fetch.h"
 #include "features/followers/replicas.h"
 #include "features/groups/feature.h"
@@ -20,9 +21,10 @@ Features add_features(broker::Shard& shard) {
     shard.add(std::move(groups.feature));
     auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);
     shard.add<broker::Fetch>(frontend, replicas);
-    shard.add<broker::Administration>(frontend, replicas);
+    auto& console = shard.add<console::Calls>(frontend);
+    shard.add<broker::Administration>(frontend, replicas, console);
     auto& monitor = shard.add<admin::ShardMonitor>(frontend, groups.reporter);
-    return {frontend, produce, monitor};
+    return {frontend, produce, monitor, console};
 }
 
 }  // namespace ottla::node

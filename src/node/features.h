@@ -14,6 +14,9 @@ class Produce;
 namespace ottla::admin {
 class ShardMonitor;
 }  // namespace ottla::admin
+namespace ottla::console {
+class Calls;
+}  // namespace ottla::console
 
 namespace ottla::node {
 
@@ -22,6 +25,7 @@ struct Features {
     server::Frontend& frontend;
     broker::Produce& produce;
     admin::ShardMonitor& monitor;
+    console::Calls& console;
 };
 
 /// Once for each shard, before the shards are joined.

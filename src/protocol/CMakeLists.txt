@@ -23,6 +23,7 @@ add_custom_target(ottla_protocol_generated DEPENDS ${units})
 add_dependencies(ottla_generated ottla_protocol_generated)
 
 ottla_module(protocol HOT
-    UNIT api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc well_formed.cc wire.cc)
+    UNIT api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc well_formed.cc wire.cc
+    UNIT from_json.cc)
 target_sources(ottla_protocol PRIVATE ${units})
 set_source_files_properties(${units} PROPERTIES COMPILE_OPTIONS "${OTTLA_COLD_FLAGS}")

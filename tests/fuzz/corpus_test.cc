@@ -51,6 +51,7 @@ TEST(FuzzCorpus, CommandInput) { replay("command_input", fuzz_command_input); }
 TEST(FuzzCorpus, Configuration) { replay("configuration", fuzz_configuration); }
 TEST(FuzzCorpus, HttpRequest) { replay("http_request", fuzz_http_request); }
 TEST(FuzzCorpus, Image) { replay("image", fuzz_image); }
+TEST(FuzzCorpus, JsonRequest) { replay("json_request", fuzz_json_request); }
 TEST(FuzzCorpus, MetadataSnapshot) { replay("metadata_snapshot", fuzz_metadata_snapshot); }
 
 }  // namespace

@@ -28,5 +28,6 @@ void fuzz_command_input(std::span<const std::byte> input);
 void fuzz_configuration(std::span<const std::byte> input);
 void fuzz_http_request(std::span<const std::byte> input);
 void fuzz_image(std::span<const std::byte> input);
+void fuzz_json_request(std::span<const std::byte> input);
 
 }  // namespace ottla

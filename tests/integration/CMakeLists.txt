@@ -2,7 +2,7 @@
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
 foreach(name records_commands apply doctor help kafka_tools moves
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
-        start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics
+        start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics console
         health runbooks listeners placement)
     add_test(NAME integration_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
     # ctest lists a file as skipped if it passed without some of its tests.

@@ -21,6 +21,8 @@ public:
                           .shards = process.all_ports(),
                           .log = node,
                           .faults = world.options.bugs};
+        // The console samples the traffic on a timer, which would only add events to every run.
+        (void)parts.settings.set("ottla.console.enable", "false", Settings::Source::file);
         parts.host_name = node.host;
         parts.witness = &world;
         Result<std::unique_ptr<Broker>> made = make_broker(std::move(parts));

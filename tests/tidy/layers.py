@@ -26,7 +26,7 @@ ALLOWED = {
     "coordinator": {"base", "protocol", "records", "metadata", "replication", "storage", "config", "shard"},
     "server": _CORES | {"config", "shard"},
     "http": {"base"},
-    "contracts": {"records", "replication", "shard", "coordinator"},
+    "contracts": {"protocol", "records", "replication", "shard", "coordinator"},
     # The row of every features/NAME.
     "features": _CORES | {"config", "shard", "coordinator", "server", "http", "contracts"},
     "node": _CORES | {"config", "shard", "server", "http", "contracts", "features"},

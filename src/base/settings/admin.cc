@@ -9,6 +9,20 @@ namespace ottla::setting {
 namespace {
 
 constexpr Setting kAdminRows[] = {
+    {kOttlaConsoleAllowRemote, boolean, "false", "", kStatic,
+     "Whether a console without a login shows records, settings and ACLs to other machines than "
+     "the node's own. It has no effect when a listener has authentication."},
+    {kOttlaConsoleEnable, boolean, "true", "", kStatic,
+     "Whether this node serves the web console, and the calls of other nodes' consoles."},
+    {kOttlaConsoleHosts, list, "", "", kStatic,
+     "More host names under which browsers may reach the console; *.example.com matches "
+     "subdomains. IP addresses, localhost, the machine's name and the advertised hosts are always "
+     "allowed."},
+    {kOttlaConsoleLoginListeners, list, "", "", kStatic,
+     "The listeners whose SASL users may log in to the console; empty means all."},
+    {kOttlaConsoleWritable, boolean, "false", "", kStatic,
+     "Whether the console may create and delete topics, change settings and delete groups, as far "
+     "as the user's ACLs allow."},
     {kOttlaHttpsListener, string, "", "", kStatic,
      "The host:port on which this node serves the routes of admin.listener over TLS, with the keys "
      "of listener.name.https.ssl.* or else ssl.*; empty disables it."},

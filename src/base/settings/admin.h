@@ -7,6 +7,11 @@
 
 namespace ottla::setting {
 
+inline constexpr FlagKey kOttlaConsoleAllowRemote{"ottla.console.allow.remote"};
+inline constexpr FlagKey kOttlaConsoleEnable{"ottla.console.enable"};
+inline constexpr ListKey kOttlaConsoleHosts{"ottla.console.hosts"};
+inline constexpr ListKey kOttlaConsoleLoginListeners{"ottla.console.login.listeners"};
+inline constexpr FlagKey kOttlaConsoleWritable{"ottla.console.writable"};
 inline constexpr TextKey kOttlaHttpsListener{"ottla.https.listener"};
 inline constexpr TextKey kOttlaLogFormat{"ottla.log.format"};
 inline constexpr TextKey kOttlaLogLevel{"ottla.log.level"};

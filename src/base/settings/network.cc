@@ -11,8 +11,8 @@ namespace {
 
 constexpr Setting kNetworkRows[] = {
     {kAdminListener, string, "127.0.0.1:9644", "", kStatic,
-     "The host:port on which this node serves /health/live, /health/ready and /metrics over HTTP, "
-     "without authentication; empty disables it."},
+     "The host:port on which this node serves /health/live, /health/ready and /metrics over HTTP "
+     "without authentication, and the web console; empty disables it."},
     {kAdvertisedListeners, list, kUnset, "", kStatic,
      "The addresses that clients are told to connect to. If unset, the host name is advertised; a "
      "single node advertises, on listeners without TLS, the address that the client connected to."},

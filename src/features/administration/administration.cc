@@ -7,13 +7,15 @@ namespace ottla::broker {
 
 Administration::Administration(const Services& services,
                                server::Frontend& frontend,
-                               const ReplicaStatus& replicas)
+                               const ReplicaStatus& replicas,
+                               ConsoleCallServer& console)
     : Feature(services),
       metadata_(services.metadata),
       partitions_(services.partitions),
       store_(services.store),
       log_moves_(services.log_moves),
-      replicas_(replicas) {
+      replicas_(replicas),
+      console_(console) {
     frontend.add_apis(*this, server::administration_apis());
     frontend.add_apis(*this, server::controller_apis());
 }

@@ -12,17 +12,21 @@ class Frontend;
 
 namespace ottla::broker {
 
+class ConsoleCallServer;
+
 class Administration final : public Feature {
 public:
     Administration(const Services& services,
                    server::Frontend& frontend,
-                   const ReplicaStatus& replicas);
+                   const ReplicaStatus& replicas,
+                   ConsoleCallServer& console);
 
     [[nodiscard]] MetadataView& metadata() const { return metadata_; }
     [[nodiscard]] PartitionTable& partitions() const { return partitions_; }
     [[nodiscard]] storage::LogStore& store() const { return store_; }
     [[nodiscard]] RequestedMoves& log_moves() const { return log_moves_; }
     [[nodiscard]] const ReplicaStatus& replicas() const { return replicas_; }
+    [[nodiscard]] ConsoleCallServer& console() const { return console_; }
 
 private:
     MetadataView& metadata_;
@@ -30,6 +34,7 @@ private:
     storage::LogStore& store_;
     RequestedMoves& log_moves_;
     const ReplicaStatus& replicas_;
+    ConsoleCallServer& console_;
 };
 
 }  // namespace ottla::broker

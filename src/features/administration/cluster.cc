@@ -3,6 +3,8 @@
 
 #include "base/loopback.h"
 #include "base/printable.h"
+#include "contracts/console_calls.h"
+#include "features/administration/administration.h"
 #include "features/administration/apis.h"
 #include "server/common.h"
 #include "shard/controller_client.h"
@@ -90,6 +92,17 @@ void log_voter_change(const Context& context,
 Task<protocol::DescribeClusterResponse> handle_describe_cluster(
     Context context, protocol::DescribeClusterRequest request) {
     protocol::DescribeClusterResponse response;
+    if (!request.console_call.name.empty()) {
+        if (context.office == nullptr && context.session.is_on_node_listener &&
+            context.may_cluster(security::Operation::cluster_action)) {
+            broker::ConsoleCallServer& console = AdminContext(context).feature().console();
+            response.console_result =
+                co_await console.serve_forwarded(std::move(request.console_call));
+        } else {
+            response.error_code = to_wire(ErrorCode::cluster_authorization_failed);
+        }
+        co_return response;
+    }
     const int8_t described = context.office != nullptr ? kControllers : kBrokers;
     if (request.endpoint_type != described) {
         const bool known =

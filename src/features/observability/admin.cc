@@ -248,6 +248,13 @@ Task<std::vector<ShardView>> Admin::add_node(Exposition& out) {
     co_return shards;
 }
 
+Task<broker::HealthReport> Admin::report() {
+    Exposition out;
+    (void)co_await add_node(out);
+    const Health health = co_await view_health();
+    co_return broker::HealthReport{health.why_not_ready(), out.text()};
+}
+
 Task<http::Response> Admin::metrics(http::Request request) {
     Exposition out;
     std::vector<ShardView> shards = co_await add_node(out);

@@ -16,6 +16,7 @@
 #include <span>
 #include <vector>
 
+#include "contracts/health_report.h"
 #include "features/observability/exposition.h"
 #include "features/observability/group_lag.h"
 #include "features/observability/health.h"
@@ -36,7 +37,7 @@ protected:
     ~NodeView() = default;
 };
 
-class Admin {
+class Admin final : public broker::HealthReporter {
 public:
     /// Before the shards run. `services` and `monitor` are those of shard 0.
     Admin(const broker::Services& services, ShardMonitor& monitor, const NodeView& node);
@@ -44,6 +45,9 @@ public:
     void add_routes(http::Router& router);
     /// Before the HTTP server is closed: a scrape may be waiting for other brokers.
     Task<> close() { return group_lag_.close(); }
+
+    [[nodiscard]] bool is_serving() const override { return node_view_.phase() == Phase::serving; }
+    Task<broker::HealthReport> report() override;
 
 private:
     struct Disk {

@@ -10,6 +10,13 @@ request
   endpoint_type                         int8 = 1 v1+  # 1 brokers, 2 controllers
   include_fenced_brokers                bool     v2+
   ottla_include_view                    bool     tag 20000
+  console_call                          ConsoleCall v2+ tag 10000  # Ottla's own: a call of the web console
+    name             string
+    params           bytes
+    user             string
+    is_authenticated bool
+    client_host      string
+    client_port      uint16
 
 response
   throttle_time_ms              int32
@@ -36,3 +43,7 @@ response
     host         string
     port         int32
     directory_id uuid
+  console_result                ConsoleResult           v2+ tag 10000  # Ottla's own: the result of console_call
+    is_present bool
+    code       int16  # an error code; the body is then its message
+    body       bytes

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+// The node's API, and the questions that several brokers have to be asked. Kafka's messages keep their field names.
+
+/** @typedef {Record<string, any>} Message */
+/**
+ * @typedef {object} Session
+ * @property {string} version
+ * @property {string} user empty without a login
+ * @property {boolean} needsLogin
+ * @property {boolean} passwordLogin
+ * @property {boolean} tokenLogin
+ * @property {boolean} mayWrite
+ */
+/** @typedef {{topic: string, partition: number}} TopicPartition */
+
+const TOKEN = "ottla.session";
+const TIMEOUT_MS = 15_000;
+
+/** @type {Record<number, string>} */
+const ERRORS = {
+  3: "The topic or partition does not exist.",
+  14: "The coordinator is still loading.",
+  29: "Your ACLs do not allow this on the topic.",
+  30: "Your ACLs do not allow this on the group.",
+  31: "Your ACLs do not allow this on the cluster.",
+  53: "Your ACLs do not allow this on the transactional id.",
+  68: "The group still has members.",
+  69: "The group does not exist.",
+};
+
+export class ApiError extends Error {
+  /**
+   * @param {string} message
+   * @param {boolean} isDenied
+   */
+  constructor(message, isDenied = false) {
+    super(message.charAt(0).toUpperCase() + message.slice(1) + (/[.?]$/.test(message) ? "" : "."));
+    this.isDenied = isDenied;
+  }
+}
+
+/**
+ * Throws if a part of a Kafka response has an error.
+ * @param {Message} part
+ */
+export function checked(part) {
+  if (!part.errorCode) return part;
+  const isDenied = [29, 30, 31, 53].includes(part.errorCode);
+  throw new ApiError(ERRORS[part.errorCode] ?? (part.errorMessage || `Kafka error ${part.errorCode}`), isDenied);
+}
+
+/**
+ * @param {string} path
+ * @param {object} body
+ * @param {string} [credentials] an Authorization header instead of the session's
+ * @returns {Promise<any>}
+ */
+async function post(path, body, credentials) {
+  const token = localStorage.getItem(TOKEN);
+  const authorization = credentials ?? (token && `Bearer ${token}`);
+  const response = await fetch(`api/${path}`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json", ...(authorization ? { Authorization: authorization } : {}) },
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(() => {
+    throw new ApiError("The node that serves this console does not respond.");
+  });
+  if (response.ok) return response.json();
+  if (response.status === 401 && !credentials) dispatchEvent(new Event("session-ended"));
+  const isJson = response.headers.get("Content-Type") === "application/json";
+  throw new ApiError(
+    isJson ? (await response.json()).message : (await response.text()).trim(),
+    response.status === 403,
+  );
+}
+
+/** @returns {Promise<Session>} */
+export function loadSession() {
+  return post("session", {});
+}
+
+/** @param {{user: string, password: string} | {token: string}} given */
+export async function logIn(given) {
+  const base64 = (/** @type {string} */ text) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
+  const credentials = "token" in given ? `Bearer ${given.token}` : `Basic ${base64(`${given.user}:${given.password}`)}`;
+  localStorage.setItem(TOKEN, (await post("login", {}, credentials)).token);
+}
+
+export async function logOut() {
+  await post("logout", {}).finally(() => localStorage.removeItem(TOKEN));
+}
+
+/**
+ * @param {string} name
+ * @param {object} params
+ * @param {number} [node] the broker that runs it; by default the node of this console
+ */
+export function call(name, params = {}, node = undefined) {
+  return post(`calls/${name}${node === undefined ? "" : `?node=${node}`}`, params);
+}
+
+/**
+ * @template T
+ * @param {T[]} items
+ * @param {number} size
+ */
+export function chunks(items, size) {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, at) => items.slice(at * size, (at + 1) * size));
+}
+
+/**
+ * @template T, K
+ * @param {Iterable<T>} items
+ * @param {(item: T) => K} keyOf
+ */
+export function groupBy(items, keyOf) {
+  /** @type {Map<K, T[]>} */
+  const groups = new Map();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (!groups.get(key)?.push(item)) groups.set(key, [item]);
+  }
+  return groups;
+}
+
+/** Collects the brokers that did not respond during one refresh, so that a page can say what it lacks. */
+export class Cluster {
+  /** @type {Map<number, string>} */
+  failures = new Map();
+  /** @type {Promise<number[]> | undefined} */
+  #live;
+
+  /**
+   * A call on one broker; undefined if that fails.
+   * @param {number} node
+   * @param {string} name
+   * @param {object} params
+   */
+  async on(node, name, params = {}) {
+    if (this.failures.has(node)) return undefined;
+    try {
+      return checked(await call(name, params, node));
+    } catch (error) {
+      this.failures.set(node, /** @type {Error} */ (error).message);
+      return undefined;
+    }
+  }
+
+  /**
+   * The same call on every broker that is not fenced.
+   * @param {string} name
+   * @param {object} params
+   * @returns {Promise<{node: number, result: any}[]>}
+   */
+  async onAll(name, params = {}) {
+    this.#live ??= call("Metadata", { topics: [] }).then(({ brokers }) =>
+      brokers.map((/** @type {Message} */ broker) => broker.nodeId),
+    );
+    const calls = (await this.#live).map(async (node) => ({ node, result: await this.on(node, name, params) }));
+    return (await Promise.all(calls)).filter(({ result }) => result !== undefined);
+  }
+
+  /**
+   * The partitions of these topics. Topics that are unknown or hidden are left out.
+   * @param {string[]} topics
+   * @returns {Promise<(TopicPartition & {leader: number, replicas: number[], isr: number[]})[]>}
+   */
+  async partitions(topics) {
+    const found = [];
+    for (const names of chunks(topics, 500)) {
+      for (const topic of (await call("Metadata", { topics: names.map((name) => ({ name })) })).topics) {
+        for (const { partitionIndex: partition, leaderId: leader, replicaNodes, isrNodes } of topic.partitions) {
+          found.push({ topic: topic.name, partition, leader, replicas: replicaNodes, isr: isrNodes });
+        }
+      }
+    }
+    return found;
+  }
+
+  /**
+   * ListOffsets at each partition's leader, by `keyOf`.
+   * @param {(TopicPartition & {leader: number})[]} partitions
+   * @param {number} timestamp -1 for the end, -2 for the start
+   * @param {boolean} isCommitted
+   */
+  async offsets(partitions, timestamp, isCommitted = false) {
+    /** @type {Map<string, number>} */
+    const offsets = new Map();
+    const byLeader = [...groupBy(partitions, ({ leader }) => leader)].filter(([leader]) => leader >= 0);
+    const reads = byLeader.map(async ([leader, led]) => {
+      for (const some of chunks(led, 600)) {
+        const topics = [...groupBy(some, ({ topic }) => topic)].map(([name, named]) => ({
+          name,
+          partitions: named.map(({ partition }) => ({ partitionIndex: partition, timestamp })),
+        }));
+        const request = { replicaId: -1, isolationLevel: Number(isCommitted), topics };
+        for (const topic of (await this.on(leader, "ListOffsets", request))?.topics ?? []) {
+          for (const { partitionIndex, errorCode, offset } of topic.partitions) {
+            if (!errorCode) offsets.set(keyOf({ topic: topic.name, partition: partitionIndex }), offset);
+          }
+        }
+      }
+    });
+    await Promise.all(reads);
+    return offsets;
+  }
+}
+
+/** @param {TopicPartition} where */
+export function keyOf({ topic, partition }) {
+  return `${topic}-${partition}`;
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+// The frame of the console: login, navigation and routes.
+
+import { loadSession, logIn, logOut } from "./api.js";
+import { h, route } from "./dom.js";
+import { groupPage, groupsPage } from "./groups.js";
+import { brokerPage, overviewPage } from "./overview.js";
+import { Page } from "./page.js";
+import { aclsPage, settingsPage } from "./settings.js";
+import { topicPage, topicsPage } from "./topics.js";
+import { transactionsPage } from "./transactions.js";
+import { button, field, form, icon, notice } from "./widgets.js";
+
+/** @typedef {import("./api.js").Session} Session */
+
+const THEME = "ottla.theme";
+const SECTIONS = /** @type {const} */ ([
+  ["overview", "Overview"],
+  ["topics", "Topics"],
+  ["groups", "Groups"],
+  ["transactions", "Transactions"],
+  ["settings", "Settings"],
+  ["acls", "ACLs"],
+]);
+
+/** @type {Record<string, [section: string, open: (page: Page, ...parts: string[]) => unknown]>} */
+const ROUTES = {
+  overview: ["overview", overviewPage],
+  brokers: ["overview", brokerPage],
+  topics: ["topics", (page, topic, tab) => (topic ? topicPage(page, topic, tab) : topicsPage(page, false))],
+  "problem-topics": ["topics", (page) => topicsPage(page, true)],
+  groups: ["groups", (page, id) => (id === undefined ? groupsPage(page) : groupPage(page, id))],
+  transactions: ["transactions", transactionsPage],
+  settings: ["settings", settingsPage],
+  acls: ["acls", aclsPage],
+};
+
+/** @type {Session | undefined} */
+let session;
+/** @type {Page | undefined} */
+let page;
+
+function brand() {
+  return h("a", { class: "brand", href: route("overview") }, h("img", { src: "assets/logo.svg", alt: "" }), "Ottla");
+}
+
+function switchTheme() {
+  const { dataset } = document.documentElement;
+  const isDark = dataset.theme ? dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+  dataset.theme = isDark ? "light" : "dark";
+  localStorage.setItem(THEME, dataset.theme);
+}
+
+/**
+ * @param {Session} current
+ * @param {string} section
+ */
+function sidebar({ user, version, mayWrite }, section) {
+  const links = SECTIONS.map(([name, label]) =>
+    h("a", { href: route(name), "aria-current": name === section && "page" }, icon(name), label),
+  );
+  const account = h(
+    "div",
+    "account",
+    h(
+      "div",
+      "who",
+      user && h("div", "strong", user),
+      h("div", "muted", `${version} · ${mayWrite ? "writable" : "read-only"}`),
+    ),
+    localStorage.getItem("ottla.session") && user && button("Log out", () => logOut().finally(start)),
+    h("button", { type: "button", "aria-label": "Switch between light and dark", click: switchTheme }, icon("theme")),
+  );
+  return h("aside", {}, brand(), h("nav", { "aria-label": "Sections" }, links), account);
+}
+
+function routeParts() {
+  try {
+    return location.hash.slice(2).split("/").map(decodeURIComponent);
+  } catch {
+    return [];
+  }
+}
+
+function navigate() {
+  if (page) page.isOpen = false;
+  if (!session || session.needsLogin) return;
+  const [name, ...parts] = routeParts();
+  const [section, open] = Object.hasOwn(ROUTES, name) ? ROUTES[name] : ROUTES.overview;
+  page = new Page(session);
+  document.body.replaceChildren(sidebar(session, section), h("main", {}, page.element));
+  document.querySelector("aside [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+  scrollTo(0, 0);
+  open(page, ...parts);
+}
+
+/** @param {import("./dom.js").Children[]} content */
+function showAlone(...content) {
+  document.title = "Ottla";
+  document.body.replaceChildren(h("main", "alone", h("div", "card stack", brand(), ...content)));
+  document.querySelector("input")?.focus();
+}
+
+/** @param {Session} methods */
+function showLogin({ passwordLogin, tokenLogin }) {
+  const user = h("input", { required: true, autocomplete: "username", autocapitalize: "none" });
+  const password = h("input", { required: true, type: "password", autocomplete: "current-password" });
+  const token = h("input", { required: true, type: "password", autocomplete: "off" });
+  const noMethod =
+    "No listener has PLAIN, SCRAM or OAUTHBEARER. Set ottla.https.listener, and use a client certificate there.";
+  showAlone(
+    h("h1", {}, "Log in"),
+    h("p", "muted", "Use the credentials of a Kafka user. Its ACLs decide what you see."),
+    !isSecureContext &&
+      notice("warn", "This connection is not encrypted", "Set ottla.https.listener to protect passwords."),
+    passwordLogin &&
+      form([field("User", user), field("Password", password)], "Log in", () =>
+        logIn({ user: user.value, password: password.value }).then(start),
+      ),
+    tokenLogin &&
+      form(field("OAuth access token", token), "Log in with the token", () =>
+        logIn({ token: token.value.trim() }).then(start),
+      ),
+    !passwordLogin && !tokenLogin && notice("info", "A client certificate is required", noMethod),
+  );
+}
+
+async function start() {
+  session = undefined;
+  navigate();
+  try {
+    session = await loadSession();
+  } catch (error) {
+    return showAlone(
+      notice("bad", "Cannot load the console", /** @type {Error} */ (error).message),
+      button("Try again", start),
+    );
+  }
+  if (session.needsLogin) showLogin(session);
+  else navigate();
+}
+
+document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? "";
+addEventListener("hashchange", navigate);
+addEventListener("session-ended", () => session && !session.needsLogin && start());
+start();

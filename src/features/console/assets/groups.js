@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of groups, and the page of one group.
+
+import { ApiError, call, checked, groupBy } from "./api.js";
+import { h, link, route, show } from "./dom.js";
+import { count, duration, time } from "./format.js";
+import { describeGroups, listGroups, measureLag, totalLag } from "./lag.js";
+import { numbers, Table, texts } from "./table.js";
+import { badge, deleteButton, section, stat } from "./widgets.js";
+
+/** @typedef {import("./lag.js").Group} Group */
+/** @typedef {import("./page.js").Page} Page */
+/** @typedef {{when: number, kind: string, text: string}} Rebalance */
+
+/** With more groups, only those on the visible page get their lag. */
+const MAX_DESCRIBED = 500;
+
+/** @param {Group} group */
+function stateBadge({ state }) {
+  return badge(state === "Stable" ? "good" : state === "Empty" || state === "Dead" ? "plain" : "warn", state);
+}
+
+/**
+ * @param {Group} group
+ * @returns {Rebalance[]} newest first
+ */
+function rebalancesOf({ causes = [] }) {
+  return causes.toReversed().map((cause) => {
+    const [when, kind, ...words] = cause.split(" ");
+    return { when: Date.parse(when), kind: kind.replaceAll("_", " "), text: words.join(" ") };
+  });
+}
+
+/**
+ * @param {Page} page
+ * @param {string} [topic] only the groups that read it, with their lag on it
+ */
+export function groupTable(page, topic) {
+  /** @type {import("./table.js").Column<Group>[]} */
+  const columns = [
+    texts(
+      "Group",
+      ({ id }) => id,
+      "name",
+      ({ id }) => link(id || "(empty id)", "groups", id),
+    ),
+    texts("State", ({ state }) => state, "", stateBadge),
+    texts("Protocol", ({ type }) => type, "wide"),
+    numbers("Members", ({ members }) => members?.length, count, "wide"),
+    texts("Last rebalance", (group) => rebalancesOf(group)[0]?.kind ?? "–", "wide"),
+    numbers("Lag", ({ positions }) => totalLag(positions).records),
+    numbers("Behind by", ({ positions }) => totalLag(positions).seconds, duration),
+  ];
+  const table = new Table(columns, {
+    empty: topic ? "No group reads this topic." : "There are no groups to show.",
+    filter: ["Filter groups", ({ id }) => id],
+    onChange: () => isPartial && refresh(),
+  });
+  let isPartial = false;
+  const refresh = page.poll(async (cluster) => {
+    let groups = await listGroups(cluster);
+    isPartial = !topic && groups.length > MAX_DESCRIBED;
+    if (isPartial && table.visible.length === 0) table.update(groups);
+    const visible = new Set(table.visible.map(({ id }) => id));
+    await describeGroups(cluster, isPartial ? groups.filter(({ id }) => visible.has(id)) : groups);
+    if (topic) {
+      for (const group of groups) group.positions = group.positions?.filter((position) => position.topic === topic);
+      groups = groups.filter(({ positions }) => positions?.length);
+    }
+    await measureLag(
+      cluster,
+      groups.flatMap(({ positions }) => positions ?? []),
+    );
+    table.update(groups);
+  });
+  return table.element;
+}
+
+/** @param {Page} page */
+export function groupsPage(page) {
+  page.render("Groups", {}, groupTable(page));
+}
+
+function positionTable() {
+  /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
+  const columns = [
+    texts(
+      "Topic",
+      ({ topic, partition }) => `${topic} ${partition}`,
+      "name",
+      ({ topic }) => link(topic, "topics", topic),
+    ),
+    numbers("Partition", ({ partition }) => partition),
+    texts("Consumer", ({ owner }) => owner?.clientId ?? "–", "wide name"),
+    numbers("Committed", ({ committed }) => committed, count, "wide"),
+    numbers("High watermark", ({ end }) => end, count, "wide"),
+    numbers("Lag", ({ lag }) => lag),
+    numbers("Behind by", ({ seconds }) => seconds, duration),
+  ];
+  return new Table(columns, { empty: "The group has committed no offsets." });
+}
+
+function memberTable() {
+  /** @type {import("./table.js").Column<import("./lag.js").Member>[]} */
+  const columns = [
+    texts(
+      "Client",
+      ({ clientId }) => clientId,
+      "name",
+      ({ clientId, id }) => [h("div", "strong", clientId), h("div", "muted mono wide", id)],
+    ),
+    texts("Host", ({ host }) => host, "mono"),
+    {
+      title: "Assigned partitions",
+      kind: "name",
+      cell: ({ assigned }) =>
+        [...groupBy(assigned, ({ topic }) => topic)]
+          .slice(0, 20)
+          .map(([topic, all]) =>
+            h(
+              "div",
+              {},
+              `${topic}: ${all.length > 20 ? `${count(all.length)} partitions` : all.map(({ partition }) => partition).join(", ")}`,
+            ),
+          ),
+    },
+  ];
+  return new Table(columns, { empty: "The group has no members." });
+}
+
+function rebalanceTable() {
+  /** @type {import("./table.js").Column<Rebalance>[]} */
+  const columns = [
+    { title: "Time", kind: "nowrap wide", cell: ({ when }) => time(when).slice(0, 19) },
+    { title: "Cause", cell: ({ kind }) => badge(kind.includes("timeout") ? "warn" : "plain", kind) },
+    { title: "Details", kind: "name", cell: ({ text }) => text },
+  ];
+  return new Table(columns, { empty: "The coordinator has seen no rebalance of this group." });
+}
+
+/**
+ * @param {Page} page
+ * @param {string} id
+ */
+export function groupPage(page, id) {
+  /** @type {number | undefined} */
+  let coordinator;
+  const remove = async () => {
+    checked((await call("DeleteGroups", { groupsNames: [id] }, coordinator)).results[0]);
+    location.hash = route("groups");
+  };
+  const actions = page.session.mayWrite && deleteButton("group", id, "Its committed offsets are lost.", remove);
+  const stats = h("div", "grid four");
+  const [positions, members, rebalances] = [positionTable(), memberTable(), rebalanceTable()];
+  const sections = [
+    section("Offsets", positions.element),
+    section("Members", members.element),
+    section("Last rebalances", rebalances.element),
+  ];
+  page.render(id, { parent: ["Groups", "groups"], actions }, stats, ...sections);
+  page.poll(async (cluster) => {
+    const group = (await listGroups(cluster)).find((one) => one.id === id);
+    if (!group && cluster.failures.size) return;
+    if (!group) throw new ApiError("This group does not exist, or your ACLs do not allow describing it.");
+    coordinator = group.coordinator;
+    await describeGroups(cluster, [group]);
+    await measureLag(cluster, group.positions ?? []);
+    const { records, seconds } = totalLag(group.positions);
+    show(
+      stats,
+      stat("State", stateBadge(group), ["coordinated by ", link(`broker ${coordinator}`, "brokers", coordinator)]),
+      stat("Members", count(group.members?.length), [
+        `${group.type} protocol`,
+        group.assignor && `, ${group.assignor}`,
+      ]),
+      stat("Lag", count(records), "records"),
+      stat("Behind by", duration(seconds), "age of the oldest unread record"),
+    );
+    positions.update(group.positions ?? []);
+    members.update(group.members ?? []);
+    rebalances.update(rebalancesOf(group));
+  });
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+// Loads groups with their members, committed offsets and lag.
+
+import { chunks, groupBy, keyOf } from "./api.js";
+
+/** @typedef {import("./api.js").Cluster} Cluster */
+/** @typedef {import("./api.js").Message} Message */
+/** @typedef {import("./api.js").TopicPartition} TopicPartition */
+/** @typedef {{id: string, clientId: string, host: string, assigned: TopicPartition[]}} Member */
+/** @typedef {TopicPartition & {committed?: number, end?: number, lag?: number, seconds?: number, owner?: Member}} Position */
+/**
+ * @typedef {object} Group
+ * @property {string} id
+ * @property {number} coordinator
+ * @property {string} state
+ * @property {string} type the protocol: classic or consumer
+ * @property {string} [assignor]
+ * @property {Member[]} [members]
+ * @property {string[]} [causes] of the last rebalances, oldest first, as "time kind text"
+ * @property {Position[]} [positions]
+ */
+
+/** Each costs a broker one read, so a refresh looks up only so many. */
+const MAX_LOOKUPS = 300;
+/** @type {Map<string, number>} the timestamp at a partition's offset */
+const timestamps = new Map();
+let clockOffset = 0;
+
+/**
+ * @param {Cluster} cluster
+ * @returns {Promise<Group[]>}
+ */
+export async function listGroups(cluster) {
+  return (await cluster.onAll("ListGroups")).flatMap(({ node, result }) =>
+    result.groups.map((/** @type {Message} */ group) => ({
+      id: group.groupId,
+      coordinator: node,
+      state: group.groupState,
+      type: group.groupType.toLowerCase(),
+    })),
+  );
+}
+
+/**
+ * The partitions in a classic consumer's assignment: a version, then arrays of topics and their partitions.
+ * @param {string} base64
+ */
+function classicAssignment(base64) {
+  const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  const view = new DataView(bytes.buffer);
+  /** @type {TopicPartition[]} */
+  const assigned = [];
+  try {
+    for (let at = 6, topics = view.getInt32(2); topics > 0; --topics) {
+      const end = at + 2 + view.getUint16(at);
+      const topic = new TextDecoder().decode(bytes.subarray(at + 2, end));
+      at = end + 4;
+      for (let left = view.getInt32(end); left > 0; --left, at += 4)
+        assigned.push({ topic, partition: view.getInt32(at) });
+    }
+  } catch {
+    return []; // Any client chooses these bytes.
+  }
+  return assigned;
+}
+
+/**
+ * @param {Group} group
+ * @param {Message} described by DescribeGroups or ConsumerGroupDescribe
+ */
+function addMembers(group, described) {
+  /** @type {(member: Message) => TopicPartition[]} */
+  const assigned = ({ assignment, memberAssignment }) => {
+    if (!assignment) return described.protocolType === "consumer" ? classicAssignment(memberAssignment) : [];
+    return assignment.topicPartitions.flatMap((/** @type {Message} */ { topicName: topic, partitions }) =>
+      partitions.map((/** @type {number} */ partition) => ({ topic, partition })),
+    );
+  };
+  group.assignor = described.assignorName ?? described.protocolData;
+  group.causes = described.rebalanceCauses ?? [];
+  group.members = described.members.map((/** @type {Message} */ member) => ({
+    id: member.memberId,
+    clientId: member.clientId,
+    host: member.clientHost.replace(/^\//, ""),
+    assigned: assigned(member),
+  }));
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {number} node
+ * @param {Group[]} groups
+ */
+async function describeOn(cluster, node, groups) {
+  const ids = (/** @type {boolean} */ isNew) =>
+    groups.filter(({ type }) => (type === "consumer") === isNew).map(({ id }) => id);
+  const classic = ids(false).length ? await cluster.on(node, "DescribeGroups", { groups: ids(false) }) : undefined;
+  const modern = ids(true).length
+    ? await cluster.on(node, "ConsumerGroupDescribe", { groupIds: ids(true) })
+    : undefined;
+  const offsets = await cluster.on(node, "OffsetFetch", {
+    groups: groups.map(({ id }) => ({ groupId: id, topics: null })),
+  });
+  const find = (/** @type {Group} */ group, /** @type {Message | undefined} */ response) =>
+    response?.groups.find((/** @type {Message} */ one) => one.groupId === group.id && !one.errorCode);
+  for (const group of groups) {
+    const described = find(group, classic) ?? find(group, modern);
+    if (described) addMembers(group, described);
+    const fetched = find(group, offsets);
+    if (!fetched) continue;
+    /** @type {Map<string, Position>} */
+    const positions = new Map();
+    for (const owner of group.members ?? [])
+      for (const where of owner.assigned) positions.set(keyOf(where), { ...where, owner });
+    for (const { name: topic, partitions } of fetched.topics) {
+      for (const { partitionIndex: partition, committedOffset: committed } of partitions) {
+        const key = keyOf({ topic, partition });
+        if (committed >= 0) positions.set(key, { ...positions.get(key), topic, partition, committed });
+      }
+    }
+    group.positions = [...positions.values()];
+  }
+}
+
+/**
+ * Adds members and committed offsets to the groups.
+ * @param {Cluster} cluster
+ * @param {Group[]} groups
+ */
+export async function describeGroups(cluster, groups) {
+  const describing = [...groupBy(groups, ({ coordinator }) => coordinator)].map(async ([node, coordinated]) => {
+    for (const some of chunks(coordinated, 100)) await describeOn(cluster, node, some);
+  });
+  await Promise.all(describing);
+}
+
+/**
+ * Adds the lag in records, and the age of the oldest record that is not consumed yet.
+ * @param {Cluster} cluster
+ * @param {Position[]} positions
+ */
+export async function measureLag(cluster, positions) {
+  const partitions = await cluster.partitions([...new Set(positions.map(({ topic }) => topic))]);
+  const leaders = new Map(partitions.map((partition) => [keyOf(partition), partition.leader]));
+  const ends = await cluster.offsets(partitions, -1);
+  for (const position of positions) {
+    position.end = ends.get(keyOf(position));
+    if (position.end !== undefined && position.committed !== undefined)
+      position.lag = Math.max(0, position.end - position.committed);
+  }
+  if (timestamps.size > 100_000) timestamps.clear();
+  const timeKey = (/** @type {Position} */ position) => `${keyOf(position)}@${position.committed}`;
+  const unknown = positions.filter((position) => position.lag && !timestamps.has(timeKey(position)));
+  const largest = unknown.sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, MAX_LOOKUPS);
+  const lookups = [...groupBy(largest, (position) => Number(leaders.get(keyOf(position))))].map(
+    async ([leader, led]) => {
+      const result = await cluster.on(leader, "Timestamps", {
+        partitions: led.map(({ topic, partition, committed }) => ({ topic, partition, offset: committed })),
+      });
+      if (result) clockOffset = result.now - Date.now();
+      led.forEach((position, at) => {
+        if (result && result.timestamps[at] >= 0) timestamps.set(timeKey(position), result.timestamps[at]);
+      });
+    },
+  );
+  await Promise.all(lookups);
+  for (const position of positions) {
+    const written = timestamps.get(timeKey(position));
+    if (position.lag === 0) position.seconds = 0;
+    else if (position.lag && written !== undefined)
+      position.seconds = Math.max(0, (Date.now() + clockOffset - written) / 1000);
+  }
+}
+
+/**
+ * The total lag in records and the largest in seconds; undefined if no partition's is known.
+ * @param {Position[]} positions
+ */
+export function totalLag(positions = []) {
+  const known = (/** @type {"lag" | "seconds"} */ name) => positions.flatMap((position) => position[name] ?? []);
+  return {
+    records: known("lag").length ? known("lag").reduce((a, b) => a + b) : undefined,
+    seconds: known("seconds").length ? known("seconds").reduce((a, b) => Math.max(a, b)) : undefined,
+  };
+}

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+// The pages of the cluster and of one broker.
+
+import { call, checked } from "./api.js";
+import { addHistories, trafficCards } from "./charts.js";
+import { h, link, show } from "./dom.js";
+import { bytes, count, duration, plural, sum } from "./format.js";
+import { clusterProblems, loadReports, NodeReport, nodeProblems } from "./health.js";
+import { settingsTable } from "./settings.js";
+import { numbers, Table, texts } from "./table.js";
+import { badge, meter, notice, section, stat } from "./widgets.js";
+
+/** @typedef {import("./health.js").Broker} Broker */
+/** @typedef {import("./page.js").Page} Page */
+/** @typedef {ReturnType<NodeReport["directories"]>[number]} Directory */
+
+/** @param {Broker} broker */
+function brokerState({ report, fenced, stopping }) {
+  if (!report) return fenced ? badge("bad", "Down") : badge("warn", "Unknown");
+  if (stopping) return badge("warn", "Stopping");
+  return report.isReady ? badge("good", "Ready") : badge("warn", "Not ready");
+}
+
+/** @param {Directory[]} directories the fullest one is shown */
+function diskUse(directories) {
+  const shares = directories.flatMap(({ size, free }) => (size && free !== undefined ? [1 - free / size] : []));
+  return shares.length ? [meter(Math.max(...shares)), `${Math.round(Math.max(...shares) * 100)}%`] : "–";
+}
+
+/** @param {NodeReport | undefined} report */
+function uptime(report) {
+  return Math.max(0, Date.now() / 1000 - (report?.value("process_start_time_seconds") ?? Number.NaN));
+}
+
+function brokerTable() {
+  const metric = (/** @type {string} */ name) => (/** @type {Broker} */ broker) => broker.report?.value(name);
+  /** @type {import("./table.js").Column<Broker>[]} */
+  const columns = [
+    {
+      title: "Broker",
+      sort: ({ id }) => id,
+      cell: ({ id, rack, report }) => [
+        link(`Broker ${id}`, "brokers", id),
+        report?.value("ottla_active_controller") === 1 && badge("info", "Controller"),
+        rack && badge("plain", rack),
+      ],
+    },
+    { title: "State", cell: brokerState },
+    { title: "Listeners", kind: "wide mono name", cell: ({ endpoints }) => endpoints.map((one) => h("div", {}, one)) },
+    numbers("Leaders", metric("ottla_leaders")),
+    numbers("Data", metric("ottla_log_directory_used_bytes"), bytes, "wide"),
+    { title: "Disk", kind: "wide nowrap", cell: ({ report }) => diskUse(report?.directories() ?? []) },
+    numbers("Memory", metric("process_resident_memory_bytes"), bytes, "wide"),
+    numbers("Uptime", ({ report }) => uptime(report), duration, "wide"),
+    texts("Version", ({ report }) => report?.series("ottla_build_info")[0]?.labels.version ?? "–", "wide"),
+  ];
+  return new Table(columns, { empty: "No broker has registered yet." });
+}
+
+/** @typedef {{id: number, role: string, behind?: number, silent?: number}} Voter */
+
+/** @returns {Promise<Voter[]>} */
+async function loadQuorum() {
+  const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }];
+  const state = checked(checked(await call("DescribeQuorum", { topics })).topics[0].partitions[0]);
+  /** @type {import("./api.js").Message[]} */
+  const voters = state.currentVoters;
+  const now = Math.max(...voters.map((voter) => voter.lastFetchTimestamp));
+  return voters.map(({ replicaId: id, logEndOffset: end, lastFetchTimestamp: fetched }) => ({
+    id,
+    role: id === state.leaderId ? "Leader" : "Follower",
+    behind: end < 0 ? undefined : Math.max(0, state.highWatermark - end),
+    silent: id === state.leaderId || fetched < 0 ? undefined : (now - fetched) / 1000,
+  }));
+}
+
+/** @param {Page} page */
+export function overviewPage(page) {
+  const identity = h("span", "muted mono");
+  const health = h("div", "stack");
+  const stats = h("div", "grid four");
+  const traffic = h("div", "grid three");
+  const brokers = brokerTable();
+  /** @type {import("./table.js").Column<Voter>[]} */
+  const columns = [
+    { title: "Controller", sort: ({ id }) => id, cell: ({ id }) => `Node ${id}` },
+    { title: "Role", cell: ({ role }) => badge(role === "Leader" ? "info" : "plain", role) },
+    numbers("Records behind", ({ behind }) => behind),
+    numbers(
+      "Last fetch",
+      ({ silent }) => silent,
+      (ago) => (ago === undefined ? "–" : `${duration(ago)} ago`),
+      "wide",
+    ),
+  ];
+  const quorum = new Table(columns, { empty: "The quorum has no leader that could describe it." });
+  const quorumSection = section("Metadata quorum", quorum.element);
+  page.render(
+    "Overview",
+    { actions: identity },
+    health,
+    stats,
+    traffic,
+    section("Brokers", brokers.element),
+    quorumSection,
+  );
+
+  let hasController = false;
+  const refreshQuorum = page.poll(async () => quorum.update(hasController ? await loadQuorum().catch(() => []) : []));
+  page.poll(async () => {
+    const { local, brokers: all } = await loadReports().catch((error) => {
+      show(health); // The last verdict may no longer be true.
+      throw error;
+    });
+    const problems = [...clusterProblems(local, all)];
+    const fine = local.hasDetails
+      ? notice(
+          "good",
+          "The cluster is healthy",
+          "All brokers are ready, and every partition has a leader and all its replicas in sync.",
+        )
+      : notice("good", "All brokers are ready", "The details need the permission DESCRIBE on the cluster.");
+    show(identity, local.clusterId && `cluster ${local.clusterId}`);
+    show(health, problems.length ? problems : fine);
+    const total = (/** @type {string} */ name) =>
+      local.hasDetails ? sum(all.map(({ report }) => report?.value(name) ?? 0)) : undefined;
+    const moving = local.value("ottla_cluster_reassigning_partitions");
+    show(
+      stats,
+      stat(
+        "Brokers ready",
+        `${all.filter(({ report }) => report?.isReady).length} of ${all.length}`,
+        `${count(total("ottla_connections"))} connections`,
+      ),
+      stat("Topics", count(local.value("ottla_cluster_topics")), link("Browse topics", "topics")),
+      stat(
+        "Partitions",
+        count(local.value("ottla_cluster_partitions")),
+        moving
+          ? `${count(moving)} being reassigned`
+          : `${count(local.value("ottla_cluster_under_replicated_partitions"))} under-replicated`,
+      ),
+      stat("Data", bytes(total("ottla_log_directory_used_bytes")), "with all replicas"),
+    );
+    brokers.update(all);
+    quorumSection.hidden = !local.hasDetails;
+    const hadController = hasController;
+    hasController = local.value("ottla_controller_known") === 1;
+    if (hasController !== hadController) refreshQuorum();
+  });
+  page.poll(async (cluster) => {
+    const results = await cluster.onAll("TopicStats");
+    show(traffic, trafficCards(addHistories(results.map(({ result }) => result.history))));
+    cluster.failures.clear(); // The health notices name those brokers.
+  });
+}
+
+/**
+ * @param {Page} page
+ * @param {string} id
+ */
+export function brokerPage(page, id) {
+  const node = Number(id);
+  const health = h("div", "stack");
+  const stats = h("div", "grid four");
+  const traffic = h("div", "grid three");
+  /** @type {import("./table.js").Column<Directory>[]} */
+  const columns = [
+    texts("Directory", ({ directory }) => directory, "mono name"),
+    { title: "State", cell: ({ isOffline }) => (isOffline ? badge("bad", "Offline") : badge("good", "Online")) },
+    numbers("Data", ({ used }) => used, bytes),
+    numbers("Free", ({ free }) => free, bytes, "wide"),
+    { title: "Disk", kind: "wide nowrap", cell: (directory) => diskUse([directory]) },
+  ];
+  const directories = new Table(columns, { empty: "This needs the permission DESCRIBE on the cluster." });
+  const settings = h("div");
+  page.render(
+    `Broker ${id}`,
+    { parent: ["Overview", "overview"] },
+    health,
+    stats,
+    traffic,
+    section("Log directories", directories.element),
+    section("Settings", settings),
+  );
+  settings.append(settingsTable(page, { resourceType: 4, resourceName: id }, node));
+  page.poll(async () => {
+    const report = new NodeReport(await call("Node", {}, node));
+    const value = (/** @type {string} */ name) => report.value(name);
+    show(health, [...nodeProblems(report)]);
+    show(
+      stats,
+      stat("Leaders", count(value("ottla_leaders")), `${count(value("ottla_followers"))} followers`),
+      stat(
+        "Connections",
+        count(value("ottla_connections")),
+        `${count(value("process_open_fds"))} of ${count(value("process_max_fds"))} descriptors`,
+      ),
+      stat("Memory", bytes(value("process_resident_memory_bytes")), "resident"),
+      stat(
+        "Uptime",
+        duration(uptime(report)),
+        report.hasDetails && plural(value("ottla_event_loop_stalls_total") ?? 0, "stall"),
+      ),
+    );
+    directories.update(report.directories());
+    show(traffic, trafficCards((await call("TopicStats", {}, node)).history));
+  });
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of topics, and the page of one topic.
+
+import { call, checked, groupBy, keyOf } from "./api.js";
+import { addHistories, chart, trafficCards } from "./charts.js";
+import { h, link, route, show } from "./dom.js";
+import { byteRate, bytes, count, plural, recordRate, sum } from "./format.js";
+import { groupTable } from "./groups.js";
+import { recordBrowser } from "./records.js";
+import { settingsTable } from "./settings.js";
+import { numbers, Table, texts } from "./table.js";
+import { badge, button, checkbox, deleteButton, field, openForm, stat, tabs } from "./widgets.js";
+
+/** @typedef {import("./api.js").Cluster} Cluster */
+/** @typedef {import("./page.js").Page} Page */
+/**
+ * @typedef {object} Topic
+ * @property {string} name
+ * @property {boolean} isInternal
+ * @property {number} partitions
+ * @property {number} factor
+ * @property {number} underReplicated
+ * @property {number} offline
+ * @property {number[]} stats size of the leaders and of all replicas, offsets, bytes in, records in, bytes out
+ */
+
+/** @param {Cluster} cluster */
+async function loadTopics(cluster) {
+  const [listed, results] = await Promise.all([call("Topics"), cluster.onAll("TopicStats")]);
+  /** @type {Map<string, Topic>} */
+  const topics = new Map();
+  for (const [name, isInternal, partitions, factor, underReplicated, offline] of listed) {
+    topics.set(name, { name, isInternal, partitions, factor, underReplicated, offline, stats: [0, 0, 0, 0, 0, 0] });
+  }
+  for (const [name, ...values] of results.flatMap(({ result }) => result.topics)) {
+    const topic = topics.get(name);
+    if (topic) topic.stats = topic.stats.map((total, at) => total + values[at]);
+  }
+  return [...topics.values()];
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {string[]} topics
+ */
+async function loadHistories(cluster, topics) {
+  const results = await cluster.onAll("TopicHistory", { topics });
+  return new Map(topics.map((name, at) => [name, addHistories(results.map(({ result }) => result[at]))]));
+}
+
+function createTopic() {
+  const name = h("input", { required: true, maxlength: 249 });
+  const optional = () => h("input", { type: "number", min: 1, placeholder: "Default" });
+  const [partitions, factor] = [optional(), optional()];
+  const fields = [field("Name", name), field("Partitions", partitions), field("Replication factor", factor)];
+  openForm("New topic", fields, "Create", async () => {
+    const topic = {
+      name: name.value,
+      numPartitions: Number(partitions.value || -1),
+      replicationFactor: Number(factor.value || -1),
+    };
+    checked((await call("CreateTopics", { topics: [topic], timeoutMs: 10_000 })).topics[0]);
+    location.hash = route("topics", name.value);
+  });
+}
+
+/**
+ * @param {Page} page
+ * @param {boolean} onlyProblems
+ */
+export function topicsPage(page, onlyProblems) {
+  /** @type {Topic[]} */
+  let topics = [];
+  /** @type {Map<string, import("./charts.js").History>} */
+  let histories = new Map();
+  const apply = () => {
+    const isWanted = (/** @type {Topic} */ topic) =>
+      problems.input.checked ? topic.underReplicated + topic.offline > 0 : internal.input.checked || !topic.isInternal;
+    const wanted = topics.filter(isWanted);
+    const partitions = plural(sum(wanted.map((topic) => topic.partitions)), "partition");
+    show(
+      summary,
+      `${plural(wanted.length, "topic")} · ${partitions} · ${bytes(sum(wanted.map(({ stats }) => stats[0])))}`,
+    );
+    table.update(wanted);
+    refreshCharts();
+  };
+  const internal = checkbox("Internal topics", apply);
+  const problems = checkbox("Only with problems", apply, onlyProblems);
+  /** @type {(title: string, at: number, rate: number, kind: string) => import("./table.js").Column<Topic>} */
+  const rateColumn = (title, at, rate, kind) => ({
+    title,
+    kind: "number wide",
+    sort: ({ stats }) => stats[at],
+    cell: ({ name, stats }) =>
+      h("div", "rate", byteRate(stats[at]), chart(histories.get(name)?.[rate] ?? [0, 0], kind)),
+  });
+  /** @type {import("./table.js").Column<Topic>[]} */
+  const columns = [
+    texts(
+      "Topic",
+      ({ name }) => name,
+      "name",
+      ({ name, isInternal, offline, underReplicated }) => [
+        link(name, "topics", name),
+        isInternal && badge("plain", "Internal"),
+        offline > 0 && badge("bad", `${count(offline)} offline`),
+        underReplicated > 0 && badge("warn", `${count(underReplicated)} under-replicated`),
+      ],
+    ),
+    numbers("Partitions", ({ partitions }) => partitions),
+    numbers("Replicas", ({ factor }) => factor, count, "wide"),
+    numbers("Records", ({ stats }) => stats[2], count, "wide"),
+    numbers("Size", ({ stats }) => stats[0], bytes),
+    numbers("Records in", ({ stats }) => stats[4], recordRate, "wide"),
+    rateColumn("Produced", 3, 0, "in"),
+    rateColumn("Consumed", 5, 2, "out"),
+  ];
+  const table = new Table(columns, {
+    empty: "There are no topics to show.",
+    filter: ["Filter topics", ({ name }) => name],
+    tools: [internal.element, problems.element],
+    onChange: () => refreshCharts(),
+  });
+  const summary = h("span", "muted");
+  page.render(
+    "Topics",
+    { actions: [summary, page.session.mayWrite && button("New topic", createTopic, "primary")] },
+    table.element,
+  );
+  const refreshCharts = page.poll(async (cluster) => {
+    if (table.visible.length === 0) return;
+    histories = await loadHistories(
+      cluster,
+      table.visible.map(({ name }) => name),
+    );
+    cluster.failures.clear(); // The other refresh reports them.
+    table.draw();
+  }, 60_000);
+  page.poll(async (cluster) => {
+    topics = await loadTopics(cluster);
+    apply();
+  });
+}
+
+/**
+ * @typedef {Awaited<ReturnType<Cluster["partitions"]>>[number] &
+ *   {size?: number, start?: number, end?: number, logEnds: Map<number, number>}} Partition
+ */
+
+/**
+ * @param {Cluster} cluster
+ * @param {string} topic
+ * @returns {Promise<Partition[]>}
+ */
+async function loadPartitions(cluster, topic) {
+  checked((await call("Metadata", { topics: [{ name: topic }] })).topics[0]);
+  const partitions = await cluster.partitions([topic]);
+  const [ends, results] = await Promise.all([cluster.offsets(partitions, -1), cluster.onAll("Replicas", { topic })]);
+  const rows = results.flatMap(({ node, result }) =>
+    /** @type {number[][]} */ (result).map(([partition, size, start, end]) => ({ node, partition, size, start, end })),
+  );
+  const replicas = groupBy(rows, ({ partition }) => partition);
+  return partitions.map((partition) => {
+    const copies = replicas.get(partition.partition) ?? [];
+    const led = copies.find(({ node }) => node === partition.leader);
+    const logEnds = new Map(copies.map(({ node, end }) => [node, end]));
+    return { ...partition, size: led?.size, start: led?.start, end: ends.get(keyOf(partition)), logEnds };
+  });
+}
+
+/** @param {Partition} partition */
+function retained({ start, end }) {
+  return start === undefined || end === undefined ? undefined : Math.max(0, end - start);
+}
+
+/** @param {Partition} partition */
+function replicaBadges({ replicas, isr, leader, logEnds }) {
+  return replicas.map((id) => {
+    if (isr.includes(id)) return badge(id === leader ? "info" : "plain", id);
+    const behind = (logEnds.get(leader) ?? Number.NaN) - (logEnds.get(id) ?? Number.NaN);
+    return badge("bad", behind >= 0 ? `${id}: ${count(behind)} behind` : `${id}: out of sync`);
+  });
+}
+
+function partitionTable() {
+  /** @type {import("./table.js").Column<Partition>[]} */
+  const columns = [
+    { title: "Partition", sort: ({ partition }) => partition, cell: ({ partition }) => partition },
+    {
+      title: "Leader",
+      kind: "nowrap",
+      sort: ({ leader }) => leader,
+      cell: ({ leader }) => (leader < 0 ? badge("bad", "Offline") : link(`Broker ${leader}`, "brokers", leader)),
+    },
+    { title: "Replicas", cell: replicaBadges },
+    numbers("Log start", ({ start }) => start, count, "wide"),
+    numbers("High watermark", ({ end }) => end, count, "wide"),
+    numbers("Records", retained, count, "wide"),
+    numbers("Size", ({ size }) => size, bytes),
+  ];
+  return new Table(columns, { empty: "" });
+}
+
+/**
+ * @param {Page} page
+ * @param {string} topic
+ * @param {string} tab
+ */
+export function topicPage(page, topic, tab = "records") {
+  const remove = async () => {
+    checked((await call("DeleteTopics", { topicNames: [topic], timeoutMs: 10_000 })).responses[0]);
+    location.hash = route("topics");
+  };
+  const actions = page.session.mayWrite && deleteButton("topic", topic, "All its records are lost for good.", remove);
+  const cards = h("div", "grid four");
+  const partitions = partitionTable();
+  /** @type {Record<string, () => Node>} */
+  const contents = {
+    records: () => recordBrowser(page, topic),
+    partitions: () => partitions.element,
+    consumers: () => groupTable(page, topic),
+    settings: () => settingsTable(page, { resourceType: 2, resourceName: topic }),
+  };
+  const menu = tabs(["topics", topic], ["Records", "Partitions", "Consumers", "Settings"], tab);
+  page.render(
+    topic,
+    { parent: ["Topics", "topics"], actions },
+    cards,
+    menu,
+    Object.hasOwn(contents, tab) && contents[tab](),
+  );
+  page.poll(async (cluster) => {
+    const [rows, histories] = await Promise.all([loadPartitions(cluster, topic), loadHistories(cluster, [topic])]);
+    const shape = [
+      h("div", {}, `${count(sum(rows.map((row) => retained(row) ?? 0)))} records`),
+      h("div", {}, `${plural(rows.length, "partition")}, replication factor ${rows[0]?.replicas.length}`),
+    ];
+    show(
+      cards,
+      stat("Size", bytes(sum(rows.map(({ size }) => size ?? 0))), shape),
+      trafficCards(addHistories([...histories.values()])),
+    );
+    partitions.update(rows);
+  });
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// Caller: the user of one console call, on the node that runs it. It sends Kafka requests to this node's own handlers
+// with the user's principal and the browser's address, so authorization, the audit log and quotas apply as they do to
+// any client. Belongs to shard 0.
+#pragma once
+
+#include <string>
+
+#include "base/json.h"
+#include "contracts/console_calls.h"
+#include "protocol/message.h"
+#include "server/context.h"
+
+namespace ottla::console {
+
+class Caller {
+public:
+    Caller(server::Frontend& frontend, const broker::ConsoleCall& call);
+
+    [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
+    [[nodiscard]] const broker::Services& services() const { return frontend_.services(); }
+    [[nodiscard]] Runtime& runtime() const { return frontend_.runtime(); }
+    /// For calls that only filter what they list, which the audit log does not record.
+    [[nodiscard]] bool may_describe(security::ResourceType type, std::string_view name) const;
+    /// The topic that `params` names. Only a user who may describe it learns whether it exists.
+    [[nodiscard]] Result<metadata::TopicPtr> topic_in(const Json& params) const;
+
+    /// Takes the body of a request and returns that of the response.
+    Task<Result<Buffer>> send(protocol::ApiKey key, int16_t version, Buffer body);
+    /// The same in JSON, with the field names of Kafka's message definitions.
+    Task<Result<std::string>> send_json(protocol::ApiKey key, int16_t version, const Json& fields);
+
+private:
+    server::Frontend& frontend_;
+    server::Session session_;
+};
+
+}  // namespace ottla::console

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/console/calls.h"
+
+namespace ottla::console {
+
+namespace {
+
+using protocol::ApiKey;
+
+struct CallRow {
+    std::string_view name;
+    Reach reach;
+    /// Null for a Kafka request.
+    JsonTask (*own)(Calls& calls, Caller& caller, const Json& params);
+    ApiKey api{};
+    int16_t version = 0;
+};
+
+// FindCoordinator is not among them, because it can create a topic.
+constexpr CallRow kCalls[] = {
+    {"Node", Reach::describe, call_node},
+    {"Topics", Reach::describe, call_topics},
+    {"TopicStats", Reach::describe, call_topic_stats},
+    {"TopicHistory", Reach::describe, call_topic_history},
+    {"Replicas", Reach::describe, call_replicas},
+    {"Timestamps", Reach::describe, call_timestamps},
+    {"Records", Reach::read, call_records},
+    {"Metadata", Reach::describe, nullptr, ApiKey::metadata, 9},
+    {"ListOffsets", Reach::describe, nullptr, ApiKey::list_offsets, 7},
+    {"DescribeQuorum", Reach::describe, nullptr, ApiKey::describe_quorum, 1},
+    {"ListGroups", Reach::describe, nullptr, ApiKey::list_groups, 5},
+    {"DescribeGroups", Reach::describe, nullptr, ApiKey::describe_groups, 6},
+    {"ConsumerGroupDescribe", Reach::describe, nullptr, ApiKey::consumer_group_describe, 1},
+    {"OffsetFetch", Reach::describe, nullptr, ApiKey::offset_fetch, 9},
+    {"ListTransactions", Reach::describe, nullptr, ApiKey::list_transactions, 1},
+    {"DescribeTransactions", Reach::describe, nullptr, ApiKey::describe_transactions, 0},
+    {"DescribeConfigs", Reach::read, nullptr, ApiKey::describe_configs, 4},
+    {"DescribeAcls", Reach::read, nullptr, ApiKey::describe_acls, 3},
+    {"CreateTopics", Reach::write, nullptr, ApiKey::create_topics, 7},
+    {"DeleteTopics", Reach::write, nullptr, ApiKey::delete_topics, 5},
+    {"IncrementalAlterConfigs", Reach::write, nullptr, ApiKey::incremental_alter_configs, 1},
+    {"DeleteGroups", Reach::write, nullptr, ApiKey::delete_groups, 2},
+};
+
+const CallRow* find_call(std::string_view name) {
+    for (const CallRow& row : kCalls) {
+        if (row.name == name) return &row;
+    }
+    return nullptr;
+}
+
+constexpr size_t kMaxParamsBytes = 256UZ * 1024;
+
+}  // namespace
+
+std::optional<Reach> reach_of(std::string_view call) {
+    const CallRow* const row = find_call(call);
+    return row == nullptr ? std::nullopt : std::optional(row->reach);
+}
+
+Task<broker::ConsoleResult> Calls::serve_forwarded(broker::ConsoleCall call) {
+    auto work = [&call](Calls& first) { return first.run(std::move(call)); };
+    const Result<std::string> result = co_await on(ShardIndex{0}, work);
+    broker::ConsoleResult response;
+    response.is_present = true;
+    response.code = result ? int16_t{0} : wire_code(result.error().code);
+    response.body = Buffer::copy_of(std::string_view(result ? *result : result.error().detail));
+    co_return response;
+}
+
+Task<Result<std::string>> Calls::run(broker::ConsoleCall call) {
+    const CallRow* const row = find_call(call.name);
+    if (row == nullptr)
+        co_return fail(ErrorCode::unsupported_version, "this node does not know the call");
+    CO_TRY_STATUS(
+        check_node_access(frontend_.services(), *listeners_, row->reach, call.is_authenticated));
+    if (!reporter_->is_serving() && row->own != call_node) {
+        co_return fail(ErrorCode::broker_not_available, "this node is starting or stopping");
+    }
+    if (call.params.size() > kMaxParamsBytes) {
+        co_return fail(ErrorCode::invalid_request, "the parameters are too large");
+    }
+    const Result<Json> params = Json::parse(call.params.text());
+    if (!params || params->kind() != Json::Kind::object) {
+        co_return fail(ErrorCode::invalid_request, "the parameters must be a JSON object");
+    }
+    Caller caller(frontend_, call);
+    JsonTask running = row->own != nullptr ? row->own(*this, caller, *params)
+                                           : caller.send_json(row->api, row->version, *params);
+    co_return co_await std::move(running);
+}
+
+}  // namespace ottla::console

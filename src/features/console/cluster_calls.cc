@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// The calls that describe the node and its topics. Rows of long lists are arrays, to keep 10,000 topics small.
+#include "features/console/calls.h"
+
+#include "config/topic_config.h"
+#include "features/console/json_writer.h"
+
+namespace ottla::console {
+
+namespace {
+
+using security::ResourceType;
+
+void write_series(const TrafficHistory::Series& series, JsonWriter& out) {
+    out.open('[');
+    for (const auto field : {&Rates::bytes_in, &Rates::records_in, &Rates::bytes_out}) {
+        out.open('[');
+        for (const Rates& rates : series) out.decimal(rates.*field);
+        out.close(']');
+    }
+    out.close(']');
+}
+
+void write_broker(const metadata::Broker& node, bool with_endpoints, JsonWriter& out) {
+    out.open('{').key("id").number(node.id.value()).key("rack").text(node.rack.value_or(""));
+    out.key("fenced").flag(node.fenced).key("stopping").flag(node.in_controlled_shutdown);
+    out.key("endpoints").open('[');
+    for (const metadata::ListenerEndpoint& at : node.endpoints) {
+        if (with_endpoints) out.text(at.listener + "://" + to_string(Endpoint{at.host, at.port}));
+    }
+    out.close(']').close('}');
+}
+
+}  // namespace
+
+JsonTask call_node(Calls& calls, Caller& caller, const Json& /*params*/) {
+    const broker::HealthReport report = co_await calls.reporter().report();
+    const bool has_details = caller.may_describe(ResourceType::cluster, security::kCluster);
+    const broker::NodeFacts& node = caller.services().node;
+    JsonWriter out;
+    out.open('{').key("id").number(node.id.value()).key("clusterId").text(node.cluster_id);
+    out.key("ready").flag(report.why_not_ready.empty()).key("reasons").open('[');
+    for (const std::string& reason : report.why_not_ready) {
+        if (has_details) out.text(reason);
+    }
+    out.close(']').key("metrics").text(has_details ? report.metrics : "").key("brokers").open('[');
+    for (const auto& [id, known] : caller.services().metadata.image().brokers) {
+        write_broker(*known, has_details, out);
+    }
+    co_return out.close(']').close('}').take();
+}
+
+/// Rows: name, internal, partitions, replication factor, under-replicated and offline partitions.
+JsonTask call_topics(Calls& /*calls*/, Caller& caller, const Json& /*params*/) {
+    const metadata::ImagePtr image = caller.services().metadata.image_pointer();
+    server::Slices slices;
+    JsonWriter out;
+    out.open('[');
+    for (const auto& [name, topic] : image->topics) {
+        if (slices.is_over()) co_await caller.runtime().yield();
+        if (!caller.may_describe(ResourceType::topic, name)) continue;
+        size_t factor = 0;
+        size_t under_replicated = 0;
+        size_t offline = 0;
+        for (const auto& [index, partition] : topic->partitions) {
+            factor = partition->replicas.size() - partition->adding_replicas.size();
+            under_replicated += partition->isr.size() < factor ? 1U : 0U;
+            offline += partition->leader == kNoBroker ? 1U : 0U;
+        }
+        out.open('[')
+            .text(name)
+            .flag(broker::is_internal_topic(name))
+            .number(topic->partitions.size());
+        out.number(factor).number(under_replicated).number(offline).close(']');
+    }
+    co_return out.close(']').take();
+}
+
+/// Rows: name, size of the leaders, size of all replicas, retained offsets, bytes in, records in and bytes out per second.
+JsonTask call_topic_stats(Calls& calls, Caller& caller, const Json& /*params*/) {
+    const auto rows = co_await server::topic_stats(caller.frontend(), server::StatsScope());
+    TrafficHistory::Series total{};
+    server::Slices slices;
+    JsonWriter out;
+    out.open('{').key("topics").open('[');
+    for (const server::TopicStats& row : rows) {
+        if (slices.is_over()) co_await caller.runtime().yield();
+        const metadata::TopicPtr topic = caller.services().metadata.image().topic(row.key.topic_id);
+        if (!topic || !caller.may_describe(ResourceType::topic, topic->name)) continue;
+        const TrafficHistory::Series* const series = calls.history().series(topic->id);
+        if (series == nullptr && row.size_bytes == 0) continue;
+        const Rates now = series == nullptr ? Rates() : series->back();
+        out.open('[').text(topic->name).number(row.leader_size_bytes).number(row.size_bytes);
+        out.number(row.log_end - row.log_start);
+        out.decimal(now.bytes_in).decimal(now.records_in).decimal(now.bytes_out).close(']');
+        for (size_t i = 0; series != nullptr && i < total.size(); ++i) {
+            total[i].bytes_in += (*series)[i].bytes_in;
+            total[i].records_in += (*series)[i].records_in;
+            total[i].bytes_out += (*series)[i].bytes_out;
+        }
+    }
+    write_series(total, out.close(']').key("history"));
+    co_return out.close('}').take();
+}
+
+/// One entry for each of `topics`; null if it had no traffic.
+JsonTask call_topic_history(Calls& calls, Caller& caller, const Json& params) {
+    constexpr size_t kMaxTopics = 200;
+    const Json* const names = params.find("topics");
+    if (names == nullptr || names->items().size() > kMaxTopics) {
+        co_return fail(ErrorCode::invalid_request, "topics must be a list of at most 200 names");
+    }
+    JsonWriter out;
+    out.open('[');
+    for (const Json& name : names->items()) {
+        const metadata::TopicPtr topic = caller.services().metadata.image().topic(name.value());
+        const bool is_visible = topic && caller.may_describe(ResourceType::topic, topic->name);
+        if (const auto* series = is_visible ? calls.history().series(topic->id) : nullptr) {
+            write_series(*series, out);
+            co_await caller.runtime().yield();
+        } else {
+            out.raw("null");
+        }
+    }
+    co_return out.close(']').take();
+}
+
+/// Rows: partition, size, log start offset, log end offset.
+JsonTask call_replicas(Calls& /*calls*/, Caller& caller, const Json& params) {
+    CO_TRY(const metadata::TopicPtr topic, caller.topic_in(params));
+    server::StatsScope scope;
+    scope.by_partition.insert(topic->id);
+    const auto rows = co_await server::topic_stats(caller.frontend(), std::move(scope));
+    JsonWriter out;
+    out.open('[');
+    for (const server::TopicStats& row : rows) {
+        if (row.key.index == server::kWholeTopic || row.replicas == 0) continue;
+        out.open('[').number(row.key.index.value()).number(row.size_bytes);
+        out.number(row.log_start).number(row.log_end).close(']');
+    }
+    co_return out.close(']').take();
+}
+
+}  // namespace ottla::console

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+// The calls that read partitions. A call does a bounded amount of work and says how far it got; the page continues from
+// there. Keys, values and headers are sent as base64, so no byte is lost or interpreted.
+#include "features/console/calls.h"
+
+#include <algorithm>
+
+#include "base/base64.h"
+#include "base/java_text.h"
+#include "features/console/json_writer.h"
+#include "protocol/fetch.h"
+#include "records/records.h"
+#include "shard/partition_table.h"
+
+namespace ottla::console {
+
+namespace {
+
+using FetchedPartition = protocol::FetchResponse::PartitionData;
+
+constexpr int16_t kFetchVersion = 12;
+constexpr size_t kMaxRanges = 1000;
+constexpr size_t kMaxScannedBytes = 4UZ * 1024 * 1024;
+constexpr size_t kMaxResultBytes = 1024UZ * 1024;
+constexpr size_t kMaxBatchBytes = 32UZ * 1024 * 1024;
+constexpr int64_t kPreviewBytes = 2048;
+constexpr int64_t kMaxFieldBytes = 4LL * 1024 * 1024;
+constexpr size_t kMaxHeaders = 100;
+
+/// The offsets [next, end) of a partition, and what a call has seen of them.
+struct Range {
+    int32_t partition = 0;
+    int64_t next = 0;
+    int64_t end = 0;
+    int64_t scanned = 0;
+    WallTime first_timestamp = kNoTimestamp;
+    WallTime last_timestamp = kNoTimestamp;
+};
+
+class RecordScan {
+public:
+    RecordScan(Caller& caller, const Json& params)
+        : caller_(caller),
+          topic_(params.text("topic").value_or("")),
+          search_(ascii_lower(params.text("search").value_or(""))),
+          is_committed_(params.text("isolation") == "read_committed"),
+          field_bytes_(static_cast<size_t>(std::clamp<int64_t>(
+              params.integer("maxFieldBytes").value_or(kPreviewBytes), 0, kMaxFieldBytes))) {
+        records_.open('[');
+    }
+
+    /// One Fetch request. It advances `range.next` unless the call's budget is used up.
+    Task<Status> scan(Range& range);
+    [[nodiscard]] bool is_full() const {
+        return scanned_bytes_ >= kMaxScannedBytes || records_.size() >= kMaxResultBytes;
+    }
+    std::string take_records() { return records_.close(']').take(); }
+
+private:
+    Task<Result<FetchedPartition>> fetch(const Range& range);
+    Status scan_batch(const BatchView& batch, Range& range);
+    [[nodiscard]] bool matches(const Record& record) const;
+    void write_bytes(OptionalBytes bytes, size_t max_bytes);
+    void write_record(const BatchView& batch, const Record& record, int32_t partition);
+
+    Caller& caller_;
+    const std::string topic_;
+    const std::string search_;
+    const bool is_committed_;
+    const size_t field_bytes_;
+    size_t scanned_bytes_ = 0;
+    JsonWriter records_;
+};
+
+Task<Result<FetchedPartition>> RecordScan::fetch(const Range& range) {
+    protocol::FetchRequest request;
+    request.isolation_level = is_committed_ ? 1 : 0;
+    request.topics.emplace_back().topic = topic_;
+    auto& wanted = request.topics.back().partitions.emplace_back();
+    wanted.partition = range.partition;
+    wanted.fetch_offset = range.next;
+    // A guess at the size of the range; a whole batch is returned in any case.
+    wanted.partition_max_bytes =
+        static_cast<int32_t>(std::min<int64_t>(range.end - range.next, 1024) * 1024);
+    Buffer body = protocol::encode(kFetchVersion, request).flatten();
+    CO_TRY(body, co_await caller_.send(protocol::ApiKey::fetch, kFetchVersion, std::move(body)));
+    CO_TRY(auto response, protocol::decode<protocol::FetchResponse>(body, kFetchVersion));
+    if (response.responses.empty() || response.responses[0].partitions.empty()) {
+        co_return fail(ErrorCode::throttling_quota_exceeded,
+                       "the fetch quota of this user is exceeded");
+    }
+    FetchedPartition& data = response.responses[0].partitions[0];
+    if (data.error_code != 0) {
+        const auto code = static_cast<ErrorCode>(data.error_code);
+        co_return fail(code,
+                       fmt::format("cannot read partition {}: {}", range.partition, name_of(code)));
+    }
+    co_return std::move(data);
+}
+
+/// Follows the aborted transactions of a response through its batches, as a read_committed consumer does.
+bool is_aborted(const BatchView& batch, FetchedPartition& data) {
+    if (!data.aborted_transactions || !batch.is_transactional()) return false;
+    const auto has_begun = [&batch](const auto& aborted) {
+        return aborted.producer_id == batch.producer_id().value() &&
+               aborted.first_offset <= batch.last_offset().value();
+    };
+    if (batch.is_control()) std::erase_if(*data.aborted_transactions, has_begun);
+    return std::ranges::any_of(*data.aborted_transactions, has_begun);
+}
+
+Task<Status> RecordScan::scan(Range& range) {
+    CO_TRY(FetchedPartition data, co_await fetch(range));
+    const Buffer bytes = data.records ? data.records->flatten() : Buffer();
+    const int64_t readable_end = is_committed_ ? data.last_stable_offset : data.high_watermark;
+    if (range.next >= readable_end) range.next = range.end;
+    scanned_bytes_ += bytes.size() / 4;
+    BatchCursor batches(bytes.span(), BatchCursor::Crc::check);
+    size_t yielded_at = scanned_bytes_;
+    BatchStep step = batches.next();
+    for (; step == BatchStep::batch && range.next < range.end; step = batches.next()) {
+        const BatchView batch = batches.batch();
+        if (is_aborted(batch, data) || batch.is_control() || batch.record_count() == 0) {
+            range.next = batch.offset_end().value();
+            continue;
+        }
+        CO_TRY_STATUS(scan_batch(batch, range));
+        if (is_full()) break;
+        if (scanned_bytes_ - yielded_at < 16UZ * 1024) continue;
+        yielded_at = scanned_bytes_;
+        co_await caller_.runtime().yield();
+    }
+    if (step == BatchStep::corrupt) co_return std::unexpected(batches.error());
+    co_return Status();
+}
+
+Status RecordScan::scan_batch(const BatchView& batch, Range& range) {
+    TRY(const auto plain, caller_.services().codecs.records_of(batch, kMaxBatchBytes));
+    scanned_bytes_ += plain.size();
+    RecordIterator records(batch, plain);
+    Record record;
+    while (records.next(record)) {
+        const int64_t offset = (batch.base_offset() + record.offset_delta).value();
+        if (offset < range.next) continue;
+        if (offset >= range.end || records_.size() >= kMaxResultBytes) {
+            range.next = offset;
+            return {};
+        }
+        if (range.scanned++ == 0) range.first_timestamp = record.timestamp;
+        range.last_timestamp = record.timestamp;
+        if (matches(record)) write_record(batch, record, range.partition);
+    }
+    range.next = batch.offset_end().value();
+    return records.finish();
+}
+
+bool RecordScan::matches(const Record& record) const {
+    const auto has = [this](OptionalBytes bytes) {
+        return bytes && bytes->size() >= search_.size() &&
+               ascii_lower(as_text(*bytes)).contains(search_);
+    };
+    if (search_.empty() || has(record.key) || has(record.value)) return true;
+    for (const RecordHeader& header : record.headers) {
+        if (has(as_bytes(header.key)) || has(header.value)) return true;
+    }
+    return false;
+}
+
+/// Null, or the first bytes and the whole size.
+void RecordScan::write_bytes(OptionalBytes bytes, size_t max_bytes) {
+    if (!bytes) {
+        records_.raw("null");
+        return;
+    }
+    records_.open('[').raw('"' + to_base64(as_text(*bytes).substr(0, max_bytes)) + '"');
+    records_.number(bytes->size()).close(']');
+}
+
+void RecordScan::write_record(const BatchView& batch, const Record& record, int32_t partition) {
+    JsonWriter& out = records_;
+    out.open('{').key("partition").number(partition);
+    out.key("offset").number((batch.base_offset() + record.offset_delta).value());
+    out.key("timestamp").number(record.timestamp.value());
+    out.key("codec").number(static_cast<int>(batch.codec()));
+    out.key("producerId").number(batch.producer_id().value());
+    out.key("transactional").flag(batch.is_transactional());
+    out.key("key");
+    write_bytes(record.key, field_bytes_);
+    out.key("value");
+    write_bytes(record.value, field_bytes_);
+    out.key("headerCount").number(record.headers.count()).key("headers").open('[');
+    size_t written = 0;
+    for (const RecordHeader& header : record.headers) {
+        if (written++ == kMaxHeaders) break;
+        out.open('[');
+        write_bytes(as_bytes(header.key), field_bytes_ / 16);
+        write_bytes(header.value, field_bytes_ / 16);
+        out.close(']');
+    }
+    out.close(']').close('}');
+}
+
+/// The time of the batch at that offset. A transaction marker at the end of the log has none: it is not consumed.
+Task<WallTime> timestamp_at(const broker::PartitionTable& partitions,
+                            broker::PartitionKey key,
+                            Offset offset) {
+    replication::Partition* const partition = partitions.find(key);
+    if (partition == nullptr) co_return kNoTimestamp;
+    auto reading = partition->fetch({.from = std::max(offset, partition->log().log_start()),
+                                     .max_bytes = 1,
+                                     .at_least_one = true,
+                                     .from_any = true,
+                                     .use = storage::ReadUse::internal});
+    const auto result = co_await std::move(reading);
+    const Buffer bytes = result.records.flatten();
+    const Result<BatchView> batch = parse_batch(bytes.span());
+    if (!batch || (batch->is_control() && !result.has_more)) co_return kNoTimestamp;
+    const bool has_first =
+        batch->timestamp_type() == TimestampType::create_time && !batch->delete_horizon();
+    co_return has_first ? batch->base_timestamp() : batch->max_timestamp();
+}
+
+Result<std::span<const Json>> ranges_in(const Json& params) {
+    const Json* const ranges = params.find("partitions");
+    if (ranges == nullptr || ranges->items().size() > kMaxRanges) {
+        return fail(ErrorCode::invalid_request,
+                    "partitions must be a list of at most 1000 entries");
+    }
+    return ranges->items();
+}
+
+int32_t partition_in(const Json& entry) {
+    return static_cast<int32_t>(
+        std::clamp<int64_t>(entry.integer("partition").value_or(-1), -1, INT32_MAX));
+}
+
+int64_t offset_in(const Json& entry, std::string_view key) {
+    return std::max<int64_t>(entry.integer(key).value_or(0), 0);
+}
+
+}  // namespace
+
+JsonTask call_records(Calls& /*calls*/, Caller& caller, const Json& params) {
+    CO_TRY(const std::span<const Json> wanted, ranges_in(params));
+    CO_TRY_STATUS(caller.topic_in(params));
+    RecordScan scan(caller, params);
+    JsonWriter out;
+    out.open('{').key("partitions").open('[');
+    for (const Json& entry : wanted) {
+        Range range{partition_in(entry), offset_in(entry, "offset"), offset_in(entry, "end")};
+        Status scanned;
+        if (range.next < range.end && !scan.is_full()) {
+            scanned = co_await scan.scan(range);
+            co_await caller.runtime().yield();
+        }
+        const ErrorCode code = scanned ? ErrorCode::none : scanned.error().code;
+        if (code == ErrorCode::topic_authorization_failed ||
+            code == ErrorCode::throttling_quota_exceeded) {
+            co_return std::unexpected(scanned.error());
+        }
+        out.open('{').key("next").number(range.next).key("scanned").number(range.scanned);
+        out.key("firstTimestamp").number(range.first_timestamp.value());
+        out.key("lastTimestamp").number(range.last_timestamp.value());
+        out.key("error").text(scanned ? "" : scanned.error().detail).close('}');
+    }
+    co_return out.close(']').key("records").raw(scan.take_records()).close('}').take();
+}
+
+JsonTask call_timestamps(Calls& /*calls*/, Caller& caller, const Json& params) {
+    CO_TRY(const std::span<const Json> wanted, ranges_in(params));
+    JsonWriter out;
+    out.open('{')
+        .key("now")
+        .number(caller.runtime().wall_time().value())
+        .key("timestamps")
+        .open('[');
+    for (const Json& entry : wanted) {
+        const Result<metadata::TopicPtr> topic = caller.topic_in(entry);
+        WallTime time = kNoTimestamp;
+        if (topic) {
+            const broker::PartitionKey key{(*topic)->id, PartitionIndex{partition_in(entry)}};
+            const auto work =
+                [key, offset = Offset{offset_in(entry, "offset")}](server::Frontend& there) {
+                    return timestamp_at(there.services().partitions, key, offset);
+                };
+            time = co_await caller.frontend().on(caller.services().router.owner_of(key), work);
+            co_await caller.runtime().yield();
+        }
+        out.number(time.value());
+    }
+    co_return out.close(']').close('}').take();
+}
+
+}  // namespace ottla::console
