@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Throttled moves and their progress. It covers app/move_progress."""
+"""Throttled moves, their progress, and drained brokers. It covers app/move_progress."""
 
+import json
+import pathlib
 import subprocess
 import unittest
 
-from harness import OTTLA, cli
+from harness import OTTLA, Broker, cli
 from local_cluster import LocalCluster, ask, wait_until
+from tool_session import ottla_tool
 
 
 def throttles(cluster, *resource):
@@ -50,6 +53,48 @@ class Moves(unittest.TestCase):
             )
             cli(cluster, "topic", "moves", "--throttle", "off")
             wait_until(lambda: throttles(cluster, "broker", target) == {})
+
+    def test_a_drained_broker_gets_no_partitions_until_it_is_uncordoned(self):
+        def brokers(topic):
+            return {broker for row in ask(cluster, "topic", "describe", topic) for broker in row["replica_ids"]}
+
+        with LocalCluster() as cluster:
+            size = ["--partitions", "6", "--replication-factor", "2"]
+            cli(cluster, "topic", "create", "old", *size)
+            self.assertNotIn(b"cordoned", cli(cluster, "broker", "drain", "3").stderr)
+            self.assertIn(b"broker 3 is cordoned", cli(cluster, "broker", "drain", "3", "--execute").stderr)
+            cli(cluster, "topic", "create", "new", *size)
+            wait_until(lambda: brokers("old") | brokers("new") == {1, 2})
+            wait_until(lambda: not any("3" in row["new_replicas"] for row in ask(cluster, "topic", "balance")))
+            cli(cluster, "broker", "uncordon", "3")
+            wait_until(lambda: any("3" in row["new_replicas"] for row in ask(cluster, "topic", "balance")))
+
+    def test_kafkas_tool_moves_a_log_between_directories_and_cancels_that(self):
+        broker = Broker()
+        first, second = f"{broker.directory}/a", f"{broker.directory}/b"
+        broker.overrides += [f"log.dirs={first},{second}", f"cordoned.log.dirs={second}"]
+        plan = pathlib.Path(broker.directory, "plan.json")
+        plan.write_text(
+            json.dumps({"partitions": [{"topic": "t", "partition": 0, "replicas": [1], "log_dirs": [second]}]})
+        )
+
+        def tool(*words):
+            done = ottla_tool(
+                "reassign-partitions", "--bootstrap-server", broker.address, "--reassignment-json-file", plan, *words
+            )
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return done.stdout.decode()
+
+        with broker:
+            cli(broker, "produce", "t", stdin=(b"x" * 1000 + b"\n") * 8000)
+            broker.overrides.pop()
+            broker.restart("stop")
+            tool("--execute", "--replica-alter-log-dirs-throttle", "1000")
+            wait_until(lambda: "replica t-0-1 is still in progress" in tool("--verify", "--preserve-throttles"))
+            self.assertIn(f"moving log directory to {first}", tool("--cancel"))
+            wait_until(lambda: "is not being moved" in tool("--verify"))
+            tool("--execute")
+            wait_until(lambda: "replica t-0-1 completed successfully" in tool("--verify"))
 
 
 if __name__ == "__main__":

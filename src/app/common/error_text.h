@@ -2,6 +2,7 @@
 // Errors as sentences for the user of a command. pure
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <span>
+
 #include "base/java_text.h"
 #include "base/json.h"
 #include "base/json_string.h"
@@ -24,7 +26,7 @@ std::span<const Json> list_at(const Json& object, std::string_view key) {
 
 Result<Json> parse_document(std::string_view text, std::string_view key) {
     auto json = Json::parse(without_byte_order_mark(text));
-    if (!json) return bad_file("not valid JSON");
+    if (!json || !is_utf8(text)) return bad_file("not valid JSON");
     if (json->integer("version").value_or(1) != 1) return bad_file("only version 1 is supported");
     if (list_at(*json, key).empty())
         return bad_file(fmt::format("\"{}\" must be a list that is not empty", key));
