@@ -104,8 +104,22 @@ class Effects(unittest.TestCase):
         self.assertIn(b"\\x1b:\\x1b\t\\x1b[31m", shown)
 
     def test_the_console_consumer_waits_for_its_topic(self):
-        words = ["kafka-console-consumer", "--bootstrap-server", self.broker.address, "--topic", "late", "--from-beginning"]
-        words += ["--max-messages", "1", "--timeout-ms", "120000", "--command-property", "allow.auto.create.topics=false"]
+        words = [
+            "kafka-console-consumer",
+            "--bootstrap-server",
+            self.broker.address,
+            "--topic",
+            "late",
+            "--from-beginning",
+        ]
+        words += [
+            "--max-messages",
+            "1",
+            "--timeout-ms",
+            "120000",
+            "--command-property",
+            "allow.auto.create.topics=false",
+        ]
         with subprocess.Popen(words, executable=OTTLA, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as consumer:
             self.assertIn(b"waiting for it", consumer.stderr.readline())
             cli(self.broker, "produce", "late", stdin=b"x\n")
