@@ -11,7 +11,16 @@
 namespace ottla::admin {
 
 std::string label(std::string_view name, std::string_view value) {
-    std::string text = fmt::format("{}=\"", name);
+    std::string text;
+    text.reserve(name.size() + value.size() + 3);
+    text.append(name).append("=\"");
+    size_t plain = 0;
+    for (const char c : value) {
+        if (c < ' ' || c > '~' || c == '"' || c == '\\') break;
+        ++plain;
+    }
+    text.append(value.substr(0, plain));
+    value.remove_prefix(plain);
     while (!value.empty()) {
         const size_t length = utf8_length(value);
         const std::string_view character = value.substr(0, std::max<size_t>(length, 1));
@@ -27,7 +36,8 @@ std::string label(std::string_view name, std::string_view value) {
         }
         value.remove_prefix(character.size());
     }
-    return text + '"';
+    text += '"';
+    return text;
 }
 
 double seconds(Duration span) { return std::chrono::duration<double>(span).count(); }

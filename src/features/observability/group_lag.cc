@@ -35,10 +35,12 @@ GroupLag::GroupLag(const broker::Services& services, ShardMonitor& monitor)
 Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions) {
     std::map<broker::PartitionKey, Offset> smallest;
     std::vector<broker::PartitionKey> keys;
+    keys.reserve(positions.size());
     server::Slices slices;
+    metadata::TopicPtr topic;
     for (const broker::GroupPosition& one : positions) {
         if (slices.is_over()) co_await runtime_.yield();
-        const metadata::TopicPtr topic = metadata_.image().topic(one.topic);
+        if (!topic || topic->name != one.topic) topic = metadata_.image().topic(one.topic);
         const broker::PartitionKey key{topic ? topic->id : Uuid(), one.partition};
         keys.push_back(key);
         if (topic == nullptr) continue;
@@ -86,11 +88,12 @@ Task<Ends> GroupLag::ends_of(Keys wanted) {
         Ends some = co_await std::move(asking);
         while (!some.empty()) {
             if (slices.is_over()) co_await runtime_.yield();
-            ends.insert(some.extract(some.begin()));
+            ends.insert(ends.end(), some.extract(some.begin()));
         }
     }
     std::map<BrokerId, Keys> by_leader;
     for (const broker::PartitionKey& key : wanted) {
+        if (ends.size() == wanted.size()) break;
         if (slices.is_over()) co_await runtime_.yield();
         if (ends.contains(key)) continue;
         const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);

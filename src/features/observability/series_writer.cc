@@ -17,7 +17,16 @@ void SeriesWriter::line(std::string_view labels, std::string_view value) {
                               name_.ends_with("_total") ? "counter" : "gauge");
         pending_help_ = {};
     }
-    block_.append(name_).append("{").append(labels).append("} ").append(value).append("\n");
+    const size_t begin = block_.size();
+    block_.resize(begin + name_.size() + labels.size() + value.size() + 4);
+    char* at = block_.data() + begin;
+    at += name_.copy(at, name_.size());
+    *at++ = '{';
+    at += labels.copy(at, labels.size());
+    *at++ = '}';
+    *at++ = ' ';
+    at += value.copy(at, value.size());
+    *at = '\n';
     if (block_.size() < kBlockBytes) return;
     blocks_.append(Buffer::copy_of(std::string_view(block_)));
     block_.clear();

@@ -55,7 +55,7 @@ Task<Ends> ShardMonitor::ends_of(std::vector<broker::PartitionKey> wanted) {
     for (const broker::PartitionKey& key : wanted) {
         if (++looked_at % kPartitionsPerYield == 0) co_await runtime().yield();
         const replication::Partition* const partition = partitions_.find(key);
-        if (partition != nullptr) ends[key] = partition->high_watermark();
+        if (partition != nullptr) ends.emplace_hint(ends.end(), key, partition->high_watermark());
     }
     co_return ends;
 }

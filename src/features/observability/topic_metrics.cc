@@ -95,27 +95,25 @@ Task<server::StatsScope> select_partitions(const broker::Services& services, Exp
 
 struct NamedStats {
     const TopicStats* stats;
-    std::string_view topic;
+    std::string labels;
 };
+
+/// The characters of a topic name need no escaping.
+std::string labels_of(const metadata::Topic& topic, PartitionIndex index) {
+    if (index == server::kWholeTopic) return "topic=\"" + topic.name + "\"";
+    return fmt::format(R"(topic="{}",partition="{}")", topic.name, index.value());
+}
 
 Task<> write_family(Runtime& runtime,
                     const TopicFamily& family,
                     const std::vector<NamedStats>& rows,
                     SeriesWriter& out) {
     server::Slices slices;
-    std::string labels;
-    for (const auto& [stats, topic] : rows) {
+    for (const auto& [stats, labels] : rows) {
         if (slices.is_over()) co_await runtime.yield();
         const uint64_t value = family.value(*stats);
         if (family.written == TopicFamily::unless_zero && value == 0) continue;
         if (family.written == TopicFamily::with_replica && stats->replicas == 0) continue;
-        // The characters of a topic name need no escaping.
-        labels.assign("topic=\"").append(topic).append("\"");
-        if (stats->key.index != server::kWholeTopic) {
-            labels.append(",partition=\"")
-                .append(fmt::format_int(stats->key.index.value()).c_str());
-            labels.append("\"");
-        }
         out.line(labels, value);
     }
 }
@@ -129,6 +127,7 @@ Task<> write_topic_metrics(server::Frontend& frontend, SeriesWriter& series, Exp
     const std::vector<TopicStats> rows = co_await server::topic_stats(frontend, std::move(scope));
     const metadata::ImagePtr image = services.metadata.image_pointer();
     std::vector<NamedStats> topics;
+    topics.reserve(rows.size());
     std::vector<NamedStats> partitions;
     server::Slices slices;
     for (const TopicStats& row : rows) {
@@ -136,9 +135,9 @@ Task<> write_topic_metrics(server::Frontend& frontend, SeriesWriter& series, Exp
         const metadata::TopicPtr topic = image->topic(row.key.topic_id);
         if (!topic) continue;
         if (row.key.index == server::kWholeTopic) {
-            topics.push_back({&row, topic->name});
+            topics.push_back({&row, labels_of(*topic, row.key.index)});
         } else if (row.replicas != 0) {
-            partitions.push_back({&row, topic->name});
+            partitions.push_back({&row, labels_of(*topic, row.key.index)});
         }
     }
     for (const TopicFamily& family : kTopicFamilies) {
