@@ -26,12 +26,27 @@ void append_escaped(std::string& out, char c) {
         case '\r': out += "\\r"; break;
         case '\t': out += "\\t"; break;
         default:
-            if (static_cast<uint8_t>(c) < 0x20) {
+            if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f) {
                 out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
             } else {
                 out += c;
             }
     }
+}
+
+/// One well-formed UTF-8 sequence of two to four bytes. What a terminal would obey or hide is escaped.
+void append_character(std::string& out, std::string_view bytes) {
+    if (printable(bytes) == bytes) {
+        out += bytes;
+        return;
+    }
+    uint32_t code = static_cast<uint8_t>(bytes.front()) & (0x7fU >> bytes.size());
+    for (const char c : bytes.substr(1)) code = (code << 6U) | (static_cast<uint8_t>(c) & 0x3fU);
+    if (code > 0xffff) {
+        out += fmt::format("\\u{:04x}", 0xd800 + ((code - 0x10000) >> 10U));
+        code = 0xdc00 + (code & 0x3ffU);
+    }
+    out += fmt::format("\\u{:04x}", code);
 }
 
 }  // namespace
@@ -50,7 +65,7 @@ std::string json_string(std::string_view text) {
         } else if (length == 0) {
             out += "\\ufffd";
         } else {
-            out += text.substr(0, length);
+            append_character(out, text.substr(0, length));
         }
         text.remove_prefix(std::max<size_t>(length, 1));
     }

@@ -242,6 +242,13 @@ Decision<UnregisterBrokerResponse> Controller::unregister_broker(
     ElectionView leaving = view_of_leaving(known->id);
     leaving.unclean = true;  // Whatever it has will not come back.
     append_elections(leaving, decision.records);
+    // A later broker with this id is another machine.
+    const std::string resource = std::to_string(request.broker_id);
+    if (image_.config_value(metadata::ResourceType::broker, resource, "cordoned.log.dirs")) {
+        decision.records.emplace_back(
+            protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::broker), resource,
+                                   "cordoned.log.dirs", std::nullopt});
+    }
     protocol::UnregisterBrokerRecord record;
     record.broker_id = request.broker_id;
     record.broker_epoch = known->epoch.value();

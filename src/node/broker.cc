@@ -183,7 +183,11 @@ private:
     std::vector<std::string> listeners_without_keys() const override {
         return server_->listeners_without_keys();
     }
-    std::vector<std::string> address_problems() const override { return node_->report().problems; }
+    std::vector<std::string> address_problems() const override {
+        std::vector<std::string> problems = node_->report().problems;
+        if (!listeners_->failure().empty()) problems.push_back(listeners_->failure());
+        return problems;
+    }
 
     broker::NodeFacts facts_;
     std::vector<Ports> ports_;

@@ -32,6 +32,8 @@ public:
     Task<> follow();
     Task<> stop();
 
+    /// Why the listeners are not as the setting says; empty if they are.
+    [[nodiscard]] const std::string& failure() const { return failure_; }
     [[nodiscard]] std::vector<AdvertisedListener> bound() const;
     /// advertised.listeners, else where it listens. As in Kafka, an empty host is the machine's name.
     [[nodiscard]] std::vector<AdvertisedListener> advertised() const;

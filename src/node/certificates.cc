@@ -72,7 +72,12 @@ void Certificates::listener_removed(const std::string& listener) {
 
 void Certificates::add(Place place) {
     if (!place.known) return;
-    if (place.serves) {
+    // A listener that was removed and added again keeps its metric.
+    for (const Place& earlier : places_) {
+        if (place.serves && earlier.serves && earlier.listener == place.listener)
+            place.shown = earlier.shown;
+    }
+    if (place.serves && place.shown == nullptr) {
         place.shown = &metrics_.gauge("ottla_certificate_expiry_timestamp_seconds",
                                       "Expiry time of the TLS certificate of a listener, in Unix "
                                       "seconds.",

@@ -64,14 +64,16 @@ constexpr std::array<Row, kLimits> kRows = {{
     {client_quota, "client_quota", info,
      "a client has exceeded its quota and is throttled"},
     {max_connections, "max_connections", warning,
-     "there are {} connections, so new clients wait until one is closed (max.connections)"},
+     "there are {} connections, so new clients wait until one is closed (max.connections of the "
+     "broker or of their listener)"},
     {open_files, "open_files", warning,
      "the open files limit allows {} connections, so new ones wait until one is closed "
      "(ulimit -n, ottla.open.files)"},
     {connections_per_ip, "connections_per_ip", warning,
      "an address has {} connections, so its new ones are closed (max.connections.per.ip)"},
     {connection_rate, "connection_rate", warning,
-     "clients open more than {} connections a second, so new ones wait (max.connection.creation.rate)"},
+     "clients open more than {} connections a second, so new ones wait "
+     "(max.connection.creation.rate of the broker or of their listener)"},
     {connection_rate_per_ip, "connection_rate_per_ip", warning,
      "an address opens more than {} connections a second, so its new ones are closed "
      "(quota connection_creation_rate)"},

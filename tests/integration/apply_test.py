@@ -65,6 +65,7 @@ class Apply(unittest.TestCase):
             "- {name: orders, configs: {retention.ms: soon}}": "retention.ms",
             "- {name: z, replication_factor: 5}": "INVALID_REPLICATION_FACTOR",
             "- {name: z, partitons: 1}": "line 3: unknown key partitons (did you mean partitions?)",
+            "- name: x.y\n- name: x_y": "topics x.y and x_y collide",
             "- name: a": "line 3: topic a is given twice",
             "quotas: [{ip: 127.0.0.9, producer_byte_rate: 1}]": "nothing was changed",
             "acls: [{principal: x, operations: [fly], resources: [cluster]}]": "line 3: ",

@@ -59,6 +59,9 @@ class LostQuorum(unittest.TestCase):
         self.assertIn(b"a majority of the voters (1, 2, 3) is down", described.stderr)
         roles = {number: row["role"] for number, row in rows(described, "node").items()}
         self.assertEqual(roles, {survivor.number: "voter"} | {node.number: "unreachable" for node in dead})
+        self.assertIn(b"may be stale", cli(survivor, "topic", "describe", "t").stderr)
+        created = cli(survivor, "topic", "create", "u", "--timeout-ms", "1000", check=False)
+        self.assertIn(b"has no active controller", created.stderr)
         self.assertIn("\nottla_cluster_offline_partitions NaN\n", page(survivor, "/metrics"))
 
     def test_the_active_controller_is_not_trusted_right_after_it_lost_both_followers(self):
@@ -67,6 +70,7 @@ class LostQuorum(unittest.TestCase):
             leader, followers = split_by_role(cluster)
             for node in followers:
                 node.process.kill()
+            self.assertEqual(cli(leader, "quorum", "describe", check=False).returncode, 1)
             self.expect_truth(leader, followers)
             for node in followers:
                 node.spawn()
@@ -103,6 +107,9 @@ class Addresses(unittest.TestCase):
                     f"broker 3 is running, but does not respond at its advertised address 127.0.0.1:{port}",
                     checks["addresses"]["why"],
                 )
+            doctor = cli(healthy[0], "doctor", check=False)
+            self.assertEqual(doctor.returncode, 1)
+            self.assertIn(f"broker 3 advertises 127.0.0.1:{port}, but", doctor.stdout.decode())
             # A proxy that starts later than the broker is such a case, too.
             with socket.create_server(("127.0.0.1", port)):
                 wait_until(lambda: "fenced" not in page(broken, "/health/ready"))

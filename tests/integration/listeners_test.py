@@ -14,7 +14,7 @@ import types
 import unittest
 
 from harness import Broker, cli, free_port, run
-from local_cluster import LocalCluster, ask, wait_until
+from local_cluster import LocalCluster, ask, is_ready, wait_until
 from wire import Wire
 
 API_VERSIONS = 18
@@ -60,7 +60,11 @@ class AddAndRemove(unittest.TestCase):
             cli(extra, "produce", "t", stdin=b"record\n" * 30)
             self.assertFalse([line for node in cluster.nodes for line in node.lines if "fenced" in line])
 
-            cluster.nodes[0].restart("kill")
+            cluster.nodes[0].kill()
+            with socket.create_server(("127.0.0.1", ports[0])):
+                cluster.nodes[0].start()
+                self.assertFalse(is_ready(cluster.nodes[0]))
+            self.ok(alter(cluster, "max.connections=1000"))  # Any change makes it try again at once.
             wait_until(lambda: lists_brokers(extra, 3))
             self.assertEqual(
                 cli(extra, "consume", "t", "--from-beginning", "--max-messages", "30").stdout, b"record\n" * 30
@@ -73,6 +77,10 @@ class AddAndRemove(unittest.TestCase):
                 self.assertTrue(connection.is_closed_by_peer())
             wait_until(lambda: not is_listening(ports[0]))
             wait_until(lambda: lists_brokers(at(ports[1]), 2))
+            for command in (["doctor"], ["cluster", "health"]):
+                partial = cli(at(ports[1]), *command, check=False)
+                self.assertEqual(partial.returncode, 1)
+                self.assertIn(b"listener EXTRA cannot reach the brokers that do not have it: 1", partial.stdout)
 
     def test_an_added_listener_has_its_own_tls_and_logins(self):
         with Broker() as broker:
@@ -123,6 +131,12 @@ class AddAndRemove(unittest.TestCase):
             self.assertFalse(login("wrong"))
             changed = alter(broker, "listener.name.safe.sasl.enabled.mechanisms=SCRAM-SHA-256")
             self.assertIn(b"cannot change while its listener is open", changed.stderr)
+            both = f"listeners=PLAINTEXT://{broker.address},SAFE://127.0.0.1:{port}"
+            for _ in range(2):
+                self.ok(alter(broker, delete=["listeners"]))
+                wait_until(lambda: not is_listening(port))
+                self.ok(alter(broker, both))
+                wait_until(lambda: login("secret"))
             broker.restart("stop")
             self.assertTrue(login("secret"))
             self.assertFalse(login("wrong"))

@@ -50,6 +50,7 @@ class OperatorLog(unittest.TestCase):
             said = [line for line in self.lines_after(broker, loop) if "Produce from" in line]
         self.assertLess(len(said), 100)
         self.assertRegex(said[-1], r"latest of \d+ similar lines")
+        self.assertIn("shutdown complete", broker.lines[-1])
 
     def test_clients_of_other_protocols_are_called_what_they_look_like(self):
         def tls(wire):

@@ -6,6 +6,7 @@ It covers config/cordoned.
 
 import contextlib
 import os
+import shutil
 import struct
 import time
 import unittest
@@ -53,6 +54,7 @@ class Cordon(unittest.TestCase):
             self.assertEqual(alter(cluster, 2, "--set", "cordoned.log.dirs=*").returncode, 0)
             cli(cluster, "topic", "create", "t", "--partitions", "9", "--replication-factor", "2")
             self.assertEqual(brokers_of(cluster, "t"), {1, 3})
+            self.assertEqual([row["cordoned"] for row in ask(cluster, "broker", "list")], [False, True, False])
             refused = cli(cluster, "topic", "create", "triple", check=False)
             self.assertIn(b"1 of the 3 registered brokers are cordoned", refused.stderr)
             cli(cluster, "produce", "t", stdin=b"one\n")
@@ -62,6 +64,16 @@ class Cordon(unittest.TestCase):
             alter(cluster, 2, "--unset", "cordoned.log.dirs")
             wait_until(lambda: cli(cluster, "topic", "create", "triple", check=False).returncode == 0)
             wait_until(lambda: brokers_of(cluster, "__consumer_offsets") == {1, 2, 3})
+
+    def test_a_new_broker_with_the_id_of_a_removed_one_is_not_cordoned(self):
+        with LocalCluster() as cluster:
+            fourth = cluster.join()
+            cli(cluster, "broker", "drain", "4", "--execute")
+            fourth.stop()
+            wait_until(lambda: cli(cluster, "broker", "unregister", "4", check=False).returncode == 0)
+            shutil.rmtree(fourth.data)
+            fourth.start()
+            wait_until(lambda: [row["cordoned"] for row in ask(cluster, "broker", "list")] == [False] * 4)
 
     def test_a_cordoned_directory_gets_neither_new_nor_moved_replicas(self):
         broker, first, second = with_two_directories()

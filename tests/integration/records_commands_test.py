@@ -153,6 +153,17 @@ class Records(unittest.TestCase):
         self.assertEqual((row["replicas"], row["replica_ids"], row["isr_ids"]), ("1", [1], [1]))
         self.assertEqual(row["settings"], {"cleanup.policy": "compact,delete"})
 
+    def test_names_and_json_carry_no_control_characters_to_a_terminal(self):
+        text = "g\x1b[31m\x7f\u009b\u202e"
+        cli(self.broker, "produce", self.topic, stdin=text.encode() + b"\n")
+        cli(self.broker, "consume", self.topic, "--group", text, "--from-beginning", "--max-messages", "1")
+        server = ("--bootstrap-server", self.broker.address)
+        _, shown = at_terminal("--list", *server, name="kafka-consumer-groups")
+        self.assertIn(rb"g\x1b[31m", shown)
+        _, shown = at_terminal("consume", self.topic, "--to-end", "--from-beginning", "--output", "json", *server)
+        self.assertTrue(shown.isascii())
+        self.assertEqual(json.loads(shown)["value"], text)
+
     def test_deleting_an_internal_topic_asks_at_a_terminal_and_says_what_was_lost(self):
         with Broker("offsets.topic.num.partitions=1") as broker:
             delete = ["topic", "delete", "__consumer_offsets", "--bootstrap-server", broker.address]

@@ -35,7 +35,7 @@ TEST_F(MemoryTest, ALimitIsAlwaysCountedAndLoggedOnceAMinute) {
     ASSERT_EQ(log_.lines.size(), 1U);
     EXPECT_EQ(log_.lines[0],
               "limit max_connections reached on shard 0: there are 7 connections, so new clients "
-              "wait until one is closed (max.connections)");
+              "wait until one is closed (max.connections of the broker or of their listener)");
     runtime_.advance(61s);
     limits_.reached(Limit::max_connections, 7);
     ASSERT_EQ(log_.lines.size(), 2U);

@@ -12,6 +12,7 @@
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "app/common/text_file.h"
+#include "base/coordinator_topics.h"
 #include "base/java_text.h"
 #include "client/access.h"
 #include "client/configs.h"
@@ -79,6 +80,7 @@ private:
 
     Task<Status> plan_topics(Session session) {
         if (desired.topics.empty()) co_return Status();
+        CO_TRY_STATUS(check_collisions());
         CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
         std::vector<std::string> existing;
         for (const auto& topic : metadata.topics) {
@@ -104,6 +106,22 @@ private:
         co_return Status();
     }
 
+    /// Brokers validate each new topic alone, and take '.' and '_' for the same character.
+    [[nodiscard]] Status check_collisions() const {
+        std::map<std::string, std::string> by_key;
+        for (const auto& [name, topic] : desired.topics) {
+            std::string key = name;
+            std::ranges::replace(key, '.', '_');
+            const auto [first, is_new] = by_key.emplace(std::move(key), name);
+            if (is_new) continue;
+            return fail(ErrorCode::invalid_topic_exception,
+                        fmt::format("topics {} and {} collide, because they differ only in '.' and "
+                                    "'_'; nothing was changed",
+                                    first->second, name));
+        }
+        return {};
+    }
+
     Status plan_size(const std::string& name, int32_t partitions, int32_t replicas) {
         const DesiredTopic& topic = desired.topics.at(name);
         if (topic.replication_factor.value_or(replicas) != replicas) {
@@ -122,6 +140,12 @@ private:
                                     name, partitions, wanted));
         }
         if (wanted == partitions) return {};
+        if (find_coordinator_topic(name) != nullptr) {
+            return fail(ErrorCode::invalid_partitions,
+                        fmt::format("the partitions of {} cannot change: its coordinators would "
+                                    "lose their state; nothing was changed",
+                                    name));
+        }
         partition_counts_[name] = wanted;
         note("alter", "topic", name, fmt::format("partitions: {} -> {}", partitions, wanted));
         return {};

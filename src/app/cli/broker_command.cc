@@ -22,6 +22,7 @@ using protocol::DescribeLogDirsResponse;
 struct Disk {
     std::optional<int64_t> used;
     std::optional<int64_t> free;
+    Cell is_cordoned = std::monostate{};
 };
 
 Task<Disk> ask_disk(Session session, int32_t id) {
@@ -32,6 +33,8 @@ Task<Disk> ask_disk(Session session, int32_t id) {
         co_await (*connection)->call(protocol::DescribeLogDirsRequest{}, session.deadline());
     if (!answer) co_return disk;
     disk.used = 0;
+    disk.is_cordoned = std::ranges::all_of(
+        answer->results, &DescribeLogDirsResponse::DescribeLogDirsResult::is_cordoned);
     for (const DescribeLogDirsResponse::DescribeLogDirsResult& directory : answer->results) {
         if (directory.usable_bytes >= 0) disk.free = disk.free.value_or(0) + directory.usable_bytes;
         for (const auto& topic : directory.topics) {
@@ -65,7 +68,7 @@ public:
         CO_TRY(const Placed placed, co_await ask_placement(session));
         CO_TRY_STATUS(co_await session.client.brokers(session.deadline()));
         Rows rows{.columns = {"broker", "state", "rack", "address", "replicas", "preferred_leaders",
-                              "used_bytes", "free_bytes"},
+                              "used_bytes", "free_bytes", "cordoned"},
                   .rows = {}};
         for (const auto& broker : cluster.brokers) {
             int64_t replicas = 0;
@@ -83,7 +86,7 @@ public:
                 {int64_t{broker.broker_id}, state_of(survey, broker.broker_id),
                  broker.rack ? Cell(*broker.rack) : Cell(std::monostate{}),
                  to_string(Endpoint{broker.host, static_cast<uint16_t>(broker.port)}), replicas,
-                 leaders, cell_of(disk.used), cell_of(disk.free)});
+                 leaders, cell_of(disk.used), cell_of(disk.free), disk.is_cordoned});
         }
         std::ranges::sort(rows.rows);
         print(render(rows, session.format));
@@ -122,6 +125,8 @@ private:
 
     /// A broker that is down, or of an older version, cannot be cordoned, and is drained all the same.
     Task<> cordon(Session session) const {
+        const auto live = co_await session.client.brokers(session.deadline());
+        if (live && std::ranges::count(*live, BrokerId{broker}) == 0) co_return;
         const Status done = co_await set_cordoned(session, broker, true);
         if (done) {
             notice(

@@ -8,6 +8,7 @@
 #include "app/cli/client_file.h"
 #include "app/cli/diagnosis.h"
 #include "app/cli/profiles.h"
+#include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
 #include "app/common/core_dumps.h"
 #include "app/common/java_web_options.h"
@@ -165,8 +166,14 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
     if (command.ends_itself()) {
         ports.runtime.spawn(watch_signals(backend, command, over, watching.enter()));
     }
-    const Status done =
-        co_await command.run({client, options.format, options.timeout, &options, &ports});
+    const Session session{client, options.format, options.timeout, &options, &ports};
+    Status done = co_await command.run(session);
+    if (!done && done.error().code == ErrorCode::request_timed_out) {
+        const auto why = co_await find_lost_quorum(session);
+        if (why) {
+            done.error().detail = fmt::format("{}. {}", error_text(done.error()), *why);
+        }
+    }
     over.notify_all();
     co_await watching.close();
     co_await client.close();

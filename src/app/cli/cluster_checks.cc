@@ -121,21 +121,23 @@ Check check_replicas(const protocol::MetadataResponse& metadata) {
             fmt::format("{} partitions are under-replicated: {}", weak.size(), named(weak))};
 }
 
-Check check_addresses(const Survey& survey, const Quorum* quorum) {
-    const auto is_running = [quorum](int32_t id) {
-        const auto has_fetched = [&](const auto& one) {
-            return one.replica_id == id &&
-                   leader_time(*quorum) - one.last_fetch_timestamp < kFetchOverdueMs;
-        };
-        return quorum != nullptr && (std::ranges::any_of(quorum->current_voters, has_fetched) ||
-                                     std::ranges::any_of(quorum->observers, has_fetched));
+bool is_following(const Quorum& quorum, int32_t node) {
+    const auto has_fetched = [&](const auto& one) {
+        return one.replica_id == node &&
+               leader_time(quorum) - one.last_fetch_timestamp < kFetchOverdueMs;
     };
+    return std::ranges::any_of(quorum.current_voters, has_fetched) ||
+           std::ranges::any_of(quorum.observers, has_fetched);
+}
+
+Check check_addresses(const Survey& survey, const Quorum* quorum) {
     std::vector<std::string> problems;
     std::vector<std::string> skipped;
     Verdict verdict = Verdict::good;
     for (const SurveyedBroker& broker : survey.brokers) {
         if (broker.is_unreachable()) {
-            const bool runs = broker.view || is_running(broker.id);
+            const bool runs =
+                broker.view || (quorum != nullptr && is_following(*quorum, broker.id));
             verdict = std::max(verdict, broker.is_fenced ? Verdict::weak : Verdict::broken);
             problems.push_back(fmt::format(
                 "broker {} {} not respond at its advertised address {} ({})", broker.id,

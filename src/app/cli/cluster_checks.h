@@ -40,6 +40,8 @@ int64_t leader_time(const protocol::DescribeQuorumResponse::PartitionData& quoru
 /// A voter has not fetched since `since`, but is not overdue yet: it may have just failed.
 bool has_unconfirmed_voter(const protocol::DescribeQuorumResponse::PartitionData& quorum,
                            int64_t since);
+/// That voter or observer has fetched lately.
+bool is_following(const protocol::DescribeQuorumResponse::PartitionData& quorum, int32_t node);
 /// Brokers that do not respond at their advertised addresses, and addresses that nodes have found wrong themselves.
 /// `quorum` tells which fenced brokers are running; it may be null.
 Check check_addresses(const Survey& survey,

@@ -13,21 +13,6 @@ namespace ottla::app {
 
 namespace {
 
-/// The state of the quorum once every voter has either fetched again or is overdue. Its first response may still
-/// count voters that have just failed.
-Task<Result<client::Quorum>> request_confirmed_quorum(Session session,
-                                                      std::optional<Endpoint> source) {
-    constexpr Duration kPollInterval = std::chrono::milliseconds(50);
-    constexpr int kMaxPolls = 100;
-    CO_TRY(client::Quorum quorum, co_await request_quorum(session, source));
-    const int64_t since = leader_time(quorum.state);
-    for (int poll = 0; poll < kMaxPolls && has_unconfirmed_voter(quorum.state, since); ++poll) {
-        CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
-        CO_TRY(quorum, co_await request_quorum(session, source));
-    }
-    co_return quorum;
-}
-
 Task<Result<std::vector<Check>>> run_checks(Session session) {
     CO_TRY(Survey survey, co_await take_survey(session));
     Result<client::Quorum> quorum = fail(ErrorCode::not_controller);

@@ -5,9 +5,11 @@
 
 #include <set>
 
+#include "app/cli/cluster_checks.h"
 #include "app/cli/diagnosis.h"
 #include "app/cli/doctor_checks.h"
 #include "app/cli/requests.h"
+#include "app/cli/take_survey.h"
 #include "base/ip_address.h"
 #include "base/numbers.h"
 #include "client/administration.h"
@@ -97,7 +99,12 @@ private:
                 "see the broker's log");
             co_return;
         }
+        const std::set<int32_t> running = co_await check_own_views(session);
         for (const auto& broker : cluster->brokers) {
+            if (broker.is_fenced && running.contains(broker.broker_id)) {
+                const Endpoint endpoint{broker.host, static_cast<uint16_t>(broker.port)};
+                (void)co_await check_advertised(session, broker.broker_id, endpoint);
+            }
             if (broker.is_fenced) {
                 add(State::warning, "cluster",
                     fmt::format("broker {} is down or fenced", broker.broker_id),
@@ -110,6 +117,26 @@ private:
             if (is_reachable) co_await check_broker(session, broker.broker_id, endpoint);
         }
         co_await check_clock(session);
+    }
+
+    /// What the nodes have found wrong themselves. Returns those that follow the quorum, and so are running.
+    Task<std::set<int32_t>> check_own_views(Session session) {
+        std::set<int32_t> running;
+        const auto survey = co_await take_survey(session);
+        if (!survey) co_return running;
+        for (const SurveyedBroker& broker : survey->brokers) {
+            if (!broker.view) continue;
+            for (const std::string& problem : broker.view->ottla_problems) {
+                add(State::problem, "advertised", fmt::format("node {}: {}", broker.id, problem),
+                    "correct the listeners or the address that this names");
+            }
+        }
+        if (survey->has_lost_quorum()) co_return running;
+        const auto quorum = co_await request_quorum(session, source_of(*survey));
+        for (const SurveyedBroker& broker : survey->brokers) {
+            if (quorum && is_following(quorum->state, broker.id)) running.insert(broker.id);
+        }
+        co_return running;
     }
 
     static std::string advertising_fix(int32_t broker) {

@@ -46,7 +46,7 @@ public:
                               "address", "directory"},
                   .rows = {}};
         const Instant deadline = session.deadline();
-        Result<client::Quorum> response = co_await request_quorum(session, std::nullopt);
+        Result<client::Quorum> response = co_await request_confirmed_quorum(session, std::nullopt);
         while (!response && response.error().code == ErrorCode::request_timed_out) {
             CO_TRY(const Survey survey, co_await take_survey(session));
             if (survey.has_lost_quorum()) {
@@ -55,7 +55,7 @@ public:
                 co_return fail(ErrorCode::not_controller, describe_lost_quorum(survey));
             }
             if (session.client.runtime().now() >= deadline) break;
-            response = co_await request_quorum(session, source_of(survey));
+            response = co_await request_confirmed_quorum(session, source_of(survey));
         }
         CO_TRY(const client::Quorum quorum, std::move(response));
         for (const Replica& voter : quorum.state.current_voters) {
@@ -66,6 +66,10 @@ public:
             rows.rows.push_back(row_of(quorum, observer, "observer"));
         }
         print(render(rows, session.format));
+        if (const Check voters = check_voters(quorum.state); voters.verdict == Verdict::broken) {
+            co_return fail(ErrorCode::not_controller,
+                           "the leader has lost its majority: " + voters.why);
+        }
         co_return Status();
     }
 
@@ -79,12 +83,12 @@ private:
             const char* role = "unknown";
             if (node != nullptr && node->is_unreachable()) role = "unreachable";
             if (responds) role = "voter";
-            rows.rows.push_back({int64_t{voter.node_id}, role,
-                                 responds ? Cell(int64_t{node->view->ottla_quorum_epoch}) : unknown,
-                                 responds ? Cell(node->view->ottla_metadata_end) : unknown, unknown,
-                                 unknown,
-                                 to_string(Endpoint{voter.host, static_cast<uint16_t>(voter.port)}),
-                                 to_string(voter.directory_id)});
+            rows.rows.push_back(
+                {int64_t{voter.node_id}, role,
+                 responds ? Cell(int64_t{node->view->ottla_quorum_epoch}) : unknown,
+                 responds ? Cell(node->view->ottla_metadata_end) : unknown, unknown, unknown,
+                 to_string(Endpoint{voter.host, static_cast<uint16_t>(voter.port)}),
+                 voter.directory_id.is_zero() ? unknown : Cell(to_string(voter.directory_id))});
         }
     }
     static std::vector<Cell> row_of(const client::Quorum& quorum,

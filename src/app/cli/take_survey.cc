@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "app/cli/cluster_checks.h"
 #include "base/loopback.h"
 
 namespace ottla::app {
@@ -115,6 +116,29 @@ Task<Result<client::Quorum>> request_quorum(Session session, std::optional<Endpo
     const Duration timeout = std::min(session.timeout, kQuorumTimeout);
     co_return co_await client::describe_quorum(*connection,
                                                session.client.runtime().now() + timeout);
+}
+
+Task<Result<client::Quorum>> request_confirmed_quorum(Session session,
+                                                      std::optional<Endpoint> source) {
+    constexpr Duration kPollInterval = std::chrono::milliseconds(50);
+    constexpr int kMaxPolls = 100;
+    CO_TRY(client::Quorum quorum, co_await request_quorum(session, source));
+    const int64_t since = leader_time(quorum.state);
+    for (int poll = 0; poll < kMaxPolls && has_unconfirmed_voter(quorum.state, since); ++poll) {
+        CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
+        CO_TRY(quorum, co_await request_quorum(session, source));
+    }
+    co_return quorum;
+}
+
+Task<std::optional<std::string>> find_lost_quorum(Session session) {
+    const Instant deadline =
+        session.client.runtime().now() + std::min(session.timeout, kSurveyTimeout);
+    const auto connection = co_await session.client.any(deadline);
+    if (!connection) co_return std::nullopt;
+    auto view = co_await request_view(**connection, deadline);
+    if (!view || !Survey::has_no_controller(*view)) co_return std::nullopt;
+    co_return describe_lost_quorum({.cluster = *std::move(view), .source = {}, .brokers = {}});
 }
 
 }  // namespace ottla::app

@@ -16,5 +16,11 @@ Task<Result<client::Connection*>> connect_to_source(Session session,
                                                     std::optional<Endpoint> source);
 /// Waits for an active controller for a few seconds at most.
 Task<Result<client::Quorum>> request_quorum(Session session, std::optional<Endpoint> source);
+/// The same once every voter has either fetched again or is overdue: the first response may still count voters that
+/// have just failed.
+Task<Result<client::Quorum>> request_confirmed_quorum(Session session,
+                                                      std::optional<Endpoint> source);
+/// Why, if the broker that the session talks to has no active controller.
+Task<std::optional<std::string>> find_lost_quorum(Session session);
 
 }  // namespace ottla::app

@@ -7,6 +7,7 @@
 
 #include "app/cli/config_changes.h"
 #include "app/cli/moving.h"
+#include "app/cli/take_survey.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "base/uuid.h"
@@ -116,6 +117,10 @@ public:
         }
         std::ranges::sort(rows.rows);
         print(render(rows, session.format));
+        const auto why = co_await find_lost_quorum(session);
+        if (why) {
+            notice("the leaders and ISRs may be stale, because " + *why);
+        }
         co_return Status{};
     }
 };

@@ -5,11 +5,14 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+
+#include "base/printable.h"
 
 namespace ottla::app {
 
@@ -25,6 +28,22 @@ std::string why_unwritten(int error) {
     std::_Exit(1);
 }
 
+/// Names and values are chosen by others, and a terminal would obey their control characters.
+bool write_output(std::string_view text) {
+    const auto is_plain = [](char c) { return (c >= ' ' && c <= '~') || c == '\n' || c == '\t'; };
+    std::string shown;
+    if (!std::ranges::all_of(text, is_plain) && output_is_terminal()) {
+        while (!text.empty()) {
+            const size_t end = std::min(text.find_first_of("\n\t"), text.size());
+            shown += printable(text.substr(0, end), SIZE_MAX);
+            shown += text.substr(end, 1);
+            text.remove_prefix(std::min(end + 1, text.size()));
+        }
+        text = shown;
+    }
+    return std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
+}
+
 }  // namespace
 
 void hold_standard_streams() {
@@ -38,7 +57,7 @@ void hold_standard_streams() {
 }
 
 void print_later(std::string_view text) {
-    if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size()) end_without_reader(errno);
+    if (!write_output(text)) end_without_reader(errno);
 }
 
 void print(std::string_view text) {
@@ -47,8 +66,7 @@ void print(std::string_view text) {
 }
 
 Result<bool> try_print(std::string_view text) {
-    const bool is_taken = std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
-    if (is_taken && std::fflush(stdout) == 0) return true;
+    if (write_output(text) && std::fflush(stdout) == 0) return true;
     if (errno == EPIPE) return false;
     return fail(ErrorCode::io_error, why_unwritten(errno));
 }

@@ -18,7 +18,8 @@ namespace ottla::app {
 /// a file of ours, where messages would then go; and a reader that leaves is an error like others.
 void hold_standard_streams();
 
-/// `print` is seen at once, `print_later` with the next `print` or at the end.
+/// `print` is seen at once, `print_later` with the next `print` or at the end. At a terminal, control
+/// characters other than line breaks and tabs are escaped.
 void print(std::string_view text);
 void print_later(std::string_view text);
 void print_error(std::string_view text);

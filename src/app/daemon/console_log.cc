@@ -68,6 +68,11 @@ public:
         if (!was_any && floods_.is_any()) flood_began_.notify_one();
     }
     void announce(std::string_view line) override { put({LogLevel::info, printable(line)}); }
+    void conclude(std::string_view line) override {
+        const std::scoped_lock lock(mutex_);
+        put_all(std::exchange(floods_, {}).end());
+        announce(line);
+    }
     [[nodiscard]] LogLevel threshold() const override {
         const std::scoped_lock lock(mutex_);
         return threshold_;

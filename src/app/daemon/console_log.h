@@ -14,6 +14,8 @@ class ServerLog : public Logger {
 public:
     /// An info line that is written at every level, because scripts wait for it.
     virtual void announce(std::string_view line) = 0;
+    /// The same for the last line, which follows the counts of repeated lines.
+    virtual void conclude(std::string_view line) = 0;
 };
 
 /// With the level and format of `ottla.log.level` and `ottla.log.format`.

@@ -131,7 +131,7 @@ Task<int> run_broker(io::Backend& backend,
     const Status stopped = co_await broker.stop();
     if (!started && !ending.asked) co_return fail_start(started.error(), settings, log);
     if (ending.failure || !stopped) co_return 1;
-    log.announce("shutdown complete");
+    log.conclude("shutdown complete");
     co_return 0;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/loopback.h"
 #include "base/printable.h"
@@ -69,6 +70,15 @@ void add_own_view(const Context& context,
     }
     if (!context.may_cluster(security::Operation::describe, Audited::never)) return;
     response.ottla_problems = std::move(report.problems);
+    std::vector<int32_t> hidden;
+    for (const auto& [id, broker] : context.image().brokers) {
+        if (!broker->fenced && !endpoint_for(context, *broker)) hidden.push_back(id.value());
+    }
+    if (context.office == nullptr && !hidden.empty()) {
+        response.ottla_problems.push_back(
+            fmt::format("clients of listener {} cannot reach the brokers that do not have it: {}",
+                        context.session.listener, fmt::join(hidden, ", ")));
+    }
     for (const broker::NodeReport::Voter& voter : report.voters) {
         response.ottla_voters.push_back(
             {voter.id.value(), voter.address.host, voter.address.port, voter.directory});
