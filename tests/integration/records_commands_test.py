@@ -154,6 +154,7 @@ class Records(unittest.TestCase):
         self.assertEqual(row["settings"], {"cleanup.policy": "compact,delete"})
 
     def test_names_and_json_carry_no_control_characters_to_a_terminal(self):
+        self.create()
         text = "g\x1b[31m\x7f\u009b\u202e"
         cli(self.broker, "produce", self.topic, stdin=text.encode() + b"\n")
         cli(self.broker, "consume", self.topic, "--group", text, "--from-beginning", "--max-messages", "1")
