@@ -172,6 +172,14 @@ class Pages(BrowserTest):
         expect(self.row("orders").locator("td").nth(3)).to_have_text(str(ORDERS))
         expect(self.page.get_by_role("button", name="New topic")).to_have_count(0)
 
+    def test_a_group_of_the_consumer_protocol(self):
+        self.shop.coordinator("modern", 0).succeed("ConsumerGroupHeartbeat", 1, {
+            "group_id": "modern", "member_id": "m1", "rebalance_timeout_ms": 60_000,
+            "subscribed_topic_names": ["customers"], "topic_partitions": []})
+        self.open(self.node)
+        self.go("groups", "modern")
+        self.see("consumer protocol", "member joined", "m1")
+
     def test_other_sites_get_nothing(self):
         class Blank(http.server.BaseHTTPRequestHandler):
             def do_GET(self):  # noqa: N802
