@@ -83,7 +83,7 @@ export function* nodeProblems(report) {
   const node = `Node ${report.id}`;
   if (!report.isReady) {
     const reasons = report.reasons.map((reason) => `${reason[0].toUpperCase()}${reason.slice(1)}. `);
-    yield notice("warn", `${node} is not ready`, reasons, "Do not restart another node until it is.");
+    yield notice("warn", `${node} is not ready`, reasons, "Do not restart another node until this one is ready.");
   }
   for (const { directory, isOffline, size, free } of report.directories()) {
     if (isOffline) {
@@ -139,8 +139,10 @@ export function* clusterProblems(local, brokers) {
   }
   for (const { id, fenced, failure } of brokers) {
     if (failure === undefined) continue;
+    // Nothing can be drained without a controller.
+    const ifGone = [" If it is gone for good, replace it, or run ", code(`ottla broker drain ${id}`), "."];
     const advice = fenced
-      ? ["Read its log and start it again. If it is gone for good, run ", code(`ottla broker drain ${id}`), "."]
+      ? ["Read its log and start it again.", ...(local.value("ottla_controller_known") === 0 ? [] : ifGone)]
       : [failure, " If it is running, check its address with ", code("ottla doctor"), "."];
     yield notice(fenced ? "bad" : "warn", fenced ? `Broker ${id} is down` : `Broker ${id} does not report`, advice);
   }

@@ -77,5 +77,8 @@ export async function attempt(load) {
       ),
     ];
   }
-  return [...cluster.failures].map(([node, why]) => notice("warn", `The data of broker ${node} is missing`, why));
+  const stale = " Without an active controller, the leaders and replicas shown here are stale: see the overview.";
+  return [...cluster.failures].map(([node, why]) =>
+    notice("warn", `The data of broker ${node} is missing`, why, stale),
+  );
 }
