@@ -90,9 +90,10 @@ def check_contents(checks, lines):
         denied = one(api="Produce", result="denied", operation="WRITE", resource_type="TOPIC", resource="payments",
                      **alice)
         assert denied["rule"].startswith("deny User:*"), denied
-    with checks.check("100 equal writes are one line and a count"):
-        equal([None, 99], [event.get("repeats") for event in matching(lines, api="Produce", resource="orders")],
-              "lines")
+    with checks.check("100 equal writes are one line and a count on each shard"):
+        repeats = [event.get("repeats") for event in matching(lines, api="Produce", resource="orders")]
+        # Each shard counts for itself, and a connection moves to its partition's shard on the way.
+        assert len(repeats) <= 4 and sum(count or 1 for count in repeats) == 100, repeats
     with checks.check("the controller's decisions say what was asked for"):
         one(api="CreateTopics", principal="User:admin", request="orders", rule="super.users")
         one(api="DeleteTopics", result="denied", resource="orders", rule="no rule allows it", **alice)
