@@ -6,6 +6,7 @@ import contextlib
 import itertools
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -103,7 +104,8 @@ class Run:
             if (code := node.process.poll()) is not None:
                 node.kill()
                 self.note(f"FAULT node {node.number} exited with {code}")
-                if code < 0 or "No space left" not in "".join(node.lines[-10:]):
+                last_run = "".join(node.lines).rpartition(" starting ottla ")[2]
+                if code < 0 or not re.search("this node cannot continue: .*No space left", last_run):
                     self.anomalies.append(Anomaly("crash", f"node {node.number}, exit code {code}: {node.lines[-3:]}"))
                 node.spawn()
 
