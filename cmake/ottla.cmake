@@ -95,7 +95,7 @@ endfunction()
 #   EXCEPTIONS   it uses a library that throws. Our own code does not, and compiles faster without them
 #   HOT          it runs for every record or byte: it gets the default inlining, which other modules limit
 #   COLD         no record passes through it: it is optimized less
-#   UNOPTIMIZED  only commands run it, and they wait for the network; it has exceptions
+#   UNOPTIMIZED  only commands or the start and stop of a node run it; it has exceptions
 function(ottla_module name)
     cmake_parse_arguments(ARG "EXCEPTIONS;HOT;COLD;UNOPTIMIZED" "" "LINK" ${ARGN})
     add_library(ottla_${name} OBJECT)

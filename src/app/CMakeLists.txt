@@ -8,10 +8,7 @@ ottla_module(app EXCEPTIONS COLD
     UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
         common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
         common/error_text.cc common/spelling.cc common/standard_streams.cc common/text_file.cc common/yaml.cc
-    UNIT common/mounted_secrets.cc common/setting_entries.cc daemon/service_manager.cc
-    UNIT daemon/backend_options.cc daemon/console_log.cc daemon/log_floods.cc daemon/machine_name.cc
-        daemon/node_configuration.cc daemon/start_command.cc
-    UNIT cli/cluster_checks.cc cli/placement.cc
+    UNIT cli/cluster_checks.cc cli/placement.cc common/mounted_secrets.cc daemon/console_log.cc daemon/log_floods.cc
     UNIT cli/consume_command.cc cli/consume_loop.cc cli/line_reader.cc cli/produce_command.cc cli/produce_loop.cc
         cli/record_text.cc kafka_tools/client_properties.cc kafka_tools/kafka_console.cc
         kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc
@@ -21,6 +18,8 @@ ottla_module(app EXCEPTIONS COLD
     UNIT inspect/producer_snapshot.cc inspect/text_files.cc
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
 ottla_module(app_commands UNOPTIMIZED
+    UNIT common/setting_entries.cc daemon/backend_options.cc daemon/machine_name.cc
+        daemon/node_configuration.cc daemon/service_manager.cc daemon/start_command.cc
     UNIT cli/acl_command.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc
         cli/cluster_command.cc cli/config_changes.cc cli/config_command.cc cli/date_time.cc cli/group_command.cc
         cli/inspect_command.cc cli/quota_command.cc
