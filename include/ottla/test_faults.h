@@ -79,6 +79,16 @@ struct TestFaults {
     OTTLA_FAULT commit_old_generation = false;
     /// A partition takes the records of a transaction that its coordinator does not know about.
     OTTLA_FAULT admit_unasked = false;
+    /// A share acknowledgement gets its response before the share coordinator has stored it.
+    OTTLA_FAULT confirm_share_ack_early = false;
+    /// A share partition takes the holes between its stored ranges for finished records.
+    OTTLA_FAULT skip_share_state_holes = false;
+    /// The end of a share session releases the records of all members.
+    OTTLA_FAULT release_other_members = false;
+    /// A record whose lock expires becomes available whatever its delivery count.
+    OTTLA_FAULT ignore_delivery_limit = false;
+    /// A record is archived although its dead letter could not be written.
+    OTTLA_FAULT drop_dead_letter = false;
     /// A follower fetches from its log end, which acknowledges records that it has not synced.
     OTTLA_FAULT fetch_before_sync = false;
     /// A leader does not compare the epoch of a follower's last record with its own.

@@ -9,5 +9,6 @@ namespace ottla::broker {
 
 inline constexpr std::string_view kGroupTopic = "__consumer_offsets";
 inline constexpr std::string_view kTransactionTopic = "__transaction_state";
+inline constexpr std::string_view kShareStateTopic = "__share_group_state";
 
 }  // namespace ottla::broker

@@ -60,12 +60,16 @@ void Coordinators::on_partition_open(const PartitionKey& key) {
     on_metadata(services_.metadata.image());
 }
 
+Duration Coordinators::commit_timeout() const {
+    return std::chrono::milliseconds(
+        services_.node.settings.number(setting::kOffsetsCommitTimeoutMs));
+}
+
 void Coordinators::start(PartitionKey key, LeaderEpoch epoch) {
     coordinator::MachineTerms terms;
     terms.name = fmt::format("{}-{}", name_, key.index.value());
     terms.epoch = epoch;
-    terms.commit_timeout =
-        std::chrono::milliseconds(services_.node.settings.number(setting::kOffsetsCommitTimeoutMs));
+    terms.commit_timeout = commit_timeout();
     terms.faults = services_.node.faults;
     auto one = std::make_unique<One>(services_, key, make_machine(), std::move(terms));
     one->state.start();

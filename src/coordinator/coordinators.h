@@ -52,6 +52,8 @@ protected:
     };
 
     virtual std::unique_ptr<coordinator::Machine> make_machine() = 0;
+    /// How long a write may wait for its replicas.
+    [[nodiscard]] virtual Duration commit_timeout() const;
     /// It loads.
     virtual void started(One& /*one*/) {}
 

@@ -50,7 +50,8 @@ bool may_be_node(const Session& session, const controller::AccessRules& access) 
 
 RequestClass client_class(ApiKey key) {
     if (key == ApiKey::produce) return RequestClass::produce;
-    return key == ApiKey::fetch ? RequestClass::fetch : RequestClass::general;
+    const bool is_fetch = key == ApiKey::fetch || key == ApiKey::share_fetch;
+    return is_fetch ? RequestClass::fetch : RequestClass::general;
 }
 
 RequestClass claimed_class(ApiKey key, int16_t version, std::span<const std::byte> body) {
@@ -60,6 +61,11 @@ RequestClass claimed_class(ApiKey key, int16_t version, std::span<const std::byt
         case ApiKey::offset_for_leader_epoch:
             return names_replica(key, version, body) ? RequestClass::replication
                                                      : client_class(key);
+        case ApiKey::initialize_share_group_state:
+        case ApiKey::read_share_group_state:
+        case ApiKey::write_share_group_state:
+        case ApiKey::delete_share_group_state:
+        case ApiKey::read_share_group_state_summary:
         case ApiKey::write_txn_markers: return RequestClass::internal;
         case ApiKey::add_partitions_to_txn:
             return version >= kFirstAddPartitionsOfBrokers ? RequestClass::internal

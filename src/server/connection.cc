@@ -85,6 +85,7 @@ Task<std::unique_ptr<MovingConnection>> Connection::run_here() {
     co_await inside_.close();
     co_await services_.dispatcher.forget(session_);
     if (moving_) pack_session();
+    if (session_.share_sessions) co_await session_.share_sessions->closed(services_.runtime.shard());
     co_return std::move(moving_);
 }
 

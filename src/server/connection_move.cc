@@ -51,6 +51,7 @@ void Connection::pack_session() {
     if (session_.authentication) moving.login = session_.authentication->login();
     if (session_.fetch_session) session_.fetch_session->leave();
     moving.fetch_session = std::move(session_.fetch_session);
+    moving.share_sessions = std::move(session_.share_sessions);
     moving.affinity = session_.affinity;
 }
 
@@ -65,6 +66,7 @@ void Connection::resume(MovingConnection moved) {
     if (moved.login) session_.authentication->resume(*std::move(moved.login));
     session_.fetch_session = std::move(moved.fetch_session);
     if (session_.fetch_session) session_.fetch_session->arrive(services_.runtime.shard());
+    session_.share_sessions = std::move(moved.share_sessions);
     session_.affinity = moved.affinity;
 }
 

@@ -30,6 +30,7 @@ struct MovingConnection {
     Instant since;
     std::optional<Authentication::Login> login;
     std::unique_ptr<PortableState> fetch_session;
+    std::unique_ptr<CloseListener> share_sessions;
     ShardAffinity affinity;
 };
 

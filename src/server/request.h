@@ -47,6 +47,14 @@ public:
     virtual void arrive(ShardIndex here) = 0;
 };
 
+/// Follows a connection from shard to shard, and is told when it has closed for good.
+class CloseListener {
+public:
+    virtual ~CloseListener() = default;
+    /// Called on the connection's last shard, when it has no request left.
+    virtual Task<> closed(ShardIndex here) = 0;
+};
+
 /// One connection as handlers see it; outlives every request of it.
 struct Session {
     /// `proved`: the principal that the transport knows, if any.
@@ -101,6 +109,8 @@ struct Session {
     std::unique_ptr<SessionState> idle_fetch;
     /// Belongs to the fetch feature: the fetch session that the client used last.
     std::unique_ptr<PortableState> fetch_session;
+    /// Belongs to the share feature: ends the share sessions that were opened on this connection.
+    std::unique_ptr<CloseListener> share_sessions;
     ShardAffinity affinity;
     /// On a controller listener: the broker whose heartbeats come on this connection.
     BrokerId broker = kNoBroker;

@@ -61,6 +61,16 @@ constexpr std::array<Row, kLimits> kRows = {{
      "(max.incremental.fetch.session.cache.slots, ottla.memory.bytes)"},
     {follower_fetch_sessions, "follower_fetch_sessions", warning,
      "followers have {} fetch sessions, so the least recently used one is closed"},
+    {share_sessions, "share_sessions", warning,
+     "this node has {} share sessions, so further share consumers are refused "
+     "(group.share.max.share.sessions)"},
+    {share_session_partitions, "share_session_partitions", warning,
+     "a share consumer asked for more than {} partitions in one session and was refused"},
+    {share_partitions, "share_partitions", warning,
+     "share groups are reading {} partitions of this shard, so further ones are refused"},
+    {share_record_locks, "share_record_locks", info,
+     "a share group is {} records ahead of its oldest unacknowledged one, so its consumers wait "
+     "(share.partition.max.record.locks)"},
     {client_quota, "client_quota", info,
      "a client has exceeded its quota and is throttled"},
     {max_connections, "max_connections", warning,

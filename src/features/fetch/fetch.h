@@ -2,7 +2,7 @@
 // Fetch: the feature that reads partitions for consumers and followers. A request goes through:
 //
 //   fetch_handler.cc, follower_fetch.cc   its session: which partitions it means, and what the client knows
-//   planner.h                             read, park and read again, within memory and time
+//   server/fetch_planner.h                read, park and read again, within memory and time
 //   partition_reader.h                    on the shard that owns each partition
 //
 // An idle consumer that repeats its fetch gets the last response again instead (standing_poll.h).

@@ -5,7 +5,7 @@
 #include "features/fetch/apis.h"
 #include "features/fetch/fetch_partition.h"
 #include "features/fetch/fetch_sessions.h"
-#include "features/fetch/planner.h"
+#include "server/fetch_planner.h"
 #include "protocol/fetch.h"
 #include "replication/partition.h"
 

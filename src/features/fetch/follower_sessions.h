@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "features/fetch/partition_reader.h"
-#include "features/fetch/planner.h"
+#include "server/fetch_planner.h"
 #include "replication/isolation.h"
 
 namespace ottla::broker {

@@ -8,7 +8,7 @@
 
 #include <vector>
 
-#include "features/fetch/planner.h"
+#include "server/fetch_planner.h"
 #include "features/fetch/shard_watches.h"
 #include "server/context.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "features/fetch/planner.h"
+#include "server/fetch_planner.h"
 
 #include <algorithm>
 

@@ -8,6 +8,7 @@
 //   ShardedFetch           any partitions, on any shards; for one request (sharded_fetch.h)
 //   FollowerFetchSession   a follower's partitions on this shard; reads only what changed since its last
 //                          request (follower_sessions.h)
+//   ShareFetchSet          the records that a member of a share group acquires (share_fetch_set.h)
 //
 // Invariants: no records are read without a reservation of response memory; a fetch holds none while it is
 // parked, except for records that its set keeps.
