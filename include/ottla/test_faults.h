@@ -89,6 +89,10 @@ struct TestFaults {
     OTTLA_FAULT ignore_delivery_limit = false;
     /// A record is archived although its dead letter could not be written.
     OTTLA_FAULT drop_dead_letter = false;
+    /// A streams group gives a member an active task that its previous owner has not revoked.
+    OTTLA_FAULT assign_unreleased_task = false;
+    /// A streams group gives a member a task that another member of its process still holds.
+    OTTLA_FAULT ignore_task_process = false;
     /// A follower fetches from its log end, which acknowledges records that it has not synced.
     OTTLA_FAULT fetch_before_sync = false;
     /// A leader does not compare the epoch of a follower's last record with its own.

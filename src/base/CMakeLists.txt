@@ -4,7 +4,8 @@ ottla_module(base EXCEPTIONS HOT
         result.cc runtime.cc setting_values.cc settings/access.cc settings/groups.cc settings/quotas.cc
     UNIT listener_settings.cc printable.cc settings/logs.cc settings/network.cc settings/oauth.cc
         settings/process.cc settings/quorum.cc settings/remote_storage.cc settings/replication.cc
-        settings/requests.cc settings/sasl.cc settings/share_groups.cc settings/tls.cc settings/transactions.cc
+        settings/requests.cc settings/sasl.cc settings/share_delivery.cc settings/share_groups.cc
+        settings/tls.cc settings/transactions.cc
         settings/admin.cc settings_document.cc sync.cc transport.cc uuid.cc
     UNIT settings.cc settings/resources.cc
     UNIT settings/topic.cc

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/settings/groups.h"
+#include "base/settings/share_delivery.h"
 #include "base/settings/transactions.h"
 
 namespace ottla {
@@ -23,6 +24,8 @@ struct CoordinatorTopic {
     /// With it, unclean leader election is off too. Without it, the broker's defaults apply.
     std::optional<NumberKey> min_isr;
     std::string_view compression;
+    /// Otherwise the coordinator deletes the records that it no longer needs.
+    bool is_compacted = true;
 };
 
 inline constexpr CoordinatorTopic kCoordinatorTopics[] = {
@@ -32,6 +35,10 @@ inline constexpr CoordinatorTopic kCoordinatorTopics[] = {
     {"__transaction_state", 1, setting::kTransactionStateLogNumPartitions,
      setting::kTransactionStateLogReplicationFactor, setting::kTransactionStateLogSegmentBytes,
      setting::kTransactionStateLogMinIsr, "uncompressed"},
+    {"__share_group_state", 2, setting::kShareCoordinatorStateTopicNumPartitions,
+     setting::kShareCoordinatorStateTopicReplicationFactor,
+     setting::kShareCoordinatorStateTopicSegmentBytes, setting::kShareCoordinatorStateTopicMinIsr,
+     "producer", false},
 };
 
 /// Null for every other topic.

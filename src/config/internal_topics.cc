@@ -35,8 +35,12 @@ Topic automatic_topic(const std::string& name,
         return !controller::is_cordoned(image, one.first);
     });
     topic.replication_factor = replicas(*internal, settings, static_cast<size_t>(usable));
-    topic.configs = {{"cleanup.policy", "compact"},
+    topic.configs = {{"cleanup.policy", internal->is_compacted ? "compact" : "delete"},
                      {"segment.bytes", settings.text(internal->segment_bytes)}};
+    if (!internal->is_compacted) {
+        topic.configs.push_back({"retention.ms", "-1"});
+        topic.configs.push_back({"retention.bytes", "-1"});
+    }
     if (internal->min_isr) {
         topic.configs.push_back({"min.insync.replicas", settings.text(*internal->min_isr)});
         topic.configs.push_back({"unclean.leader.election.enable", "false"});

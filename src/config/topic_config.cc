@@ -126,7 +126,7 @@ bool is_relaxed(const TopicOverrides& overrides) {
 }
 
 bool is_internal_topic(std::string_view name) {
-    return find_coordinator_topic(name) != nullptr || name == "__share_group_state";
+    return find_coordinator_topic(name) != nullptr;
 }
 
 }  // namespace ottla::broker

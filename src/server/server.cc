@@ -371,7 +371,10 @@ Task<bool> ShardServer::has_fewer_connections_than(size_t count) const {
 Task<bool> ShardServer::take_over(std::unique_ptr<MovingConnection> moving, Slot slot) {
     std::unique_ptr<Stream> stream = moving->stream->attach(frontend_.services().ports.transport);
     const bool is_listening = std::ranges::count(listeners_, moving->listener, &Bound::name) > 0;
-    if (stopping_ || !is_listening) co_return false;
+    if (stopping_ || !is_listening) {
+        if (moving->share_sessions) co_await moving->share_sessions->closed(runtime_.shard());
+        co_return false;
+    }
     const uint64_t id = welcome(std::move(stream), moving->listener);
     Accepted& accepted = connections_.at(id);
     accepted.slot = slot;

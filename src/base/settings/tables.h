@@ -29,6 +29,7 @@ std::span<const Setting> remote_storage_rows();
 std::span<const Setting> replication_rows();
 std::span<const Setting> requests_rows();
 std::span<const Setting> sasl_rows();
+std::span<const Setting> share_delivery_rows();
 std::span<const Setting> share_groups_rows();
 std::span<const Setting> tls_rows();
 std::span<const Setting> transactions_rows();
@@ -54,6 +55,7 @@ inline constexpr Subject kSubjects[] = {
     {"OAuth bearer tokens", oauth_rows},
     {"Authorization and audit", access_rows},
     {"Share and streams groups", share_groups_rows},
+    {"Delivery to share groups", share_delivery_rows},
     {"Tiered storage", remote_storage_rows},
 };
 

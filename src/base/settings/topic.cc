@@ -21,7 +21,8 @@ constexpr Setting kRows[] = {
     {"delete.retention.ms", int64, "86400000", "0..", kDynamic,
      "How long compaction keeps tombstones and transaction markers after they become eligible for "
      "removal."},
-    {"errors.deadletterqueue.group.enable", boolean, "false", "", kDynamic, {}},
+    {"errors.deadletterqueue.group.enable", boolean, "false", "", kDynamic,
+     "Whether share groups may use this topic as their dead-letter topic."},
     {"file.delete.delay.ms",
      int64,
      "60000",
