@@ -94,6 +94,14 @@ def other_than(broker, topic):
     return next(directory for directory in directories(broker) if directory != now)
 
 
+def throttle(broker, rate):
+    """Bytes per second of all moves, or None for no limit. It is in the metadata, so it outlasts a swap."""
+    setting = "replica.alter.log.dirs.io.max.bytes.per.second"
+    change = ["--delete-config", setting] if rate is None else ["--add-config", f"{setting}={rate}"]
+    suite.tool(classic.CONFIGS, "--bootstrap-server", broker.address, "--alter", "--entity-type", "brokers",
+               "--entity-name", NODE, *change)
+
+
 def copies(broker):
     return [name for directory in directories(broker) for name in os.listdir(directory) if name.endswith("-future")]
 
@@ -155,37 +163,35 @@ def begun_by_kafka(checks, directory):
     with both(suite.ApacheKafka, directory) as kafka:
         classic.topics(kafka, "--create", "--topic", "begun", "--partitions", "1")
         fill(kafka, "begun")
-        suite.tool(classic.CONFIGS, "--bootstrap-server", kafka.address, "--alter", "--entity-type", "brokers",
-                   "--entity-name", NODE, "--add-config", "replica.alter.log.dirs.io.max.bytes.per.second=1")
+        throttle(kafka, 1)
         target = other_than(kafka, "begun")
         move(kafka, "begun", target)
         kafka.stop()
         left = copies(kafka)
     with checks.check("a move that Apache Kafka was stopped in is finished by the broker under test"):
         equal(1, len(left), f"copies that Apache Kafka left ({left})")
-        broker = both(suite.target().__class__, directory)
-        broker.start()
-        wait_for_move(broker, "begun", target)
-        equal([], copies(broker), "copies that are left")
-        holds(broker, "begun", RECORDS)
-        broker.stop()
+        with both(suite.target().__class__, directory) as broker:
+            suite.until(lambda: len(where(broker, "begun")) == 2, "the copy, which Kafka's throttle still holds")
+            throttle(broker, None)
+            wait_for_move(broker, "begun", target)
+            equal([], copies(broker), "copies that are left")
+            holds(broker, "begun", RECORDS)
+            broker.stop()
 
 
 def finished_by_kafka(checks, directory):
-    """The copy of much takes long enough for a stop in its middle."""
     broker = both(suite.target().__class__, directory)
     broker.start()
     classic.topics(broker, "--create", "--topic", "large", "--partitions", "1")
     fill(broker, "large", LARGE_RECORDS)
     target = other_than(broker, "large")
+    throttle(broker, 1_000_000)
     move(broker, "large", target)
     broker.stop()
     with checks.check("a move that the broker was stopped in is finished by Apache Kafka"):
         equal(1, len(copies(broker)), "copies that the broker left")
         with both(suite.ApacheKafka, directory) as kafka:
-            suite.tool(classic.CONFIGS, "--bootstrap-server", kafka.address, "--alter", "--entity-type", "brokers",
-                       "--entity-name", NODE, "--delete-config", "replica.alter.log.dirs.io.max.bytes.per.second",
-                       check=False)
+            throttle(kafka, None)
             wait_for_move(kafka, "large", target)
             holds(kafka, "large", LARGE_RECORDS)
             kafka.stop()
