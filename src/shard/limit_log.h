@@ -42,6 +42,8 @@ enum class Limit : uint8_t {
     unauthenticated_connections,
     provisional_connections,
     controller_connections,
+    telemetry_clients,
+    telemetry_memory,
     external_logins,
 };
 inline constexpr size_t kLimits = static_cast<size_t>(Limit::external_logins) + 1;
