@@ -54,7 +54,7 @@ ottla_precompiled(ottla_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 ottla_precompiled(ottla_exceptions_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 ottla_precompiled(ottla_unoptimized_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 target_compile_options(ottla_pch PRIVATE -fno-exceptions)
-target_compile_options(ottla_unoptimized_pch PRIVATE -O0)
+target_compile_options(ottla_unoptimized_pch PRIVATE -O0 -fno-exceptions)
 
 # ottla_unit_sources(target file...): adds files of the current folder to a target as one translation unit. Most of
 # a file's compile time goes into templates that its neighbors instantiate too, and a unit does that once. The files
@@ -95,7 +95,7 @@ endfunction()
 #   EXCEPTIONS   it uses a library that throws. Our own code does not, and compiles faster without them
 #   HOT          it runs for every record or byte: it gets the default inlining, which other modules limit
 #   COLD         no record passes through it: it is optimized less
-#   UNOPTIMIZED  only commands or the start and stop of a node run it; it has exceptions
+#   UNOPTIMIZED  only commands or the start and stop of a node run it
 function(ottla_module name)
     cmake_parse_arguments(ARG "EXCEPTIONS;HOT;COLD;UNOPTIMIZED" "" "LINK" ${ARGN})
     add_library(ottla_${name} OBJECT)
@@ -112,7 +112,7 @@ function(ottla_module name)
     endforeach()
     target_compile_options(ottla_${name} PRIVATE ${OTTLA_${kind}_FLAGS})
     if(ARG_UNOPTIMIZED)
-        target_compile_options(ottla_${name} PRIVATE -O0)
+        target_compile_options(ottla_${name} PRIVATE -O0 -fno-exceptions)
         ottla_use_precompiled(ottla_${name} ottla_unoptimized_pch)
     elseif(ARG_EXCEPTIONS)
         ottla_use_precompiled(ottla_${name} ottla_exceptions_pch)

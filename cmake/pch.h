@@ -3,10 +3,13 @@
 #pragma once
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <any>
 #include <array>
 #include <bit>
+#include <charconv>
 #include <chrono>
 #include <compare>
 #include <concepts>
@@ -18,9 +21,12 @@
 #include <expected>
 #include <functional>
 #include <limits>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
+#include <ranges>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -39,3 +45,5 @@
 #include "ottla/sync.h"
 #include "ottla/task.h"
 #include "ottla/types.h"
+
+#include "pch_templates.h"

@@ -12,7 +12,7 @@
 
 #include <coroutine>
 #include <cstddef>
-#include <optional>
+#include <memory>
 #include <utility>
 
 #include "ottla/check.h"
@@ -52,11 +52,21 @@ template <class T = void>
 class [[nodiscard]] Task {
 public:
     struct promise_type : detail::PromiseOfAnyTask {
-        std::optional<T> value;
+        // Not a std::optional, which takes longer to compile than all the rest of a Task.
+        union {
+            T value;
+        };
+        bool has_value = false;
+
+        promise_type() noexcept {}
+        ~promise_type() {
+            if (has_value) value.~T();
+        }
         Task get_return_object() { return Task{Handle::from_promise(*this)}; }
         template <class U>
         void return_value(U&& result) {
-            value.emplace(std::forward<U>(result));
+            std::construct_at(&value, std::forward<U>(result));
+            has_value = true;
         }
     };
     using Handle = std::coroutine_handle<promise_type>;
@@ -75,7 +85,7 @@ public:
         handle_.promise().continuation = waiter;
         return handle_;
     }
-    T await_resume() { return *std::move(handle_.promise().value); }
+    T await_resume() { return std::move(handle_.promise().value); }
 
 private:
     explicit Task(Handle handle) : handle_(handle) {}

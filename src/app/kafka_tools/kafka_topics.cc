@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <regex>
 
 #include "app/cli/topics.h"
 #include "app/container/this_container.h"
@@ -13,6 +12,7 @@
 #include "client/configs.h"
 #include "ottla/settings.h"
 #include "protocol/describe_topic_partitions.h"
+#include "security/java_regex.h"
 
 namespace ottla::app {
 
@@ -45,20 +45,19 @@ public:
             std::erase_if(topics, std::not_fn(is_it));
             return topics;
         }
-        try {
-            std::string pattern = *text_;
-            std::ranges::replace(pattern, ',', '|');
-            std::erase(pattern, ' ');
-            const std::regex regex(pattern);
-            std::erase_if(topics, [&regex](const Described& topic) {
-                return !std::regex_match(topic.name.value_or(""), regex);
-            });
-            return topics;
-        } catch (const std::regex_error&) {
+        std::string pattern = *text_;
+        std::ranges::replace(pattern, ',', '|');
+        std::erase(pattern, ' ');
+        const auto regex = security::JavaRegex::compile(pattern);
+        if (!regex) {
             return fail(
                 ErrorCode::invalid_argument,
                 fmt::format("--topic {}: not a valid topic name or regular expression", *text_));
         }
+        std::erase_if(topics, [&regex](const Described& topic) {
+            return !regex->matches(topic.name.value_or("")).value_or(false);
+        });
+        return topics;
     }
     /// Of what must be there.
     [[nodiscard]] Status nothing_found() const {
