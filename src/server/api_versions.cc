@@ -76,6 +76,11 @@ Task<protocol::ApiVersionsResponse> handle_api_versions(Context context,
     }
     if (context.session.is_stranger()) context.session.authentication->note_api_versions();
     context.session.is_librdkafka = is_librdkafka(request.client_software_name);
+    if (context.version() >= 3) {
+        constexpr size_t kMaxKeptBytes = 128;
+        context.session.software_name = request.client_software_name.substr(0, kMaxKeptBytes);
+        context.session.software_version = request.client_software_version.substr(0, kMaxKeptBytes);
+    }
     for (const ApiHandler& api : context.frontend().apis(context.office != nullptr).rows()) {
         response.api_keys.push_back(
             {static_cast<int16_t>(api.key), api.advertised_min, api.max_version});

@@ -47,6 +47,8 @@ void Connection::pack_session() {
     moving.principal = session_.principal;
     moving.is_by_token = session_.is_by_token;
     moving.is_librdkafka = session_.is_librdkafka;
+    moving.software_name = session_.software_name;
+    moving.software_version = session_.software_version;
     moving.since = session_.since;
     if (session_.authentication) moving.login = session_.authentication->login();
     if (session_.fetch_session) session_.fetch_session->leave();
@@ -62,6 +64,8 @@ void Connection::resume(MovingConnection moved) {
     session_.become(std::move(moved.principal));
     session_.is_by_token = moved.is_by_token;
     session_.is_librdkafka = moved.is_librdkafka;
+    session_.software_name = moved.software_name;
+    session_.software_version = moved.software_version;
     session_.since = moved.since;
     if (moved.login) session_.authentication->resume(*std::move(moved.login));
     session_.fetch_session = std::move(moved.fetch_session);

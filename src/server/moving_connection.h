@@ -27,6 +27,8 @@ struct MovingConnection {
     std::string principal;
     bool is_by_token = false;
     bool is_librdkafka = false;
+    std::string software_name;
+    std::string software_version;
     Instant since;
     std::optional<Authentication::Login> login;
     std::unique_ptr<PortableState> fetch_session;

@@ -97,6 +97,8 @@ struct Session {
     Instant since;
     /// As its ApiVersions request says (features/administration/failover.h).
     bool is_librdkafka = false;
+    std::string software_name = "unknown";
+    std::string software_version = "unknown";
     bool is_gone = false;
     Event gone;  ///< the client left or is being shown the door: a long poll ends
     /// A request has failed in a way that closes the connection, so no later one may take effect.
