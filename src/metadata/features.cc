@@ -17,7 +17,7 @@ constexpr Feature kFeatures[] = {
      {kMinMetadataVersion, kNewestMetadataVersion},
      kNewestMetadataVersion,
      kNewClusterMetadataVersion},
-    {"share.version", {0, 2}, 0, 0},
+    {"share.version", {0, 2}, 2, 2},
     {"streams.version", {0, 1}, 0, 0},
     {"transaction.version", {0, 2}, 2, 2},
 };

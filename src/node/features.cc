@@ -8,6 +8,7 @@
 #include "features/groups/feature.h"
 #include "features/observability/shard_view.h"
 #include "features/produce/produce.h"
+#include "features/share/feature.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "server/frontend.h"
 
@@ -17,6 +18,8 @@ Features add_features(broker::Shard& shard) {
     auto& frontend = shard.add<server::Frontend>();
     auto& replicas = shard.add<broker::Replicas>();
     auto& transactions = shard.add<broker::TransactionCoordinators>(frontend);
+    broker::ShareFeatures share = broker::make_share_features(shard.services(), frontend);
+    for (auto& feature : share.features) shard.add(std::move(feature));
     broker::GroupsFeature groups = broker::make_groups(shard.services(), frontend, transactions);
     shard.add(std::move(groups.feature));
     auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);

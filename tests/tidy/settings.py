@@ -15,10 +15,12 @@ _ROW = re.compile(r"\{\s*(?:" + _NAME + r"|(k\w+)),"
 _SYNONYMS = re.compile(r"\{\s*" + _NAME + r",\s*\{((?:\s*\"[a-z0-9.]+\",?)+)\}\s*\}")
 # A typed read, a constant that one is made with, or a pair of one list or the other.
 _READ = re.compile(r"(?:\b(?:number|text|flag|find|list|is_set|level|topic_number|topic_text|topic_flag"
-                   r"|listener_text|mechanism_text|has_own_text|is_named|share|milliseconds|group_time)"
+                   r"|listener_text|mechanism_text|has_own_text|is_named|share|milliseconds|group_(?:time|number|text))"
                    r"\(\s*(?:[\w.]+,\s*){0,3}|[=?:]\s*)" + _NAME)
 # What a topic itself says; the broker's setting behind it is not asked.
 _READ_OF_TOPIC = re.compile(r"\btopic_override\(\s*[\w.]+,\s*" + _NAME)
+# A setting of a group, and the broker's settings for its default and its bounds.
+_GROUP_ROW = re.compile(r"\{\{" + _NAME + r",[^{}]*\},((?:\s*(?:\"[a-z0-9.]+\"|\{\}),?)+)\}")
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
 
 
@@ -67,7 +69,7 @@ def settings_have_the_effect_they_claim(tree):
             reads |= {keys[key][1] for key in re.findall(r"\bsetting::(k\w+)", source.code) if key in keys}
             of_topics |= set(_READ_OF_TOPIC.findall(source.text))
     for source in tables:
-        for topic_setting, names in _SYNONYMS.findall(source.text):
+        for topic_setting, names in _SYNONYMS.findall(source.text) + _GROUP_ROW.findall(source.text):
             for name in re.findall(_NAME, names):
                 behind.setdefault(name, set()).add(topic_setting)
     for source in tables:

@@ -5,6 +5,7 @@
 
 #include <string_view>
 
+#include "base/iso_duration.h"
 #include "ottla/result.h"
 #include "ottla/types.h"
 
@@ -14,8 +15,6 @@ namespace ottla::app {
 /// missing. invalid_argument otherwise.
 Result<WallTime> parse_date_time(std::string_view text);
 
-/// "P1DT2H30M10.5S"; parts may be negative, as in Java's Duration. invalid_argument otherwise.
-Result<std::chrono::milliseconds> parse_duration(std::string_view text);
 
 /// Milliseconds since 1970, from that number, a date, a date and time, "now", or a span before `now`
 /// such as 15m or PT15M. The error names `option`.

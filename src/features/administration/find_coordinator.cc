@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/coordinator_topics.h"
+#include "base/numbers.h"
+#include "base/uuid.h"
 #include "controller/refusal.h"
 #include "coordinator/java_string.h"
 #include "features/administration/apis.h"
@@ -21,7 +23,9 @@ using protocol::FindCoordinatorResponse;
 using Coordinator = FindCoordinatorResponse::Coordinator;
 
 constexpr int8_t kTransactionKey = 1;
+constexpr int8_t kShareKey = 2;
 constexpr int16_t kFirstWithMany = 4;
+constexpr int16_t kFirstWithShareKeys = 6;
 
 Coordinator refuse(const std::string& key, ErrorCode code, std::string why) {
     return {.key = key,
@@ -62,12 +66,35 @@ Coordinator find_leader(const Context& context, std::string_view topic, const st
             .error_message = ""};
 }
 
-Coordinator find(const Context& context, int8_t type, const std::string& key) {
+/// "group:topicId:partition", where the group may have colons too.
+bool is_share_key(std::string_view key) {
+    const size_t last = key.rfind(':');
+    const size_t first = key.substr(0, last).rfind(':');
+    return first != std::string_view::npos && first > 0 &&
+           parse_uuid(key.substr(first + 1, last - first - 1)) &&
+           whole_number<int32_t>(key.substr(last + 1));
+}
+
+Status check_key(const Context& context, int8_t type, const std::string& key) {
     using enum security::ResourceType;
-    const security::ResourceType kind = type == kTransactionKey ? transactional_id : group;
-    if (!context.may(security::Operation::describe, kind, key)) {
-        const Error why = controller::not_authorized(kind);
-        return refuse(key, why.code, why.detail);
+    if (type != kShareKey) {
+        const security::ResourceType kind = type == kTransactionKey ? transactional_id : group;
+        if (context.may(security::Operation::describe, kind, key)) return {};
+        return std::unexpected(controller::not_authorized(kind));
+    }
+    if (context.version() < kFirstWithShareKeys) {
+        return fail(ErrorCode::invalid_request, "share coordinators require FindCoordinator v6");
+    }
+    if (!context.may_cluster(security::Operation::cluster_action)) {
+        return std::unexpected(controller::not_authorized(cluster));
+    }
+    if (is_share_key(key)) return {};
+    return fail(ErrorCode::invalid_request, "the key must be group:topicId:partition");
+}
+
+Coordinator find(const Context& context, int8_t type, const std::string& key) {
+    if (const Status valid = check_key(context, type, key); !valid) {
+        return refuse(key, valid.error().code, valid.error().detail);
     }
     for (const CoordinatorTopic& topic : kCoordinatorTopics) {
         if (topic.key_type == type) return find_leader(context, topic.name, key);

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/share/delivery/dead_letters.h"
+
+#include <fmt/format.h>
+
+#include "base/settings/share_delivery.h"
+#include "config/node_facts.h"
+#include "features/share/state/dead_letter_batch.h"
+#include "protocol/create_topics.h"
+#include "protocol/produce.h"
+#include "shard/controller_client.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
+
+namespace ottla::share {
+
+namespace {
+
+constexpr std::chrono::milliseconds kProduceTimeout{5000};
+constexpr size_t kOriginalsBytes = 512UZ * 1024;
+constexpr std::string_view kEnableSetting = "errors.deadletterqueue.group.enable";
+
+std::unexpected<Error> unfit(std::string why) {
+    return fail(ErrorCode::invalid_config, std::move(why));
+}
+
+bool is_size_error(ErrorCode code) {
+    return code == ErrorCode::message_too_large || code == ErrorCode::record_list_too_large;
+}
+
+}  // namespace
+
+DeadLetters::DeadLetters(const broker::Services& services)
+    : Sharded(services.router), services_(services), links_(services) {}
+
+Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
+                                        GroupOptions options,
+                                        std::span<const DeadRecord> records) {
+    CO_TRY(const metadata::TopicPtr topic, co_await find_topic(options.dead_letter_topic));
+    const metadata::TopicPtr source_topic =
+        services_.metadata.image().topic(source.partition.topic_id);
+    if (!source_topic) co_return fail(ErrorCode::unknown_topic_id, "the source topic was deleted");
+    const auto& own = services_.metadata.image().config(metadata::ResourceType::topic, topic->name);
+    const Settings& settings = services_.metadata.settings();
+    DeadLetterParams params{
+        .group = source.group,
+        .topic = source_topic->name,
+        .partition = source.partition.index,
+        .now = runtime().wall_time(),
+        .max_bytes = static_cast<size_t>(topic_number(settings, own, "max.message.bytes")),
+        .max_decompressed_bytes = services_.node.memory.decompressed_bytes};
+    if (options.copies_dead_records) {
+        CO_TRY(params.originals, co_await read_originals(source.partition, records.front().offset));
+    }
+    const PartitionIndex index{source.partition.index.value() %
+                               static_cast<int32_t>(topic->partitions.size())};
+    while (true) {
+        CO_TRY(const Buffer batch, dead_letter_batch(params, records, services_.codecs));
+        const auto count = static_cast<size_t>(BatchView(batch.span()).record_count());
+        const Status appended = co_await append(topic, index, batch);
+        if (appended) co_return count;
+        const Error& error = appended.error();
+        if (!is_size_error(error.code) && error.code != ErrorCode::invalid_record)
+            co_return std::unexpected(error);
+        // The topic refuses the content: try one record, and then its headers alone.
+        if (count == 1 && params.originals.empty())
+            co_return fail(ErrorCode::invalid_record, error.detail);
+        if (count == 1) params.originals = Buffer();
+        records = records.first(1);
+    }
+}
+
+Task<Result<metadata::TopicPtr>> DeadLetters::find_topic(std::string name) {
+    const broker::MetadataView& view = services_.metadata;
+    const std::string prefix = view.settings().text(setting::kErrorsDeadletterqueueTopicNamePrefix);
+    if (name.empty()) co_return unfit("the group no longer has one");
+    if (name.starts_with("__") || !name.starts_with(prefix)) {
+        co_return unfit(fmt::format(R"(its name must begin with "{}", and not with "__")", prefix));
+    }
+    if (!view.image().topic(name)) {
+        if (!view.settings().flag(setting::kErrorsDeadletterqueueAutoCreateTopicsEnable)) {
+            co_return unfit("it does not exist");
+        }
+        CO_TRY_STATUS(co_await create_topic(name));
+    }
+    const metadata::TopicPtr topic = view.image().topic(name);
+    if (!topic) co_return fail(ErrorCode::unknown_topic_or_partition, "it is being created");
+    if (!topic_flag(view.settings(), view.image().config(metadata::ResourceType::topic, name),
+                    kEnableSetting)) {
+        co_return unfit(fmt::format("it does not have {}=true", kEnableSetting));
+    }
+    co_return topic;
+}
+
+Task<Status> DeadLetters::create_topic(std::string name) {
+    protocol::CreateTopicsRequest request;
+    auto& topic = request.topics.emplace_back();
+    topic.name = std::move(name);
+    topic.num_partitions = -1;
+    topic.replication_factor = -1;
+    topic.configs.push_back({std::string(kEnableSetting), "true"});
+    CO_TRY(const auto response, co_await services_.controller.send(std::move(request)));
+    for (const auto& result : response.topics) {
+        const ErrorCode code{result.error_code};
+        if (code == ErrorCode::none || code == ErrorCode::topic_already_exists) continue;
+        co_return fail(
+            code == ErrorCode::invalid_topic_exception ? ErrorCode::invalid_config : code,
+            result.error_message.value_or("it cannot be created"));
+    }
+    co_return Status();
+}
+
+Task<Result<Buffer>> DeadLetters::read_originals(PartitionKey source, Offset from) {
+    replication::Partition* const partition = services_.partitions.find(source);
+    if (partition == nullptr) co_return std::unexpected(services_.partitions.why_missing(source));
+    const replication::FetchAsk params{.from = from,
+                                       .max_bytes = kOriginalsBytes,
+                                       .at_least_one = true,
+                                       .use = storage::ReadUse::internal};
+    const replication::FetchAnswer read = co_await partition->fetch(params);
+    if (read.error == ErrorCode::offset_out_of_range || read.error == ErrorCode::corrupt)
+        co_return Buffer();
+    if (read.error != ErrorCode::none || from >= read.readable_end) {
+        co_return fail(ErrorCode::offset_not_available, "the original record cannot be read now");
+    }
+    co_return read.records.flatten();
+}
+
+Task<Status> DeadLetters::append(metadata::TopicPtr topic, PartitionIndex index, Buffer batch) {
+    const BrokerId leader = topic->partition(index)->leader;
+    if (leader == services_.node.id) {
+        const PartitionKey key{topic->id, index};
+        auto work = [&](DeadLetters& there) { return there.append_here(key, batch); };
+        co_return co_await on(router().owner_of(key), work);
+    }
+    protocol::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = kProduceTimeout.count();
+    auto& data = request.topic_data.emplace_back();
+    data.name = topic->name;
+    data.topic_id = topic->id;
+    data.partition_data.push_back({index.value(), std::move(batch)});
+    const Instant deadline = runtime().now() + 2 * kProduceTimeout;
+    CO_TRY(client::Connection* const connection, co_await links_.to(leader, deadline));
+    CO_TRY(const auto response, co_await connection->call(std::move(request), deadline));
+    ErrorCode code = ErrorCode::malformed;
+    for (const auto& one : response.responses) {
+        for (const auto& result : one.partition_responses) code = ErrorCode{result.error_code};
+    }
+    if (code == ErrorCode::none) co_return Status();
+    co_return fail(code, fmt::format("broker {} responded with {}", leader.value(), name_of(code)));
+}
+
+Task<Status> DeadLetters::append_here(PartitionKey key, Buffer batch) {
+    replication::Partition* const partition = services_.partitions.find(key);
+    if (partition == nullptr) co_return std::unexpected(services_.partitions.why_missing(key));
+    const auto appended = partition->append_as_leader({.records = std::move(batch)},
+                                                      runtime().wall_time(), services_.codecs);
+    if (!appended) co_return std::unexpected(appended.error().error);
+    co_return co_await partition->wait_committed(appended->end, appended->epoch,
+                                                 runtime().now() + kProduceTimeout);
+}
+
+}  // namespace ottla::share

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// DeadLetters: writes the records that a share group has given up on to its dead-letter topic
+// (KIP-1191), with acks=all and at least once.
+#pragma once
+
+#include "features/share/coordinator/broker_links.h"
+#include "features/share/state/group_options.h"
+#include "ottla/metrics.h"
+#include "shard/shard_router.h"
+
+namespace ottla::share {
+
+class DeadLetters final : public broker::Sharded {
+public:
+    explicit DeadLetters(const broker::Services& services);
+
+    /// Writes one batch for the first of `records`, which are in a partition of this shard, and returns
+    /// how many it has. With invalid_config the topic takes no dead letters, and with
+    /// invalid_record it refuses the first one. Other errors may pass.
+    Task<Result<size_t>> write(const ShareKey& source,
+                               GroupOptions options,
+                               std::span<const DeadRecord> records);
+
+    [[nodiscard]] BrokerLinks& links() { return links_; }
+
+private:
+    Task<Result<metadata::TopicPtr>> find_topic(std::string name);
+    Task<Status> create_topic(std::string name);
+    /// Whole batches from `from` on; empty if the record is deleted or damaged.
+    Task<Result<Buffer>> read_originals(PartitionKey source, Offset from);
+    Task<Status> append(metadata::TopicPtr topic, PartitionIndex index, Buffer batch);
+    Task<Status> append_here(PartitionKey key, Buffer batch);
+
+    const broker::Services& services_;
+    BrokerLinks links_;
+};
+
+}  // namespace ottla::share

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+// The lifecycle of a share partition, its members and its timer.
+#include "features/share/delivery/share_partition.h"
+
+#include <fmt/format.h>
+
+#include "base/printable.h"
+#include "ottla/log.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
+
+namespace ottla::share {
+
+namespace {
+
+/// Less than the session timeout, after which the group may be empty although a connection is open.
+constexpr Duration kIdleTimeout = std::chrono::seconds(30);
+constexpr Duration kReadBufferTimeout = std::chrono::milliseconds(500);
+constexpr Duration kWarningInterval = std::chrono::minutes(1);
+
+}  // namespace
+
+SharePartition::SharePartition(DeliveryServices& services,
+                               ShareKey key,
+                               LeaderEpoch leader_epoch,
+                               DeliveryCounters counters)
+    : services_(services),
+      runtime_(services.shard.ports.runtime),
+      key_(std::move(key)),
+      leader_epoch_(leader_epoch),
+      counters_(counters),
+      last_used_(runtime_.now()),
+      stored_(runtime_),
+      reading_(runtime_, 1),
+      timer_changed_(runtime_) {
+    watch_.waiter = this;
+}
+
+void SharePartition::start() {
+    spawn(run_timer());
+    spawn(load());
+}
+
+Task<> SharePartition::run(std::shared_ptr<SharePartition> self, Task<> task) {
+    const Gate::Pass inside = self->services_.background.enter();
+    Task<> running = std::move(task);  // A local, so that it is destroyed before `self`.
+    // The caller finishes first, and whatever else is ready may add its changes to a write.
+    co_await self->runtime_.yield();
+    co_await std::move(running);
+}
+
+void SharePartition::spawn(Task<> task) {
+    runtime_.spawn(run(shared_from_this(), std::move(task)));
+}
+
+void SharePartition::close(Error why) {
+    if (closed_by_) return;
+    closed_by_ = std::move(why);
+    window_.reset();
+    members_.clear();
+    watch_.unlink();
+    drop_read_buffer();
+    wake_all();
+    stored_.notify_all();
+    timer_changed_.notify_all();
+}
+
+replication::Partition* SharePartition::led_partition() const {
+    replication::Partition* const partition = services_.shard.partitions.find(key_.partition);
+    return partition != nullptr && partition->has_led_since(leader_epoch_) ? partition : nullptr;
+}
+
+bool SharePartition::refresh() {
+    if (closed_by_) return false;
+    replication::Partition* const partition = led_partition();
+    if (partition == nullptr) {
+        close({ErrorCode::not_leader_or_follower, "this broker no longer leads the partition"});
+        return false;
+    }
+    const broker::MetadataView& metadata = services_.shard.metadata;
+    if (std::exchange(options_image_end_, metadata.image().end) != metadata.image().end) {
+        GroupOptions options = group_options(metadata.settings(), metadata.image(), key_.group);
+        if (options != options_) {
+            options_ = std::move(options);
+            watch_.unlink();
+            drop_read_buffer();
+            if (window_) window_->configure(options_.delivery);
+            check_at(runtime_.now());
+        }
+    }
+    const replication::FetchAsk params{.from = partition->log().log_start(),
+                                       .committed = options_.reads_committed};
+    const replication::FetchAnswer view = partition->look(params);
+    if (view.error != ErrorCode::none) {
+        close({view.error, "the partition cannot be read"});
+        return false;
+    }
+    if (!watch_.is_linked()) partition->watch(watch_, replication::FetchView::after(params, view));
+    if (std::exchange(readable_end_, view.readable_end) != view.readable_end)
+        empty_from_ = Offset{INT64_MAX};
+    if (!window_) return false;
+    const uint64_t before = window_->version();
+    window_->expire_locks(runtime_.now());
+    window_->set_log_start(view.log_start);
+    if (window_->version() != before) react();
+    return window_.has_value();
+}
+
+void SharePartition::react() {
+    if (!window_) return;
+    start_ = window_->start();
+    finished_end_ = start_ + window_->complete_count();
+    if (window_->version() > stored_version_ && !std::exchange(is_writing_, true))
+        spawn(write_changes());
+    if (window_->has_archiving() && !std::exchange(is_writing_dead_letters_, true))
+        spawn(write_dead_letters());
+    const Instant now = runtime_.now();
+    const bool has_waiters = !parked_.empty() || !parked_for_bytes_.empty();
+    const bool is_idle = now >= last_used_ + kIdleTimeout;
+    const bool is_busy = is_writing_ || is_writing_dead_letters_ || window_->in_flight() > 0;
+    if (!is_busy && (attached_ == 0 || (is_idle && !has_waiters)))
+        return close(Error(ErrorCode::none));
+
+    if (now >= last_used_ + kReadBufferTimeout) drop_read_buffer();
+    check_at((is_idle ? now : last_used_) + (read_ahead_ ? kReadBufferTimeout : kIdleTimeout));
+    check_at(window_->next_lock_end());
+    wake_next();
+}
+
+void SharePartition::check_at(Instant when) {
+    if (when >= next_check_) return;
+    next_check_ = when;
+    timer_changed_.notify_all();
+}
+
+Task<> SharePartition::run_timer() {
+    while (!closed_by_) {
+        if (runtime_.now() < next_check_) {
+            auto changed = timer_changed_.wait();
+            auto due = runtime_.sleep_until(next_check_);
+            (void)co_await when_any(changed, due);
+        } else {
+            next_check_ = kNever;
+            if (refresh()) react();
+        }
+    }
+}
+
+Task<> SharePartition::pause_until(Instant deadline) {
+    while (!closed_by_ && runtime_.now() < deadline) {
+        auto closed = stored_.wait();
+        (void)co_await with_deadline(runtime_, closed, deadline);
+    }
+}
+
+void SharePartition::gained(replication::FetchWatch& /*watch*/, size_t /*bytes*/) {
+    if (!parked_.empty() || !parked_for_bytes_.empty()) check_at(runtime_.now());
+}
+
+void SharePartition::stirred(replication::FetchWatch& /*watch*/) { check_at(runtime_.now()); }
+
+void SharePartition::attach(const SessionMember& member) {
+    last_used_ = runtime_.now();
+    Member& known = members_[member.id];
+    known.generation = std::max(known.generation, member.generation);
+    if (std::exchange(known.is_attached, true)) return;
+    if (known.holder == Holder()) known.holder = Holder{++holders_};
+    ++attached_;
+    // If the group was empty and its offsets were reset meanwhile, this write is fenced.
+    if (window_) window_->touch();
+    react();
+}
+
+bool SharePartition::is_attached(const SessionMember& member) const {
+    const auto known = members_.find(member.id);
+    return known != members_.end() && known->second.is_attached &&
+           known->second.generation == member.generation;
+}
+
+void SharePartition::detach(const SessionMember& member, bool releases) {
+    const auto known = members_.find(member.id);
+    if (known == members_.end() || known->second.generation > member.generation) return;
+    if (std::exchange(known->second.is_attached, false)) --attached_;
+    if (releases) {
+        if (window_) window_->release_all(known->second.holder);
+        members_.erase(known);
+    }
+    wake_all();  // The member may have a parked fetch.
+    react();
+}
+
+Status SharePartition::acknowledge(const SessionMember& member, std::span<const AckRange> ranges) {
+    if (!refresh()) {
+        if (closed_by_ && closed_by_->code != ErrorCode::none) return std::unexpected(*closed_by_);
+        return fail(ErrorCode::invalid_record_state,
+                    "this member holds no record of the partition");
+    }
+    last_used_ = runtime_.now();
+    const auto known = members_.find(member.id);
+    TRY_STATUS(window_->acknowledge(known == members_.end() ? Holder() : known->second.holder,
+                                    ranges, last_used_));
+    react();
+    return {};
+}
+
+void SharePartition::report(std::vector<broker::ShareDelivery>& deliveries) const {
+    const replication::Partition* const partition = led_partition();
+    if (partition == nullptr || !was_loaded()) return;
+    deliveries.push_back({.group = key_.group,
+                          .topic = partition->log_name().topic,
+                          .partition = key_.partition.index,
+                          .start_offset = start_,
+                          .lag = std::max<int64_t>(partition->high_watermark() - finished_end_, 0),
+                          .in_flight = window_ ? window_->in_flight() : 0,
+                          .redeliveries = counters_.redeliveries,
+                          .accepted = counters_.accepted,
+                          .released = counters_.released,
+                          .rejected = counters_.rejected,
+                          .expired_locks = counters_.expired_locks,
+                          .dead_letters = counters_.dead_letters});
+}
+
+void SharePartition::warn(std::string_view what) {
+    const replication::Partition* const partition = led_partition();
+    if (partition == nullptr || closed_by_ || runtime_.now() < next_warning_) return;
+    next_warning_ = runtime_.now() + kWarningInterval;
+    services_.shard.log.write(
+        LogLevel::warning,
+        fmt::format("share group {} in {}-{}: {}", ottla::quoted(key_.group),
+                    partition->log_name().topic, key_.partition.index.value(), what));
+}
+
+}  // namespace ottla::share

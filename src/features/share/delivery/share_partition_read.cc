@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// How fetches wait for the records of a share partition, and acquire them.
+#include "features/share/delivery/share_partition.h"
+#include "shard/limit_log.h"
+
+namespace ottla::share {
+
+namespace {
+
+/// New records are read in pieces of one size, which the log recognizes as a sequential reader.
+constexpr size_t kReadAheadBytes = 1024UZ * 1024;
+/// A fetch that was woken may fill up elsewhere and not come. The next one is woken after this.
+constexpr Duration kHandoverTimeout = std::chrono::milliseconds(5);
+/// Of one call of `acquire`, which may find nothing but aborted records.
+constexpr int kMaxReads = 64;
+
+}  // namespace
+
+Offset SharePartition::next_readable(Offset from) const {
+    const Offset next = window_ ? window_->next_available(from) : kNoOffset;
+    return next < std::min(readable_end_, empty_from_) ? next : kNoOffset;
+}
+
+size_t SharePartition::available_bytes() const {
+    const Offset next = next_readable(Offset{0});
+    if (next == kNoOffset) return 0;
+    return std::clamp<size_t>(led_partition()->log().bytes_between(next, readable_end_), 1,
+                              INT32_MAX);
+}
+
+void SharePartition::park(ParkedFetch& fetch, bool has_min_bytes) {
+    if (fetch.is_linked()) return;
+    (has_min_bytes ? parked_for_bytes_ : parked_).push_back(fetch);
+    if (window_ && window_->end() < readable_end_ &&
+        window_->next_available(window_->end()) == kNoOffset) {
+        services_.shard.limits.reached(broker::Limit::share_record_locks,
+                                       static_cast<uint64_t>(options_.delivery.max_locks));
+    }
+}
+
+void SharePartition::wake_next() {
+    if ((parked_.empty() && parked_for_bytes_.empty()) || !has_available()) return;
+    while (!parked_for_bytes_.empty()) parked_for_bytes_.pop_front().wake->notify_all();
+    if (!parked_.empty()) parked_.pop_front().wake->notify_all();
+    if (!parked_.empty()) check_at(runtime_.now() + kHandoverTimeout);
+}
+
+void SharePartition::wake_all() {
+    parked_.splice(parked_for_bytes_);
+    while (!parked_.empty()) parked_.pop_front().wake->notify_all();
+}
+
+bool SharePartition::hold_read_buffer() {
+    if (read_ahead_) return true;
+    if (services_.free_read_buffers == 0) return false;
+    --services_.free_read_buffers;
+    read_ahead_.emplace();
+    return true;
+}
+
+void SharePartition::drop_read_buffer() {
+    if (read_ahead_) ++services_.free_read_buffers;
+    read_ahead_.reset();
+}
+
+Task<Result<LogPiece>> SharePartition::read(Offset from, size_t max_bytes) {
+    const replication::FetchAsk params{.from = from,
+                                       .max_bytes = max_bytes,
+                                       .at_least_one = true,
+                                       .committed = options_.reads_committed};
+    replication::FetchAnswer result = co_await led_partition()->fetch(params);
+    // Retention or a new isolation level may overtake a read. The caller then tries again.
+    const bool is_outdated = !refresh() || params.committed != options_.reads_committed;
+    if (is_outdated || result.error == ErrorCode::offset_out_of_range) co_return LogPiece();
+    if (result.error != ErrorCode::none)
+        co_return fail(result.error, "the partition cannot be read");
+    const size_t bytes = result.records.size();
+    LogPiece piece(from, std::move(result.records), result.aborted);
+    const std::span<const LogBatch> batches = piece.batches_from(from);
+    if (!batches.empty()) {
+        bytes_per_record_ =
+            1 + bytes / static_cast<size_t>(batches.back().end - batches.front().first);
+    } else if (result.readable_end == readable_end_) {
+        empty_from_ = from;
+    }
+    co_return piece;
+}
+
+void SharePartition::take_from(const LogPiece& piece,
+                               FetchBudget& budget,
+                               Acquisition& taken,
+                               Chain& records) {
+    if (taken.ranges.empty()) taken.lock_end = runtime_.now() + options_.delivery.lock_duration;
+    const std::span<const LogBatch> batches = piece.batches_from(taken.cursor);
+    const std::vector<size_t> needed = window_->acquire(batches, budget, taken);
+    for (size_t first = 0, end = 1; first < needed.size(); first = end++) {
+        while (end < needed.size() && needed[end] == needed[end - 1] + 1) ++end;
+        piece.append_to(records, batches.subspan(needed[first], end - first));
+    }
+}
+
+Task<Status> SharePartition::acquire(const SessionMember& member,
+                                     FetchBudget& budget,
+                                     Acquisition& taken,
+                                     Chain& records) {
+    (void)co_await reading_.take(1);
+    last_used_ = runtime_.now();
+    Result<LogPiece> piece;
+    for (int reads = 0;
+         piece && !budget.is_spent && !taken.is_done && refresh() && is_attached(member);) {
+        const Offset next = next_readable(taken.cursor);
+        if (next == kNoOffset) break;
+        taken.holder = members_.at(member.id).holder;
+        taken.cursor = next;
+        const LogPiece& nearest = read_ahead_ && read_ahead_->covers(next) ? *read_ahead_ : *piece;
+        if (nearest.covers(next)) {
+            take_from(nearest, budget, taken, records);
+            continue;
+        }
+        if (++reads > kMaxReads) {
+            co_await runtime_.yield();
+            break;
+        }
+        const bool reads_ahead = next == window_->end() && hold_read_buffer();
+        const size_t estimate =
+            std::min(static_cast<size_t>(budget.records) * bytes_per_record_, budget.bytes);
+        const size_t max_bytes =
+            reads_ahead ? kReadAheadBytes : std::min(estimate, kReadAheadBytes);
+        piece = co_await read(next, max_bytes);
+        if (piece && reads_ahead && read_ahead_) read_ahead_ = std::exchange(*piece, {});
+    }
+    if (read_ahead_ && !read_ahead_->covers(window_->end())) drop_read_buffer();
+    reading_.give_back(1);
+    react();
+    if (!piece && taken.ranges.empty()) co_return std::unexpected(piece.error());
+    co_return Status();
+}
+
+void SharePartition::cancel(const Acquisition& taken) {
+    if (window_) window_->cancel(taken);
+    react();
+}
+
+}  // namespace ottla::share

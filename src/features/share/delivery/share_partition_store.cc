@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+// How a share partition loads and stores its state, and writes its dead letters.
+#include <fmt/format.h>
+
+#include "base/printable.h"
+#include "config/node_facts.h"
+#include "features/share/coordinator/state_client.h"
+#include "features/share/delivery/dead_letters.h"
+#include "features/share/delivery/share_partition.h"
+#include "shard/metadata_view.h"
+
+namespace ottla::share {
+
+namespace {
+
+constexpr Duration kCoordinatorTimeout = std::chrono::seconds(5);
+constexpr Duration kRetryDelay = std::chrono::milliseconds(50);
+constexpr Duration kMaxDeadLetterDelay = std::chrono::seconds(2);
+constexpr size_t kMaxDeadLettersPerBatch = 1000;
+
+}  // namespace
+
+Task<Result<StoredState>> SharePartition::call_coordinator(StateOperation operation,
+                                                           StoredState state) {
+    state.state_epoch = state_epoch_;
+    state.leader_epoch = leader_epoch_;
+    const StateRequest request{operation, key_, std::move(state)};
+    while (!closed_by_) {
+        const Instant began = runtime_.now();
+        Result<StoredState> result =
+            co_await services_.state.call(request, began + kCoordinatorTimeout);
+        if (result) confirmed_at_ = began;
+        if (result || result.error().code != ErrorCode::coordinator_not_available) co_return result;
+        warn("the share coordinator is not available, retrying: " + result.error().detail);
+        co_await pause_until(runtime_.now() + kRetryDelay);
+    }
+    co_return std::unexpected(*closed_by_);
+}
+
+void SharePartition::fail_with(const Error& error) {
+    switch (error.code) {
+        case ErrorCode::fenced_leader_epoch:
+        case ErrorCode::fenced_state_epoch:
+            return close({ErrorCode::not_leader_or_follower, error.detail});
+        case ErrorCode::not_leader_or_follower:
+        case ErrorCode::unknown_topic_or_partition: return close(error);
+        // The group has no state here. Any client can cause that, so it is not logged.
+        case ErrorCode::invalid_request: break;
+        default:
+            warn(fmt::format("its state is not accessible: {} ({})", error.detail,
+                             name_of(error.code)));
+    }
+    close({ErrorCode::unknown_server_error, error.detail});
+}
+
+Task<> SharePartition::load() {
+    const Result<StoredState> stored = co_await read_state();
+    if (!stored) fail_with(stored.error());
+    refresh();
+    if (closed_by_) co_return;
+    window_.emplace(*stored, options_.delivery, counters_, services_.shard.node.faults);
+    if (refresh()) react();
+}
+
+Task<Result<StoredState>> SharePartition::read_state() {
+    CO_TRY(StoredState stored, co_await call_coordinator(StateOperation::read, StoredState()));
+    state_epoch_ = stored.state_epoch;
+    if (stored.start >= Offset{0}) co_return stored;
+    // It is stored at once. Otherwise the next leader would skip to a later "latest".
+    CO_TRY(stored.start, co_await initial_offset());
+    stored.complete_count = 0;
+    CO_TRY_STATUS(co_await call_coordinator(StateOperation::write, stored));
+    co_return stored;
+}
+
+Task<Result<Offset>> SharePartition::initial_offset() {
+    replication::ListOffsetsAsk params{
+        .timestamp =
+            reset_timestamp(services_.shard.metadata.image(), key_.group, runtime_.wall_time())};
+    for (refresh(); !closed_by_; refresh()) {
+        const Offset end = readable_end_;
+        params.committed = options_.reads_committed;
+        const auto found = co_await led_partition()->list_offsets(params);
+        if (found) co_return found->offset == kNoOffset ? end : found->offset;
+        if (found.error().code != ErrorCode::offset_not_available)
+            co_return std::unexpected(found.error());
+        co_await pause_until(runtime_.now() + kRetryDelay);
+    }
+    co_return std::unexpected(*closed_by_);
+}
+
+Task<> SharePartition::write_changes() {
+    while (window_ && window_->version() > stored_version_) {
+        const uint64_t version = window_->version();
+        const auto written =
+            co_await call_coordinator(StateOperation::write, window_->take_changes());
+        if (written) {
+            stored_version_ = version;
+            stored_.notify_all();
+        } else {
+            fail_with(written.error());
+        }
+    }
+    is_writing_ = false;
+    stored_.notify_all();
+    react();
+}
+
+uint64_t SharePartition::confirm_leadership(Instant since) {
+    const replication::Partition* const partition = led_partition();
+    if (partition == nullptr || !window_) return UINT64_MAX;
+    if (confirmed_at_ >= since || partition->leadership().replicas.size() == 1) return 0;
+    window_->touch();
+    react();
+    return version();
+}
+
+Task<Status> SharePartition::wait_stored(uint64_t version, Instant deadline) {
+    while (stored_version_ < version) {
+        // A write that is in flight when the leadership moves may still succeed.
+        if (closed_by_ && !is_writing_) co_return std::unexpected(*closed_by_);
+        if (runtime_.now() >= deadline) {
+            co_return fail(ErrorCode::request_timed_out,
+                           "the share coordinator has not stored the change yet");
+        }
+        auto stored = stored_.wait();
+        (void)co_await with_deadline(runtime_, stored, deadline);
+    }
+    co_return Status();
+}
+
+Task<> SharePartition::write_dead_letters() {
+    Duration delay = kRetryDelay;
+    while (refresh() && window_->has_archiving()) {
+        std::vector<DeadRecord> records = window_->archiving(kMaxDeadLettersPerBatch);
+        // Archiving is stored first, so a record with a dead letter is never delivered again.
+        react();
+        (void)co_await wait_stored(version(), kNever);
+        if (!window_) break;
+        const Result<size_t> written =
+            co_await services_.dead_letters.write(key_, options_, records);
+        if (!window_) break;
+        const std::string topic = ottla::quoted(options_.dead_letter_topic);
+        if (written) {
+            records.resize(*written);
+            counters_.dead_letters += std::ssize(records);
+        } else if (const ErrorCode code = written.error().code;
+                   code == ErrorCode::invalid_config || code == ErrorCode::invalid_record ||
+                   services_.shard.node.faults.drop_dead_letter) {
+            if (code == ErrorCode::invalid_record) records.resize(1);
+            services_.dropped_dead_letters.add(records.size());
+            warn(fmt::format(
+                "offset {} is archived without a dead letter, because topic {} is unfit: {}",
+                records.front().offset.value(), topic, written.error().detail));
+        } else {
+            warn(fmt::format("failed to write to dead-letter topic {}, retrying: {}", topic,
+                             written.error().detail));
+            co_await pause_until(runtime_.now() + delay);
+            delay = std::min(2 * delay, kMaxDeadLetterDelay);
+            continue;
+        }
+        delay = kRetryDelay;
+        window_->finish_archiving(records);
+    }
+    is_writing_dead_letters_ = false;
+    react();
+}
+
+}  // namespace ottla::share

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/share/state/group_options.h"
+
+#include "base/iso_duration.h"
+#include "base/resource_settings.h"
+
+namespace ottla::share {
+
+namespace {
+
+constexpr int16_t kFirstLevelWithDeadLetters = 2;
+
+/// Of a setting that has no default among the broker's settings.
+std::string group_text(const metadata::ConfigValues& own, std::string_view name) {
+    const Setting& row = find_group_setting(name)->row;
+    const auto given = own.find(name);
+    if (given == own.end() || !check_value(row, given->second))
+        return std::string(*row.default_value);
+    return plain_value(row, given->second);
+}
+
+}  // namespace
+
+std::chrono::milliseconds lock_duration(const Settings& settings,
+                                        const metadata::MetadataImage& image,
+                                        std::string_view group) {
+    const metadata::ConfigValues& own = image.config(metadata::ResourceType::group, group);
+    return std::chrono::milliseconds(group_number(settings, own, "share.record.lock.duration.ms"));
+}
+
+GroupOptions group_options(const Settings& settings,
+                           const metadata::MetadataImage& image,
+                           std::string_view group) {
+    const metadata::ConfigValues& own = image.config(metadata::ResourceType::group, group);
+    GroupOptions options;
+    options.reads_committed = group_text(own, "share.isolation.level") == "read_committed";
+    if (image.feature(kShareVersion) >= kFirstLevelWithDeadLetters) {
+        options.dead_letter_topic = group_text(own, "errors.deadletterqueue.topic.name");
+        options.copies_dead_records =
+            group_text(own, "errors.deadletterqueue.copy.record.enable") == "true";
+    }
+    options.delivery = {
+        .lock_duration = lock_duration(settings, image, group),
+        .delivery_limit =
+            static_cast<int16_t>(group_number(settings, own, "share.delivery.count.limit")),
+        .max_locks = group_number(settings, own, "share.partition.max.record.locks"),
+        .may_renew = group_text(own, "share.renew.acknowledge.enable") == "true",
+        .has_dead_letters = !options.dead_letter_topic.empty()};
+    return options;
+}
+
+int64_t reset_timestamp(const metadata::MetadataImage& image,
+                        std::string_view group,
+                        WallTime now) {
+    const metadata::ConfigValues& own = image.config(metadata::ResourceType::group, group);
+    const std::string reset = group_text(own, "share.auto.offset.reset");
+    if (reset == "latest") return kLatestTimestamp;
+    // What is no duration is "earliest", or a duration too long for 64 bits.
+    const auto age = parse_duration(std::string_view(reset).substr(reset.find(':') + 1));
+    return age ? std::max<int64_t>(now.value() - age->count(), 0) : kEarliestTimestamp;
+}
+
+}  // namespace ottla::share
