@@ -31,7 +31,7 @@ ottla_module(app_commands UNOPTIMIZED
     UNIT cli/move_progress.cc cli/moving.cc cli/quorum_command.cc cli/take_survey.cc
     UNIT kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_consumer_groups.cc
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_topics.cc
-        kafka_tools/offset_csv.cc
+        kafka_tools/offset_csv.cc kafka_tools/group_tables.cc kafka_tools/internal_topic_choice.cc
     UNIT kafka_tools/kafka_coordinator_tools.cc kafka_tools/kafka_features.cc kafka_tools/kafka_metadata_quorum.cc
         kafka_tools/kafka_partition_tools.cc kafka_tools/kafka_reassign_partitions.cc kafka_tools/partition_file.cc
     UNIT kafka_tools/kafka_storage.cc kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc)

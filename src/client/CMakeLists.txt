@@ -3,4 +3,4 @@ ottla_module(client
     UNIT issuer.cc)
 ottla_module(client_admin UNOPTIMIZED
     UNIT access.cc administration.cc classic_protocol.cc offsets.cc
-    UNIT configs.cc group_member.cc groups.cc quotas.cc tokens.cc transactions.cc)
+    UNIT configs.cc group_kinds.cc group_member.cc groups.cc quotas.cc tokens.cc transactions.cc)

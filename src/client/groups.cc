@@ -22,14 +22,16 @@ namespace {
 constexpr int16_t kLastWithNames = 9;
 constexpr auto kNotFound = static_cast<int16_t>(ErrorCode::group_id_not_found);
 
-Status check_group(const std::string& group,
-                   int16_t wire,
-                   const std::optional<std::string>& why = {}) {
+}  // namespace
+
+Status check_group(const std::string& group, int16_t wire, const std::optional<std::string>& why) {
     const auto code = static_cast<ErrorCode>(wire);
     if (code == ErrorCode::none) return {};
     return fail(code, fmt::format("group {}: {}{}{}", group, name_of(code), why ? ": " : "",
                                   why.value_or("")));
 }
+
+namespace {
 
 std::vector<TopicPartition> partitions_of(
     const protocol::ConsumerGroupDescribeResponse::Assignment& assignment) {

@@ -13,6 +13,9 @@
 
 namespace ottla::client {
 
+/// `consumer` stands for the classic protocol too.
+enum class GroupKind : uint8_t { consumer, share, streams };
+
 struct ListedGroup {
     std::string id;
     std::string
@@ -35,6 +38,10 @@ struct DescribedGroup {
         std::optional<int32_t> epoch;        ///< new protocol only
         std::optional<bool>
             is_of_new_kind;  ///< whether it speaks the new protocol; unknown in old versions
+        // In a streams group. Tasks are written as in "ACTIVE: 0:[1,2]; STANDBY: 0:[0]; ".
+        std::string process{};
+        std::string tasks{};
+        std::string target_tasks{};
     };
     std::string id;
     std::string state;
@@ -46,6 +53,10 @@ struct DescribedGroup {
     std::vector<Member> members;
     /// Oldest first, each as "time kind text". Apache Kafka sends none.
     std::vector<std::string> rebalance_causes;
+    GroupKind kind = GroupKind::consumer;
+    // Of a streams group.
+    int32_t topology_epoch = 0;
+    std::vector<std::string> internal_topics{};
     /// Nobody reads in its name, so its offsets may be set.
     [[nodiscard]] bool is_inactive() const { return state == "Empty" || state == "Dead"; }
 };
@@ -57,6 +68,11 @@ struct CommitAs {
 };
 
 using GroupOffsets = std::map<TopicPartition, Offset>;
+
+/// The error code of a response, as an error that names the group.
+Status check_group(const std::string& group,
+                   int16_t wire,
+                   const std::optional<std::string>& why = {});
 
 class Groups {
 public:

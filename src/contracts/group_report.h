@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "contracts/share_state.h"
 #include "ottla/types.h"
 
 namespace ottla::broker {
@@ -16,6 +17,8 @@ struct GroupPosition {
     std::string topic;
     PartitionIndex partition;
     Offset committed;
+    /// For a share group, `committed` is the start offset, and so many later records are finished.
+    int64_t finished = 0;
 };
 
 struct GroupRebalances {
@@ -24,11 +27,30 @@ struct GroupRebalances {
     int64_t count = 0;
 };
 
+/// A share group or a streams group.
+struct GroupMembership {
+    std::string group;
+    std::string_view type;
+    std::string_view state;
+    size_t members = 0;
+    size_t active_tasks = 0;
+    size_t standby_tasks = 0;
+};
+
+struct GroupActivity {
+    std::vector<GroupMembership> memberships;
+    std::vector<GroupPosition> share_positions;
+    std::vector<ShareDelivery> deliveries;
+};
+
 class GroupReporter {
 public:
     /// Appends what the loaded coordinators of this shard have.
     virtual void report(std::vector<GroupPosition>& positions,
                         std::vector<GroupRebalances>& rebalances) const = 0;
+    /// The share and streams groups of this shard, and the share partitions that it leads. If the
+    /// share coordinators take more than a second, the positions are those of an earlier call.
+    [[nodiscard]] virtual Task<GroupActivity> activity() const = 0;
 
 protected:
     ~GroupReporter() = default;

@@ -70,6 +70,9 @@ void Coordinators::start(PartitionKey key, LeaderEpoch epoch) {
     terms.name = fmt::format("{}-{}", name_, key.index.value());
     terms.epoch = epoch;
     terms.commit_timeout = commit_timeout();
+    if (const int64_t id = codec_id(); id > 0 && id <= static_cast<int64_t>(Codec::zstd)) {
+        terms.codec = static_cast<Codec>(id);
+    }
     terms.faults = services_.node.faults;
     auto one = std::make_unique<One>(services_, key, make_machine(), std::move(terms));
     one->state.start();

@@ -54,6 +54,8 @@ protected:
     virtual std::unique_ptr<coordinator::Machine> make_machine() = 0;
     /// How long a write may wait for its replicas.
     [[nodiscard]] virtual Duration commit_timeout() const;
+    /// The id of the codec that compresses its batches. An unknown one means none.
+    [[nodiscard]] virtual int64_t codec_id() const { return 0; }
     /// It loads.
     virtual void started(One& /*one*/) {}
 

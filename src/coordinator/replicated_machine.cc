@@ -198,7 +198,8 @@ Task<Result<Offset>> ReplicatedMachine::append_batch(const Write& write,
                                                      size_t first,
                                                      size_t last) {
     const std::span records(write.records.data() + first, last - first);
-    CO_TRY(const Buffer batch, build_batch(records, write, runtime_.wall_time(), codecs_));
+    CO_TRY(const Buffer batch,
+           build_batch(records, write, runtime_.wall_time(), codecs_, terms_.codec));
     Result<Offset> base = log_.append(terms_.epoch, batch);
     while (!base && base.error().code == ErrorCode::would_block) {
         auto waiting = log_.wait_for_room();

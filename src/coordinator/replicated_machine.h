@@ -41,6 +41,7 @@ struct MachineTerms {
     /// offsets.commit.timeout.ms
     Duration commit_timeout = std::chrono::seconds(5);
     TestFaults faults;
+    Codec codec = Codec::none;
 };
 
 class ReplicatedMachine final : public OpOwner {

@@ -75,8 +75,10 @@ size_t batch_end(std::span<const StateRecord> records, size_t first, size_t max_
 Result<Buffer> build_batch(std::span<const StateRecord> records,
                            const Write& write,
                            WallTime now,
-                           Codecs& codecs) {
+                           Codecs& codecs,
+                           Codec codec) {
     BatchOptions options;
+    options.compression.codec = codec;
     options.transactional = write.transaction != kNoProducer;
     options.producer_id = write.transaction;
     options.producer_epoch = write.transaction_epoch;

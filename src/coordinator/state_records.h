@@ -16,7 +16,8 @@ size_t batch_end(std::span<const StateRecord> records, size_t first, size_t max_
 Result<Buffer> build_batch(std::span<const StateRecord> records,
                            const Write& write,
                            WallTime now,
-                           Codecs& codecs);
+                           Codecs& codecs,
+                           Codec codec = Codec::none);
 /// Replays whole batches; the offset behind the last. Control records other than the end of a
 /// transaction are skipped. Errors name the offset.
 Result<Offset> replay_batches(const Buffer& piece, Offset from, Machine& machine, Codecs& codecs);

@@ -18,7 +18,7 @@ constexpr Feature kFeatures[] = {
      kNewestMetadataVersion,
      kNewClusterMetadataVersion},
     {"share.version", {0, 2}, 2, 2},
-    {"streams.version", {0, 1}, 0, 0},
+    {"streams.version", {0, 1}, 1, 1},
     {"transaction.version", {0, 2}, 2, 2},
 };
 

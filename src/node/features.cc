@@ -20,7 +20,8 @@ Features add_features(broker::Shard& shard) {
     auto& transactions = shard.add<broker::TransactionCoordinators>(frontend);
     broker::ShareFeatures share = broker::make_share_features(shard.services(), frontend);
     for (auto& feature : share.features) shard.add(std::move(feature));
-    broker::GroupsFeature groups = broker::make_groups(shard.services(), frontend, transactions);
+    broker::GroupsFeature groups =
+        broker::make_groups(shard.services(), frontend, transactions, share.state, share.reporter);
     shard.add(std::move(groups.feature));
     auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);
     shard.add<broker::Fetch>(frontend, replicas);

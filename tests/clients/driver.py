@@ -8,7 +8,8 @@ A client is a small program with two modes. Both end cleanly when standard input
   PROGRAM produce BOOTSTRAP               writes each number on standard input to partition number % 6 of `numbers`
   PROGRAM join BOOTSTRAP MEMBER GROUP...  is a member of each group, all of which read `numbers`
 
-A group is called JOB-PROTOCOL. The protocol is eager, cooperative or consumer (KIP-848). The job is one of
+A group is called JOB-PROTOCOL. The protocol is eager, cooperative, consumer (KIP-848) or streams (KIP-1071).
+The job is one of
 
   read   commits what it has read
   copy   copies each record to the topic named as the group, in transactions with the offsets; some transactions write
@@ -44,7 +45,9 @@ FEED_INTERVAL_SECONDS = 0.1
 SETTINGS = ("group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=6", "auto.create.topics.enable=false",
             "transaction.state.log.num.partitions=6", "group.consumer.min.session.timeout.ms=10000",
             "group.consumer.session.timeout.ms=10000", "group.consumer.min.heartbeat.interval.ms=500",
-            "group.consumer.heartbeat.interval.ms=500")
+            "group.consumer.heartbeat.interval.ms=500", "group.streams.num.standby.replicas=1",
+            "group.streams.min.session.timeout.ms=10000", "group.streams.session.timeout.ms=10000",
+            "group.streams.min.heartbeat.interval.ms=500", "group.streams.heartbeat.interval.ms=500")
 
 
 def ask(nodes, question):
@@ -274,7 +277,7 @@ class Scenario:
 
     def check_result(self, group):
         # A client may fall back to the classic protocol without a word.
-        wanted = "consumer" if group.endswith("-consumer") else "classic"
+        wanted = group.split("-")[-1] if group.endswith(("-consumer", "-streams")) else "classic"
         self.until(lambda: self.group_type(group) == wanted, f"{group} to be listed as a {wanted} group")
         if group.startswith("read-"):
             self.history.check_commits(group)

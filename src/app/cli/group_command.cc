@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla group list|describe|rebalances|reset-offsets|delete
+// ottla group list|describe|members|rebalances|reset-offsets|delete
 #include <fmt/format.h>
 
 #include "app/cli/cli.h"
@@ -21,7 +21,7 @@ Cell cell_of(const std::optional<Offset>& offset) {
     return std::monostate{};
 }
 Cell cell_of(const std::string& text) {
-    if (!text.empty()) return text;
+    if (!text.empty()) return Shown{printable(text), json_string(text)};
     return std::monostate{};
 }
 
@@ -48,8 +48,11 @@ public:
         Rows rows{.columns = {"group", "state", "topic", "partition", "offset", "log_end", "lag",
                               "lag_seconds", "client", "host", "member"},
                   .rows = {}};
+        bool has_share_group = false;
         for (const std::string& name : names) {
-            CO_TRY(GroupView view, co_await view_group(session.client, name, session.deadline()));
+            CO_TRY(GroupView view,
+                   co_await view_group(session.client, name, std::nullopt, session.deadline()));
+            has_share_group = has_share_group || view.group.kind == client::GroupKind::share;
             if (view.rows.empty()) view.rows.emplace_back();  // Its state is worth a line.
             for (const GroupRow& row : view.rows) {
                 const auto waited = co_await seconds_behind(session.client, row);
@@ -60,6 +63,37 @@ public:
                      cell_of(row.committed), cell_of(row.log_end), cell_of(row.lag()),
                      cell_of(waited), cell_of(row.client_id), cell_of(row.host),
                      cell_of(row.member_id)});
+                if (!row.share || row.share->in_flight < 0) continue;
+                rows.rows.back().emplace_back(row.share->in_flight);
+                rows.rows.back().emplace_back(row.share->redeliveries);
+            }
+        }
+        if (has_share_group) rows.columns.insert(rows.columns.end(), {"in_flight", "redeliveries"});
+        for (auto& row : rows.rows) row.resize(rows.columns.size(), std::monostate{});
+        print(render(rows, session.format));
+        co_return Status{};
+    }
+};
+
+class Members final : public Command {
+public:
+    std::vector<std::string> names;
+
+    Task<Status> run(Session session) override {
+        Rows rows{
+            .columns = {"group", "member", "client", "host", "process", "epoch", "assignment"},
+            .rows = {}};
+        for (const std::string& name : names) {
+            CO_TRY(const auto group, co_await client::describe_group(
+                                         session.client, name, std::nullopt, session.deadline()));
+            for (const auto& member : group.members) {
+                const std::string assignment =
+                    member.tasks.empty() ? assignment_text(member.assigned)
+                                         : member.tasks.substr(0, member.tasks.rfind(';'));
+                rows.rows.push_back({name, cell_of(member.id), cell_of(member.client_id),
+                                     member.host, cell_of(member.process),
+                                     cell_of(std::optional<int64_t>(member.epoch)),
+                                     cell_of(assignment)});
             }
         }
         print(render(rows, session.format));
@@ -79,10 +113,10 @@ public:
     std::vector<std::string> names;
 
     Task<Status> run(Session session) override {
-        client::Groups groups(session.client);
         Rows rows{.columns = {"group", "time", "cause", "detail"}, .rows = {}};
         for (const std::string& name : names) {
-            CO_TRY(const auto group, co_await groups.describe(name, session.deadline()));
+            CO_TRY(const auto group, co_await client::describe_group(
+                                         session.client, name, std::nullopt, session.deadline()));
             for (std::string_view line : group.rebalance_causes) {
                 const std::string when = take_word(line);
                 const std::string kind = take_word(line);
@@ -100,10 +134,16 @@ public:
     ResetWish wish;
 
     Task<Status> run(Session session) override {
+        const auto known = co_await client::describe_group(session.client, group, std::nullopt,
+                                                           session.deadline());
+        if (!known && known.error().code != ErrorCode::group_id_not_found)
+            co_return std::unexpected(known.error());
+        const client::GroupKind kind = known ? known->kind : client::GroupKind::consumer;
         CO_TRY(const auto plan,
-               co_await plan_reset(session.client, group, wish, session.deadline()));
+               co_await plan_reset(session.client, group, kind, wish, session.deadline()));
         if (wish.execute) {
-            CO_TRY_STATUS(co_await commit_plan(session.client, group, plan, session.deadline()));
+            CO_TRY_STATUS(
+                co_await commit_plan(session.client, group, kind, plan, session.deadline()));
         }
         Rows rows{.columns = {"topic", "partition", "offset", "new_offset"}, .rows = {}};
         for (const PlannedOffset& one : plan) {
@@ -165,6 +205,11 @@ Result<std::unique_ptr<Command>> read_group_command(Arguments& arguments) {
         auto describe = std::make_unique<Describe>();
         TRY(describe->names, take_names(arguments, verb));
         return describe;
+    }
+    if (verb == "members") {
+        auto members = std::make_unique<Members>();
+        TRY(members->names, take_names(arguments, verb));
+        return members;
     }
     if (verb == "rebalances") {
         auto rebalances = std::make_unique<Rebalances>();

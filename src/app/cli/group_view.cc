@@ -67,17 +67,62 @@ std::vector<GroupRow> rows_of(const client::DescribedGroup& group,
     return rows;
 }
 
+Task<Result<GroupView>> add_share_rows(client::Client& client, GroupView view, Instant deadline) {
+    CO_TRY(const auto offsets, co_await client::share_offsets(client, view.group.id, deadline));
+    std::map<TopicPartition, GroupRow> rows;
+    for (const auto& member : view.group.members) {
+        for (const TopicPartition& partition : member.assigned) {
+            GroupRow& row = rows[partition];
+            const std::string comma = row.member_id.empty() ? "" : ",";
+            row.member_id += comma + member.id;
+            row.client_id += comma + member.client_id;
+            row.host += comma + member.host;
+        }
+    }
+    std::set<TopicPartition> partitions;
+    for (const auto& [partition, progress] : offsets) partitions.insert(partition);
+    CO_TRY(const GroupOffsets ends, co_await log_ends(client, std::move(partitions), deadline));
+    for (const auto& [partition, progress] : offsets) {
+        GroupRow& row = view.rows.emplace_back(rows[partition]);
+        row.partition = partition;
+        if (progress.start_offset >= 0) row.committed = Offset{progress.start_offset};
+        row.log_end = find(ends, partition);
+        row.share = progress;
+    }
+    co_return view;
+}
+
 }  // namespace
 
+std::string assignment_text(const std::vector<TopicPartition>& partitions) {
+    std::string text;
+    const TopicPartition* last = nullptr;
+    for (const TopicPartition& one : partitions) {
+        const bool goes_on = last != nullptr && last->topic == one.topic;
+        if (last != nullptr) text += goes_on ? "," : ";";
+        if (!goes_on) text += one.topic + ":";
+        text += std::to_string(one.partition.value());
+        last = &one;
+    }
+    return text;
+}
+
 std::optional<int64_t> GroupRow::lag() const {
+    if (share) return committed && share->lag >= 0 ? std::optional(share->lag) : std::nullopt;
     if (!committed || !log_end) return std::nullopt;
     return *log_end - *committed;
 }
 
-Task<Result<GroupView>> view_group(client::Client& client, std::string group, Instant deadline) {
+Task<Result<GroupView>> view_group(client::Client& client,
+                                   std::string group,
+                                   std::optional<client::GroupKind> kind,
+                                   Instant deadline) {
     client::Groups groups(client);
     GroupView view;
-    CO_TRY(view.group, co_await groups.describe(group, deadline));
+    CO_TRY(view.group, co_await client::describe_group(client, group, kind, deadline));
+    if (view.group.kind == client::GroupKind::share) {
+        co_return co_await add_share_rows(client, std::move(view), deadline);
+    }
     std::ranges::sort(view.group.members, {}, [](const auto& member) {
         return std::pair(-static_cast<int64_t>(member.assigned.size()), member.id);
     });
@@ -90,6 +135,12 @@ Task<Result<GroupView>> view_group(client::Client& client, std::string group, In
     }
     CO_TRY(const GroupOffsets ends, co_await log_ends(client, std::move(partitions), deadline));
     view.rows = rows_of(view.group, committed, ends);
+    if (view.group.kind == client::GroupKind::streams) {
+        // The inputs of one subtopology may differ in width, so not all have a task's partition.
+        std::erase_if(view.rows, [](const GroupRow& row) {
+            return row.partition && !row.log_end && !row.committed;
+        });
+    }
     co_return view;
 }
 
@@ -128,8 +179,7 @@ Task<Result<std::vector<TopicPartition>>> partitions_of(client::Client& client,
 namespace {
 
 Task<Status> check_inactive(client::Client& client, std::string group, Instant deadline) {
-    client::Groups groups(client);
-    const auto described = co_await groups.describe(group, deadline);
+    const auto described = co_await client::describe_group(client, group, std::nullopt, deadline);
     if (!described) {
         if (described.error().code == ErrorCode::group_id_not_found) co_return Status{};
         co_return std::unexpected(described.error());
@@ -145,17 +195,33 @@ Task<Status> check_inactive(client::Client& client, std::string group, Instant d
 
 Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
                                                     std::string group,
+                                                    client::GroupKind kind,
                                                     ResetWish wish,
                                                     Instant deadline) {
     const ResetTo to = wish.to;
     CO_TRY_STATUS(co_await check_inactive(client, group, deadline));
     client::Groups groups(client);
-    CO_TRY(const GroupOffsets committed, co_await groups.committed(group, deadline));
+    GroupOffsets committed;
+    std::vector<TopicPartition> unread;
+    if (kind == client::GroupKind::share) {
+        CO_TRY(const auto offsets, co_await client::share_offsets(client, group, deadline));
+        for (const auto& [partition, progress] : offsets) {
+            if (progress.start_offset < 0) {
+                unread.push_back(partition);
+            } else {
+                committed[partition] = Offset{progress.start_offset};
+            }
+        }
+    } else {
+        CO_TRY(committed, co_await groups.committed(group, deadline));
+    }
     std::vector<TopicPartition> partitions;
     if (!wish.listed.empty()) {
         for (const auto& [partition, offset] : wish.listed) partitions.push_back(partition);
     } else if (wish.topics.empty()) {
         for (const auto& [partition, offset] : committed) partitions.push_back(partition);
+        partitions.insert(partitions.end(), unread.begin(), unread.end());
+        std::ranges::sort(partitions);
     } else {
         CO_TRY(partitions, co_await partitions_of(client, std::move(wish.topics), deadline));
     }
@@ -191,10 +257,14 @@ Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
 
 Task<Status> commit_plan(client::Client& client,
                          std::string group,
+                         client::GroupKind kind,
                          std::vector<PlannedOffset> plan,
                          Instant deadline) {
     GroupOffsets offsets;
     for (const PlannedOffset& one : plan) offsets[one.partition] = one.to;
+    if (kind == client::GroupKind::share) {
+        co_return co_await client::alter_share_offsets(client, group, std::move(offsets), deadline);
+    }
     client::Groups groups(client);
     co_return co_await groups.commit(group, std::move(offsets), deadline);
 }

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "app/cli/offset_reset.h"
-#include "client/groups.h"
+#include "client/group_kinds.h"
 
 namespace ottla::app {
 
@@ -19,6 +19,8 @@ struct GroupRow {
     std::string member_id;          ///< empty: nobody reads it
     std::string client_id;
     std::string host;
+    /// In a share group. Then `committed` is the start offset, and the row lists all its members.
+    std::optional<client::ShareProgress> share{};
     /// Records behind the committed offset.
     [[nodiscard]] std::optional<int64_t> lag() const;
 };
@@ -29,7 +31,14 @@ struct GroupView {
     std::vector<GroupRow> rows;
     std::map<TopicPartition, int32_t> committed_epochs;
 };
-Task<Result<GroupView>> view_group(client::Client& client, std::string group, Instant deadline);
+/// "orders:0,1;payments:2", for sorted partitions.
+std::string assignment_text(const std::vector<TopicPartition>& partitions);
+
+/// Without `kind`, the group may be of any.
+Task<Result<GroupView>> view_group(client::Client& client,
+                                   std::string group,
+                                   std::optional<client::GroupKind> kind,
+                                   Instant deadline);
 
 /// How long the oldest record that the group has not read has waited; nothing when that cannot be told.
 Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row);
@@ -44,10 +53,12 @@ struct PlannedOffset {
 /// is not there yet is planned too.
 Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
                                                     std::string group,
+                                                    client::GroupKind kind,
                                                     ResetWish wish,
                                                     Instant deadline);
 Task<Status> commit_plan(client::Client& client,
                          std::string group,
+                         client::GroupKind kind,
                          std::vector<PlannedOffset> plan,
                          Instant deadline);
 

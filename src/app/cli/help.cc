@@ -30,7 +30,9 @@ Examples:
   $ ottla topic reassign orders --brokers 1,2,4 --execute --throttle 50M
 )"},
     {"group", R"(
-  describe        the members, offsets and lag of each partition
+  describe        the members, offsets and lag of each partition; for a share group also the
+                  records in flight and the redeliveries
+  members         the partitions of each member, or its tasks in a streams group
   rebalances      the causes of the last rebalances
   reset-offsets   prints the new offsets; --execute sets them, while the group has no members
 
@@ -126,7 +128,7 @@ Examples:
 Examples:
   $ ottla feature list
   $ ottla feature upgrade kraft.version=1
-  $ ottla feature disable share.version streams.version
+  $ ottla feature upgrade share.version=2 streams.version=1
 )"},
     {"profile", R"(
   Commands use the profile of --profile, else of $OTTLA_PROFILE, else of `ottla profile use`. The

@@ -238,12 +238,13 @@ private:
         CO_TRY(const auto listed, co_await groups.list(session.deadline()));
         Names unsupported;
         for (const client::ListedGroup& group : listed) {
-            if (group.type == "share" || group.type == "streams") unsupported.push_back(group.id);
+            const bool is_served = group.type.empty() || group.type == "classic" ||
+                                   group.type == "consumer" || group.type == "share" ||
+                                   group.type == "streams";
+            if (!is_served) unsupported.push_back(group.id);
         }
-        add_if_any(State::problem, "groups", unsupported,
-                   "Ottla does not serve share or streams groups",
-                   "move their applications to consumer groups (Kafka Streams: "
-                   "group.protocol=classic), and delete the groups");
+        add_if_any(State::problem, "groups", unsupported, "Ottla does not serve their group type",
+                   "move their applications to another group type, and delete the groups");
         if (unsupported.empty())
             add(State::ok, "groups",
                 fmt::format("all {} groups use a supported protocol", listed.size()));

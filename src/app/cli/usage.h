@@ -49,6 +49,7 @@ inline constexpr std::string_view kBrokerUsage =
     "       --force: unregister a broker although it still has replicas";
 inline constexpr std::string_view kGroupUsage =
     "usage: ottla group list | describe GROUP... | rebalances GROUP... | delete GROUP...\n"
+    "       ottla group members GROUP...\n"
     "       ottla group reset-offsets GROUP --all-topics | --topic TOPIC[:0,1,2]...\n"
     "             --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |\n"
     "             --to-datetime TIME | --by-duration SPAN  [--execute]\n"

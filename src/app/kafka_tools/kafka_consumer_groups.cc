@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // kafka-consumer-groups --list|--describe|--delete|--reset-offsets|--delete-offsets|--validate-regex
+// kafka-share-groups and kafka-streams-groups have the same actions, except for the last.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -9,6 +10,8 @@
 
 #include "app/cli/group_view.h"
 #include "app/common/text_file.h"
+#include "app/kafka_tools/group_tables.h"
+#include "app/kafka_tools/internal_topic_choice.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "app/kafka_tools/offset_csv.h"
 #include "base/java_text.h"
@@ -19,6 +22,8 @@ namespace ottla::app {
 
 namespace consumer_groups_tool {
 namespace {
+
+using client::GroupKind;
 
 /// What Kafka's tables have where there is nothing.
 constexpr std::string_view kNothing = "-";
@@ -47,15 +52,16 @@ std::string table(const std::vector<Line>& lines, std::vector<size_t> least) {
     return text + "\n";
 }
 
-/// The groups that an action is about: those named, or all of consumers.
+/// The groups that an action is about: those named, or all of their kind.
 struct GroupChoice {
+    GroupKind kind = GroupKind::consumer;
     std::vector<std::string> names;  ///< empty: all
     [[nodiscard]] std::optional<std::string> only_one() const {
         return names.size() == 1 ? std::optional(names.front()) : std::nullopt;
     }
 };
-Result<GroupChoice> take_groups(Arguments& arguments) {
-    GroupChoice choice;
+Result<GroupChoice> take_groups(Arguments& arguments, GroupKind kind) {
+    GroupChoice choice{.kind = kind};
     TRY(choice.names, arguments.options("--group"));
     if (arguments.flag("--all-groups") != choice.names.empty()) {
         return fail(ErrorCode::invalid_argument,
@@ -64,32 +70,53 @@ Result<GroupChoice> take_groups(Arguments& arguments) {
     return choice;
 }
 
-Task<Result<std::vector<client::ListedGroup>>> consumer_groups(Session session) {
+Task<Result<std::vector<client::ListedGroup>>> groups_of_kind(Session session, GroupKind kind) {
     client::Groups groups(session.client);
     CO_TRY(auto listed, co_await groups.list(session.deadline()));
-    std::erase_if(listed, [](const auto& group) { return !group.is_of_consumers(); });
+    std::erase_if(listed, [kind](const auto& group) {
+        return kind == GroupKind::consumer ? !group.is_of_consumers()
+                                           : group.type != kind_name(kind);
+    });
     co_return listed;
 }
 
 Task<Result<std::vector<std::string>>> names_of(Session session, GroupChoice choice) {
     if (!choice.names.empty()) co_return choice.names;
-    CO_TRY(const auto listed, co_await consumer_groups(session));
+    CO_TRY(const auto listed, co_await groups_of_kind(session, choice.kind));
     std::vector<std::string> names;
     for (const client::ListedGroup& group : listed) names.push_back(group.id);
     co_return names;
 }
 
+/// As a sentence begins with it.
+std::string kind_title(GroupKind kind) {
+    if (kind == GroupKind::consumer) return "Consumer";
+    return kind == GroupKind::share ? "Share" : "Streams";
+}
+
+std::string states_of(GroupKind kind) {
+    if (kind == GroupKind::share) return "Stable, Empty, Dead";
+    if (kind == GroupKind::streams) return "Stable, Empty, NotReady, Assigning, Reconciling, Dead";
+    return "Stable, Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, Dead";
+}
+
+/// Keeps the tools for share and streams groups from changing a group of another kind.
+Task<Status> check_kind(Session session, std::string name, GroupKind kind) {
+    if (kind == GroupKind::consumer) co_return Status{};
+    CO_TRY_STATUS(co_await describe_group(session.client, name, kind, session.deadline()));
+    co_return Status{};
+}
+
 class List final : public Command {
 public:
+    GroupKind kind = GroupKind::consumer;
     std::optional<std::string> states;  ///< "" for all: then the column is shown
     std::optional<std::string> types;
 
     Task<Status> run(Session session) override {
-        CO_TRY_STATUS(check("--state", states,
-                            "Stable, Empty, PreparingRebalance, CompletingRebalance, Assigning, "
-                            "Reconciling, Dead"));
+        CO_TRY_STATUS(check("--state", states, states_of(kind)));
         CO_TRY_STATUS(check("--type", types, "Classic, Consumer"));
-        CO_TRY(const auto listed, co_await consumer_groups(session));
+        CO_TRY(const auto listed, co_await groups_of_kind(session, kind));
         std::vector<Line> lines{{"GROUP"}};
         if (types) lines.front().emplace_back("TYPE");
         if (states) lines.front().emplace_back("STATE");
@@ -129,11 +156,12 @@ private:
         }
         return {};
     }
-    static void print_lines(const std::vector<Line>& lines) {
-        std::vector<size_t> widths;
+    void print_lines(const std::vector<Line>& lines) const {
+        const size_t gap = kind == GroupKind::consumer ? 10 : 0;
+        std::vector<size_t> widths{0};
         for (const Line& line : lines) {
             widths.resize(line.size(), 20);
-            widths[0] = std::max({widths[0], kLeastName + 10, line[0].size() + 10});
+            widths[0] = std::max({widths[0], kLeastName + gap, line[0].size() + gap});
         }
         std::string text;
         for (const Line& line : lines) text += columns(widths, line) + "\n";
@@ -144,13 +172,14 @@ private:
 /// Says what scripts look for, on standard error as Kafka does.
 void tell_state(const client::DescribedGroup& group) {
     if (group.state == "Empty") {
-        print_error(fmt::format("\nConsumer group '{}' has no active members.\n", group.id));
-    } else if (group.state != "Stable") {
+        print_error(fmt::format("\n{} group '{}' has no active members.\n", kind_title(group.kind),
+                                group.id));
+    } else if (group.state != "Stable" && group.kind == GroupKind::consumer) {
         print_error(fmt::format("\nWarning: Consumer group '{}' is rebalancing.\n", group.id));
     }
 }
 
-enum class Aspect : uint8_t { offsets, members, state };
+using Aspect = GroupAspect;
 
 class Describe final : public Command {
 public:
@@ -161,13 +190,21 @@ public:
     Task<Status> run(Session session) override {
         CO_TRY(const auto names, co_await names_of(session, choice));
         for (const std::string& name : names) {
-            const auto view = co_await view_group(session.client, name, session.deadline());
+            const auto view =
+                co_await view_group(session.client, name, choice.kind, session.deadline());
             if (!view && view.error().code == ErrorCode::group_id_not_found) {
-                co_return fail(view.error().code,
-                               fmt::format("Consumer group '{}' does not exist.", name));
+                co_return fail(view.error().code, fmt::format("{} group '{}' does not exist.",
+                                                              kind_title(choice.kind), name));
             }
             if (!view) co_return std::unexpected(view.error());
             tell_state(view->group);
+            if (choice.kind == GroupKind::share) print(share_group_table(*view, aspect, verbose));
+            if (choice.kind == GroupKind::streams) {
+                CO_TRY(const std::string text,
+                       co_await streams_group_table(session, *view, aspect, verbose));
+                print(text);
+            }
+            if (choice.kind != GroupKind::consumer) continue;
             if (aspect == Aspect::offsets) print(offsets_of(*view));
             if (aspect == Aspect::members) print(members_of(view->group));
             if (aspect == Aspect::state) print(state_of(view->group));
@@ -203,16 +240,7 @@ private:
 
     /// "orders:0,1;payments:2"
     static std::string assignment_of(const std::vector<TopicPartition>& partitions) {
-        std::string text;
-        const TopicPartition* last = nullptr;
-        for (const TopicPartition& one : partitions) {
-            const bool goes_on = last != nullptr && last->topic == one.topic;
-            if (last != nullptr) text += goes_on ? "," : ";";
-            if (!goes_on) text += one.topic + ":";
-            text += std::to_string(one.partition.value());
-            last = &one;
-        }
-        return text_of(text);
+        return text_of(assignment_text(partitions));
     }
 
     [[nodiscard]] std::string members_of(const client::DescribedGroup& group) const {
@@ -262,23 +290,40 @@ private:
 
 class Delete final : public Command {
 public:
+    InternalTopicChoice internal_topics;
     GroupChoice choice;
 
     Task<Status> run(Session session) override {
         CO_TRY(const auto names, co_await names_of(session, choice));
-        client::Groups groups(session.client);
         std::vector<std::string> deleted;
         Status done;
         for (const std::string& name : names) {
-            const Status removed = co_await groups.remove(name, session.deadline());
+            const Status removed = co_await remove(session, name);
             if (removed) deleted.push_back(name);
             if (!removed && done) done = removed;
         }
         if (!deleted.empty()) {
-            print(fmt::format("Deletion of requested consumer groups ('{}') was successful.\n",
-                              fmt::join(deleted, ", ")));
+            const std::string list = fmt::to_string(
+                fmt::join(deleted, choice.kind == GroupKind::consumer ? ", " : "', '"));
+            print(fmt::format("Deletion of requested {} groups ('{}') was successful.\n",
+                              kind_name(choice.kind), list));
+            if (internal_topics.is_all) {
+                print(
+                    fmt::format("Deletion of associated internal topics of the streams groups "
+                                "('{}') was successful.\n",
+                                list));
+            }
         }
         co_return done;
+    }
+
+private:
+    Task<Status> remove(Session session, std::string name) {
+        CO_TRY_STATUS(co_await check_kind(session, name, choice.kind));
+        CO_TRY(auto topics, co_await internal_topics.resolve(session, name));
+        client::Groups groups(session.client);
+        CO_TRY_STATUS(co_await groups.remove(name, session.deadline()));
+        co_return co_await delete_internal_topics(session, std::move(topics));
     }
 };
 
@@ -289,6 +334,7 @@ public:
     ResetWish wish;
     std::optional<OffsetsByGroup> from_file;
     bool exports = false;
+    InternalTopicChoice internal_topics;
 
     Task<Status> run(Session session) override {
         CO_TRY(const auto names, co_await names_of(session, choice));
@@ -311,6 +357,9 @@ public:
 
 private:
     Task<Status> reset(Session session, std::string group) {
+        if (choice.kind == GroupKind::streams)
+            CO_TRY_STATUS(co_await check_kind(session, group, choice.kind));
+        CO_TRY(auto topics, co_await internal_topics.resolve(session, group));
         ResetWish own = wish;
         if (from_file) {
             const auto found = from_file->find(group);
@@ -321,9 +370,11 @@ private:
             own.listed = found->second;
         }
         CO_TRY(const auto plan,
-               co_await plan_reset(session.client, group, own, session.deadline()));
+               co_await plan_reset(session.client, group, choice.kind, own, session.deadline()));
         if (wish.execute) {
-            CO_TRY_STATUS(co_await commit_plan(session.client, group, plan, session.deadline()));
+            CO_TRY_STATUS(
+                co_await commit_plan(session.client, group, choice.kind, plan, session.deadline()));
+            CO_TRY_STATUS(co_await delete_internal_topics(session, std::move(topics)));
         }
         for (const PlannedOffset& one : plan) {
             planned_[group][one.partition] = one.to;
@@ -350,12 +401,18 @@ private:
 
 class DeleteOffsets final : public Command {
 public:
+    GroupKind kind = GroupKind::consumer;
     std::string group;
     std::vector<TopicChoice> topics;
 
     Task<Status> run(Session session) override {
+        CO_TRY_STATUS(co_await check_kind(session, group, kind));
         CO_TRY(auto partitions, co_await partitions_of(session.client, topics, session.deadline()));
         client::Groups groups(session.client);
+        if (topics.empty()) {
+            CO_TRY(const auto committed, co_await groups.committed(group, session.deadline()));
+            for (const auto& [partition, offset] : committed) partitions.push_back(partition);
+        }
         CO_TRY(const auto results,
                co_await groups.forget_offsets(group, std::move(partitions), session.deadline()));
         std::vector<Line> lines{{"TOPIC", "PARTITION", "STATUS"}};
@@ -375,9 +432,30 @@ public:
     }
 };
 
-Result<std::unique_ptr<Command>> read_describe(Arguments& arguments) {
+class DeleteShareOffsets final : public Command {
+public:
+    std::string group;
+    std::vector<std::string> topics;
+
+    Task<Status> run(Session session) override {
+        CO_TRY(const auto results,
+               co_await delete_share_offsets(session.client, group, topics, session.deadline()));
+        std::vector<Line> lines{{"TOPIC", "STATUS"}};
+        Status done;
+        for (const auto& [topic, code] : results) {
+            lines.push_back({topic, code == ErrorCode::none
+                                        ? "Successful"
+                                        : fmt::format("Error: {}", name_of(code))});
+            if (done) done = client::check_group(group, wire_code(code), topic);
+        }
+        print(table(lines, {kLeastName, 0}));
+        co_return done;
+    }
+};
+
+Result<std::unique_ptr<Command>> read_describe(Arguments& arguments, GroupKind kind) {
     auto describe = std::make_unique<Describe>();
-    TRY(describe->choice, take_groups(arguments));
+    TRY(describe->choice, take_groups(arguments, kind));
     const bool offsets = arguments.flag("--offsets");
     const bool members = arguments.flag("--members");
     const bool state = arguments.flag("--state");
@@ -391,9 +469,12 @@ Result<std::unique_ptr<Command>> read_describe(Arguments& arguments) {
     return describe;
 }
 
-Result<std::unique_ptr<Command>> read_reset(Arguments& arguments) {
+Result<std::unique_ptr<Command>> read_reset(Arguments& arguments, GroupKind kind) {
     auto reset = std::make_unique<Reset>();
-    TRY(reset->choice, take_groups(arguments));
+    TRY(reset->choice, take_groups(arguments, kind));
+    if (kind == GroupKind::streams) {
+        TRY(reset->internal_topics, InternalTopicChoice::take(arguments));
+    }
     reset->exports = arguments.flag("--export");
     TRY(const auto file, arguments.option("--from-file"));
     if (!file) {
@@ -410,31 +491,49 @@ Result<std::unique_ptr<Command>> read_reset(Arguments& arguments) {
     return reset;
 }
 
-Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
+Result<std::unique_ptr<Command>> read_action(Arguments& arguments, GroupKind kind) {
     constexpr std::array<std::string_view, 5> kActions = {"--list", "--describe", "--delete",
                                                           "--reset-offsets", "--delete-offsets"};
     TRY(const std::string_view action, take_action(arguments, kActions));
-    if (action == "--describe") return read_describe(arguments);
-    if (action == "--reset-offsets") return read_reset(arguments);
+    if (action == "--describe") return read_describe(arguments, kind);
+    if (action == "--reset-offsets") return read_reset(arguments, kind);
     if (action == "--list") {
         auto list = std::make_unique<List>();
         list->states = arguments.flag_or_option("--state");
-        list->types = arguments.flag_or_option("--type");
+        list->kind = kind;
+        if (kind == GroupKind::consumer) list->types = arguments.flag_or_option("--type");
         return list;
     }
     if (action == "--delete") {
         auto remove = std::make_unique<Delete>();
-        TRY(remove->choice, take_groups(arguments));
+        TRY(remove->choice, take_groups(arguments, kind));
+        if (kind == GroupKind::streams) {
+            TRY(remove->internal_topics, InternalTopicChoice::take(arguments));
+        }
+        return remove;
+    }
+    if (kind == GroupKind::share) {
+        auto remove = std::make_unique<DeleteShareOffsets>();
+        TRY(remove->group, required_option(arguments, "--group"));
+        TRY(remove->topics, arguments.options("--topic"));
+        if (remove->topics.empty()) return usage_error("--delete-offsets needs --topic");
         return remove;
     }
     auto forget = std::make_unique<DeleteOffsets>();
+    forget->kind = kind;
+    const bool is_all = kind == GroupKind::streams && arguments.flag("--all-topics");
     TRY(const auto group, arguments.option("--group"));
     TRY(forget->topics, take_topic_choices(arguments));
-    if (!group || forget->topics.empty()) {
+    if (!group || forget->topics.empty() != is_all) {
         return fail(ErrorCode::invalid_argument, "--delete-offsets needs --group and --topic");
     }
     forget->group = *group;
     return forget;
+}
+
+template <GroupKind Kind>
+Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
+    return read_action(arguments, Kind);
 }
 
 /// By RE2, as coordinators read subscriptions (KIP-848). A broker may be named, but is not asked.
@@ -453,9 +552,23 @@ Status validate_regex(const std::string& text, Arguments& arguments) {
 int kafka_consumer_groups(Arguments arguments) {
     const auto regex = arguments.option("--validate-regex");
     if (!regex) return complain(regex.error());
-    if (!*regex) return run_kafka_tool(std::move(arguments), consumer_groups_tool::read_command);
+    if (!*regex)
+        return run_kafka_tool(std::move(arguments),
+                              consumer_groups_tool::read_command<client::GroupKind::consumer>);
     const Status valid = consumer_groups_tool::validate_regex(**regex, arguments);
     return valid ? 0 : complain(valid.error());
+}
+
+int kafka_share_groups(Arguments arguments) {
+    return run_kafka_tool(std::move(arguments),
+                          consumer_groups_tool::read_command<client::GroupKind::share>);
+}
+
+int kafka_streams_groups(Arguments arguments) {
+    arguments.alias("--input-topic", "--topic");
+    arguments.alias("--all-input-topics", "--all-topics");
+    return run_kafka_tool(std::move(arguments),
+                          consumer_groups_tool::read_command<client::GroupKind::streams>);
 }
 
 }  // namespace ottla::app

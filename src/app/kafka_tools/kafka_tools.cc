@@ -41,6 +41,8 @@ constexpr std::array kTools = {
     KafkaTool{"kafka-producer-perf-test", kafka_producer_perf_test, kKafkaProducerPerfTestUsage},
     KafkaTool{"kafka-reassign-partitions", kafka_reassign_partitions,
               kKafkaReassignPartitionsUsage},
+    KafkaTool{"kafka-share-groups", kafka_share_groups, kKafkaShareGroupsUsage},
+    KafkaTool{"kafka-streams-groups", kafka_streams_groups, kKafkaStreamsGroupsUsage},
     KafkaTool{"kafka-transactions", kafka_transactions, kKafkaTransactionsUsage},
 };
 

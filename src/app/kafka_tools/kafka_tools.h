@@ -50,6 +50,8 @@ int kafka_log_dirs(Arguments arguments);
 int kafka_metadata_quorum(Arguments arguments);
 int kafka_producer_perf_test(Arguments arguments);
 int kafka_reassign_partitions(Arguments arguments);
+int kafka_share_groups(Arguments arguments);
+int kafka_streams_groups(Arguments arguments);
 int kafka_transactions(Arguments arguments);
 /// The commands version-mapping and feature-dependencies, which two tools have. Nothing for another.
 std::optional<int> run_offline_feature_command(std::string_view command, Arguments arguments);

@@ -76,6 +76,28 @@ inline constexpr std::string_view kKafkaReassignPartitionsUsage =
       [--replica-alter-log-dirs-throttle BYTES_PER_SECOND] [--disallow-replication-factor-change]
   --verify | --cancel  --reassignment-json-file FILE [--preserve-throttles]
   --list)~";
+inline constexpr std::string_view kKafkaShareGroupsUsage =
+    R"~(usage: kafka-share-groups --bootstrap-server HOST:PORT [--command-config FILE]
+  --list [--state [STATES]]
+  --describe GROUPS [--offsets | --members | --state] [--verbose]
+  --delete GROUPS
+  --delete-offsets --group GROUP --topic TOPIC...
+  --reset-offsets GROUPS --all-topics | --topic TOPIC[:0,1,2]...  [--dry-run | --execute] [--export]
+      --to-earliest | --to-latest | --to-current | --to-offset N | --to-datetime TIME |
+      --from-file FILE
+  GROUPS: --group GROUP... | --all-groups)~";
+inline constexpr std::string_view kKafkaStreamsGroupsUsage =
+    R"~(usage: kafka-streams-groups --bootstrap-server HOST:PORT [--command-config FILE]
+  --list [--state [STATES]]
+  --describe GROUPS [--offsets | --members | --state] [--verbose]
+  --delete GROUPS [--delete-all-internal-topics]
+  --delete-offsets --group GROUP TOPICS
+  --reset-offsets GROUPS TOPICS [--dry-run | --execute] [--export]
+      [--delete-all-internal-topics | --delete-internal-topic TOPIC...]
+      --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |
+      --to-datetime TIME | --by-duration SPAN | --from-file FILE
+  GROUPS: --group GROUP... | --all-groups
+  TOPICS: --input-topic TOPIC[:0,1,2]... | --all-input-topics)~";
 inline constexpr std::string_view kKafkaTransactionsUsage =
     R"~(usage: kafka-transactions --bootstrap-server HOST:PORT [--command-config FILE]
   list [--duration-filter MS] [--transactional-id-pattern REGEX]

@@ -37,6 +37,7 @@ inline constexpr NumberKey kOffsetMetadataMaxBytes{"offset.metadata.max.bytes"};
 inline constexpr NumberKey kOffsetsCommitTimeoutMs{"offsets.commit.timeout.ms"};
 inline constexpr NumberKey kOffsetsRetentionCheckIntervalMs{"offsets.retention.check.interval.ms"};
 inline constexpr NumberKey kOffsetsRetentionMinutes{"offsets.retention.minutes"};
+inline constexpr NumberKey kOffsetsTopicCompressionCodec{"offsets.topic.compression.codec"};
 inline constexpr NumberKey kOffsetsTopicNumPartitions{"offsets.topic.num.partitions"};
 inline constexpr NumberKey kOffsetsTopicReplicationFactor{"offsets.topic.replication.factor"};
 inline constexpr NumberKey kOffsetsTopicSegmentBytes{"offsets.topic.segment.bytes"};

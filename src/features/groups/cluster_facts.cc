@@ -124,7 +124,7 @@ Result<std::set<std::string>> ClusterFacts::matching(const std::string& expressi
 int64_t ClusterFacts::group_time(std::string_view group,
                                  std::string_view setting,
                                  const GroupTime& time) const {
-    const std::string* text = image_.config_value(metadata::ResourceType::group, group, setting);
+    const std::string* text = group_setting(group, setting);
     if (text == nullptr) return time.ms;
     int64_t value = 0;
     const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);

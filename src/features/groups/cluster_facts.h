@@ -60,6 +60,11 @@ public:
     [[nodiscard]] int64_t group_time(std::string_view group,
                                      std::string_view setting,
                                      const GroupTime& time) const;
+    /// Null unless the group has that dynamic setting.
+    [[nodiscard]] const std::string* group_setting(std::string_view group,
+                                                   std::string_view setting) const {
+        return image_.config_value(metadata::ResourceType::group, group, setting);
+    }
 
 private:
     struct TopicHash {

@@ -18,6 +18,8 @@ struct GroupsFeature {
 
 GroupsFeature make_groups(const Services& services,
                           server::Frontend& frontend,
-                          TransactionAdmission& transactions);
+                          TransactionAdmission& transactions,
+                          ShareStateClient& share_state,
+                          const ShareReporter& share_reporter);
 
 }  // namespace ottla::broker

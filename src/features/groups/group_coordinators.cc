@@ -3,9 +3,12 @@
 
 #include "base/setting_values.h"
 #include "base/settings/groups.h"
+#include "base/settings/share_groups.h"
 #include "config/internal_topic_names.h"
 #include "features/groups/feature.h"
 #include "features/groups/handlers/apis.h"
+#include "features/groups/share/share_state_driver.h"
+#include "features/groups/streams/internal_topic_creator.h"
 #include "ottla/check.h"
 
 namespace ottla::broker {
@@ -39,6 +42,43 @@ coordinator::ConsumerGroupSettings consumer_settings(const Settings& settings) {
             .migration = migration_policy(settings.text(setting::kGroupConsumerMigrationPolicy))};
 }
 
+coordinator::ShareGroupSettings share_settings(const Settings& settings) {
+    return {.session_timeout = {settings.number(setting::kGroupShareSessionTimeoutMs),
+                                settings.number(setting::kGroupShareMinSessionTimeoutMs),
+                                settings.number(setting::kGroupShareMaxSessionTimeoutMs)},
+            .heartbeat_interval = {settings.number(setting::kGroupShareHeartbeatIntervalMs),
+                                   settings.number(setting::kGroupShareMinHeartbeatIntervalMs),
+                                   settings.number(setting::kGroupShareMaxHeartbeatIntervalMs)},
+            .assignment_interval = {settings.number(setting::kGroupShareAssignmentIntervalMs),
+                                    settings.number(setting::kGroupShareMinAssignmentIntervalMs),
+                                    settings.number(setting::kGroupShareMaxAssignmentIntervalMs)},
+            .max_size = static_cast<size_t>(settings.number(setting::kGroupShareMaxSize))};
+}
+
+coordinator::StreamsGroupSettings streams_settings(const Settings& settings) {
+    return {
+        .session_timeout = {settings.number(setting::kGroupStreamsSessionTimeoutMs),
+                            settings.number(setting::kGroupStreamsMinSessionTimeoutMs),
+                            settings.number(setting::kGroupStreamsMaxSessionTimeoutMs)},
+        .heartbeat_interval = {settings.number(setting::kGroupStreamsHeartbeatIntervalMs),
+                               settings.number(setting::kGroupStreamsMinHeartbeatIntervalMs),
+                               settings.number(setting::kGroupStreamsMaxHeartbeatIntervalMs)},
+        .assignment_interval = {settings.number(setting::kGroupStreamsAssignmentIntervalMs),
+                                settings.number(setting::kGroupStreamsMinAssignmentIntervalMs),
+                                settings.number(setting::kGroupStreamsMaxAssignmentIntervalMs)},
+        .max_size = static_cast<size_t>(settings.number(setting::kGroupStreamsMaxSize)),
+        .initial_rebalance_delay = {settings.number(setting::kGroupStreamsInitialRebalanceDelayMs),
+                                    0, INT32_MAX},
+        .standby_replicas = {settings.number(setting::kGroupStreamsNumStandbyReplicas), 0,
+                             settings.number(setting::kGroupStreamsMaxStandbyReplicas)},
+        .task_offset_interval = {settings.number(setting::kGroupStreamsTaskOffsetIntervalMs),
+                                 settings.number(setting::kGroupStreamsMinTaskOffsetIntervalMs),
+                                 INT32_MAX},
+        .acceptable_recovery_lag = {settings.number(setting::kGroupStreamsAcceptableRecoveryLag), 0,
+                                    INT64_MAX},
+        .rack_tags = settings.list(setting::kGroupStreamsRackAwareAssignmentTags)};
+}
+
 }  // namespace
 
 coordinator::GroupSettings group_settings(const Settings& settings) {
@@ -53,21 +93,38 @@ coordinator::GroupSettings group_settings(const Settings& settings) {
                 static_cast<size_t>(settings.number(setting::kOffsetMetadataMaxBytes)),
             .offsets_retention_ms = settings.number(setting::kOffsetsRetentionMinutes) * 60'000,
             .offsets_check_interval_ms = settings.number(setting::kOffsetsRetentionCheckIntervalMs),
-            .consumer = consumer_settings(settings)};
+            .consumer = consumer_settings(settings),
+            .share = share_settings(settings),
+            .streams = streams_settings(settings)};
 }
 
 GroupCoordinators::GroupCoordinators(const Services& services,
                                      server::Frontend& frontend,
-                                     TransactionAdmission& transactions)
+                                     TransactionAdmission& transactions,
+                                     ShareStateClient& share_state,
+                                     const ShareReporter& share_reporter)
     : Coordinators(services, kGroupTopic),
       node_(services.node),
       metadata_(services.metadata),
       partitions_(services.partitions),
-      transactions_(transactions) {
+      transactions_(transactions),
+      share_reporter_(share_reporter),
+      share_state_(std::make_unique<ShareStateDriver>(*this, frontend, share_state)),
+      internal_topics_(std::make_unique<InternalTopicCreator>(services)) {
     on_settings(node_.settings);
     if (metadata_.access().authorizer() != nullptr) cluster_.authorize_by(*this);
     transactions.route_markers(kGroupTopic, *this);
     frontend.add_apis(*this, server::group_apis());
+    frontend.add_apis(*this, server::heartbeat_group_apis());
+    frontend.add_apis(*this, server::share_offset_apis());
+}
+
+GroupCoordinators::~GroupCoordinators() = default;
+
+Task<> GroupCoordinators::stop() {
+    co_await share_state_->close();
+    co_await internal_topics_->close();
+    co_await Coordinators::stop();
 }
 
 bool GroupCoordinators::may_describe(const coordinator::Asker& who, std::string_view topic) const {
@@ -91,6 +148,10 @@ void GroupCoordinators::on_metadata(const metadata::MetadataImage& image) {
 
 std::unique_ptr<coordinator::Machine> GroupCoordinators::make_machine() {
     return std::make_unique<coordinator::Groups>(settings_, cluster_);
+}
+
+int64_t GroupCoordinators::codec_id() const {
+    return node_.settings.number(setting::kOffsetsTopicCompressionCodec);
 }
 
 Task<Status> forget_request(GroupCoordinators& groups,
@@ -145,8 +206,11 @@ void GroupCoordinators::report(std::vector<GroupPosition>& positions,
 
 GroupsFeature make_groups(const Services& services,
                           server::Frontend& frontend,
-                          TransactionAdmission& transactions) {
-    auto groups = std::make_unique<GroupCoordinators>(services, frontend, transactions);
+                          TransactionAdmission& transactions,
+                          ShareStateClient& share_state,
+                          const ShareReporter& share_reporter) {
+    auto groups = std::make_unique<GroupCoordinators>(services, frontend, transactions, share_state,
+                                                      share_reporter);
     GroupReporter& reporter = *groups;
     return {std::move(groups), reporter};
 }

@@ -18,6 +18,9 @@ class Frontend;
 
 namespace ottla::broker {
 
+class InternalTopicCreator;
+class ShareStateDriver;
+
 coordinator::GroupSettings group_settings(const Settings& settings);
 
 class GroupCoordinators final : public Coordinators,
@@ -27,16 +30,25 @@ class GroupCoordinators final : public Coordinators,
 public:
     GroupCoordinators(const Services& services,
                       server::Frontend& frontend,
-                      TransactionAdmission& transactions);
+                      TransactionAdmission& transactions,
+                      ShareStateClient& share_state,
+                      const ShareReporter& share_reporter);
+    ~GroupCoordinators() override;
 
     // Feature
     void on_settings(const Settings& settings) override;
     void on_metadata(const metadata::MetadataImage& image) override;
     /// Their offsets go, also where a coordinator is still loading.
     void on_topics_deleted(const std::set<std::string>& names) override;
+    Task<> stop() override;
 
     void report(std::vector<GroupPosition>& positions,
                 std::vector<GroupRebalances>& rebalances) const override;
+    [[nodiscard]] Task<GroupActivity> activity() const override;
+
+    [[nodiscard]] ShareStateDriver& share_state() const { return *share_state_; }
+    [[nodiscard]] const ShareReporter& share_reporter() const { return share_reporter_; }
+    [[nodiscard]] InternalTopicCreator& internal_topics() const { return *internal_topics_; }
     [[nodiscard]] const coordinator::GroupSettings& settings() const { return settings_; }
 
     /// `decide(Groups&, Ticket, Turn)` on the groups of a partition; see ReplicatedMachine::ask.
@@ -56,6 +68,7 @@ public:
 private:
     Task<Status> end_transaction(PartitionKey key, TransactionMarker marker) override;
     std::unique_ptr<coordinator::Machine> make_machine() override;
+    [[nodiscard]] int64_t codec_id() const override;
     static Task<> drop_topics(One& one, std::set<std::string> names);
     [[nodiscard]] bool may_describe(const coordinator::Asker& who,
                                     std::string_view topic) const override;
@@ -66,6 +79,9 @@ private:
     TransactionAdmission& transactions_;
     coordinator::GroupSettings settings_;
     coordinator::ClusterFacts cluster_;
+    const ShareReporter& share_reporter_;
+    std::unique_ptr<ShareStateDriver> share_state_;
+    std::unique_ptr<InternalTopicCreator> internal_topics_;
 };
 
 /// The client that asked is gone.

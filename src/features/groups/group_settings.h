@@ -37,6 +37,28 @@ struct ConsumerGroupSettings {
     MigrationPolicy migration;
 };
 
+/// The membership of share groups (KIP-932): group.share.*
+struct ShareGroupSettings {
+    GroupTime session_timeout{45'000, 45'000, 60'000};
+    GroupTime heartbeat_interval{5'000, 5'000, 15'000};
+    GroupTime assignment_interval{1'000, 0, 15'000};
+    size_t max_size = 200;
+};
+
+/// Streams groups (KIP-1071): group.streams.*
+struct StreamsGroupSettings {
+    GroupTime session_timeout{45'000, 45'000, 60'000};
+    GroupTime heartbeat_interval{5'000, 5'000, 15'000};
+    GroupTime assignment_interval{1'000, 0, 15'000};
+    size_t max_size = INT32_MAX;
+    GroupTime initial_rebalance_delay{3'000, 0, INT32_MAX};
+    /// This and the lag are counts, which a group overrides in the same way as a time.
+    GroupTime standby_replicas{0, 0, 2};
+    GroupTime task_offset_interval{60'000, 15'000, INT32_MAX};
+    GroupTime acceptable_recovery_lag{10'000, 0, INT64_MAX};
+    std::vector<std::string> rack_tags;
+};
+
 struct GroupSettings {
     int32_t min_session_timeout_ms = 6'000;
     int32_t max_session_timeout_ms = 1'800'000;
@@ -46,6 +68,8 @@ struct GroupSettings {
     int64_t offsets_retention_ms = 7LL * 24 * 60 * 60 * 1000;
     int64_t offsets_check_interval_ms = 600'000;
     ConsumerGroupSettings consumer;
+    ShareGroupSettings share;
+    StreamsGroupSettings streams;
     TestFaults faults;
 };
 

@@ -73,6 +73,16 @@ protected:
     ~GroupVisitor() = default;
 };
 
+/// What one type needs to know about the groups of all types.
+class GroupIds {
+public:
+    [[nodiscard]] virtual bool exists(const std::string& group) const = 0;
+    [[nodiscard]] virtual bool is_empty_classic(const std::string& group) const = 0;
+
+protected:
+    ~GroupIds() = default;
+};
+
 class GroupType {
 public:
     // The log. Every record key has its type and then the group id.

@@ -28,7 +28,6 @@
 #include "features/groups/group_settings.h"
 #include "features/groups/group_type.h"
 #include "features/groups/offsets/group_offsets.h"
-#include "features/groups/unserved_groups.h"
 #include "protocol/consumer_group_describe.h"
 #include "protocol/consumer_group_heartbeat.h"
 #include "protocol/delete_groups.h"
@@ -50,6 +49,8 @@ class ClassicGroup;
 class ClassicGroups;
 class ConsumerGroup;
 class ConsumerGroups;
+class ShareGroups;
+class StreamsGroups;
 
 /// One group of an OffsetFetch; `topics` are names, whatever the version asked by.
 struct OffsetsAsked {
@@ -61,7 +62,7 @@ struct OffsetsAsked {
     int32_t member_epoch = -1;
 };
 
-class Groups final : public Machine, private ConsumerGroupsOwner {
+class Groups final : public Machine, private ConsumerGroupsOwner, private GroupIds {
 public:
     /// The facts are those of the shard, and outlive this.
     Groups(GroupSettings settings, ClusterFacts& cluster);
@@ -118,6 +119,10 @@ public:
     /// Topics are gone: so is how far anybody had read them.
     void topics_deleted(const std::set<std::string>& topics, Turn turn);
 
+    /// These two take the requests of their own APIs directly.
+    [[nodiscard]] ShareGroups& share() const;
+    [[nodiscard]] StreamsGroups& streams() const;
+
     // Machine
     Status replay(const RecordPlace& place, const StateRecord& record) override;
     void end_transaction(const RecordPlace& marker, bool committed) override;
@@ -132,7 +137,7 @@ public:
         std::string_view cause;
         int64_t count = 0;
     };
-    /// For each group of both protocols, and each cause that it has rebalanced for.
+    /// For each group, and each cause that it has rebalanced for.
     [[nodiscard]] std::vector<RebalanceCount> rebalance_counts() const;
     [[nodiscard]] const GroupOffsets& offsets() const { return offsets_; }
     [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const;
@@ -140,7 +145,7 @@ public:
 
 private:
     // groups_migration.cc
-    /// The group is empty, and of the consumer protocol: it goes, and the member joins after all.
+    /// The group is empty, and a consumer or streams group: it goes, and the member joins after all.
     void join_after_consumers(Ticket ticket,
                               const Asker& who,
                               const protocol::JoinGroupRequest& request,
@@ -170,9 +175,11 @@ private:
     Status replay_offset(const RecordPlace& place, const StateRecord& record);
     /// The type that contains the group; the classic one if none does.
     [[nodiscard]] GroupType& type_of(const std::string& group) const;
-    [[nodiscard]] bool exists(const std::string& group) const {
+    [[nodiscard]] bool exists(const std::string& group) const override {
         return type_of(group).contains(group);
     }
+    [[nodiscard]] bool is_empty_classic(const std::string& group) const override;
+    void forget_deleted_share_topics(Turn step) const;
 
     GroupSettings settings_;
     ClusterFacts& cluster_;
@@ -180,13 +187,12 @@ private:
     const std::unique_ptr<Protocols> protocols_;
     ClassicGroups& classic_;
     ConsumerGroups& consumers_;
-    UnservedGroups unserved_;
     struct Type {
         GroupType* groups;
         PeriodicWalk expiry{};
     };
     /// The classic type is the first.
-    std::array<Type, 3> types_;
+    std::array<Type, 4> types_;
     GroupOffsets offsets_;
     /// Behind the last record that made a group come or go.
     Offset groups_changed_{0};

@@ -5,7 +5,6 @@
 
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
-#include "features/groups/consumer/consumer_records.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_requests.h"
 #include "features/groups/groups.h"
@@ -66,13 +65,15 @@ void Groups::join(Ticket ticket,
                   Turn turn) {
     const GroupType& type = type_of(request.group_id);
     if (&type == &classic_) return classic_.join(ticket, who, request, turn);
+    // A share group has no committed offsets that a classic group could take over.
+    const bool is_share = type.owns_record(protocol::ShareGroupMetadataKey::kRecordType);
+    if (!is_share && type.check_delete(request.group_id) == ErrorCode::none)
+        return join_after_consumers(ticket, who, request, turn);
     if (&type != &consumers_) {
         protocol::JoinGroupResponse response;
         response.error_code = wire_code(ErrorCode::inconsistent_group_protocol);
         return turn.effects.reply(ticket, std::move(response));
     }
-    if (consumers_.find(request.group_id)->members().empty())
-        return join_after_consumers(ticket, who, request, turn);
     consumers_.join(ticket, who, request, turn);
 }
 
@@ -101,7 +102,7 @@ void Groups::join_after_consumers(Ticket ticket,
         return turn.effects.reply(ticket, unknown);
     }
     Write write;
-    add_group_tombstones(*consumers_.find(request.group_id), write.records);
+    type_of(request.group_id).add_tombstones(request.group_id, write.records);
     write.next = follow_up([this, ticket, who, request](const Status& appended, Turn next) {
         if (appended) return join(ticket, who, request, next);
         next.effects.reply(ticket, error_answer(request, coordinator_error(appended.error().code)));

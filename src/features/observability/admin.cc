@@ -9,6 +9,7 @@
 
 #include "base/version.h"
 #include "config/node_facts.h"
+#include "features/observability/group_metrics.h"
 #include "features/observability/server_metrics.h"
 #include "features/observability/topic_metrics.h"
 #include "server/topic_stats.h"
@@ -262,7 +263,7 @@ Task<http::Response> Admin::metrics(http::Request request) {
     if (request.parameter("topics") != "false") {
         co_await write_topic_metrics(monitor_.frontend(), series, out);
     }
-    std::vector<broker::GroupPosition> positions;
+    std::vector<broker::GroupPosition> positions = co_await write_group_metrics(monitor_, series);
     for (ShardView& shard : shards) {
         add_rebalances(shard, out);
         positions.insert(positions.end(), std::make_move_iterator(shard.positions.begin()),

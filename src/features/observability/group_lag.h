@@ -8,9 +8,9 @@
 #include <map>
 #include <vector>
 
-#include "client/connections.h"
 #include "features/observability/end_history.h"
 #include "features/observability/shard_view.h"
+#include "server/end_offsets.h"
 #include "shard/services.h"
 
 namespace ottla::admin {
@@ -28,19 +28,14 @@ public:
     GroupLag(const broker::Services& services, ShardMonitor& monitor);
 
     Task<Lags> measure(std::vector<broker::GroupPosition> positions);
-    Task<> close() { return connections_.close(); }
+    Task<> close() { return end_offsets_.close(); }
 
 private:
     using Keys = std::vector<broker::PartitionKey>;
-    Task<Ends> ends_of(Keys wanted);
-    Task<Ends> ask_leader(BrokerId leader, Keys keys);
 
     Runtime& runtime_;
-    const broker::NodeFacts& node_;
-    broker::ShardRouter& router_;
     const broker::MetadataView& metadata_;
-    ShardMonitor& monitor_;
-    client::Connections connections_;
+    server::EndOffsets end_offsets_;
     std::map<broker::PartitionKey, EndHistory> histories_;
 };
 

@@ -49,15 +49,4 @@ Task<ShardView> ShardMonitor::view() {
     co_return view;
 }
 
-Task<Ends> ShardMonitor::ends_of(std::vector<broker::PartitionKey> wanted) {
-    Ends ends;
-    size_t looked_at = 0;
-    for (const broker::PartitionKey& key : wanted) {
-        if (++looked_at % kPartitionsPerYield == 0) co_await runtime().yield();
-        const replication::Partition* const partition = partitions_.find(key);
-        if (partition != nullptr) ends.emplace_hint(ends.end(), key, partition->high_watermark());
-    }
-    co_return ends;
-}
-
 }  // namespace ottla::admin

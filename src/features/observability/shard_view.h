@@ -27,8 +27,6 @@ struct ShardView {
     std::vector<broker::GroupPosition> positions;
     std::vector<broker::GroupRebalances> rebalances;
 };
-using Ends = std::map<broker::PartitionKey, Offset>;
-
 /// The part of observability that exists on every shard.
 class ShardMonitor final : public broker::Feature {
 public:
@@ -42,11 +40,10 @@ public:
           groups_(groups) {}
 
     Task<ShardView> view();
-    /// Ends of these partitions as clients may read them; those that are not open here are left out.
-    Task<Ends> ends_of(std::vector<broker::PartitionKey> wanted);
     /// Any thread may read them.
     [[nodiscard]] const Metrics& metrics() const { return metrics_; }
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
+    [[nodiscard]] const broker::GroupReporter& groups() const { return groups_; }
     [[nodiscard]] bool is_withdrawn() const { return frontend_.is_withdrawn(); }
 
 private:

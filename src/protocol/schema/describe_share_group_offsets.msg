@@ -10,6 +10,7 @@ request
     topics   [DescribeShareGroupOffsetsRequestTopic]?
       topic_name string
       partitions [int32]
+  ottla_delivery bool tag 20000  # instead: the groups' share partitions that this broker leads
 
 response
   throttle_time_ms int32
@@ -25,5 +26,7 @@ response
         lag             int64 = -1 v1+
         error_code      int16
         error_message   string?
+        ottla_in_flight    int64 = -1 tag 20000  # both only with ottla_delivery
+        ottla_redeliveries int64 = -1 tag 20001
     error_code    int16
     error_message string?

@@ -27,6 +27,7 @@ response
       subscribed_topic_names [string]
       assignment             Assignment
     authorized_operations int32 = -2147483648
+    rebalance_causes      [string] tag 10000  # Ottla's own: why the last rebalances began, oldest first
 
 struct TopicPartitions
   topic_id   uuid

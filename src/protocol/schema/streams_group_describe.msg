@@ -46,6 +46,7 @@ response
     topology_description        TopologyDescription? v1+
     topology_description_status int8                 v1+
     assignor_name               string?              v1+
+    rebalance_causes            [string] tag 10000  # Ottla's own: why the last rebalances began, oldest first
 
 struct Endpoint
   host string

@@ -4,11 +4,12 @@
 import { ApiError, call, checked, groupBy } from "./api.js";
 import { h, link, route, show } from "./dom.js";
 import { count, duration, time } from "./format.js";
-import { describeGroups, listGroups, measureLag, totalLag } from "./lag.js";
+import { describeGroups, inputTopics, listGroups, measureLag, totalLag } from "./lag.js";
 import { numbers, Table, texts } from "./table.js";
 import { badge, deleteButton, section, stat } from "./widgets.js";
 
 /** @typedef {import("./lag.js").Group} Group */
+/** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./page.js").Page} Page */
 /** @typedef {{when: number, kind: string, text: string}} Rebalance */
 
@@ -81,7 +82,10 @@ export function groupsPage(page) {
   page.render("Groups", {}, groupTable(page));
 }
 
-function positionTable() {
+/** @param {boolean} isShare */
+function positionTable(isShare) {
+  /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
+  const delivery = [numbers("In flight", ({ share }) => share?.inFlight), numbers("Redeliveries", ({ share }) => share?.redeliveries, count, "wide")];
   /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
   const columns = [
     texts(
@@ -91,16 +95,36 @@ function positionTable() {
       ({ topic }) => link(topic, "topics", topic),
     ),
     numbers("Partition", ({ partition }) => partition),
-    texts("Consumer", ({ owner }) => owner?.clientId ?? "–", "wide name"),
-    numbers("Committed", ({ committed }) => committed, count, "wide"),
+    isShare ? numbers("Consumers", ({ share }) => share?.consumers, count, "wide") : texts("Consumer", ({ owner }) => owner?.clientId ?? "–", "wide name"),
+    numbers(isShare ? "Start offset" : "Committed", ({ committed }) => committed, count, "wide"),
     numbers("High watermark", ({ end }) => end, count, "wide"),
+    ...(isShare ? delivery : []),
     numbers("Lag", ({ lag }) => lag),
     numbers("Behind by", ({ seconds }) => seconds, duration),
   ];
   return new Table(columns, { empty: "The group has committed no offsets." });
 }
 
-function memberTable() {
+function topologyTable() {
+  const links = (/** @type {string[]} */ topics) => topics.map((topic) => h("div", {}, link(topic, "topics", topic)));
+  /** @type {import("./table.js").Column<Message>[]} */
+  const columns = [
+    texts("Subtopology", ({ subtopologyId }) => subtopologyId),
+    { title: "Reads", kind: "name", cell: (one) => links(inputTopics(one)) },
+    { title: "Repartitions to", kind: "name wide", cell: (one) => links(one.repartitionSinkTopics) },
+    { title: "Changelogs", kind: "name wide", cell: (one) => links(one.stateChangelogTopics.map((/** @type {Message} */ { name }) => name)) },
+  ];
+  return new Table(columns, { empty: "The group has no topology." });
+}
+
+/** @param {Message[]} tasks */
+function taskNames(tasks = []) {
+  const names = tasks.flatMap(({ subtopologyId, partitions }) => partitions.map((/** @type {number} */ partition) => `${subtopologyId}_${partition}`));
+  return names.length > 40 ? `${count(names.length)} tasks` : names.join(", ") || "–";
+}
+
+/** @param {boolean} isStreams */
+function memberTable(isStreams) {
   /** @type {import("./table.js").Column<import("./lag.js").Member>[]} */
   const columns = [
     texts(
@@ -125,6 +149,14 @@ function memberTable() {
           ),
     },
   ];
+  if (isStreams) {
+    columns.pop();
+    columns.push(
+      texts("Process", ({ process }) => process ?? "", "mono wide name"),
+      texts("Active tasks", ({ tasks }) => taskNames(tasks?.activeTasks), "name"),
+      texts("Standby tasks", ({ tasks }) => taskNames(tasks?.standbyTasks), "name wide"),
+    );
+  }
   return new Table(columns, { empty: "The group has no members." });
 }
 
@@ -151,13 +183,10 @@ export function groupPage(page, id) {
   };
   const actions = page.session.mayWrite && deleteButton("group", id, "Its committed offsets are lost.", remove);
   const stats = h("div", "grid four");
-  const [positions, members, rebalances] = [positionTable(), memberTable(), rebalanceTable()];
-  const sections = [
-    section("Offsets", positions.element),
-    section("Members", members.element),
-    section("Last rebalances", rebalances.element),
-  ];
-  page.render(id, { parent: ["Groups", "groups"], actions }, stats, ...sections);
+  const sections = h("div", "page");
+  const [topology, rebalances] = [topologyTable(), rebalanceTable()];
+  let [type, positions, members] = ["", positionTable(false), memberTable(false)];
+  page.render(id, { parent: ["Groups", "groups"], actions }, stats, sections);
   page.poll(async (cluster) => {
     const group = (await listGroups(cluster)).find((one) => one.id === id);
     if (!group && cluster.failures.size) return;
@@ -176,6 +205,17 @@ export function groupPage(page, id) {
       stat("Lag", count(records), "records"),
       stat("Behind by", duration(seconds), "age of the oldest unread record"),
     );
+    if (type !== group.type) {
+      type = group.type;
+      [positions, members] = [positionTable(type === "share"), memberTable(type === "streams")];
+      sections.replaceChildren(
+        section("Offsets", positions.element),
+        section("Members", members.element),
+        ...(type === "streams" ? [section("Topology", topology.element)] : []),
+        section("Last rebalances", rebalances.element),
+      );
+    }
+    topology.update(group.subtopologies ?? []);
     positions.update(group.positions ?? []);
     members.update(group.members ?? []);
     rebalances.update(rebalancesOf(group));

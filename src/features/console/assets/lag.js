@@ -6,20 +6,24 @@ import { chunks, groupBy, keyOf } from "./api.js";
 /** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./api.js").TopicPartition} TopicPartition */
-/** @typedef {{id: string, clientId: string, host: string, assigned: TopicPartition[]}} Member */
-/** @typedef {TopicPartition & {committed?: number, end?: number, lag?: number, seconds?: number, owner?: Member}} Position */
+/** @typedef {{id: string, clientId: string, host: string, assigned: TopicPartition[], process?: string, tasks?: Message}} Member */
+/** @typedef {{lag?: number, inFlight?: number, redeliveries?: number, consumers: number}} ShareProgress */
+/** @typedef {TopicPartition & {committed?: number, end?: number, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress}} Position */
 /**
  * @typedef {object} Group
  * @property {string} id
  * @property {number} coordinator
  * @property {string} state
- * @property {string} type the protocol: classic or consumer
+ * @property {string} type the protocol: classic, consumer, share or streams
+ * @property {Message[]} [subtopologies] of a streams group
  * @property {string} [assignor]
  * @property {Member[]} [members]
  * @property {string[]} [causes] of the last rebalances, oldest first, as "time kind text"
  * @property {Position[]} [positions]
  */
 
+/** @type {Record<string, string>} */
+const DESCRIBE_CALLS = { consumer: "ConsumerGroupDescribe", share: "ShareGroupDescribe", streams: "StreamsGroupDescribe" };
 /** Each costs a broker one read, so a refresh looks up only so many. */
 const MAX_LOOKUPS = 300;
 /** @type {Map<string, number>} the timestamp at a partition's offset */
@@ -65,14 +69,27 @@ function classicAssignment(base64) {
 }
 
 /**
+ * @param {Message} subtopology
+ * @returns {string[]}
+ */
+export function inputTopics({ sourceTopics, repartitionSourceTopics }) {
+  return [...sourceTopics, ...repartitionSourceTopics.map((/** @type {Message} */ { name }) => name)];
+}
+
+/**
  * @param {Group} group
- * @param {Message} described by DescribeGroups or ConsumerGroupDescribe
+ * @param {Message} described by the describe call of its type
  */
 function addMembers(group, described) {
+  group.subtopologies = described.topology?.subtopologies;
+  const inputs = new Map(group.subtopologies?.map((one) => [one.subtopologyId, inputTopics(one)]));
+  const topicsOfTasks = (/** @type {Message} */ { subtopologyId, partitions }) =>
+    (inputs.get(subtopologyId) ?? []).map((topicName) => ({ topicName, partitions }));
   /** @type {(member: Message) => TopicPartition[]} */
   const assigned = ({ assignment, memberAssignment }) => {
     if (!assignment) return described.protocolType === "consumer" ? classicAssignment(memberAssignment) : [];
-    return assignment.topicPartitions.flatMap((/** @type {Message} */ { topicName: topic, partitions }) =>
+    const topics = assignment.topicPartitions ?? assignment.activeTasks.flatMap(topicsOfTasks);
+    return topics.flatMap((/** @type {Message} */ { topicName: topic, partitions }) =>
       partitions.map((/** @type {number} */ partition) => ({ topic, partition })),
     );
   };
@@ -83,6 +100,8 @@ function addMembers(group, described) {
     clientId: member.clientId,
     host: member.clientHost.replace(/^\//, ""),
     assigned: assigned(member),
+    process: member.processId,
+    tasks: group.type === "streams" ? member.assignment : undefined,
   }));
 }
 
@@ -92,20 +111,63 @@ function addMembers(group, described) {
  * @param {Group[]} groups
  */
 async function describeOn(cluster, node, groups) {
-  const ids = (/** @type {boolean} */ isNew) =>
-    groups.filter(({ type }) => (type === "consumer") === isNew).map(({ id }) => id);
-  const classic = ids(false).length ? await cluster.on(node, "DescribeGroups", { groups: ids(false) }) : undefined;
-  const modern = ids(true).length
-    ? await cluster.on(node, "ConsumerGroupDescribe", { groupIds: ids(true) })
-    : undefined;
+  for (const [type, some] of groupBy(groups, (group) => group.type)) {
+    const ids = some.map(({ id }) => id);
+    const name = DESCRIBE_CALLS[type];
+    const response = await cluster.on(node, name ?? "DescribeGroups", name ? { groupIds: ids } : { groups: ids });
+    for (const group of some) {
+      const described = find(group, response);
+      if (described) addMembers(group, described);
+    }
+    await (type === "share" ? addShareOffsets : addCommittedOffsets)(cluster, node, some);
+  }
+}
+
+/**
+ * @param {Group} group
+ * @param {Message | undefined} response
+ */
+function find(group, response) {
+  return response?.groups.find((/** @type {Message} */ one) => one.groupId === group.id && !one.errorCode);
+}
+
+/**
+ * Start offsets come from the coordinator, and what is being delivered from the partition leaders.
+ * @param {Cluster} cluster
+ * @param {number} node
+ * @param {Group[]} groups
+ */
+async function addShareOffsets(cluster, node, groups) {
+  const request = { groups: groups.map(({ id }) => ({ groupId: id, topics: null })) };
+  const stored = await cluster.on(node, "DescribeShareGroupOffsets", request);
+  const leaders = await cluster.onAll("DescribeShareGroupOffsets", { ...request, ottlaDelivery: true });
+  const known = (/** @type {number} */ value) => (value >= 0 ? value : undefined);
+  for (const group of groups) {
+    /** @type {(response: Message) => (Message & TopicPartition)[]} */
+    const rows = (response) =>
+      (find(group, response)?.topics ?? []).flatMap((/** @type {Message} */ { topicName: topic, partitions }) =>
+        partitions.map((/** @type {Message} */ row) => ({ ...row, topic, partition: row.partitionIndex })),
+      );
+    const delivering = new Map(leaders.flatMap(({ result }) => rows(result)).map((row) => [keyOf(row), row]));
+    const consumers = groupBy(group.members?.flatMap(({ assigned }) => assigned) ?? [], keyOf);
+    group.positions = rows(stored).map((row) => {
+      const { topic, partition, startOffset, lag, ottlaInFlight, ottlaRedeliveries } = delivering.get(keyOf(row)) ?? row;
+      const share = { lag: known(lag), inFlight: known(ottlaInFlight), redeliveries: known(ottlaRedeliveries), consumers: consumers.get(keyOf(row))?.length ?? 0 };
+      return { topic, partition, committed: known(startOffset), share };
+    });
+  }
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {number} node
+ * @param {Group[]} groups
+ */
+async function addCommittedOffsets(cluster, node, groups) {
   const offsets = await cluster.on(node, "OffsetFetch", {
     groups: groups.map(({ id }) => ({ groupId: id, topics: null })),
   });
-  const find = (/** @type {Group} */ group, /** @type {Message | undefined} */ response) =>
-    response?.groups.find((/** @type {Message} */ one) => one.groupId === group.id && !one.errorCode);
   for (const group of groups) {
-    const described = find(group, classic) ?? find(group, modern);
-    if (described) addMembers(group, described);
     const fetched = find(group, offsets);
     if (!fetched) continue;
     /** @type {Map<string, Position>} */
@@ -145,7 +207,8 @@ export async function measureLag(cluster, positions) {
   const ends = await cluster.offsets(partitions, -1);
   for (const position of positions) {
     position.end = ends.get(keyOf(position));
-    if (position.end !== undefined && position.committed !== undefined)
+    if (position.share) position.lag = position.share.lag;
+    else if (position.end !== undefined && position.committed !== undefined)
       position.lag = Math.max(0, position.end - position.committed);
   }
   if (timestamps.size > 100_000) timestamps.clear();

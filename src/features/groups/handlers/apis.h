@@ -29,6 +29,14 @@ namespace ottla::server {
 using GroupContext = FeatureContext<broker::GroupCoordinators>;
 
 std::span<const ApiHandler> group_apis();
+/// The heartbeats and descriptions of share groups and streams groups.
+std::span<const ApiHandler> heartbeat_group_apis();
+std::span<const ApiHandler> share_offset_apis();
+
+/// unsupported_version unless the cluster has finalized that feature.
+Status check_finalized(const Context& context, std::string_view feature);
+/// Deletes all that the share coordinators have of an empty share group.
+Task<Status> delete_share_state(GroupContext context, std::string group);
 
 Task<protocol::OffsetCommitResponse> handle_offset_commit(GroupContext context,
                                                           protocol::OffsetCommitRequest request);

@@ -71,6 +71,15 @@ Task<DeleteGroupsResponse::DeletableGroupResult> delete_one(GroupContext context
     };
     auto asking = ask_group<Deleted>(context, group, decide);
     Result<Deleted> deleted = co_await std::move(asking);
+    if (deleted && deleted->front().error_code == to_wire(ErrorCode::coordinator_not_available)) {
+        // It is a share group, whose share state has to go first.
+        const Status cleared = co_await delete_share_state(context, group);
+        if (cleared) {
+            deleted = co_await ask_group<Deleted>(context, group, decide);
+        } else {
+            deleted = std::unexpected(cleared.error());
+        }
+    }
     if (deleted) co_return std::move(deleted->front());
     co_return DeleteGroupsResponse::DeletableGroupResult{
         .group_id = group, .error_code = to_wire(deleted.error().code)};

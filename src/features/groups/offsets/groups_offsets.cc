@@ -255,6 +255,7 @@ void Groups::remove_offsets(const std::string& group, std::vector<StateRecord>& 
 }
 
 void Groups::topics_deleted(const std::set<std::string>& topics, Turn turn) {
+    forget_deleted_share_topics(turn);
     Write write{.atomic = false};
     for (const std::string& group : offsets_.readers_of(topics)) {
         std::vector<StateRecord> all;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package ottla;
 
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
@@ -30,16 +31,18 @@ final class Counter {
                 .toStream()
                 .mapValues((key, count) -> key + " " + count)
                 .to(group);
-        KafkaStreams streams = new KafkaStreams(builder.build(), new StreamsConfig(Map.of(
+        Map<String, Object> settings = new HashMap<>(Map.of(
                 "bootstrap.servers", bootstrap,
                 "application.id", group,
                 "processing.guarantee", "exactly_once_v2",
                 "state.dir", "state-" + name,
                 "statestore.cache.max.bytes", 0,  // Every count is written, so that every count is checked.
                 "default.key.serde", Serdes.StringSerde.class,
-                "default.value.serde", Serdes.StringSerde.class,
-                "session.timeout.ms", 10_000,
-                "heartbeat.interval.ms", 500)));
+                "default.value.serde", Serdes.StringSerde.class));
+        settings.putAll(group.endsWith("-streams")
+                ? Map.of("group.protocol", "streams", "num.stream.threads", 2, "application.server", name + ".invalid:1")
+                : Map.of("session.timeout.ms", 10_000, "heartbeat.interval.ms", 500));
+        KafkaStreams streams = new KafkaStreams(builder.build(), new StreamsConfig(settings));
         streams.setUncaughtExceptionHandler(problem -> {
             Client.die(problem);
             return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;

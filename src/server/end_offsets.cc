@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/end_offsets.h"
+
+#include "config/node_facts.h"
+#include "protocol/list_offsets.h"
+#include "server/topic_stats.h"
+#include "shard/metadata_view.h"
+#include "shard/partition_table.h"
+
+namespace ottla::server {
+
+namespace {
+
+constexpr Duration kListOffsetsTimeout = std::chrono::seconds(2);
+constexpr int64_t kLatestTimestamp = -1;
+
+client::ConnectionOptions end_offsets_client(const broker::PeerIdentity& identity) {
+    return {.client_id = "ottla-metrics", .tls = identity.tls, .sasl = identity.sasl};
+}
+
+Task<Ends> local_ends(Frontend& frontend, EndOffsets::Keys wanted, EndOffsets::From from) {
+    Ends ends;
+    Slices slices;
+    for (const broker::PartitionKey& key : wanted) {
+        if (slices.is_over()) co_await frontend.runtime().yield();
+        const replication::Partition* const partition = frontend.services().partitions.find(key);
+        if (partition == nullptr) continue;
+        if (from == EndOffsets::From::any_replica || partition->replicas().is_leading()) {
+            ends.emplace_hint(ends.end(), key, partition->high_watermark());
+        }
+    }
+    co_return ends;
+}
+
+}  // namespace
+
+EndOffsets::EndOffsets(Frontend& frontend, From from)
+    : frontend_(frontend),
+      runtime_(frontend.runtime()),
+      metadata_(frontend.services().metadata),
+      from_(from),
+      connections_(frontend.services().ports,
+                   end_offsets_client(frontend.services().node.to_brokers)) {}
+
+Task<Ends> EndOffsets::of(Keys wanted) {
+    Slices slices;
+    std::map<ShardIndex, Keys> by_owner;
+    for (const broker::PartitionKey& key : wanted)
+        by_owner[frontend_.router().owner_of(key)].push_back(key);
+    Ends ends;
+    for (const auto& [shard, keys] : by_owner) {
+        auto work = [some = keys, from = from_](Frontend& there) {
+            return local_ends(there, some, from);
+        };
+        auto requests = frontend_.on(shard, std::move(work));
+        Ends some = co_await std::move(requests);
+        while (!some.empty()) {
+            if (slices.is_over()) co_await runtime_.yield();
+            ends.insert(ends.end(), some.extract(some.begin()));
+        }
+    }
+    std::map<BrokerId, Keys> by_leader;
+    for (const broker::PartitionKey& key : wanted) {
+        if (ends.size() == wanted.size()) break;
+        if (slices.is_over()) co_await runtime_.yield();
+        if (ends.contains(key)) continue;
+        const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);
+        const metadata::Partition* const partition = topic ? topic->partition(key.index) : nullptr;
+        const bool has_leader = partition != nullptr && partition->leader != kNoBroker;
+        if (has_leader) by_leader[partition->leader].push_back(key);
+    }
+    std::vector<Task<Ends>> requests;
+    requests.reserve(by_leader.size());
+    for (auto& [leader, keys] : by_leader) requests.push_back(from_leader(leader, std::move(keys)));
+    auto all = when_all(runtime_, std::move(requests));
+    std::vector<Ends> results = co_await std::move(all);
+    for (Ends& some : results) ends.merge(some);
+    co_return ends;
+}
+
+Task<Ends> EndOffsets::from_leader(BrokerId leader, Keys keys) {
+    Ends ends;
+    const metadata::Broker* const known = metadata_.image().broker(leader);
+    const std::string listener = broker::peer_listeners(frontend_.services().node.settings).broker;
+    const auto* const at = known == nullptr ? nullptr : known->endpoint(listener);
+    if (at == nullptr) co_return ends;
+    protocol::ListOffsetsRequest request;
+    request.replica_id = -1;
+    std::map<std::string, Uuid> ids;
+    for (const broker::PartitionKey& key : keys) {
+        const metadata::TopicPtr topic = metadata_.image().topic(key.topic_id);
+        if (topic == nullptr) continue;
+        if (ids.emplace(topic->name, topic->id).second) request.topics.push_back({topic->name, {}});
+        request.topics.back().partitions.push_back({key.index.value(), -1, kLatestTimestamp});
+    }
+    const Instant deadline = runtime_.now() + kListOffsetsTimeout;
+    auto reaching = connections_.to({at->host, at->port}, deadline);
+    const Result<client::Connection*> connection = co_await std::move(reaching);
+    if (!connection) co_return ends;
+    auto calling = (*connection)->call(std::move(request), deadline);
+    const auto response = co_await std::move(calling);
+    if (!response) co_return ends;
+    for (const auto& topic : response->topics) {
+        for (const auto& partition : topic.partitions) {
+            if (partition.error_code != 0 || !ids.contains(topic.name)) continue;
+            ends[{ids.at(topic.name), PartitionIndex{partition.partition_index}}] =
+                Offset{partition.offset};
+        }
+    }
+    co_return ends;
+}
+
+}  // namespace ottla::server

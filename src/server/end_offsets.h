@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// EndOffsets: the high watermarks of any partitions of the cluster, for computing lag. They come
+// from this node's replicas, or else from the leaders. A partition whose leader does not respond
+// within two seconds is left out. Belongs to one shard; close it before it is destroyed.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "client/connections.h"
+#include "server/frontend.h"
+
+namespace ottla::server {
+
+using Ends = std::map<broker::PartitionKey, Offset>;
+
+class EndOffsets {
+public:
+    using Keys = std::vector<broker::PartitionKey>;
+    /// A follower's high watermark costs no request, but may be slightly behind.
+    enum class From : uint8_t { leader, any_replica };
+
+    EndOffsets(Frontend& frontend, From from);
+
+    /// `wanted` is sorted.
+    Task<Ends> of(Keys wanted);
+    Task<> close() { return connections_.close(); }
+
+private:
+    Task<Ends> from_leader(BrokerId leader, Keys keys);
+
+    Frontend& frontend_;
+    Runtime& runtime_;
+    const broker::MetadataView& metadata_;
+    From from_;
+    client::Connections connections_;
+};
+
+}  // namespace ottla::server
