@@ -26,6 +26,7 @@ pkg_check_modules(pcre2 REQUIRED libpcre2-8)
 find_library(UNISTRING_LIBRARY unistring REQUIRED)
 # Only its headers: src/io/http_fetch.cc loads the library at its first use.
 pkg_check_modules(curl REQUIRED libcurl>=7.87)
+find_file(PROTOZERO_HEADER protozero/pbf_reader.hpp REQUIRED)
 find_package(Snappy REQUIRED)
 if(OTTLA_TESTS OR NOT DEFINED OTTLA_TESTS)
     find_package(GTest REQUIRED)

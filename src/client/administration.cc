@@ -7,6 +7,7 @@
 #include "protocol/elect_leaders.h"
 #include "protocol/remove_raft_voter.h"
 #include "protocol/unregister_broker.h"
+#include "protocol/unregister_controller.h"
 
 namespace ottla::client {
 
@@ -96,6 +97,14 @@ Task<Status> Administration::unregister_broker(int32_t id, Instant deadline) {
     CO_TRY(const auto answer,
            co_await connection->call(protocol::UnregisterBrokerRequest{id}, deadline));
     co_return refused(fmt::format("broker {}", id), answer.error_code, answer.error_message);
+}
+
+Task<Status> Administration::unregister_controller(int32_t id, Instant deadline) {
+    CO_TRY(Connection * connection, co_await client_.any(deadline));
+    CO_TRY(const auto response,
+           co_await connection->call(protocol::UnregisterControllerRequest{id}, deadline));
+    co_return refused(fmt::format("controller {}", id), response.error_code,
+                      response.error_message);
 }
 
 Task<Status> Administration::reassign(std::vector<PartitionReplicas> wanted, Instant deadline) {

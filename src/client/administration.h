@@ -53,6 +53,7 @@ public:
     Task<Status> add_voter(Voter voter, std::string listener, Endpoint at, Instant deadline);
     Task<Status> remove_voter(Voter voter, Instant deadline);
     Task<Status> unregister_broker(int32_t id, Instant deadline);
+    Task<Status> unregister_controller(int32_t id, Instant deadline);
 
     /// The first partition that is refused is told; others may have begun to move.
     Task<Status> reassign(std::vector<PartitionReplicas> wanted, Instant deadline);

@@ -3,5 +3,5 @@ ottla_module(controller COLD
         directories.cc driver.cc elections.cc found_metadata.cc heartbeats.cc isr_changes.cc placement.cc refusal.cc
     UNIT acls.cc configs.cc partitions.cc quotas.cc topic_names.cc upkeep.cc
     UNIT delegation_tokens.cc reassignments.cc request_summary.cc scram_credentials.cc topics.cc
-    UNIT event_counters.cc feature_updates.cc mutation_quotas.cc
+    UNIT controller_removal.cc event_counters.cc feature_updates.cc mutation_quotas.cc
     UNIT permits.cc)

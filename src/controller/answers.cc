@@ -3,8 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/process.h"
 #include "controller/acls.h"
 #include "controller/configs.h"
+#include "controller/controller_removal.h"
 #include "controller/feature_updates.h"
 #include "controller/partitions.h"
 #include "controller/quotas.h"
@@ -113,6 +115,14 @@ Decision<protocol::UnregisterBrokerResponse> decide_one(
     const protocol::UnregisterBrokerRequest& request,
     const Circumstances&) {
     return controller.unregister_broker(request);
+}
+
+Decision<protocol::UnregisterControllerResponse> decide_one(
+    const Controller& controller,
+    const protocol::UnregisterControllerRequest& request,
+    const Circumstances&) {
+    const BrokerId self{static_cast<int32_t>(controller.settings().number(setting::kNodeId))};
+    return unregister_controller(controller.image(), self, request);
 }
 
 Decision<protocol::IncrementalAlterConfigsResponse> decide_one(
@@ -224,6 +234,7 @@ constexpr Row kRows[] = {
     row<protocol::ControllerRegistrationRequest>(),
     row<protocol::AssignReplicasToDirsRequest>(),
     row<protocol::UnregisterBrokerRequest>(),
+    row<protocol::UnregisterControllerRequest>(),
     row<protocol::IncrementalAlterConfigsRequest>(),
     row<protocol::AlterConfigsRequest>(),
     row<protocol::CreatePartitionsRequest>(),

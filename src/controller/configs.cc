@@ -14,9 +14,23 @@
 #include "controller/topic_names.h"
 #include "metadata/effective_settings.h"
 #include "metadata/features.h"
+#include "security/java_regex.h"
 
 namespace ottla::controller {
 namespace {
+
+/// The regular expressions in the `match` of a client metrics subscription.
+Status check_match_patterns(const metadata::ConfigValues& subscription) {
+    const auto match = subscription.find("match");
+    if (match == subscription.end()) return {};
+    for (const std::string& pair : split_list(match->second)) {
+        const auto regex = security::JavaRegex::compile(pair.substr(pair.find('=') + 1));
+        if (regex) continue;
+        return fail(ErrorCode::invalid_config, fmt::format("Illegal client matching pattern {}: {}",
+                                                           pair, regex.error().detail));
+    }
+    return {};
+}
 
 using metadata::ConfigResource;
 using metadata::ConfigValues;
@@ -177,7 +191,8 @@ private:
             case ResourceType::broker: return check_broker();
             case ResourceType::client_metrics:
                 if (resource_.name.empty()) return bad_request("Subscription name can't be empty");
-                return check_client_metrics(after_);
+                TRY_STATUS(check_client_metrics(after_));
+                return check_match_patterns(after_);
             case ResourceType::group:
                 if (resource_.name.empty()) {
                     return bad_request("Default group resources are not allowed.");

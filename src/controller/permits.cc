@@ -20,6 +20,7 @@
 #include "protocol/list_partition_reassignments.h"
 #include "protocol/remove_raft_voter.h"
 #include "protocol/unregister_broker.h"
+#include "protocol/unregister_controller.h"
 #include "protocol/update_features.h"
 
 namespace ottla::controller {
@@ -278,6 +279,7 @@ constexpr Row kRows[] = {
     whole<protocol::ListPartitionReassignmentsRequest>(Operation::describe),
     whole<protocol::UpdateFeaturesRequest>(Operation::alter),
     whole<protocol::UnregisterBrokerRequest>(Operation::alter),
+    whole<protocol::UnregisterControllerRequest>(Operation::alter),
     whole<protocol::DescribeQuorumRequest>(Operation::describe),
     whole<protocol::AddRaftVoterRequest>(Operation::alter),
     whole<protocol::RemoveRaftVoterRequest>(Operation::alter),

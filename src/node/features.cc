@@ -9,6 +9,7 @@
 #include "features/observability/shard_view.h"
 #include "features/produce/produce.h"
 #include "features/share/feature.h"
+#include "features/telemetry/telemetry.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "server/frontend.h"
 
@@ -27,7 +28,9 @@ Features add_features(broker::Shard& shard) {
     shard.add<broker::Fetch>(frontend, replicas);
     auto& console = shard.add<console::Calls>(frontend);
     shard.add<broker::Administration>(frontend, replicas, console);
-    auto& monitor = shard.add<admin::ShardMonitor>(frontend, groups.reporter);
+    telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
+    shard.add(std::move(clients.feature));
+    auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter);
     return {frontend, produce, monitor, console};
 }
 

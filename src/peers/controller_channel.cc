@@ -43,6 +43,7 @@ constexpr ApiKey kForwarded[] = {
     ApiKey::describe_quorum,
     ApiKey::update_features,
     ApiKey::unregister_broker,
+    ApiKey::unregister_controller,
     ApiKey::add_raft_voter,
     ApiKey::remove_raft_voter,
 };

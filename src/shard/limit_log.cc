@@ -95,9 +95,10 @@ constexpr std::array<Row, kLimits> kRows = {{
      "the controller listener has {} connections, so new ones wait or replace one that sent no request "
      "(ulimit -n, ottla.open.files)"},
     {telemetry_clients, "telemetry_clients", warning,
-     "too many clients send telemetry, so the one that was silent longest is forgotten"},
+     "too many clients send telemetry, so the one that would expire next is forgotten"},
     {telemetry_memory, "telemetry_memory", warning,
-     "the metrics of clients exceed ottla.client.metrics.max.bytes, so further ones are dropped"},
+     "client metrics exceed ottla.client.metrics.max.bytes, or 1 MiB for one client, so some "
+     "are dropped"},
     {external_logins, "external_logins", warning,
      "too many logins wait for Kerberos or saslauthd, so further ones fail"},
 }};

@@ -429,6 +429,9 @@ TEST_F(EveryVersionTest, IsAnsweredWithWhatThatVersionHas) {
     std::set<ApiKey> elsewhere(test::kGroupApis.begin(), test::kGroupApis.end());
     elsewhere.insert(test::kConsumerGroupApis.begin(), test::kConsumerGroupApis.end());
     elsewhere.insert(test::kAdminApis.begin(), test::kAdminApis.end());
+    // tests/integration has these, in telemetry_test.py and dynamic_quorum_test.py.
+    elsewhere.insert({ApiKey::get_telemetry_subscriptions, ApiKey::push_telemetry,
+                      ApiKey::unregister_controller});
     elsewhere.insert(test::kGuardedApis.begin(), test::kGuardedApis.end());
     elsewhere.insert(test::kTransactionApis.begin(), test::kTransactionApis.end());
     EXPECT_EQ(checks.size() + elsewhere.size(), test::broker_apis().size());

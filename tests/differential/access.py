@@ -62,6 +62,7 @@ def examples(s, topic):
         "AlterUserScramCredentials": {"upsertions": [credential("u")]}, "DescribeQuorum": QUORUM,
         "UpdateFeatures": {"feature_updates": [{"feature": "group.version", "max_version_level": 1}]},
         "DescribeCluster": {"include_cluster_authorized_operations": True}, "UnregisterBroker": {"broker_id": 7},
+        "UnregisterController": {"controller_id": 7},
         "ListConfigResources": {"resource_types": [BROKER]}, "DescribeTopicPartitions": {"topics": [name]},
         "AddRaftVoter": voter | WAIT, "RemoveRaftVoter": voter,
     }.items()

@@ -45,6 +45,7 @@ def cluster(s):
     s.explore("AlterReplicaLogDirs",
               {"dirs": [{"path": s.broker.data, "topics": [{"name": topic.name, "partitions": [0]}]}]})
     s.explore("UnregisterBroker", {"broker_id": 7})
+    s.explore("UnregisterController", {"controller_id": 7})
     voter = {"cluster_id": s.cluster_id, "voter_id": 1, "voter_directory_id": UNKNOWN_ID}
     s.explore("RemoveRaftVoter", voter)
     s.explore("AddRaftVoter", voter | WAIT | {"listeners": [{"name": "CONTROLLER", "host": "127.0.0.1", "port": 1}]},

@@ -33,6 +33,7 @@ ottla_fuzzer(credentials base security)
 ottla_fuzzer(configuration base security)
 ottla_fuzzer(http_request base http)
 ottla_fuzzer(image)
+ottla_fuzzer(otlp)
 ottla_fuzzer(json_request base protocol)
 
 # What users give to commands.

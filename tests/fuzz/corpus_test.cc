@@ -52,6 +52,7 @@ TEST(FuzzCorpus, Configuration) { replay("configuration", fuzz_configuration); }
 TEST(FuzzCorpus, HttpRequest) { replay("http_request", fuzz_http_request); }
 TEST(FuzzCorpus, Image) { replay("image", fuzz_image); }
 TEST(FuzzCorpus, JsonRequest) { replay("json_request", fuzz_json_request); }
+TEST(FuzzCorpus, Otlp) { replay("otlp", fuzz_otlp); }
 TEST(FuzzCorpus, MetadataSnapshot) { replay("metadata_snapshot", fuzz_metadata_snapshot); }
 
 }  // namespace

@@ -29,5 +29,6 @@ void fuzz_configuration(std::span<const std::byte> input);
 void fuzz_http_request(std::span<const std::byte> input);
 void fuzz_image(std::span<const std::byte> input);
 void fuzz_json_request(std::span<const std::byte> input);
+void fuzz_otlp(std::span<const std::byte> input);
 
 }  // namespace ottla

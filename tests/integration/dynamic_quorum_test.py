@@ -90,6 +90,15 @@ class DynamicQuorum(unittest.TestCase):
             self.assertEqual(voters(second), [2, 3])
             cli(second, "topic", "create", "t", "--replication-factor", "2")
 
+            # UnregisterController (controller/controller_removal), through both brokers.
+            def error_of_unregister(node, number):
+                return cli(node, "quorum", "unregister", str(number), check=False).stderr
+            self.assertIn(b"needs metadata.version 33", error_of_unregister(second, 1))
+            cli(second, "feature", "upgrade", "metadata.version=33")
+            self.assertIn(b"is the active controller", error_of_unregister(third, *having(second, "leader")))
+            self.assertEqual(ask(second, "quorum", "unregister", "1"), [{"unregistered": 1}])
+            self.assertIn(b"Controller 1 is not registered", error_of_unregister(third, 1))
+
     def test_a_founder_with_an_empty_disk_harms_nobody_and_comes_back(self):
         with FoundedAlone(AUTO_JOIN) as cluster:
             founder, *others = cluster.nodes

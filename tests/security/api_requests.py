@@ -116,6 +116,7 @@ def of_administrators():
     yield "DescribeQuorum", 1, dict(topics=[dict(topic_name="__cluster_metadata", partitions=[{}])])
     yield "UpdateFeatures", 2, dict(validate_only=True)
     yield "UnregisterBroker", 0, dict(broker_id=NOBODY)
+    yield "UnregisterController", 0, dict(controller_id=NOBODY)
     yield "AddRaftVoter", 0, dict(cluster_id="other")
     yield "RemoveRaftVoter", 0, dict(cluster_id="other")
 

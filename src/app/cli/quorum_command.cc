@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla quorum describe|add-voter|remove-voter
+// ottla quorum describe|add-voter|remove-voter|unregister
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -189,6 +189,21 @@ public:
     }
 };
 
+class UnregisterController final : public Command {
+public:
+    explicit UnregisterController(int32_t id) : id_(id) {}
+
+    Task<Status> run(Session session) override {
+        client::Administration administration(session.client);
+        CO_TRY_STATUS(co_await administration.unregister_controller(id_, session.deadline()));
+        print(render({.columns = {"unregistered"}, .rows = {{int64_t{id_}}}}, session.format));
+        co_return Status();
+    }
+
+private:
+    int32_t id_;
+};
+
 Result<std::unique_ptr<Command>> read_add(Arguments& arguments) {
     auto add = std::make_unique<AddVoter>();
     const auto id = parse_node_id(arguments.word().value_or(""));
@@ -215,6 +230,10 @@ Result<std::unique_ptr<Command>> read_quorum_command(Arguments& arguments) {
     if (verb == "describe") return std::make_unique<Describe>();
     if (verb == "add-voter") return read_add(arguments);
     if (verb == "remove-voter") return read_remove(arguments);
+    if (verb == "unregister") {
+        const auto id = parse_node_id(arguments.word().value_or(""));
+        if (id) return std::make_unique<UnregisterController>(*id);
+    }
     return fail(ErrorCode::invalid_argument, std::string(kQuorumUsage));
 }
 

@@ -38,6 +38,8 @@ inline constexpr std::string_view kQuorumUsage =
     "usage: ottla quorum describe\n"
     "       ottla quorum add-voter ID HOST:PORT [--listener NAME]\n"
     "       ottla quorum remove-voter ID [--force]\n"
+    "       ottla quorum unregister ID\n"
+    "       unregister: forget a controller that is gone, so that it limits no feature level\n"
     "       HOST:PORT: the address of the new voter's controller listener\n"
     "       --force: remove a voter although it is still running";
 inline constexpr std::string_view kBrokerUsage =

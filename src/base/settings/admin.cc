@@ -9,6 +9,9 @@ namespace ottla::setting {
 namespace {
 
 constexpr Setting kAdminRows[] = {
+    {kOttlaClientMetricsMaxBytes, int64, "16777216", "0..", kStatic,
+     "The maximum memory for the metrics that clients push (KIP-714); 0 turns client telemetry "
+     "off."},
     {kOttlaConsoleAllowRemote, boolean, "false", "", kStatic,
      "Whether a console without a login shows records, settings and ACLs to other machines than "
      "the node's own. It has no effect when a listener has authentication."},
@@ -37,6 +40,9 @@ constexpr Setting kAdminRows[] = {
     {kOttlaMetricsPartitionTopics, list, "", "", kStatic,
      "The topics whose partitions have metrics of their own. A name may end in *, and * alone "
      "selects all topics."},
+    {kTelemetryMaxBytes, int32, "1048576", "1..", kStatic,
+     "The maximum size of the metrics in one PushTelemetry request. Decompressed, they may be four "
+     "times as large."},
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 namespace ottla::setting {
 
+inline constexpr NumberKey kOttlaClientMetricsMaxBytes{"ottla.client.metrics.max.bytes"};
 inline constexpr FlagKey kOttlaConsoleAllowRemote{"ottla.console.allow.remote"};
 inline constexpr FlagKey kOttlaConsoleEnable{"ottla.console.enable"};
 inline constexpr ListKey kOttlaConsoleHosts{"ottla.console.hosts"};
@@ -17,6 +18,7 @@ inline constexpr TextKey kOttlaLogFormat{"ottla.log.format"};
 inline constexpr TextKey kOttlaLogLevel{"ottla.log.level"};
 inline constexpr NumberKey kOttlaMetricsMaxPartitions{"ottla.metrics.max.partitions"};
 inline constexpr ListKey kOttlaMetricsPartitionTopics{"ottla.metrics.partition.topics"};
+inline constexpr NumberKey kTelemetryMaxBytes{"telemetry.max.bytes"};
 
 /// The name by which `listener.name.https.ssl.*` settings refer to ottla.https.listener.
 inline constexpr std::string_view kHttpsListenerName = "HTTPS";

@@ -58,7 +58,6 @@ constexpr Setting kProcessRows[] = {
      "affinity and the cgroup quota allow, at most 8."},
     {kProcessRoles, list, "broker,controller", "broker|controller", kStatic,
      "broker (serves clients), controller (may lead the metadata quorum) or both."},
-    {"telemetry.max.bytes", int32, "1048576", "1..", kStatic, {}},
 };
 
 }  // namespace

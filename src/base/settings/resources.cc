@@ -116,9 +116,12 @@ constexpr GroupSetting kGroups[] = {
 };
 
 constexpr Setting kClientMetrics[] = {
-    {"interval.ms", int32, "300000", "100..3600000", kDynamic, {}},
-    {"match", list, "", "", kDynamic, {}},
-    {"metrics", list, "", "", kDynamic, {}},
+    {"interval.ms", int32, "300000", "100..3600000", kDynamic,
+     "How often clients push their metrics; they do so at least every five minutes."},
+    {"match", list, "", "", kDynamic,
+     "PROPERTY=REGEX pairs that a client must all match; empty selects all clients."},
+    {"metrics", list, "", "", kDynamic,
+     "Prefixes of the names of the metrics that clients push; * selects all, and empty none."},
 };
 }  // namespace
 

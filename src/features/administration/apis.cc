@@ -66,6 +66,8 @@ constexpr ApiHandler kAdministrationApis[] = {
     row<handle_describe_cluster>(0, 2, Flow::pipelined, security::kNoPermission),
     row<handle_unregister_broker>(
         0, 0, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
+    row<handle_unregister_controller>(
+        0, 0, Flow::alone, {Operation::alter, ResourceType::cluster}, Listeners::both),
     row<handle_list_config_resources>(
         0, 1, Flow::pipelined, {Operation::describe_configs, ResourceType::cluster}),
     row<handle_describe_topic_partitions>(

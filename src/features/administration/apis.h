@@ -37,6 +37,7 @@
 #include "protocol/remove_raft_voter.h"
 #include "protocol/renew_delegation_token.h"
 #include "protocol/unregister_broker.h"
+#include "protocol/unregister_controller.h"
 #include "protocol/update_features.h"
 #include "server/api_table.h"
 #include "server/context.h"
@@ -110,6 +111,8 @@ Task<protocol::DescribeClusterResponse> handle_describe_cluster(
     Context context, protocol::DescribeClusterRequest request);
 Task<protocol::UnregisterBrokerResponse> handle_unregister_broker(
     Context context, protocol::UnregisterBrokerRequest request);
+Task<protocol::UnregisterControllerResponse> handle_unregister_controller(
+    Context context, protocol::UnregisterControllerRequest request);
 Task<protocol::ListConfigResourcesResponse> handle_list_config_resources(
     Context context, protocol::ListConfigResourcesRequest request);
 Task<protocol::DescribeTopicPartitionsResponse> handle_describe_topic_partitions(

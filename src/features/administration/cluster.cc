@@ -176,6 +176,17 @@ Task<protocol::UnregisterBrokerResponse> handle_unregister_broker(
     co_return response;
 }
 
+Task<protocol::UnregisterControllerResponse> handle_unregister_controller(
+    Context context, protocol::UnregisterControllerRequest request) {
+    protocol::UnregisterControllerResponse response =
+        or_refusal(co_await context.ask_controller(request));
+    if (response.error_code == 0) {
+        context.log(LogLevel::info, fmt::format("controller {} unregistered, requested by {}",
+                                                request.controller_id, client_of(context)));
+    }
+    co_return response;
+}
+
 Task<protocol::UpdateFeaturesResponse> handle_update_features(
     Context context, protocol::UpdateFeaturesRequest request) {
     auto asking = context.ask_controller(request);

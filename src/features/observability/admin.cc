@@ -9,6 +9,7 @@
 
 #include "base/version.h"
 #include "config/node_facts.h"
+#include "features/observability/client_series.h"
 #include "features/observability/group_metrics.h"
 #include "features/observability/server_metrics.h"
 #include "features/observability/topic_metrics.h"
@@ -263,6 +264,7 @@ Task<http::Response> Admin::metrics(http::Request request) {
     if (request.parameter("topics") != "false") {
         co_await write_topic_metrics(monitor_.frontend(), series, out);
     }
+    co_await write_client_series(runtime_, monitor_.client_metrics(), series);
     std::vector<broker::GroupPosition> positions = co_await write_group_metrics(monitor_, series);
     for (ShardView& shard : shards) {
         add_rebalances(shard, out);

@@ -12,7 +12,7 @@ namespace ottla::admin {
 
 class SeriesWriter {
 public:
-    /// The following lines belong to this family, whose arguments are literals. It is a counter if its name ends in
+    /// The following lines belong to this family, whose arguments outlive them. It is a counter if its name ends in
     /// `_total`. A family without lines is left out.
     void begin(std::string_view name, std::string_view help);
     /// `labels`: without braces.

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "contracts/client_metrics.h"
 #include "contracts/group_report.h"
 #include "server/frontend.h"
 #include "shard/feature.h"
@@ -31,17 +32,20 @@ struct ShardView {
 class ShardMonitor final : public broker::Feature {
 public:
     ShardMonitor(const broker::Services& services,
+                 broker::ClientMetricsReporter& clients,
                  server::Frontend& frontend,
                  const broker::GroupReporter& groups)
         : Feature(services),
           partitions_(services.partitions),
           metrics_(services.metrics),
+          clients_(clients),
           frontend_(frontend),
           groups_(groups) {}
 
     Task<ShardView> view();
     /// Any thread may read them.
     [[nodiscard]] const Metrics& metrics() const { return metrics_; }
+    [[nodiscard]] broker::ClientMetricsReporter& client_metrics() const { return clients_; }
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] const broker::GroupReporter& groups() const { return groups_; }
     [[nodiscard]] bool is_withdrawn() const { return frontend_.is_withdrawn(); }
@@ -49,6 +53,7 @@ public:
 private:
     const broker::PartitionTable& partitions_;
     const Metrics& metrics_;
+    broker::ClientMetricsReporter& clients_;
     server::Frontend& frontend_;
     const broker::GroupReporter& groups_;
 };

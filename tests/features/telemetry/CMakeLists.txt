@@ -1,0 +1,1 @@
+ottla_tests(client_table_test.cc)
