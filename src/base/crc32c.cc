@@ -130,7 +130,11 @@ OTTLA_CRC uint64_t three_streams(uint64_t state, const std::byte*& at, size_t& s
     for (; size >= 3 * Block; at += 3 * Block, size -= 3 * Block) {
         uint64_t second = 0;
         uint64_t third = 0;
+        const std::byte* const next = size >= 6 * Block ? at + 3 * Block : at + size - 3 * Block;
         for (size_t i = 0; i < Block - 8; i += 8) {
+            // What a disk has just read is in no cache, and the processor's own prefetching starts
+            // anew with every page of every stream.
+            if (Block >= 4096) __builtin_prefetch(next + 3 * i);
             state = crc_word(state, load_little<uint64_t>(at + i));
             second = crc_word(second, load_little<uint64_t>(at + Block + i));
             third = crc_word(third, load_little<uint64_t>(at + 2 * Block + i));
