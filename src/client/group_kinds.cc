@@ -20,6 +20,10 @@ using protocol::StreamsGroupDescribeResponse;
 
 constexpr Duration kDeliveryTimeout = std::chrono::seconds(2);
 
+std::unexpected<Error> mismatched_groups() {
+    return fail(ErrorCode::malformed, "the response does not match the requested groups");
+}
+
 void add_details(const protocol::ShareGroupDescribeResponse::DescribedGroup& from,
                  DescribedGroup& group) {
     group.kind = GroupKind::share;
@@ -91,8 +95,7 @@ Task<Result<DescribedGroup>> describe_with(Client& client, std::string id, Insta
     request.group_ids = {id};
     CO_TRY(const auto response,
            co_await coordinator.connection->call(std::move(request), deadline));
-    if (response.groups.size() != 1)
-        co_return fail(ErrorCode::malformed, "the response does not match the requested groups");
+    if (response.groups.size() != 1) co_return mismatched_groups();
     const auto& from = response.groups.front();
     CO_TRY_STATUS(check_group(id, from.error_code, from.error_message));
     DescribedGroup group{.id = id,
@@ -129,16 +132,16 @@ Task<Result<ShareOffsets>> read_share_offsets(Connection& connection,
     request.groups.push_back({group, std::nullopt});
     request.ottla_delivery = of_delivery;
     CO_TRY(const auto response, co_await connection.call(std::move(request), deadline));
+    if (response.groups.size() != 1) co_return mismatched_groups();
+    const auto& described = response.groups.front();
     ShareOffsets offsets;
-    for (const auto& described : response.groups) {
-        CO_TRY_STATUS(check_group(group, described.error_code, described.error_message));
-        for (const auto& topic : described.topics) {
-            for (const auto& one : topic.partitions) {
-                CO_TRY_STATUS(check_group(group, one.error_code, one.error_message));
-                offsets[{topic.topic_name, PartitionIndex{one.partition_index}}] = {
-                    one.start_offset, one.leader_epoch, one.lag, one.ottla_in_flight,
-                    one.ottla_redeliveries};
-            }
+    CO_TRY_STATUS(check_group(group, described.error_code, described.error_message));
+    for (const auto& topic : described.topics) {
+        for (const auto& one : topic.partitions) {
+            CO_TRY_STATUS(check_group(group, one.error_code, one.error_message));
+            offsets[{topic.topic_name, PartitionIndex{one.partition_index}}] = {
+                one.start_offset, one.leader_epoch, one.lag, one.ottla_in_flight,
+                one.ottla_redeliveries};
         }
     }
     co_return offsets;

@@ -87,7 +87,9 @@ Status set_structures(const Json& list, const FieldLayout& field, void* at) {
 }  // namespace
 
 Status fill_from_json(const Json& fields, const Layout& layout, void* message) {
-    for (const FieldLayout& field : layout.fields) {
+    std::vector<FieldLayout> all(layout.fields.begin(), layout.fields.end());
+    all.insert(all.end(), layout.tagged.begin(), layout.tagged.end());
+    for (const FieldLayout& field : all) {
         const Json* const value = fields.find(field.name);
         if (value == nullptr) continue;
         void* const at = place(field, message);

@@ -197,7 +197,8 @@ public:
                                                               kind_title(choice.kind), name));
             }
             if (!view) co_return std::unexpected(view.error());
-            tell_state(view->group);
+            if (choice.kind != GroupKind::share || aspect != Aspect::offsets)
+                tell_state(view->group);
             if (choice.kind == GroupKind::share) print(share_group_table(*view, aspect, verbose));
             if (choice.kind == GroupKind::streams) {
                 CO_TRY(const std::string text,
@@ -393,7 +394,8 @@ private:
                                  std::to_string(offset.value())});
             }
         }
-        return table(lines, {30, 30, 10, 15});
+        const size_t width = choice.kind == GroupKind::share ? kLeastName : 30;
+        return table(lines, {width, width, 10, 15});
     }
 
     OffsetsByGroup planned_;

@@ -87,7 +87,7 @@ constexpr GroupSetting kGroups[] = {
       kDynamic,
       {},
       "Streams groups always use sticky, the only assignor that Kafka has built in."},
-     {}},
+     "group.streams.assignors"},
     {{"streams.heartbeat.interval.ms", int32, "5000", "1..", kDynamic,
       "The heartbeat interval given to members of this group."},
      "group.streams.heartbeat.interval.ms",

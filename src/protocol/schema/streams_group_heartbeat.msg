@@ -68,7 +68,7 @@ response
   acceptable_recovery_lag_legacy int32                   v0
   task_offset_interval_ms        int32
   acceptable_recovery_lag        int64 = -1              v1+
-  status                         [Status]?
+  status                         [Status]? = empty
   active_tasks                   [TaskIds]?
   standby_tasks                  [TaskIds]?
   warmup_tasks                   [TaskIds]?

@@ -85,7 +85,10 @@ export function groupsPage(page) {
 /** @param {boolean} isShare */
 function positionTable(isShare) {
   /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
-  const delivery = [numbers("In flight", ({ share }) => share?.inFlight), numbers("Redeliveries", ({ share }) => share?.redeliveries, count, "wide")];
+  const delivery = [
+    numbers("In flight", ({ share }) => share?.inFlight),
+    numbers("Redeliveries", ({ share }) => share?.redeliveries, count, "wide"),
+  ];
   /** @type {import("./table.js").Column<import("./lag.js").Position>[]} */
   const columns = [
     texts(
@@ -95,7 +98,9 @@ function positionTable(isShare) {
       ({ topic }) => link(topic, "topics", topic),
     ),
     numbers("Partition", ({ partition }) => partition),
-    isShare ? numbers("Consumers", ({ share }) => share?.consumers, count, "wide") : texts("Consumer", ({ owner }) => owner?.clientId ?? "–", "wide name"),
+    isShare
+      ? numbers("Consumers", ({ share }) => share?.consumers, count, "wide")
+      : texts("Consumer", ({ owner }) => owner?.clientId ?? "–", "wide name"),
     numbers(isShare ? "Start offset" : "Committed", ({ committed }) => committed, count, "wide"),
     numbers("High watermark", ({ end }) => end, count, "wide"),
     ...(isShare ? delivery : []),
@@ -112,14 +117,20 @@ function topologyTable() {
     texts("Subtopology", ({ subtopologyId }) => subtopologyId),
     { title: "Reads", kind: "name", cell: (one) => links(inputTopics(one)) },
     { title: "Repartitions to", kind: "name wide", cell: (one) => links(one.repartitionSinkTopics) },
-    { title: "Changelogs", kind: "name wide", cell: (one) => links(one.stateChangelogTopics.map((/** @type {Message} */ { name }) => name)) },
+    {
+      title: "Changelogs",
+      kind: "name wide",
+      cell: (one) => links(one.stateChangelogTopics.map((/** @type {Message} */ { name }) => name)),
+    },
   ];
   return new Table(columns, { empty: "The group has no topology." });
 }
 
 /** @param {Message[]} tasks */
 function taskNames(tasks = []) {
-  const names = tasks.flatMap(({ subtopologyId, partitions }) => partitions.map((/** @type {number} */ partition) => `${subtopologyId}_${partition}`));
+  const names = tasks.flatMap(({ subtopologyId, partitions }) =>
+    partitions.map((/** @type {number} */ partition) => `${subtopologyId}_${partition}`),
+  );
   return names.length > 40 ? `${count(names.length)} tasks` : names.join(", ") || "–";
 }
 

@@ -23,7 +23,11 @@ import { chunks, groupBy, keyOf } from "./api.js";
  */
 
 /** @type {Record<string, string>} */
-const DESCRIBE_CALLS = { consumer: "ConsumerGroupDescribe", share: "ShareGroupDescribe", streams: "StreamsGroupDescribe" };
+const DESCRIBE_CALLS = {
+  consumer: "ConsumerGroupDescribe",
+  share: "ShareGroupDescribe",
+  streams: "StreamsGroupDescribe",
+};
 /** Each costs a broker one read, so a refresh looks up only so many. */
 const MAX_LOOKUPS = 300;
 /** @type {Map<string, number>} the timestamp at a partition's offset */
@@ -143,7 +147,7 @@ async function addShareOffsets(cluster, node, groups) {
   const leaders = await cluster.onAll("DescribeShareGroupOffsets", { ...request, ottlaDelivery: true });
   const known = (/** @type {number} */ value) => (value >= 0 ? value : undefined);
   for (const group of groups) {
-    /** @type {(response: Message) => (Message & TopicPartition)[]} */
+    /** @type {(response: Message | undefined) => (Message & TopicPartition)[]} */
     const rows = (response) =>
       (find(group, response)?.topics ?? []).flatMap((/** @type {Message} */ { topicName: topic, partitions }) =>
         partitions.map((/** @type {Message} */ row) => ({ ...row, topic, partition: row.partitionIndex })),
@@ -151,8 +155,14 @@ async function addShareOffsets(cluster, node, groups) {
     const delivering = new Map(leaders.flatMap(({ result }) => rows(result)).map((row) => [keyOf(row), row]));
     const consumers = groupBy(group.members?.flatMap(({ assigned }) => assigned) ?? [], keyOf);
     group.positions = rows(stored).map((row) => {
-      const { topic, partition, startOffset, lag, ottlaInFlight, ottlaRedeliveries } = delivering.get(keyOf(row)) ?? row;
-      const share = { lag: known(lag), inFlight: known(ottlaInFlight), redeliveries: known(ottlaRedeliveries), consumers: consumers.get(keyOf(row))?.length ?? 0 };
+      const { topic, partition, startOffset, lag, ottlaInFlight, ottlaRedeliveries } =
+        delivering.get(keyOf(row)) ?? row;
+      const share = {
+        lag: known(lag),
+        inFlight: known(ottlaInFlight),
+        redeliveries: known(ottlaRedeliveries),
+        consumers: consumers.get(keyOf(row))?.length ?? 0,
+      };
       return { topic, partition, committed: known(startOffset), share };
     });
   }

@@ -2,6 +2,7 @@
 // DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets.
 #include "features/groups/handlers/share_offsets.h"
 
+#include "config/internal_topic_names.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "features/groups/share/share_groups.h"
 #include "features/groups/share/share_state_driver.h"
@@ -114,6 +115,8 @@ Task<GroupStartOffsets> describe_start_offsets(GroupContext context, RequestedGr
         }
     }
     if (places.empty() || request.group_id.empty()) co_return group;
+    // Reading the state would create its topic.
+    if (!context.image().topic(broker::kShareStateTopic)) co_return group;
     EndOffsets::Keys keys;
     for (const auto& [key, partitions] : places) keys.push_back(key);
     broker::ShareStateDriver& driver = context.feature().share_state();

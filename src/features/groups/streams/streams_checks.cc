@@ -30,6 +30,9 @@ Status check_id_length(const std::string& id) {
 }
 
 Status check_sent_topology(const StreamsRequest::Topology& topology) {
+    // Kafka could not load such a group.
+    if (topology.epoch < 0)
+        return fail(ErrorCode::streams_invalid_topology_epoch, "The topology epoch is negative.");
     for (const auto& one : topology.subtopologies) {
         TRY_STATUS(check_id_length(one.subtopology_id));
         if (!one.source_topic_regex.empty())
@@ -44,6 +47,15 @@ Status check_sent_topology(const StreamsRequest::Topology& topology) {
     if (protocol::encoded_size(0, to_topology(topology)) <= kMaxTopologyBytes) return {};
     return fail(ErrorCode::streams_invalid_topology,
                 fmt::format("The topology is larger than {} bytes.", kMaxTopologyBytes));
+}
+
+Status check_distinct(const std::vector<StreamsRequest::TaskOffset>& offsets) {
+    std::set<TaskId> seen;
+    for (const auto& one : offsets) {
+        if (!seen.insert({one.subtopology_id, one.partition}).second)
+            return bad_request("A task has two offsets.");
+    }
+    return {};
 }
 
 Status check_task_lists(const StreamsRequest& request) {
@@ -115,6 +127,8 @@ Status StreamsGroups::validate(const Request& request) {
         return bad_request(fmt::format("A member may have {} client tags.", kMaxClientTags));
     }
     TRY_STATUS(check_task_lists(request));
+    if (request.task_offsets) TRY_STATUS(check_distinct(*request.task_offsets));
+    if (request.task_end_offsets) TRY_STATUS(check_distinct(*request.task_end_offsets));
     if (request.topology.has_value() != (epoch == 0))
         return bad_request("A member sends its topology when it joins, and only then.");
     return request.topology ? check_sent_topology(*request.topology) : Status();

@@ -114,9 +114,9 @@ std::string_view StreamsGroup::state() const {
 }
 
 const Tasks& StreamsGroup::target_of(const std::string& member) const {
-    static const Tasks kNoTasks;
+    static const Tasks no_tasks;
     const auto found = targets.find(member);
-    return found == targets.end() ? kNoTasks : found->second;
+    return found == targets.end() ? no_tasks : found->second;
 }
 
 Status StreamsGroup::replay(int16_t type, const StateRecord& record) {

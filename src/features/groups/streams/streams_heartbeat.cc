@@ -117,7 +117,6 @@ void StreamsGroups::leave(const Heartbeat& beat, Turn step) {
     StreamsHeartbeatResult result;
     result.member_id = id;
     result.member_epoch = beat.request.member_epoch;
-    result.status.emplace();
     write.replies.push_back({beat.ticket, Answer::of(std::move(result))});
     step.effects.writes.push_back(std::move(write));
 }
