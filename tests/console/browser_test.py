@@ -13,6 +13,7 @@ import unittest
 import urllib.parse
 
 from console_client import Node, SecuredCluster
+from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
 from harness import cli
 from local_cluster import LocalCluster, is_ready, wait_until
 from messages import Connection
@@ -69,6 +70,33 @@ class BrowserTest(unittest.TestCase):
         self.assertEqual(self.page.evaluate("""[...document.querySelectorAll("html, .scroll, dialog")]
             .filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.innerText.slice(0, 80))"""), [], name)
         self.assertEqual(self.page.evaluate('[window.injected, document.querySelector("b, img[src=x]")]'), [None, None])
+
+
+class GroupTypes(BrowserTest):
+    def test_share_groups_show_their_delivery_and_streams_groups_their_tasks(self):
+        node = self.enterContext(Node(*SETTINGS, "group.streams.num.standby.replicas=1"))
+        cli(node, "topic", "create", "orders")
+        cli(node, "produce", "orders", stdin=b"x\n" * 10)
+        call = caller(self.enterContext(contextlib.closing(Connection(node.port))))
+        topology = counting_topology("totals", "orders")
+        first = StreamsMember(call, "totals", topology).stable().commit("orders", 4)
+        second = StreamsMember(call, "totals", topology, MARKUP)
+        for member in (second, first) * 3:
+            member.beat()
+        self.open(node, "groups")
+        ShareMember(call, "jobs", "orders").work()
+        expect(self.row("jobs").locator("td")).to_contain_text(["jobs", "Stable", "share", "1", "8"])
+        expect(self.row("totals").locator("td")).to_contain_text(["totals", "Stable", "streams", "2", "6"])
+        self.go("groups", "jobs")
+        self.see("In flight", "Redeliveries")
+        expect(self.row("orders").first.locator("td")).to_have_text(
+            ["orders", "0", "1", "0", "10", "3", "1", "8", re.compile(".")])
+        for size, viewport in SIZES.items():
+            self.page.set_viewport_size(viewport)
+            for group, texts in (("jobs", ["In flight"]), ("totals", ["Topology", "1_0", "totals-repartition"])):
+                self.go("groups", group)
+                self.see(*texts)
+                self.screenshot(f"group-{group}-{size}")
 
 
 class Pages(BrowserTest):

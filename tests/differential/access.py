@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Scenarios over all APIs at once: damaged frames, and callers who lack permission. Also ACLs, SASL and tokens."""
+import group_types
 from administration import DRY, QUORUM, WAIT, credential, quota, resource, setting
 from fixtures import BROKER, CLIENT_METRICS, GROUP, LOGGER, TOPIC, ClassicMember, ConsumerMember, Producer, Topic
 from fixtures import all_offsets, batch, new_topic
@@ -66,6 +67,7 @@ def examples(s, topic):
         "ListConfigResources": {"resource_types": [BROKER]}, "DescribeTopicPartitions": {"topics": [name]},
         "AddRaftVoter": voter | WAIT, "RemoveRaftVoter": voter,
     }.items()
+    yield from group_types.examples(s, topic)
     for kind, target in ((TOPIC, topic.name), (BROKER, "1"), (LOGGER, "1"), (GROUP, "g"), (CLIENT_METRICS, "m")):
         yield "DescribeConfigs", resource(kind, target, configuration_keys=["none"])
         yield "AlterConfigs", resource(kind, target) | DRY

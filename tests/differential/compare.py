@@ -38,7 +38,7 @@ def differences(api, kafka, ottla, path=""):
                 yield f"{path}.order", list(kafka), list(ottla)
         elif sorted(kafka) != sorted(ottla):
             yield path, kafka, ottla
-    elif kafka != ottla and not (path.endswith(("error_message", "documentation")) and kafka and ottla):
+    elif kafka != ottla and not (path.endswith(("error_message", "documentation", "status_detail")) and kafka and ottla):
         yield path, kafka, ottla
 
 

@@ -10,13 +10,17 @@ ROLES = ("active_tasks", "standby_tasks", "warmup_tasks")
 SETTINGS = [
     "group.streams.initial.rebalance.delay.ms=0",
     "share.coordinator.state.topic.num.partitions=1",
-    *(f"group.{kind}.{setting}" for kind in ("share", "streams")
-      for setting in ("assignment.interval.ms=0", "session.timeout.ms=900000", "max.session.timeout.ms=900000")),
+    *(
+        f"group.{kind}.{setting}"
+        for kind in ("share", "streams")
+        for setting in ("assignment.interval.ms=0", "session.timeout.ms=900000", "max.session.timeout.ms=900000")
+    ),
 ]
 
 
 def caller(connection):
     """For a cluster of one node."""
+
     def call(api, fields):
         return connection.succeed(api, APIS[api].versions[1], fields)
 
@@ -30,7 +34,11 @@ def counting_topology(application, source, **changelog):
     store = {"name": f"{application}-changelog", "topic_configs": [{"key": "cleanup.policy", "value": "compact"}]}
     return [
         {"subtopology_id": "0", "source_topics": [source], "repartition_sink_topics": [repartition]},
-        {"subtopology_id": "1", "repartition_source_topics": [{"name": repartition}], "state_changelog_topics": [store | changelog]},
+        {
+            "subtopology_id": "1",
+            "repartition_source_topics": [{"name": repartition}],
+            "state_changelog_topics": [store | changelog],
+        },
     ]
 
 
@@ -103,7 +111,11 @@ class StreamsMember(Member):
     def __init__(self, call, group, subtopologies, name="first", **joining):
         super().__init__(call, group, name)
         self.tasks = {role: [] for role in ROLES}
-        self.joining = {"topology": {"subtopologies": subtopologies}, "rebalance_timeout_ms": 900_000, "process_id": name} | joining
+        self.joining = {
+            "topology": {"subtopologies": subtopologies},
+            "rebalance_timeout_ms": 900_000,
+            "process_id": name,
+        } | joining
 
     def fields(self):
         return self.tasks | ({} if self.epoch else self.joining)
@@ -116,5 +128,7 @@ class StreamsMember(Member):
     def commit(self, topic, offset):
         topic_id = self.call("Metadata", {"topics": [{"name": topic}]})["topics"][0]["topic_id"]
         request = {"group_id": self.group, "member_id": self.id, "generation_id_or_member_epoch": self.epoch}
-        self.call("OffsetCommit", request | {"topics": [{"topic_id": topic_id, "partitions": [{"committed_offset": offset}]}]})
+        self.call(
+            "OffsetCommit", request | {"topics": [{"topic_id": topic_id, "partitions": [{"committed_offset": offset}]}]}
+        )
         return self

@@ -20,7 +20,15 @@ from tool_session import ottla_tool
 class GroupTypes(unittest.TestCase):
     def start(self, *settings):
         self.admin = free_port()
-        self.broker = self.enterContext(Broker(*SETTINGS, "offsets.topic.num.partitions=3", "auto.create.topics.enable=false", f"admin.listener=127.0.0.1:{self.admin}", *settings))
+        self.broker = self.enterContext(
+            Broker(
+                *SETTINGS,
+                "offsets.topic.num.partitions=3",
+                "auto.create.topics.enable=false",
+                f"admin.listener=127.0.0.1:{self.admin}",
+                *settings,
+            )
+        )
         cli(self.broker, "topic", "create", "t")
         cli(self.broker, "produce", "t", stdin=b"x\n" * 10)
         return self.connect()
@@ -41,7 +49,10 @@ class GroupTypes(unittest.TestCase):
     def test_a_share_group_shows_lag_records_in_flight_and_redeliveries(self):
         member = ShareMember(self.start(), "jobs", "t").work()
         self.assertEqual(self.rows("group list", "group", "type", "state"), [("jobs", "share", "Stable")])
-        self.assertEqual(self.rows("group describe jobs", "offset", "log_end", "lag", "in_flight", "redeliveries"), [(0, 10, 8, 3, 1)])
+        self.assertEqual(
+            self.rows("group describe jobs", "offset", "log_end", "lag", "in_flight", "redeliveries"),
+            [(0, 10, 8, 3, 1)],
+        )
         self.assertEqual(self.rows("group members jobs", "member", "assignment"), [("first", "t:0")])
         self.assertIn(("member_joined",), self.rows("group rebalances jobs", "cause"))
         for name, value in (("in_flight_records", 3), ("redeliveries_total", 1), ("accepted_records_total", 2)):
@@ -67,21 +78,44 @@ class GroupTypes(unittest.TestCase):
         member = StreamsMember(self.start(), "app", topology).stable().commit("t", 4)
         self.assertIn(("t", 4, 6, "first"), self.rows("group describe app", "topic", "offset", "lag", "member"))
         self.assertEqual(self.rows("group members app", "assignment"), [("ACTIVE: 0:[0]; 1:[0]",)])
-        for line in ('ottla_group_lag_records{group="app",topic="t"} 6', 'ottla_streams_tasks{group="app",role="active"} 2', 'ottla_group_members{group="app",type="streams",state="Stable"} 1'):
+        for line in (
+            'ottla_group_lag_records{group="app",topic="t"} 6',
+            'ottla_streams_tasks{group="app",role="active"} 2',
+            'ottla_group_members{group="app",type="streams",state="Stable"} 1',
+        ):
             self.assertIn(line, self.metrics())
         resource = {"resource_type": 2, "resource_name": "app-changelog", "configuration_keys": ["cleanup.policy"]}
-        self.assertEqual(member.call("DescribeConfigs", {"resources": [resource]})["results"][0]["configs"][0]["value"], "compact")
+        self.assertEqual(
+            member.call("DescribeConfigs", {"resources": [resource]})["results"][0]["configs"][0]["value"], "compact"
+        )
 
         def topics():
-            return {topic["name"] for topic in member.call("Metadata", {"topics": None})["topics"] if not topic["is_internal"]}
+            return {
+                topic["name"]
+                for topic in member.call("Metadata", {"topics": None})["topics"]
+                if not topic["is_internal"]
+            }
 
         delete = "streams-groups --delete --group app --delete-all-internal-topics"
         self.assertEqual(self.tool(delete).returncode, 1)
         member.leave()
-        self.assertEqual(self.tool("streams-groups --reset-offsets --group app --all-input-topics --to-earliest --dry-run --delete-all-internal-topics").returncode, 0)
+        self.assertEqual(
+            self.tool(
+                "streams-groups --reset-offsets --group app --all-input-topics --to-earliest --dry-run "
+                "--delete-all-internal-topics"
+            ).returncode,
+            0,
+        )
         self.assertEqual(len(topics()), 4)
         self.assertEqual(self.tool(delete).returncode, 0)
         self.assertEqual(topics(), {"t", "other-changelog"})
+
+    def test_describing_share_offsets_creates_no_topic(self):
+        call = self.start()
+        group = {"group_id": "none", "topics": [{"topic_name": "t", "partitions": [0]}]}
+        described = call("DescribeShareGroupOffsets", {"groups": [group]})["groups"][0]
+        self.assertEqual(described["topics"][0]["partitions"][0]["start_offset"], -1)
+        self.assertNotIn("__share_group_state", [one["name"] for one in call("Metadata", {"topics": None})["topics"]])
 
     def test_the_status_says_why_an_internal_topic_cannot_be_created(self):
         member = StreamsMember(self.start(), "app", counting_topology("app", "t", replication_factor=5))
@@ -90,7 +124,11 @@ class GroupTypes(unittest.TestCase):
         self.broker.stop()
 
     def test_internal_topics_need_the_clients_permission_and_are_audited(self):
-        call = self.start("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found=true", "ottla.audit.file=audit.log")
+        call = self.start(
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "allow.everyone.if.no.acl.found=true",
+            "ottla.audit.file=audit.log",
+        )
         cli(self.broker, "acl", "allow", "ANONYMOUS", "describe", "topic:app-*")
         cli(self.broker, "acl", "allow", "ANONYMOUS", "alter", "cluster")
         member = StreamsMember(call, "app", counting_topology("app", "t"))
@@ -98,7 +136,11 @@ class GroupTypes(unittest.TestCase):
         cli(self.broker, "acl", "allow", "ANONYMOUS", "create", "topic:app-*")
         member.stable()
         self.broker.stop()
-        lines = [line for path in pathlib.Path(self.broker.directory).glob("audit*") for line in path.read_text().splitlines()]
+        lines = [
+            line
+            for path in pathlib.Path(self.broker.directory).glob("audit*")
+            for line in path.read_text().splitlines()
+        ]
         for api in ("StreamsGroupHeartbeat", "CreateTopics"):
             self.assertTrue(any(api in line and "app-repartition" in line for line in lines), lines)
 
@@ -114,8 +156,14 @@ class GroupTypes(unittest.TestCase):
 
     def test_the_request_quota_throttles_heartbeats(self):
         call = self.start()
-        members = [ShareMember(call, "jobs", "t").stable(), StreamsMember(call, "app", counting_topology("app", "t")).stable()]
-        quota = {"entity": [{"entity_type": "client-id", "entity_name": None}], "ops": [{"key": "request_percentage", "value": 0.001}]}
+        members = [
+            ShareMember(call, "jobs", "t").stable(),
+            StreamsMember(call, "app", counting_topology("app", "t")).stable(),
+        ]
+        quota = {
+            "entity": [{"entity_type": "client-id", "entity_name": None}],
+            "ops": [{"key": "request_percentage", "value": 0.001}],
+        }
         call("AlterClientQuotas", {"entries": [quota]})
         for member in members:
             member.until(lambda response: response["throttle_time_ms"] > 0)

@@ -54,11 +54,7 @@ def migration(checks):
         with checks.check("the fixes that `ottla migrate check` names make Apache Kafka replaceable"):
             harness.cli(kafka, "produce", "t", stdin=b"x\n")
             found = problems()
-            suite.equal(
-                ["features", "features", "settings"], [row["check"] for row in found], f"the problems of {found}"
-            )
-            for row in found[:2]:
-                harness.cli(kafka, *row["fix"].split()[1:])
+            suite.equal(["settings"], [row["check"] for row in found], f"the problems of {found}")
             kafka.stop()
             kafka.overrides = []
             kafka.start()

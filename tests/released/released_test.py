@@ -13,6 +13,9 @@ import interfaces
 import workload
 from deployment import Deployment, eventually, expect
 
+from group_members import ShareMember, StreamsMember, counting_topology  # isort: skip (deployment adds the path)
+from harness import OTTLA, START_LIMIT_SECONDS, run  # isort: skip
+
 RELEASES = sorted(path.parent for path in archive.HERE.glob("*/api-versions.txt"))
 
 
@@ -171,6 +174,40 @@ class Commands(Release):
         for code, command, fields in commands.parse(self.lines("commands")):
             with self.subTest(command):
                 shell.check(code, command, fields)
+
+
+class FeatureLevels(unittest.TestCase):
+    def test_share_and_streams_groups_can_be_enabled_once_every_node_is_upgraded(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        count = archive.unpack(archive.HERE / "78792b5/three-nodes-stopped.tar.xz", directory)
+        cluster = Deployment(directory, count, "share.coordinator.state.topic.num.partitions=3")
+        last = cluster.nodes.pop()  # Its registration is still that of the release.
+        self.enterContext(cluster)
+        server = f"--bootstrap-server={cluster.host}:{cluster.nodes[0].port}"
+
+        def call(api, fields):
+            return cluster.call(api, 1, fields, cluster.coordinator(fields["group_id"]))
+
+        members = {
+            "share.version=2": ShareMember(call, "jobs", "orders"),
+            "streams.version=1": StreamsMember(call, "app", counting_topology("app", "orders")),
+        }
+        for level, member in members.items():
+            self.assertEqual(cluster.connection(1).call(member.API, 1, member.request())["error_code"], 35)
+            self.assertIn(b"3 only supports", run(OTTLA, "feature", "upgrade", level, server, check=False).stderr)
+        cluster.nodes.append(self.enterContext(last))
+        eventually(
+            lambda: expect(
+                run(OTTLA, "feature", "upgrade", *members, server, check=False).returncode == 0,
+                "the upgrade is refused",
+            ),
+            START_LIMIT_SECONDS,
+        )
+        for node in cluster.nodes:
+            connection = cluster.connection(node.number)
+            eventually(lambda on=connection: expect(on.call(ShareMember.API, 1, {})["error_code"] != 35, "disabled"))
+        for member in members.values():
+            member.stable()
 
 
 def add_test_cases(folder):

@@ -63,6 +63,15 @@ def of_groups():
     yield "ConsumerGroupHeartbeat", 1, dict(group_id="other", member_id="m", member_epoch=5,
                                             subscribed_topic_names=[TOPIC])
     yield "ConsumerGroupDescribe", 1, dict(group_ids=[CONSUMERS])
+    stranger, missing = dict(group_id="other", member_id="m", member_epoch=5), dict(topic_name="missing")
+    yield "ShareGroupHeartbeat", 1, stranger | dict(subscribed_topic_names=[TOPIC])
+    yield "StreamsGroupHeartbeat", 1, stranger | dict(topology=dict(subtopologies=[dict(source_topics=[TOPIC])]))
+    yield "ShareGroupDescribe", 1, dict(group_ids=["other"])
+    yield "StreamsGroupDescribe", 1, dict(group_ids=["other"])
+    yield "StreamsGroupTopologyDescriptionUpdate", 0, dict(group_id="other", member_id="m")
+    yield "DescribeShareGroupOffsets", 1, dict(groups=[dict(group_id="other", topics=[missing | dict(partitions=[0])])])
+    yield "AlterShareGroupOffsets", 0, dict(group_id="other", topics=[missing | dict(partitions=[{}])])
+    yield "DeleteShareGroupOffsets", 0, dict(group_id="other", topics=[missing])
 
 
 def of_transactions():

@@ -15,6 +15,7 @@ ottla_units(ottla_simulator
         workload_operator.cc workload_producer.cc workload_unclean.cc
     UNIT quorum_scenario.cc storage_program.cc workload_chain.cc workload_reader.cc workload_vandal.cc
     UNIT storage_points.cc storage_world.cc
+    UNIT workload_streams.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc
     UNIT workload_pacer.cc)
@@ -45,7 +46,7 @@ add_test(NAME sim_storage COMMAND ottla_sim --scenario storage --seeds 151..600 
 add_test(NAME sim_points COMMAND ottla_sim --scenario points --seeds 5 --quiet)
 add_test(NAME sim_transaction_points COMMAND ottla_sim --scenario transaction-points --seeds 3 --quiet)
 set_tests_properties(sim sim_storage sim_points sim_transaction_points PROPERTIES LABELS sim TIMEOUT 1500)
-foreach(scenario quorum quorum-groups quorum-transactions fencing)
+foreach(scenario quorum quorum-groups quorum-streams quorum-transactions fencing)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
@@ -63,6 +64,7 @@ function(ottla_finds_bugs scenario)
 endfunction()
 ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     move-drops-request)
+ottla_finds_bugs(quorum-streams assign-unreleased-task ignore-task-process commit-old-generation)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
 ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections

@@ -20,6 +20,8 @@ struct PlantedBug {
 inline constexpr std::array kGroupBugs = {
     PlantedBug{"tell-before-committed", &TestFaults::tell_before_committed},
     PlantedBug{"commit-old-generation", &TestFaults::commit_old_generation},
+    PlantedBug{"assign-unreleased-task", &TestFaults::assign_unreleased_task},
+    PlantedBug{"ignore-task-process", &TestFaults::ignore_task_process},
 };
 
 /// Of connections: the cluster scenario finds them.
@@ -100,6 +102,9 @@ inline constexpr auto kBugNames = [] {
 /// files, logs that are truncated or cleaned, or a disk that lies.
 inline constexpr std::array kBrokerBugs = {kBugNames[0], kBugNames[1], kBugNames[2],
                                            kServerBugs[0].name};
+
+inline constexpr std::array kStreamsBugNames = {kGroupBugs[1].name, kGroupBugs[2].name,
+                                                kGroupBugs[3].name};
 
 inline constexpr std::array kGroupBugNames = {kBugNames[0], kGroupBugs[0].name, kGroupBugs[1].name};
 

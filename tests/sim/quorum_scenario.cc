@@ -10,6 +10,7 @@
 #include "tests/sim/workload.h"
 #include "tests/sim/workload_chain.h"
 #include "tests/sim/workload_group.h"
+#include "tests/sim/workload_streams.h"
 
 namespace ottla::sim {
 
@@ -148,6 +149,17 @@ ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options) {
     if (cluster.failure().empty() && can_spare_a_node(cluster))
         work_without_a_node(cluster, faults);
     if (cluster.failure().empty()) crash_and_read(cluster);
+    return outcome_of(cluster, faults);
+}
+
+ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options) {
+    ClusterOptions cluster_options = options_of(options);
+    add_streams_settings(cluster_options);
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    cluster.start_brokers();
+    run_streams_workload(cluster, [&] { work_under_faults(cluster, faults); });
+    if (cluster.failure().empty()) wait_for_calm(cluster);
     return outcome_of(cluster, faults);
 }
 

@@ -46,6 +46,7 @@ ScenarioOutcome run_damage_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_points_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_cluster_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_groups_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_overload_scenario(const ScenarioOptions& options);
