@@ -16,7 +16,7 @@ constexpr std::string_view kClientProperties[] = {
     "client_instance_id",    "client_id",         "client_software_name", "client_software_version",
     "client_source_address", "client_source_port"};
 
-// Named to be checked, not read: nothing here acts on them.
+constexpr std::string_view kDeadLetterTopic{"errors.deadletterqueue.topic.name"};
 constexpr std::string_view kOffsetReset{"share.auto.offset.reset"};
 constexpr std::string_view kMatch{"match"};
 
@@ -85,6 +85,9 @@ Status check_one(const Settings& settings, std::string_view name, std::string_vi
     TRY_STATUS(check_value(setting->row, given));
     const std::string value = plain_value(setting->row, given);
     if (name == kOffsetReset) return check_offset_reset(value);
+    if (name == kDeadLetterTopic && value.starts_with("__")) {
+        return bad(fmt::format("{} must not begin with \"__\", as internal topics do", name));
+    }
     return check_bounds(settings, *setting, value);
 }
 

@@ -84,7 +84,7 @@ TEST_F(FeatureUpdatesTest, ALevelThatIsNotServedIsRefusedByName) {
     EXPECT_EQ(update("flying.version", 0), ErrorCode::invalid_update_version);
 }
 
-TEST_F(FeatureUpdatesTest, WhatKafkaFinalizedCanBeTakenBackAlsoWhereItIsNotServed) {
+TEST_F(FeatureUpdatesTest, WhatKafkaFinalizedCanBeTakenBack) {
     finalize("share.version", 1);
     EXPECT_EQ(update("share.version", 1), ErrorCode::none) << "it is so";
     EXPECT_EQ(update("share.version", 0, kSafeDowngrade), ErrorCode::none);
@@ -93,7 +93,7 @@ TEST_F(FeatureUpdatesTest, WhatKafkaFinalizedCanBeTakenBackAlsoWhereItIsNotServe
 
 TEST_F(FeatureUpdatesTest, AllOrNothing) {
     auto request =
-        request_for({{"metadata.version", 26, kUpgrade}, {"share.version", 2, kUpgrade}});
+        request_for({{"metadata.version", 26, kUpgrade}, {"share.version", 3, kUpgrade}});
     auto decision = decide_update(request);
     EXPECT_TRUE(decision.records.empty());
     EXPECT_TRUE(decision.response.results.empty());

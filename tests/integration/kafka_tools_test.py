@@ -154,7 +154,7 @@ class Storage(unittest.TestCase):
         config = pathlib.Path(broker.directory, "server.properties")
         config.write_text(f"listeners=PLAINTEXT://{broker.address}\nlog.dirs={broker.data}\n")
         words = ["format", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", config, "--release-version", "4.0", "--feature"]
-        self.assertEqual(ottla_tool("storage", *words, "share.version=1").returncode, 1)
+        self.assertEqual(ottla_tool("storage", *words, "share.version=3").returncode, 1)
         self.assertEqual(ottla_tool("storage", *words, "transaction.version=1").returncode, 0)
         with broker:
             levels = {row["feature"]: row["level"] for row in ask(broker, "feature", "list") if row["level"]}

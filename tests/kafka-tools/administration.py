@@ -160,7 +160,7 @@ def change_features(broker):
     assert "transaction.version was upgraded to 2" in output, output
     output = tool("downgrade", "--feature", "metadata.version=22", check=False)
     assert "Could not downgrade metadata.version to 22" in output, output
-    output = tool("upgrade", "--feature", "share.version=1", check=False)
+    output = tool("upgrade", "--feature", "share.version=3", check=False)
     assert "share.version" in output and "1 out of 1 operation(s) failed" in output, output
     suite.equal(before, features(broker)["metadata.version"], "level in the end")
 

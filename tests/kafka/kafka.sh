@@ -13,12 +13,13 @@
 #                                           is the one it was formatted with, or 1
 #
 # KAFKA_CACHE  where the jars go (default ~/.cache/ottla/apache-kafka)
+# KAFKA_VERSION  another release than that of pom.xml
 # KAFKA_HEAP   memory options of a broker (default -Xmx512m); TOOL_HEAP of a tool (default -Xmx256m)
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd -P)
 root=$(cd "$here/../.." && pwd -P)
-cache=${KAFKA_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ottla/apache-kafka}
+cache=${KAFKA_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ottla/apache-kafka}${KAFKA_VERSION:+-$KAFKA_VERSION}
 logging=("-Dlog4j2.configurationFile=$here/log4j2.properties" -Dlog4j2.disable.jmx=true)
 
 die() { printf 'kafka.sh: %s\n' "$*" >&2; exit 1; }
@@ -41,6 +42,7 @@ fetch_jars() {
     if [[ -f $cache/pom.xml ]] && cmp -s "$here/pom.xml" "$cache/pom.xml"; then return; fi
     rm -rf "$cache/jars"
     mvn -q -B -f "$here/pom.xml" dependency:copy-dependencies -DincludeScope=runtime \
+        ${KAFKA_VERSION:+"-Dkafka.version=$KAFKA_VERSION"} \
         -DoutputDirectory="$cache/jars" </dev/null >&2 || die "Maven Central did not give us Apache Kafka's jars"
     cp "$here/pom.xml" "$cache/pom.xml"
     exec 9>&-
@@ -84,6 +86,8 @@ offsets.topic.replication.factor=1
 offsets.topic.num.partitions=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
+share.coordinator.state.topic.replication.factor=1
+share.coordinator.state.topic.min.isr=1
 group.initial.rebalance.delay.ms=0
 PROPERTIES
     for pair in "$@"; do printf '%s\n' "$pair"; done
@@ -122,5 +126,5 @@ case ${1:-} in
     serve-tools) serve_tools ;;
     format) shift; format "$@" ;;
     start) shift; start "$@" ;;
-    *) sed -n '3,17s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; [[ -z ${1:-} ]] || die "no verb '$1'" ;;
+    *) sed -n '3,18s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; [[ -z ${1:-} ]] || die "no verb '$1'" ;;
 esac

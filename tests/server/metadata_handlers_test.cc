@@ -131,7 +131,7 @@ TEST_F(DispatchTest, UnknownKeysVersionsAndGarbageCloseWithoutAnAnswer) {
         "\x7f\x7f\0\0\0\0\0\x01\xff\xff"sv,    // no such API
         "\0\x03\0\x63\0\0\0\x01\xff\xff\0"sv,  // Metadata v99
         "\0\0\0\x02\0\0\0\x01\xff\xff"sv,      // Produce v2 is advertised, not served
-        "\0\x4c\0\x01\0\0\0\x01\xff\xff\0"sv,  // ShareGroupHeartbeat: not served yet
+        "\0\x3f\0\x01\0\0\0\x01\xff\xff\0"sv,  // BrokerHeartbeat: only for controllers
         "\0\x03"sv,                            // torn header
         ""sv,
     };

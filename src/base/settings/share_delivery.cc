@@ -60,7 +60,8 @@ constexpr Setting kShareDeliveryRows[] = {
      "The coordinator loads its log in pieces of 1 MiB."},
     {kShareCoordinatorSnapshotUpdateRecordsPerSnapshot, int32, "500", "0..500", kStatic,
      "How many updates of a share partition are written between two snapshots."},
-    {"share.coordinator.state.topic.compression.codec", int32, "0", "", kStatic, {}},
+    {"share.coordinator.state.topic.compression.codec", int32, "0", "", kStatic,
+     "The codec of the batches in __share_group_state: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."},
     {kShareCoordinatorStateTopicMinIsr, int16, "2", "1..", kStatic,
      "The min.insync.replicas with which __share_group_state is created. If the topic has fewer "
      "replicas, all of them are required."},

@@ -28,6 +28,11 @@ Duration ShareCoordinators::commit_timeout() const {
     return interval_of(services_.node.settings.number(setting::kShareCoordinatorWriteTimeoutMs));
 }
 
+int64_t ShareCoordinators::codec_id() const {
+    constexpr std::string_view kCodec = "share.coordinator.state.topic.compression.codec";
+    return services_.node.settings.number(NumberKey(kCodec));
+}
+
 std::optional<ShareCoordinators::Location> ShareCoordinators::locate(const ShareKey& key) const {
     const metadata::TopicPtr topic = services_.metadata.image().topic(broker::kShareStateTopic);
     if (!topic) return std::nullopt;

@@ -25,6 +25,7 @@ public:
 private:
     std::unique_ptr<coordinator::Machine> make_machine() override;
     [[nodiscard]] Duration commit_timeout() const override;
+    [[nodiscard]] int64_t codec_id() const override;
     void started(One& one) override { runtime().spawn(prune_periodically(one)); }
 
     Task<Result<Result<StoredState>>> serve_here(PartitionKey partition,

@@ -101,6 +101,7 @@ struct StateClient::Round {
     explicit Round(Runtime& runtime) : done(runtime) {}
     RemoteCalls calls;
     size_t size = 0;
+    bool was_sent = false;
     Status sent;
     Event done;
 };
@@ -181,6 +182,11 @@ Task<Result<StoredState>> StateClient::call_remote(BrokerId coordinator,
         (void)co_await round->done.wait();
     }
     if (mine.result) co_return *std::move(mine.result);
+    // The request may still arrive, after a repetition and the first acknowledgements, and undo those.
+    // So it is left to the group coordinator, whose next attempt fences it with a higher state epoch.
+    if (round->was_sent && request.operation == StateOperation::initialize) {
+        co_return fail(ErrorCode::request_timed_out, "the share coordinator has not responded");
+    }
     co_return fail(ErrorCode::coordinator_not_available,
                    round->sent ? "the coordinator's response lacks the partition"
                                : round->sent.error().detail);
@@ -192,6 +198,7 @@ Task<Status> StateClient::send(BrokerId coordinator, Round& round) {
     const Instant deadline = runtime().now() + kRequestTimeout;
     CO_TRY(client::Connection* const connection, co_await links_.to(coordinator, deadline));
     CO_TRY(const int16_t version, connection->version_of(format.api));
+    round.was_sent = true;
     auto calling = connection->call_encoded(format.api, version,
                                             format.encode(round.calls, version), deadline);
     CO_TRY(const Buffer body, co_await std::move(calling));

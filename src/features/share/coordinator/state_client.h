@@ -22,6 +22,7 @@ public:
 
     /// Retries while the coordinator is unreachable, moves or loads. At the deadline, or when the
     /// broker stops, it fails with coordinator_not_available; a write may then still take effect.
+    /// An initialization without a response is not repeated, and fails with request_timed_out.
     Task<Result<StoredState>> call(StateRequest request, Instant deadline);
 
     Task<Results> initialize(std::string group,

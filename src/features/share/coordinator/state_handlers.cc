@@ -78,7 +78,7 @@ Task<typename Request::Response> handle_state(StateContext context, Request requ
 template <class Request, StateOperation Operation>
 constexpr server::ApiHandler state_row(int16_t max_version) {
     return server::row<handle_state<Request, Operation>>(0, max_version, server::Flow::pipelined,
-                                                         {});
+                                                         security::kNoPermission);
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ Task<Result<metadata::TopicPtr>> DeadLetters::find_topic(std::string name) {
         }
         CO_TRY_STATUS(co_await create_topic(name));
     }
-    const metadata::TopicPtr topic = view.image().topic(name);
+    metadata::TopicPtr topic = view.image().topic(name);
     if (!topic) co_return fail(ErrorCode::unknown_topic_or_partition, "it is being created");
     if (!topic_flag(view.settings(), view.image().config(metadata::ResourceType::topic, name),
                     kEnableSetting)) {

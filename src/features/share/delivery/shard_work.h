@@ -26,6 +26,9 @@ struct PartitionWork {
     Offset arrival_end = kNoOffset;
     Acquisition taken;
     Chain records;
+
+    /// Also if its acknowledgements were invalid and dropped.
+    [[nodiscard]] bool acknowledges() const { return !acknowledgements.empty() || !acknowledged; }
 };
 
 struct ShardWork {

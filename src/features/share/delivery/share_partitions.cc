@@ -64,7 +64,7 @@ SharePartitions::Pointer SharePartitions::find(const ShareKey& key) const {
 
 Result<SharePartitions::Pointer> SharePartitions::open(const ShareKey& key,
                                                        LeaderEpoch leader_epoch) {
-    const Pointer old = find(key);
+    Pointer old = find(key);
     if (old && old->closed_by() == nullptr) return old;
     if (!old && partitions_.size() >= kMaxPerShard) {
         services_.shard.limits.reached(broker::Limit::share_partitions, kMaxPerShard);

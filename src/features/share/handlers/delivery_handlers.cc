@@ -127,7 +127,9 @@ void add_fetch_results(const ShareContext& context,
                        ShareRequest& steps,
                        ShareFetchResponse& response) {
     for (auto& [key, one] : steps.partitions()) {
-        if (!one.is_named && one.fetched && one.records.empty()) continue;
+        const bool has_fetch_result =
+            (one.is_named && one.is_fetched) || !one.fetched || !one.records.empty();
+        if (!has_fetch_result && !one.acknowledges()) continue;
         auto& result = add_result(context, key, one.fetched, response);
         if (!one.acknowledged) {
             result.acknowledge_error_code = wire_code(one.acknowledged.error().code);
@@ -144,7 +146,8 @@ void add_fetch_results(const ShareContext& context,
 Task<ShareFetchResponse> handle_share_fetch(ShareContext context, ShareFetchRequest request) {
     ShareRequest steps(context, session_of(request));
     const broker::FetchLimits limits = limits_of(context, request);
-    const bool fetches = request.share_session_epoch != kClosingEpoch && request.max_records > 0;
+    const bool fetches = request.share_session_epoch != kClosingEpoch && request.max_records > 0 &&
+                         request.max_bytes > 0;
     Status begun = read_fetch(request, steps);
     if (begun) begun = co_await steps.begin(fetches);
     if (!begun) {
@@ -174,8 +177,9 @@ Task<ShareAcknowledgeResponse> handle_share_acknowledge(ShareContext context,
     co_await steps.acknowledge();
     ShareAcknowledgeResponse response;
     response.acquisition_lock_timeout_ms = steps.lock_timeout_ms();
-    for (const auto& [key, one] : steps.partitions())
-        add_result(context, key, one.acknowledged, response);
+    for (const auto& [key, one] : steps.partitions()) {
+        if (one.acknowledges()) add_result(context, key, one.acknowledged, response);
+    }
     co_return response;
 }
 

@@ -70,8 +70,7 @@ Result<PartitionWork*> ShareRequest::add(const PartitionKey& key) {
 Task<Status> ShareRequest::begin(bool fetches) {
     for (const auto& [key, one] : partitions_) {
         if (!session_.is_fetch) break;
-        if (session_.epoch == kOpeningEpoch &&
-            (!one.acknowledgements.empty() || !one.acknowledged)) {
+        if (session_.epoch == kOpeningEpoch && one.acknowledges()) {
             co_return fail(ErrorCode::invalid_request,
                            "a request that opens a share session cannot acknowledge");
         }

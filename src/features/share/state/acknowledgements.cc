@@ -10,7 +10,7 @@ Status append_acknowledgements(std::vector<AckRange>& ranges,
                                Offset last,
                                std::span<const int8_t> types,
                                bool may_renew) {
-    const Offset min_first = ranges.empty() ? Offset{0} : ranges.back().end;
+    const Offset min_first = ranges.empty() ? kNoOffset : ranges.back().end;
     if (first < min_first || last < first || last.value() == INT64_MAX) {
         return fail(ErrorCode::invalid_request,
                     "acknowledgement batches must ascend without overlap");

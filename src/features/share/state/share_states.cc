@@ -57,12 +57,23 @@ void apply_update(StoredState& state, const StoredState& update) {
     state.ranges = combine_ranges(state.ranges, state.start);
 }
 
-Status check_request(const StateRequest& request, const metadata::MetadataImage& image) {
+Status check_request(const StateRequest& request,
+                     const metadata::MetadataImage& image,
+                     bool has_state) {
     const PartitionKey& partition = request.key.partition;
     if (partition.index.value() < 0)
         return fail(ErrorCode::invalid_request, "the partition index is negative");
     if (request.key.group.size() > INT16_MAX)
         return fail(ErrorCode::invalid_request, "the group id is too long");
+    const StateOperation operation = request.operation;
+    const bool is_of_leader =
+        operation == StateOperation::read || operation == StateOperation::write;
+    if (request.state.state_epoch < 0 || (is_of_leader && request.state.leader_epoch.value() < 0)) {
+        return fail(ErrorCode::invalid_request, "an epoch is negative");
+    }
+    if (is_of_leader && !has_state) {
+        return fail(ErrorCode::invalid_request, "the share group has no state in this partition");
+    }
     const metadata::TopicPtr topic = image.topic(partition.topic_id);
     if (!topic || topic->partition(partition.index) == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition, "the partition does not exist");
@@ -71,7 +82,7 @@ Status check_request(const StateRequest& request, const metadata::MetadataImage&
 }
 
 Status check_epoch(ErrorCode code, int32_t given, int32_t stored) {
-    if (given == -1 || given >= stored) return {};
+    if (given >= stored) return {};
     return fail(code, fmt::format("the epoch {} is older than the stored epoch {}", given, stored));
 }
 
@@ -82,7 +93,7 @@ void ShareStates::serve(coordinator::Ticket ticket,
                         const metadata::MetadataImage& image,
                         coordinator::Turn step) {
     coordinator::Write write;
-    const Status valid = check_request(request, image);
+    const Status valid = check_request(request, image, entries_.contains(request.key));
     Result<StoredState> result =
         valid ? decide(request, step.moment.wall, write.records) : std::unexpected(valid.error());
     if (write.records.empty()) return step.effects.reply(ticket, std::move(result), log_end_);
@@ -116,17 +127,15 @@ Result<StoredState> ShareStates::decide(const StateRequest& request,
         records.push_back(snapshot_record(key, initial, entry.snapshot_epoch, now, now));
         return StoredState();
     }
-    if (found == entries_.end()) {
-        return fail(ErrorCode::invalid_request, "the share group has no state in this partition");
-    }
     TRY_STATUS(check_epoch(ErrorCode::fenced_leader_epoch, given.leader_epoch.value(),
                            entry.fence.value()));
     const bool is_read = operation == StateOperation::read;
     if (!is_read)
         TRY_STATUS(
             check_epoch(ErrorCode::fenced_state_epoch, given.state_epoch, stored.state_epoch));
-    const StoredState fencing{.state_epoch = -1, .leader_epoch = given.leader_epoch};
-    TRY(StateRecord record, record_change(key, entry, is_read ? fencing : given, now));
+    StoredState change = is_read ? StoredState() : given;
+    change.leader_epoch = is_read ? given.leader_epoch : stored.leader_epoch;
+    TRY(StateRecord record, record_change(key, entry, std::move(change), now));
     records.push_back(std::move(record));
     return is_read ? stored : StoredState();
 }
@@ -142,7 +151,6 @@ Result<StateRecord> ShareStates::record_change(const ShareKey& key,
         change.start = stored.start;
         change.complete_count = std::max(change.complete_count, stored.complete_count);
     }
-    if (change.leader_epoch == kNoLeaderEpoch) change.leader_epoch = stored.leader_epoch;
     change.ranges = combine_ranges(change.ranges, change.start);
 
     const bool may_overflow = 2 * (stored.ranges.size() + change.ranges.size()) > kMaxRanges;

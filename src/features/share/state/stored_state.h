@@ -37,7 +37,7 @@ struct StateRange {
     bool operator==(const StateRange&) const = default;
 };
 
-/// In a write, -1 leaves an epoch or the start offset as it is.
+/// In a write, a start offset of -1 leaves the stored one as it is.
 struct StoredState {
     int32_t state_epoch = 0;
     LeaderEpoch leader_epoch{0};
