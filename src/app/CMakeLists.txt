@@ -9,7 +9,8 @@ ottla_module(app EXCEPTIONS COLD
         common/environment.cc common/java_web_options.cc common/output.cc common/setting_warnings.cc
         common/error_text.cc common/spelling.cc common/standard_streams.cc common/text_file.cc common/yaml.cc
     UNIT cli/cluster_checks.cc cli/placement.cc common/mounted_secrets.cc daemon/console_log.cc daemon/log_floods.cc
-    UNIT cli/consume_command.cc cli/consume_loop.cc cli/line_reader.cc cli/produce_command.cc cli/produce_loop.cc
+    UNIT cli/consume_command.cc cli/consume_loop.cc cli/consume_share.cc
+        cli/line_reader.cc cli/produce_command.cc cli/produce_loop.cc
         cli/record_text.cc kafka_tools/client_properties.cc kafka_tools/kafka_console.cc
         kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc
     UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc

@@ -54,6 +54,31 @@ private:
 
 }  // namespace
 
+Status append_records(const BatchView& batch,
+                      int32_t partition,
+                      Offset from,
+                      Codecs& codecs,
+                      std::vector<ConsumedRecord>& out) {
+    if (batch.is_control() || batch.record_count() <= 0) return {};
+    TRY(const auto plain, codecs.records_of(batch, kMaxPlainBytes));
+    RecordIterator records(batch, plain);
+    Record record;
+    while (records.next(record)) {
+        const Offset offset = batch.base_offset() + record.offset_delta;
+        if (offset < from) continue;
+        out.push_back({.partition = partition,
+                       .offset = offset,
+                       .timestamp = record.timestamp,
+                       .key = text_of(record.key),
+                       .value = text_of(record.value),
+                       .timestamp_type = batch.timestamp_type()});
+        for (const RecordHeader& header : record.headers) {
+            out.back().headers.push_back({std::string(header.key), text_of(header.value)});
+        }
+    }
+    return records.finish();
+}
+
 Consumer::Consumer(Client& client, std::string topic, int32_t partition_bytes)
     : client_(client), topic_(std::move(topic)), partition_bytes_(partition_bytes) {}
 
@@ -251,25 +276,7 @@ Status Consumer::take_batch(int32_t partition,
                             const BatchView& batch,
                             std::vector<ConsumedRecord>& out) {
     Offset& position = positions_[partition];
-    if (!batch.is_control() && batch.record_count() > 0) {
-        TRY(const auto plain, codecs_.records_of(batch, kMaxPlainBytes));
-        RecordIterator records(batch, plain);
-        Record record;
-        while (records.next(record)) {
-            const Offset offset = batch.base_offset() + record.offset_delta;
-            if (offset < position) continue;
-            out.push_back({.partition = partition,
-                           .offset = offset,
-                           .timestamp = record.timestamp,
-                           .key = text_of(record.key),
-                           .value = text_of(record.value),
-                           .timestamp_type = batch.timestamp_type()});
-            for (const RecordHeader& header : record.headers) {
-                out.back().headers.push_back({std::string(header.key), text_of(header.value)});
-            }
-        }
-        TRY_STATUS(records.finish());
-    }
+    TRY_STATUS(append_records(batch, partition, position, codecs_, out));
     position = std::max(position, batch.offset_end());
     return {};
 }

@@ -29,7 +29,15 @@ struct ConsumedRecord {
     std::optional<std::string> value;
     std::vector<Header> headers{};
     TimestampType timestamp_type = TimestampType::create_time;
+    int16_t delivery_count = 0;  ///< in a share group
 };
+
+/// Appends the records of a fetched batch that are at or above `from`. A control batch has none.
+Status append_records(const BatchView& batch,
+                      int32_t partition,
+                      Offset from,
+                      Codecs& codecs,
+                      std::vector<ConsumedRecord>& out);
 
 enum class StartAt : int8_t { latest = -1, earliest = -2 };
 

@@ -1,6 +1,6 @@
 # Real clients against the real binary; Debian packages only (kcat, python3).
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
-foreach(name records_commands apply doctor help group_types kafka_tools moves telemetry
+foreach(name records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
         start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics console
         health runbooks listeners placement)

@@ -89,6 +89,18 @@ Status take_range(Arguments& arguments, Consume& consume) {
     return {};
 }
 
+/// Call it after the other options were taken.
+Status take_share(Arguments& arguments, ConsumeOptions& options) {
+    if (options.group.empty()) return usage_error("--share requires --group GROUP");
+    if (options.start != client::kLogEnd ||
+        options.isolation != client::Isolation::read_uncommitted) {
+        return usage_error(
+            "--share cannot be combined with --from-beginning, --to-end or --isolation-level; set "
+            "the group's share.auto.offset.reset or share.isolation.level");
+    }
+    return options.take_acknowledgement(arguments);
+}
+
 Result<std::unique_ptr<Command>> read_consume(Arguments& arguments) {
     auto consume = std::make_unique<Consume>();
     ConsumeOptions& options = consume->options;
@@ -107,6 +119,7 @@ Result<std::unique_ptr<Command>> read_consume(Arguments& arguments) {
         return usage_error("with --format, use %k and %h instead of --keys and --headers");
     consume->has_own_format = format.has_value();
     TRY(consume->format, RecordFormat::parse(format.value_or(columns + "%v\n")));
+    if (arguments.flag("--share")) TRY_STATUS(take_share(arguments, options));
     options.topics = arguments.words();
     if (options.topics.empty()) return usage_error(kConsumeUsage);
     return consume;

@@ -52,6 +52,12 @@ Task<Status> ConsumeLoop::run(Session session) {
         }
         co_return co_await read(session);
     }
+    if (options.acknowledgement) {
+        client::ShareConsumer consumer(session.client, options.group, options.topics);
+        const Status done = co_await read_shared(session, consumer);
+        co_await consumer.close();
+        co_return done;
+    }
     client::GroupMember member(session.client, options.group, options.topics);
     member_ = &member;
     const Status done = co_await read(session);

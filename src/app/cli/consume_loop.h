@@ -13,6 +13,7 @@
 #include "app/cli/cli.h"
 #include "client/consumer.h"
 #include "client/group_member.h"
+#include "client/share_consumer.h"
 
 namespace ottla::app {
 
@@ -36,10 +37,14 @@ struct ConsumeOptions {
     std::optional<int64_t> max_records;
     std::optional<Duration> idle_timeout;
     int32_t fetch_bytes = 1024 * 1024;  ///< per partition
+    /// If set, `group` is a share group, and this is what happens to delivered records.
+    std::optional<client::Acknowledgement> acknowledgement;
 
     /// earliest, latest or a number.
     Status set_offset(std::string_view text);
     Status set_isolation(std::string_view text);
+    /// Makes `group` a share group, by the flags --release and --reject.
+    Status take_acknowledgement(Arguments& arguments);
 };
 
 class ConsumeLoop : public Command {
@@ -54,6 +59,11 @@ protected:
     /// Returns false if the reader of the output has left.
     virtual Result<bool> deliver(const std::string& topic,
                                  std::span<const client::ConsumedRecord> records) = 0;
+
+    /// For `deliver`: in a share group, this record is rejected whatever happens to the others.
+    void reject(const std::string& topic, const client::ConsumedRecord& record) {
+        if (options.acknowledgement) rejected_.emplace(topic, record.partition, record.offset);
+    }
 
     [[nodiscard]] int64_t delivered() const { return delivered_; }
     [[nodiscard]] Duration time_in_rebalances() const { return time_in_rebalances_; }
@@ -72,6 +82,7 @@ private:
     Task<Status> find_ends(Session session);
     void assign(const Offsets& positions);
     Task<Status> read(Session session);
+    Task<Status> read_shared(Session session, client::ShareConsumer& consumer);
     /// Polls every topic once. Returns false if the reader of the output has left.
     Task<Result<bool>> poll_topics();
     /// Drops the records outside the range and beyond `max_records`.
@@ -87,6 +98,7 @@ private:
     Offsets next_;  ///< the first offset that was not delivered
     std::optional<Offsets> ends_;
     Offsets committed_;
+    client::ShareConsumer::RecordIds rejected_;
     client::GroupMember* member_ = nullptr;
     bool is_assigned_ = false;
     bool is_interrupted_ = false;

@@ -66,6 +66,9 @@ Examples:
 )"},
     {"consume", R"(
   --group GROUP     resume at the group's offsets, and commit what was printed
+  --share           GROUP is a share group: take records as from a queue, and accept them
+  --release         with --share: give printed records back for another delivery
+  --reject          with --share: archive printed records, or send them to the dead-letter topic
   --partition N     default: all partitions
   --offset OFFSET   a number, -N for the last N of each partition, earliest or latest;
                     default: latest, but earliest with --until or --to-end

@@ -75,7 +75,8 @@ inline constexpr std::string_view kConsumeUsage =
     "usage: ottla consume TOPIC... [--group GROUP | --partition N[,N]...]\n"
     "             [--from-beginning | --offset OFFSET | --since TIME] [--until TIME] [--to-end]\n"
     "             [--max-messages N] [--idle-ms N] [--keys] [--headers] [--format FORMAT]\n"
-    "             [--isolation-level read_uncommitted|read_committed]";
+    "             [--isolation-level read_uncommitted|read_committed]\n"
+    "             [--share] [--release | --reject]";
 inline constexpr std::string_view kApplyUsage = "usage: ottla apply FILE [--dry-run] [--prune]";
 inline constexpr std::string_view kQuotaUsage =
     "usage: ottla quota list [ENTITY] | set QUOTA=N... ENTITY | remove QUOTA... ENTITY\n"

@@ -186,6 +186,8 @@ private:
         if (field == "key") return deserialize(record.key, key_size);
         if (field == "partition") return fmt::format("Partition:{}", record.partition);
         if (field == "offset") return fmt::format("Offset:{}", record.offset.value());
+        if (field == "delivery" && record.delivery_count > 0)
+            return fmt::format("Delivery:{}", record.delivery_count);
         if (field == "delivery") return "Delivery:NOT_PRESENT";
         if (field == "epoch") return "Epoch:NOT_PRESENT";
         if (field == "timestamp") {
@@ -229,7 +231,8 @@ private:
                 TRY_STATUS(try_print(text));
                 return fail(ErrorCode::invalid_record, std::move(why));
             }
-            notice(why + "; skipped");
+            notice(why + (options.acknowledgement ? "; rejected" : "; skipped"));
+            reject(topic, record);
         }
         return try_print(text);
     }
@@ -258,15 +261,14 @@ Status take_position(Arguments& arguments, ConsumeOptions& options) {
     return {};
 }
 
-Result<std::unique_ptr<Command>> read_consumer(Arguments& arguments, const KeyValues& properties) {
+/// The options that both console consumers have.
+Result<std::unique_ptr<ConsoleConsumer>> make_consumer(Arguments& arguments,
+                                                       const KeyValues& properties) {
     TRY(const KeyValues formatter,
         take_properties(arguments, "--formatter-config", "--formatter-property"));
     auto consumer = std::make_unique<ConsoleConsumer>(formatter);
     ConsumeOptions& options = consumer->options;
     TRY_STATUS(take_subscription(arguments, properties, options));
-    TRY_STATUS(take_position(arguments, options));
-    TRY(const auto isolation, arguments.option("--isolation-level"));
-    if (isolation) TRY_STATUS(options.set_isolation(*isolation));
     TRY(const auto max, arguments.number("--max-messages", -1, INT64_MAX));
     if (max != -1) options.max_records = max;
     TRY(const auto timeout, arguments.number("--timeout-ms", -1, INT32_MAX));
@@ -281,7 +283,30 @@ Result<std::unique_ptr<Command>> read_consumer(Arguments& arguments, const KeyVa
                             trimmed_property(formatter, "value.deserializer")));
     TRY(consumer->key_size, integer_size(of_keys));
     TRY(consumer->value_size, integer_size(of_values));
+    return consumer;
+}
+
+Result<std::unique_ptr<Command>> read_consumer(Arguments& arguments, const KeyValues& properties) {
+    TRY(auto consumer, make_consumer(arguments, properties));
+    ConsumeOptions& options = consumer->options;
+    TRY_STATUS(take_position(arguments, options));
+    TRY(const auto isolation, arguments.option("--isolation-level"));
+    if (isolation) TRY_STATUS(options.set_isolation(*isolation));
     consumer->skips_errors = arguments.flag("--skip-message-on-error");
+    return consumer;
+}
+
+Result<std::unique_ptr<Command>> read_share_consumer(Arguments& arguments,
+                                                     const KeyValues& properties) {
+    for (const char* key : {"auto.offset.reset", "isolation.level"}) {
+        if (find_property(properties, key) == nullptr) continue;
+        return usage_error(
+            fmt::format("a share consumer has no {0}; set the group's share.{0}", key));
+    }
+    TRY(auto consumer, make_consumer(arguments, properties));
+    if (consumer->options.group.empty()) consumer->options.group = "console-share-consumer";
+    TRY_STATUS(consumer->options.take_acknowledgement(arguments));
+    consumer->skips_errors = arguments.flag("--reject-message-on-error");
     return consumer;
 }
 
@@ -301,6 +326,13 @@ int kafka_console_consumer(Arguments arguments) {
     arguments.alias("--consumer-property", "--command-property");
     arguments.alias("--property", "--formatter-property");
     return run_kafka_client(std::move(arguments), console_tools::read_consumer);
+}
+
+int kafka_console_share_consumer(Arguments arguments) {
+    arguments.alias("--consumer-config", "--command-config");
+    arguments.alias("--consumer-property", "--command-property");
+    arguments.alias("--property", "--formatter-property");
+    return run_kafka_client(std::move(arguments), console_tools::read_share_consumer);
 }
 
 }  // namespace ottla::app

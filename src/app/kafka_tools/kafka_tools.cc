@@ -30,6 +30,8 @@ constexpr std::array kTools = {
     KafkaTool{"kafka-storage", kafka_storage, kKafkaStorageUsage},
     KafkaTool{"kafka-console-consumer", kafka_console_consumer, kKafkaConsoleConsumerUsage},
     KafkaTool{"kafka-console-producer", kafka_console_producer, kKafkaConsoleProducerUsage},
+    KafkaTool{"kafka-console-share-consumer", kafka_console_share_consumer,
+              kKafkaConsoleShareConsumerUsage},
     KafkaTool{"kafka-consumer-perf-test", kafka_consumer_perf_test, kKafkaConsumerPerfTestUsage},
     KafkaTool{"kafka-delete-records", kafka_delete_records, kKafkaDeleteRecordsUsage},
     KafkaTool{"kafka-features", kafka_features, kKafkaFeaturesUsage},

@@ -40,6 +40,7 @@ int kafka_cluster(Arguments arguments);
 int kafka_storage(Arguments arguments);
 int kafka_console_consumer(Arguments arguments);
 int kafka_console_producer(Arguments arguments);
+int kafka_console_share_consumer(Arguments arguments);
 int kafka_consumer_perf_test(Arguments arguments);
 int kafka_delete_records(Arguments arguments);
 int kafka_features(Arguments arguments);

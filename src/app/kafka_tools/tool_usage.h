@@ -15,6 +15,12 @@ inline constexpr std::string_view kKafkaConsoleConsumerUsage =
   formatter properties: print.timestamp, print.partition, print.offset, print.headers, print.key,
       print.value, key.separator, line.separator, headers.separator, null.literal, and
       key.deserializer and value.deserializer (Kafka's for String, Long, Integer and Short))~";
+inline constexpr std::string_view kKafkaConsoleShareConsumerUsage =
+    R"~(usage: kafka-console-share-consumer --bootstrap-server HOST:PORT [--command-config FILE]
+  --topic TOPIC [--group GROUP] [--release | --reject] [--reject-message-on-error]
+  [--max-messages N] [--timeout-ms MS]
+  [--command-property key=value]... [--formatter-property key=value]... [--formatter-config FILE]
+  formatter properties: print.delivery, and those of kafka-console-consumer)~";
 inline constexpr std::string_view kKafkaConsoleProducerUsage =
     R"~(usage: kafka-console-producer --bootstrap-server HOST:PORT [--command-config FILE]
   --topic TOPIC [--compression-codec [CODEC]] [--request-required-acks ACKS] [--sync]
