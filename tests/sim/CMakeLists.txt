@@ -16,6 +16,7 @@ ottla_units(ottla_simulator
     UNIT quorum_scenario.cc storage_program.cc workload_chain.cc workload_reader.cc workload_vandal.cc
     UNIT storage_points.cc storage_world.cc
     UNIT workload_streams.cc
+    UNIT share_history.cc workload_share.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc
     UNIT workload_pacer.cc)
@@ -46,7 +47,7 @@ add_test(NAME sim_storage COMMAND ottla_sim --scenario storage --seeds 151..600 
 add_test(NAME sim_points COMMAND ottla_sim --scenario points --seeds 5 --quiet)
 add_test(NAME sim_transaction_points COMMAND ottla_sim --scenario transaction-points --seeds 3 --quiet)
 set_tests_properties(sim sim_storage sim_points sim_transaction_points PROPERTIES LABELS sim TIMEOUT 1500)
-foreach(scenario quorum quorum-groups quorum-streams quorum-transactions fencing)
+foreach(scenario quorum quorum-groups quorum-share quorum-streams quorum-transactions fencing)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
@@ -71,6 +72,8 @@ ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclea
     fetch-before-sync ignore-divergence join-isr-early shrink-isr-unconfirmed
     vote-for-shorter-log vote-twice commit-without-majority ignore-metadata-divergence vote-before-durable
     elect-outside-isr restart-keeps-leader-epochs)
+ottla_finds_bugs(quorum-share confirm-share-ack-early skip-share-state-holes release-other-members
+    ignore-delivery-limit drop-dead-letter tell-before-committed)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     replay-recycled-block trust-bytes-in-cache late-flush-undoes-truncation
     count-unwritten-rest keep-part-over-truncation

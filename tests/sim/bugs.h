@@ -34,6 +34,18 @@ inline constexpr std::array kTransactionBugs = {
     PlantedBug{"admit-unasked", &TestFaults::admit_unasked},
 };
 
+/// Of share partitions: the quorum-share scenario finds them.
+inline constexpr std::array kShareBugs = {
+    PlantedBug{"confirm-share-ack-early", &TestFaults::confirm_share_ack_early},
+    PlantedBug{"skip-share-state-holes", &TestFaults::skip_share_state_holes},
+    PlantedBug{"release-other-members", &TestFaults::release_other_members},
+    PlantedBug{"ignore-delivery-limit", &TestFaults::ignore_delivery_limit},
+    PlantedBug{"drop-dead-letter", &TestFaults::drop_dead_letter},
+};
+inline constexpr std::array kShareBugNames = {kShareBugs[0].name, kShareBugs[1].name,
+                                              kShareBugs[2].name, kShareBugs[3].name,
+                                              kShareBugs[4].name, kGroupBugs[0].name};
+
 /// Of replication: the quorum scenario finds them.
 inline constexpr std::array kReplicationBugs = {
     PlantedBug{"fetch-before-sync", &TestFaults::fetch_before_sync},
@@ -146,6 +158,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
     for (const PlantedBug& bug : kPlantedBugs) plant(bug);
     for (const PlantedBug& bug : kServerBugs) plant(bug);
     for (const PlantedBug& bug : kGroupBugs) plant(bug);
+    for (const PlantedBug& bug : kShareBugs) plant(bug);
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
     for (const PlantedBug& bug : kReplicationBugs) plant(bug);
     for (const PlantedBug& bug : kRaftBugs) plant(bug);

@@ -10,6 +10,7 @@
 #include "tests/sim/workload.h"
 #include "tests/sim/workload_chain.h"
 #include "tests/sim/workload_group.h"
+#include "tests/sim/workload_share.h"
 #include "tests/sim/workload_streams.h"
 
 namespace ottla::sim {
@@ -186,6 +187,19 @@ ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options)
     const uint64_t chains = cluster.random.between(1, 3);
     for (uint32_t i = 0; i < chains; ++i) start_chain(cluster, history, i);
     start_chain_reader(cluster, history);
+    work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+    return outcome_of(cluster, faults);
+}
+
+ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options) {
+    ShareHistory history;
+    ClusterOptions cluster_options = options_of(options);
+    add_share_settings(cluster_options);
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    cluster.start_brokers();
+    start_share_group(cluster, history);
     work_under_faults(cluster, faults);
     if (cluster.failure().empty()) wait_for_calm(cluster);
     return outcome_of(cluster, faults);
