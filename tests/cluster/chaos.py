@@ -26,7 +26,8 @@ CLASSES = HERE.parents[1] / "build/cluster-workload"
 TOPIC, PARTITIONS = "chaos", 6
 WITH_OFFSETS = {"java-transact"}
 PRODUCERS = WITH_OFFSETS | {"java-produce", "librdkafka-transact", "librdkafka-produce"}
-FEW_PARTITIONS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3}
+FEW_PARTITIONS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
+                  "share.coordinator.state.topic.num.partitions": 3}
 RECOVERY_LIMIT_SECONDS = 120
 
 

@@ -21,8 +21,6 @@ from nodes import CONTROLLER_PORT, COUNT, KAFKA, Cluster, Node, address, wait_fo
 from wire import Wire
 from writer import Writer
 
-# What Kafka finalizes by default, and Ottla does not serve.
-LOWERED = ("--feature", "share.version=0", "--feature", "streams.version=0")
 ELECTION_LIMIT_SECONDS = 30
 SNAPSHOT_AFTER_BYTES = 3000
 TOPICS = 20
@@ -59,7 +57,7 @@ class OttlaNode(Node):
 class KafkaNode(Node):
     READY = re.compile("Transition from STARTING to STARTED")
     START_LIMIT = 240
-    LEVELS = LOWERED
+    VERSION = ""  # that of tests/kafka/pom.xml
 
     def settings(self):
         own = few_records(super().settings()) | chaos.FEW_PARTITIONS | {
@@ -74,9 +72,13 @@ class KafkaNode(Node):
         pathlib.Path(properties).write_text(
             "".join(f"{name}={value}\n" for name, value in self.settings().items()), encoding="utf-8")
         if not os.path.exists(os.path.join(self.data, "meta.properties")):
-            suite.tool("kafka.tools.StorageTool", "format", *self.LEVELS, "-t", self.cluster_id, "-c", properties)
+            formatting = ("kafka.tools.StorageTool", "format", "-t", self.cluster_id, "-c", properties)
+            if self.VERSION:
+                run("env", f"KAFKA_VERSION={self.VERSION}", KAFKA, "run", *formatting)
+            else:
+                suite.tool(*formatting)
         return ["ip", "netns", "exec", self.space, "env", "JAVA_TOOL_OPTIONS=-Dbroker.level=INFO",
-                "TOOL_HEAP=-Xmx512m", KAFKA, "run", "kafka.Kafka", properties]
+                f"KAFKA_VERSION={self.VERSION}", "TOOL_HEAP=-Xmx512m", KAFKA, "run", "kafka.Kafka", properties]
 
     def stop(self):
         """As a Java program ends: with another code than ours."""
@@ -129,8 +131,6 @@ class Swap(unittest.TestCase):
 def under_node_1(kind):
     """Node 1 is the only controller."""
     class Member(kind):
-        LEVELS = ()
-
         def settings(self):
             own = super().settings() | {"controller.quorum.voters": f"1@{address(1)}:{CONTROLLER_PORT}"}
             broker = {"process.roles": "broker", "listeners": f"PLAINTEXT://{self.address}"}
@@ -141,10 +141,7 @@ def under_node_1(kind):
 class Brokers(unittest.TestCase):
     @hung_disk_test.needs_loop_devices
     def test_a_kafka_controller_fences_a_broker_whose_disk_hangs(self):
-        class Controller(under_node_1(KafkaNode)):
-            LEVELS = LOWERED
-
-        kinds = [Controller, *[under_node_1(hung_disk_test.Node)] * 2]
+        kinds = [under_node_1(KafkaNode), *[under_node_1(hung_disk_test.Node)] * 2]
         hung_disk_test.goes_on_without(self, lambda cluster: cluster.nodes[-1], kinds)
 
     def leads_dies_and_returns(self, cluster, guest):
@@ -175,17 +172,8 @@ class Brokers(unittest.TestCase):
         with Cluster([under_node_1(kind) for kind in (Node, Node, KafkaNode)]) as cluster:
             self.leads_dies_and_returns(cluster, cluster.nodes[2])
 
-    def test_ottla_under_a_controller_of_kafka_once_its_levels_are_lowered(self):
-        with Cluster([under_node_1(KafkaNode)]) as cluster:
-            features = ("org.apache.kafka.tools.FeatureCommand", "--bootstrap-server", cluster.bootstrap)
-            cluster.nodes += [under_node_1(Node)(number) for number in (2, 3)]
-            with self.assertRaisesRegex(AssertionError, "downgrade " + " ".join(LOWERED)):
-                cluster.nodes[1].start()
-            suite.tool(*features, "downgrade", *LOWERED)
-            for node in cluster.nodes[1:]:
-                node.start()
-            with self.assertRaisesRegex(AssertionError, "Broker [23] (only supports|does not support)"):
-                suite.tool(*features, "upgrade", "--feature", "share.version=1")
+    def test_ottla_under_a_controller_of_kafka(self):
+        with Cluster([under_node_1(kind) for kind in (KafkaNode, Node, Node)]) as cluster:
             self.leads_dies_and_returns(cluster, cluster.nodes[2])
 
 
@@ -194,8 +182,6 @@ class KafkaBroker(unittest.TestCase):
 
     def test_it_is_not_fenced_in_elections_and_its_followers_keep_their_connections(self):
         class Broker(KafkaNode):
-            LEVELS = ()
-
             def settings(self):
                 return super().settings() | {"process.roles": "broker", "listeners": f"PLAINTEXT://{self.address}"}
 

@@ -8,7 +8,7 @@ import struct
 import threading
 import unittest
 
-from mixed_test import LOWERED, KafkaNode, under_node_1
+from mixed_test import KafkaNode, under_node_1
 from nodes import CONTROLLER_PORT, Cluster, Node, address, wait_for
 from wire import batch, text
 
@@ -81,8 +81,6 @@ class ControllerProxy:
 
 def behind_proxy(kind):
     class Member(under_node_1(kind)):
-        LEVELS = LOWERED
-
         def settings(self):
             advertised = f"PLAINTEXT://{self.address}"
             if self.number == 1:

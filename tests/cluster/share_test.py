@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Real share consumers while brokers and consumers are killed. Run it with share/run, which builds one of them."""
+
+import unittest
+
+import chaos
+from mixed_test import under_node_1
+from nodes import COUNT, Cluster, Node
+from share_workload import ShareWorkload
+from wire import Wire
+
+
+class SmallNode(Node):
+    def settings(self):
+        # A killed consumer's partitions are assigned to the others after its session timeout.
+        sessions = {f"group.share.{bound}session.timeout.ms": 8000 for bound in ("", "min.")}
+        heartbeats = {f"group.share.{bound}heartbeat.interval.ms": 1000 for bound in ("", "min.")}
+        pruning = {"ottla.share.state.prune.interval.ms": 2000}
+        return super().settings() | chaos.FEW_PARTITIONS | sessions | heartbeats | pruning
+
+
+class Kills(unittest.TestCase):
+    def work_through_kills(self, kinds):
+        with Cluster(kinds) as cluster, ShareWorkload(cluster, ("java", "librdkafka", "franz-go")) as workload:
+            workload.make_progress()
+            for node in cluster.nodes:
+                node.kill()
+                if cluster.others(node):
+                    workload.make_progress()
+                node.start()
+                for topic in (workload.topic, "__share_group_state"):
+                    cluster.wait_in_sync(topic)
+                cluster.ask(Wire.elect_preferred_leaders)
+                workload.make_progress()
+            for group in workload.groups:
+                group.kill()
+                group.start()
+            workload.make_progress()
+            for step in (Node.kill, Node.spawn):
+                for node in cluster.nodes:
+                    step(node)
+            workload.make_progress()
+            workload.finish()
+            for node in cluster.nodes:
+                node.stop()
+
+    def test_one_node(self):
+        self.work_through_kills([under_node_1(SmallNode)])
+
+    def test_three_nodes(self):
+        self.work_through_kills([SmallNode] * COUNT)
