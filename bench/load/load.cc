@@ -15,7 +15,7 @@ namespace ottla::bench {
 namespace {
 
 constexpr std::string_view kUsage =
-    "usage: ottla_load produce|transact|fetch|latency|first|reread|topic TOPIC"
+    "usage: ottla_load produce|transact|fetch|share|latency|first|reread|topic TOPIC"
     " [--bootstrap-server HOST:PORT]"
     " [--partitions N] [--request-partitions N] [--batch-bytes N] [--record-bytes N] "
     "[--connections N]"
@@ -31,7 +31,7 @@ int64_t percentile(const std::vector<int64_t>& sorted, double p) {
 
 bool is_mode(std::string_view word) {
     for (const std::string_view mode :
-         {"produce", "transact", "fetch", "latency", "first", "reread", "topic"}) {
+         {"produce", "transact", "fetch", "share", "latency", "first", "reread", "topic"}) {
         if (word == mode) return true;
     }
     return false;

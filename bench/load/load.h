@@ -56,6 +56,13 @@ std::string render(const Load& load, const Score& score, double elapsed, double 
 
 // ---- what the modes share -----------------------------------------------------------------------
 
+/// Of `share`, which reads partition 0 up to `end`.
+struct ShareGroup {
+    std::string name;
+    Uuid topic_id;
+    int64_t end = 0;
+};
+
 /// What the loops of one run work with; outlives them.
 struct Bench {
     Ports ports;
@@ -63,6 +70,7 @@ struct Bench {
     Instant until;
     Score score;
     int64_t loops_that_read = 0;  ///< of `fetch`, not at their end yet
+    ShareGroup share;
     /// Counts one request that took from `began` until now.
     void count(Instant began) {
         score.requests += 1;
@@ -93,6 +101,12 @@ Task<int> produce_loop(Bench& bench, client::Connection& connection, int32_t fir
 /// Counts a whole transaction as one request.
 Task<int> transact_loop(Bench& bench, client::Connection& connection, int32_t number);
 Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t partition);
+Task<Status> create_share_group(Runtime& runtime,
+                                client::Connection& connection,
+                                const Load& load,
+                                ShareGroup& group);
+/// Counts the records whose acceptance was confirmed.
+Task<int> share_loop(Bench& bench, client::Connection& connection, int32_t number);
 /// Open loop of single records at a fixed rate, and the reader that sees them come out.
 Task<int> send_at_rate(Bench& bench, client::Connection& connection);
 Task<int> read_tail(Bench& bench, client::Connection& connection);

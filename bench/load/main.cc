@@ -25,7 +25,7 @@ Task<Status> open_connections(Ports ports, const Load& load, int64_t count, Conn
         if (ports.runtime.now() > patience) co_return std::unexpected(ends.error());
         co_await ports.runtime.sleep_for(std::chrono::milliseconds(20));
     }
-    if (load.mode == "fetch") co_return Status{};
+    if (load.mode == "fetch" || load.mode == "share") co_return Status{};
     co_return co_await write_to_all(*into[0], load, ports.runtime.wall_time(), patience);
 }
 
@@ -39,6 +39,7 @@ std::vector<Task<int>> tasks_of(Bench& bench, const Connections& connections) {
     }
     const auto loop = bench.load.mode == "produce"    ? produce_loop
                       : bench.load.mode == "transact" ? transact_loop
+                      : bench.load.mode == "share"    ? share_loop
                                                       : fetch_loop;
     int32_t partition = 0;
     for (const auto& connection : connections) {
@@ -53,14 +54,19 @@ std::vector<Task<int>> tasks_of(Bench& bench, const Connections& connections) {
 Task<int> run_load(Ports ports, const Load& load) {
     Connections connections;
     const int64_t count = load.mode == "latency" ? 2 : load.connections;
-    const Status opened = co_await open_connections(ports, load, count, connections);
+    Status opened = co_await open_connections(ports, load, count, connections);
+    ShareGroup share;
+    if (opened && load.mode == "share") {
+        opened = co_await create_share_group(ports.runtime, *connections[0], load, share);
+    }
     int code = opened ? 0 : app::complain(opened.error());
     if (opened && load.mode != "topic") {
         Bench bench{ports,
                     load,
                     ports.runtime.now() + std::chrono::seconds(load.warmup + load.seconds),
                     {},
-                    load.connections * load.in_flight};
+                    load.connections * load.in_flight,
+                    share};
         std::vector<Task<int>> tasks = tasks_of(bench, connections);
         const std::vector<int> codes = co_await when_all(ports.runtime, std::move(tasks));
         code = std::ranges::max(codes);

@@ -163,6 +163,22 @@ def transactions(bench, system):
             "p99_ms": many["p99_us"] / 1000, "alone_per_s": one["requests"] / one["seconds"]}
 
 
+def share(bench, system):
+    """16 consumers of a share group accept the backlog of one partition: 100-byte records in batches of 16 KB."""
+    broker, topic = bench.broker(system), bench.fresh_topic()
+    bench.load(broker, "produce", topic, "--partitions", 1, "--batch-bytes", 16384, "--record-bytes", 100,
+               "--seconds", bench.seconds, "--config", "file.delete.delay.ms=1000")
+    consume = ("share", topic, "--partitions", 1, "--connections", 16, "--in-flight", 1, "--once", "--seconds")
+    warm = time.monotonic() + 2 * bench.topic_warmup
+    while time.monotonic() < warm:
+        bench.load(broker, *consume, bench.topic_warmup)
+    bench.wait_until_idle()
+    found = bench.load(broker, *consume, bench.seconds)
+    bench.delete(broker, topic)
+    return {"records_s": found["records_per_s"], "cpu_ns": found["cpu_s"] / found["records"] * 1e9,
+            "p99_ms": found["p99_us"] / 1000}
+
+
 def latency(bench, system):
     """Open loop: 5,000 requests a second of one record each, 8 partitions, from due to read by a consumer."""
     broker, topic = bench.broker(system), bench.fresh_topic()
@@ -313,6 +329,7 @@ MEASURES = {
     "durable": (durable, ["kafka", "kafka+flush", "ottla"]),
     "small": (small, ["kafka", "ottla"]),
     "transactions": (transactions, ["kafka", "ottla"]),
+    "share": (share, ["kafka", "ottla"]),
     "latency": (latency, ["kafka", "ottla"]),
     "overload": (overload, ["kafka", "ottla"]),
     "java": (java_clients, ["kafka", "ottla"]),
