@@ -130,8 +130,19 @@ def of_administrators():
     yield "RemoveRaftVoter", 0, dict(cluster_id="other")
 
 
+def of_share_delivery(topic_id):
+    member = dict(group_id=GROUP, member_id="m", topics=[dict(topic_id=topic_id, partitions=[{}])])
+    yield "ShareFetch", 2, dict(member, max_records=1, max_bytes=1, batch_size=1)
+    yield "ShareAcknowledge", 2, member
+    for api in ("InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState", "DeleteShareGroupState",
+                "ReadShareGroupStateSummary"):
+        yield api, 0, dict(group_id="other", topics=member["topics"])
+    yield "FindCoordinator of a share partition", 6, dict(key_type=2, coordinator_keys=["invalid"])
+
+
 def at_brokers(topic_id):
     yield from of_records(topic_id)
+    yield from of_share_delivery(topic_id)
     yield from of_groups()
     yield from of_transactions()
     yield from of_administrators()

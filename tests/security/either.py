@@ -92,6 +92,9 @@ class Node(harness.Broker):
             "min.insync.replicas": len(ports) // 2 + 1,
             "offsets.topic.replication.factor": len(ports),
             "offsets.topic.num.partitions": 1,
+            "share.coordinator.state.topic.replication.factor": len(ports),
+            "share.coordinator.state.topic.min.isr": 1,
+            "share.coordinator.state.topic.num.partitions": 1,
             "transaction.state.log.replication.factor": len(ports),
             "transaction.state.log.min.isr": 1,
             "transaction.state.log.num.partitions": 1,
@@ -105,8 +108,8 @@ class Node(harness.Broker):
         if self.system == "ottla":
             return [harness.OTTLA, "start", file]
         if not os.path.exists(self.data):
-            # Later releases turn on share and streams groups, which Ottla would refuse to take over.
-            world.run(suite.KAFKA, "run", "kafka.tools.StorageTool", "format", "--release-version", "4.0", "-t",
+            # The metadata.version of a cluster that Ottla creates.
+            world.run(suite.KAFKA, "run", "kafka.tools.StorageTool", "format", "--release-version", "4.3", "-t",
                       CLUSTER_ID,
                       "-c", file, timeout=START_LIMIT_SECONDS)
         return ["env", "JAVA_TOOL_OPTIONS=-Dbroker.level=INFO", "TOOL_HEAP=-Xmx512m", suite.KAFKA, "run", "kafka.Kafka",
