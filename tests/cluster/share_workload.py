@@ -51,8 +51,10 @@ def call(cluster, api, version, fields):
     return wait_for(attempt, f"{api} succeeds", TIMEOUT_SECONDS)
 
 
-def read_topic(cluster, topic, line_format="%s"):
-    words = ["-t", topic, "-e", "-q", "-f", line_format + "\n", "-X", "isolation.level=read_committed"]
+def read_topic(cluster, topic, line_format="%s", count=None):
+    """To its end, or `count` records: kcat does not see the end of a topic that is being written."""
+    limit = ["-c", str(count)] if count else ["-e"]
+    words = ["-t", topic, *limit, "-q", "-f", line_format + "\n", "-X", "isolation.level=read_committed"]
     return run("kcat", "-C", "-b", cluster.bootstrap, *words).stdout.decode().splitlines()
 
 

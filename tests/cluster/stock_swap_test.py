@@ -9,14 +9,13 @@ import json
 import os
 import subprocess
 import tempfile
-import time
 import unittest
 
 import chaos
 import load
 from mixed_test import ReplacedNode
 from nodes import COUNT, Cluster, wait_for
-from share_workload import TIMEOUT_SECONDS, ShareWorkload, call, read_topic
+from share_workload import ShareWorkload, call, read_topic
 from wire import Wire
 
 # The source, the group and sink, and the number of keys of tests/clients/java-apps' Counter.
@@ -31,7 +30,7 @@ def streams_application(cluster):
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log, cwd=folder) as process:
             try:
                 yield process
-            except AssertionError:
+            except (AssertionError, subprocess.TimeoutExpired):
                 log.seek(0)
                 print(log.read()[-4000:])
                 raise
@@ -56,21 +55,13 @@ def parties(cluster, workload):
 
 
 class StockSwap(unittest.TestCase):
-    def counts(self, cluster, application, total):
-        def read():
-            time.sleep(1)  # Each attempt reads the whole topic.
-            self.assertIsNone(application.poll(), "the Streams application has failed")
-            lines = read_topic(cluster, COUNTS)
-            return len(lines) >= total and lines
-
-        return wait_for(read, "the Streams application goes on", TIMEOUT_SECONDS)
-
     def swap(self, run, workload, application):
         cluster, seen = run.cluster, set()
 
         def work():
             workload.make_progress()
-            self.counts(cluster, application, len(workload.produced))
+            read_topic(cluster, COUNTS, count=len(workload.produced))
+            self.assertIsNone(application.poll(), "the Streams application has failed")
             for group in workload.groups:
                 wait_for(lambda g=group: min(workload.lags(g)) >= 0, "the group coordinator knows the lag")
             seen.update(parties(cluster, workload))
@@ -95,7 +86,8 @@ class StockSwap(unittest.TestCase):
             self.assertEqual(len({(one[party], one[2]) for one in seen}), 4, seen)
         totals = collections.Counter(value % KEYS for value in workload.produced)
         expected = [f"{key} {count + 1}" for key, total in totals.items() for count in range(total)]
-        self.assertCountEqual(self.counts(cluster, application, len(expected)), expected)
+        read_topic(cluster, COUNTS, count=len(expected))
+        self.assertCountEqual(read_topic(cluster, COUNTS), expected)
 
     def there_and_back(self, version, share_level):
         class Stock(ReplacedNode):
