@@ -29,8 +29,8 @@ USERS = ["none"] + [sign + permission for sign in "+-" for permission in PERMISS
 REFUSALS = {29: "TOPIC", 30: "GROUP", 31: "CLUSTER", 53: "TRANSACTIONAL_ID", 65: "DELEGATION_TOKEN"}
 DENY, ALLOW = 2, 3
 NOT_TOLD = -2**31
-# These come before there is a user.
-UNJUDGED = {"SaslHandshake", "SaslAuthenticate"}
+# These come before there is a user, or need no permission and are served by Kafka only with a plugin.
+UNJUDGED = {"SaslHandshake", "SaslAuthenticate", "GetTelemetrySubscriptions", "PushTelemetry"}
 
 
 def login_of(user):
