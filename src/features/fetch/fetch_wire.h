@@ -5,9 +5,9 @@
 #include "features/fetch/apis.h"
 #include "features/fetch/fetch_partition.h"
 #include "features/fetch/fetch_sessions.h"
-#include "server/fetch_planner.h"
 #include "protocol/fetch.h"
 #include "replication/partition.h"
+#include "server/fetch_planner.h"
 
 namespace ottla::server {
 

@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "features/fetch/partition_reader.h"
-#include "server/fetch_planner.h"
 #include "replication/isolation.h"
+#include "server/fetch_planner.h"
 
 namespace ottla::broker {
 

@@ -8,9 +8,9 @@
 
 #include <vector>
 
-#include "server/fetch_planner.h"
 #include "features/fetch/shard_watches.h"
 #include "server/context.h"
+#include "server/fetch_planner.h"
 
 namespace ottla::server {
 
