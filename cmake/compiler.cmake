@@ -26,7 +26,7 @@ if(OTTLA_INLINE_LESS AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
 endif()
 # In optimized builds: for code that runs once per request or batch, and for code that no record passes through.
 if(CMAKE_CXX_FLAGS MATCHES "-O[23]" AND CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND NOT OTTLA_INLINE_LESS)
-    set(OTTLA_WARM_FLAGS -mllvm=-inline-threshold=50)
+    set(OTTLA_WARM_FLAGS -mllvm=-inline-threshold=50 -fno-unroll-loops -fno-vectorize -fno-slp-vectorize)
     set(OTTLA_COLD_FLAGS -O1 -mllvm=-inline-threshold=20)
 endif()
 if(OTTLA_WERROR)

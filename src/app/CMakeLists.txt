@@ -13,12 +13,12 @@ ottla_module(app EXCEPTIONS COLD
         cli/line_reader.cc cli/produce_command.cc cli/produce_loop.cc
         cli/record_text.cc kafka_tools/client_properties.cc kafka_tools/kafka_console.cc
         kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc
+    LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
+ottla_module(app_commands UNOPTIMIZED
     UNIT inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/metadata.cc inspect/printers.cc inspect/report.cc inspect/source.cc inspect/sums.cc
     UNIT inspect/journal.cc inspect/segment.cc
     UNIT inspect/producer_snapshot.cc inspect/text_files.cc
-    LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
-ottla_module(app_commands UNOPTIMIZED
     UNIT common/setting_entries.cc daemon/backend_options.cc daemon/machine_name.cc
         daemon/node_configuration.cc daemon/service_manager.cc daemon/start_command.cc
     UNIT cli/acl_command.cc cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc
