@@ -150,6 +150,7 @@ void Upkeep::note_returns(const Controller& controller, Instant now) {
             known.count =
                 now - known.last_return < balance_interval(settings) ? known.count + 1 : 1;
             known.live_since = known.last_return = now;
+            known.returned.clear();
             known.awaits_leaderships = known.count <= kMaxReturns;
             next_return_check_ = std::min(next_return_check_, now + kReturnDelay);
         }
@@ -167,17 +168,20 @@ Records Upkeep::return_leaderships(const Controller& controller, Instant now) {
             if (partition->leader == preferred || partition->leader == kNoBroker) continue;
             const auto known = returns_.find(preferred);
             if (known == returns_.end() || !known->second.awaits_leaderships) continue;
+            if (known->second.returned.contains({topic->id, index})) continue;
             waiting.insert(preferred);
             if (now - known->second.last_return < kReturnDelay) continue;
             if (records.size() >= kMaxRecordsPerRequest) return records;
             if (auto change = better_leader(view, *topic, index, *partition)) {
                 records.emplace_back(*std::move(change));
+                known->second.returned.emplace(topic->id, index);
             }
         }
     }
     const Duration limit = balance_interval(controller.settings());
     for (auto& [id, known] : returns_) {
         known.awaits_leaderships = waiting.contains(id) && now - known.last_return < limit;
+        if (!known.awaits_leaderships) known.returned.clear();
     }
     next_return_check_ = waiting.empty() ? kNever : now + kReturnCheckInterval;
     return records;

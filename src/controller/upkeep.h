@@ -16,6 +16,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "controller/controller.h"
@@ -43,6 +44,8 @@ private:
         /// Returns that each followed the last one within the interval.
         int count = 0;
         bool awaits_leaderships = false;
+        /// Each leadership returns once. A replica that gives it up again is corrupt or has no space.
+        std::set<std::pair<Uuid, PartitionIndex>> returned;
     };
 
     void note_returns(const Controller& controller, Instant now);
