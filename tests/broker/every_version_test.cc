@@ -432,6 +432,10 @@ TEST_F(EveryVersionTest, IsAnsweredWithWhatThatVersionHas) {
     // tests/integration has these, in telemetry_test.py and dynamic_quorum_test.py.
     elsewhere.insert({ApiKey::get_telemetry_subscriptions, ApiKey::push_telemetry,
                       ApiKey::unregister_controller});
+    // tests/differential compares every version of the share and streams APIs with Kafka.
+    for (const int key : {76, 77, 78, 79, 83, 84, 85, 86, 87, 88, 89, 90, 91, 92, 93}) {
+        elsewhere.insert(static_cast<ApiKey>(key));
+    }
     elsewhere.insert(test::kGuardedApis.begin(), test::kGuardedApis.end());
     elsewhere.insert(test::kTransactionApis.begin(), test::kTransactionApis.end());
     EXPECT_EQ(checks.size() + elsewhere.size(), test::broker_apis().size());

@@ -77,6 +77,8 @@ constexpr Change kChanges[] = {
     {"compression.type", "snappy", "zstd", "compression.type"},
     {"compression.zstd.level", "2", "4", "compression.zstd.level"},
     {"group.consumer.assignment.interval.ms", "100", "200"},
+    {"group.share.assignment.interval.ms", "100", "200"},
+    {"group.streams.assignment.interval.ms", "100", "200"},
     {"log.cleaner.backoff.ms", "100", "200"},
     {"log.cleaner.dedupe.buffer.size", "2097152", "3145728"},
     {"log.cleaner.delete.retention.ms", "100", "200", "delete.retention.ms"},
@@ -119,6 +121,9 @@ constexpr std::string_view kObeyedElsewhere[] = {
     "leader.replication.throttled.rate",
     "max.decompressed.message.bytes",
     "unclean.leader.election.enable",
+    // Read for every dead letter: tests/integration/share_delivery_test.py, tests/differential
+    "errors.deadletterqueue.auto.create.topics.enable",
+    "errors.deadletterqueue.topic.name.prefix",
 };
 
 std::string DynamicSettingsTest::obeyed(std::string_view name) {
@@ -141,6 +146,14 @@ std::string DynamicSettingsTest::obeyed(std::string_view name) {
          fmt::to_string(feature_of<broker::GroupCoordinators>(protocol::ApiKey::join_group)
                             .settings()
                             .consumer.assignment_interval.ms)},
+        {"group.share.assignment.interval.ms",
+         fmt::to_string(feature_of<broker::GroupCoordinators>(protocol::ApiKey::join_group)
+                            .settings()
+                            .share.assignment_interval.ms)},
+        {"group.streams.assignment.interval.ms",
+         fmt::to_string(feature_of<broker::GroupCoordinators>(protocol::ApiKey::join_group)
+                            .settings()
+                            .streams.assignment_interval.ms)},
         {"log.cleaner.backoff.ms", fmt::to_string(store().cleaner_backoff / 1ms)},
         {"transaction.partition.verification.enable",
          shard_->services().metadata.verifies_transactions() ? "true" : "false"},

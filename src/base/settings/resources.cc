@@ -82,7 +82,7 @@ constexpr GroupSetting kGroups[] = {
      "group.streams.max.assignment.interval.ms"},
     {{"streams.assignor.name",
       string,
-      kUnset,
+      "sticky",
       "sticky",
       kDynamic,
       {},
