@@ -20,8 +20,8 @@ Cell cell_of(const std::optional<Offset>& offset) {
     if (offset) return offset->value();
     return std::monostate{};
 }
-Cell cell_of(const std::string& text) {
-    if (!text.empty()) return Shown{printable(text), json_string(text)};
+Cell cell_of(const std::string& text, size_t max_shown = kMostOfLine) {
+    if (!text.empty()) return Shown{printable(text, max_shown), json_string(text)};
     return std::monostate{};
 }
 
@@ -56,13 +56,15 @@ public:
             if (view.rows.empty()) view.rows.emplace_back();  // Its state is worth a line.
             for (const GroupRow& row : view.rows) {
                 const auto waited = co_await seconds_behind(session.client, row);
+                // A shared partition may have hundreds of members. JSON lists them all.
+                const size_t width = row.share ? 40 : kMostOfLine;
                 const auto partition = row.partition;
                 rows.rows.push_back(
                     {name, view.group.state, cell_of(partition ? partition->topic : ""),
                      partition ? Cell(int64_t{partition->partition.value()}) : std::monostate{},
                      cell_of(row.committed), cell_of(row.log_end), cell_of(row.lag()),
-                     cell_of(waited), cell_of(row.client_id), cell_of(row.host),
-                     cell_of(row.member_id)});
+                     cell_of(waited), cell_of(row.client_id, width), cell_of(row.host, width),
+                     cell_of(row.member_id, width)});
                 if (!row.share || row.share->in_flight < 0) continue;
                 rows.rows.back().emplace_back(row.share->in_flight);
                 rows.rows.back().emplace_back(row.share->redeliveries);

@@ -39,7 +39,8 @@ constexpr Meaning kMeanings[] = {
     {ErrorCode::not_enough_replicas_after_append,
      "the record was written, but to fewer replicas than min.insync.replicas requires"},
     {ErrorCode::inconsistent_group_protocol,
-     "the group's other members use another protocol or assignor"},
+     "the group or its other members use another protocol or assignor; a share group needs "
+     "`consume --share`"},
     {ErrorCode::invalid_group_id, "the group id is empty or too long"},
     {ErrorCode::unknown_member_id, "the group has active members, or has removed this one"},
     {ErrorCode::illegal_generation, "the group has rebalanced since this member joined"},
