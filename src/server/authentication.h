@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "config/listener_protection.h"
+#include "protocol/api_key.h"
 #include "security/sasl.h"
 #include "security/scram.h"
 #include "shard/services.h"
