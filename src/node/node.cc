@@ -189,7 +189,8 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
 Task<Status> Node::wait_for_lost_logs() {
     while (true) {
         CO_TRY(std::string awaited, partitions_.check_lost_logs(*quorum_->image()));
-        if (awaited.empty()) co_return Status();
+        awaits_rebuild_ = !awaited.empty();
+        if (!awaits_rebuild_) co_return Status();
         while (published_.size() > 1) published_.pop_front();  // load_image reads only the last.
         const bool go_on = co_await patience_.wait_for(std::move(awaited));
         if (!go_on) co_return fail(ErrorCode::cancelled, "the node was stopped before it joined");
@@ -430,7 +431,9 @@ Task<Result<Buffer>> Node::ask(controller::ControllerAsk ask) {
     }
     auto asking = channel_.ask(std::move(ask), ports_.runtime.now() + timeout);
     CO_TRY(Buffer answer, co_await std::move(asking));
-    (void)co_await show_committed();
+    // Until the rebuild no metadata is applied here, and the brokers that it waits for may need this
+    // response to start.
+    if (!awaits_rebuild_) (void)co_await show_committed();
     co_return answer;
 }
 

@@ -185,6 +185,7 @@ private:
     AddressCheck addresses_;
     std::deque<Published> published_;
     Offset applied_end_{0};
+    bool awaits_rebuild_ = false;
     Instant valid_until_;
     bool stores_open_ = false;
     bool finishing_recovery_ = false;

@@ -136,3 +136,4 @@ ottla_found_by(quorum-groups 176 diverged-records-below-the-log-start-are-never-
 ottla_found_by(quorum-transactions 189 a-deposed-coordinator-tells-no-stable-offsets)
 ottla_found_by(quorum-transactions 61200000542 a-deposed-coordinator-fails-no-producer)
 ottla_found_by(quorum 7000000070 a-member-need-not-hold-deleted-records)
+ottla_found_by(quorum-streams 33944200651 a-controller-that-awaits-its-rebuild-lets-others-start)
