@@ -11,4 +11,6 @@ for argument in "$@"; do
     previous=$argument
 done
 text=$("$@" -E -P -dD -MF /dev/null -o - 2>/dev/null | sha256sum)
-printf '%s\n' "$text" >"$output.sum"
+# ccache knows a precompiled header only by its suffix.
+ln -f "$output" "$output.pch"
+printf '%s\n' "$text" >"$output.pch.sum"

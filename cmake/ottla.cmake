@@ -31,7 +31,7 @@ function(ottla_use_precompiled target name)
         set(built "${folder}/CMakeFiles/${name}.dir/${header}.o")
         cmake_path(NORMAL_PATH built)
         target_compile_options(${target} PRIVATE $<$<COMPILE_LANGUAGE:CXX>:-Winvalid-pch>
-            "$<$<COMPILE_LANGUAGE:CXX>:SHELL:-include-pch ${built}>")
+            "$<$<COMPILE_LANGUAGE:CXX>:SHELL:-include-pch ${built}.pch>")
         cmake_language(EVAL CODE "cmake_language(DEFER DIRECTORY [[${CMAKE_SOURCE_DIR}]]
             CALL ottla_wait_for_precompiled ${target} [[${CMAKE_BINARY_DIR}/${built}]])")
     else()
@@ -55,6 +55,14 @@ ottla_precompiled(ottla_exceptions_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 ottla_precompiled(ottla_unoptimized_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 target_compile_options(ottla_pch PRIVATE -fno-exceptions)
 target_compile_options(ottla_unoptimized_pch PRIVATE -O0 -fno-exceptions)
+
+ottla_precompiled(ottla_server_pch ${CMAKE_SOURCE_DIR}/cmake/server_pch.h)
+target_compile_options(ottla_server_pch PRIVATE -fno-exceptions)
+target_include_directories(ottla_server_pch PRIVATE ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)
+add_dependencies(ottla_server_pch ottla_generated)
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+    ottla_use_precompiled(ottla_server_pch ottla_pch)
+endif()
 
 # ottla_unit_sources(target file...): adds files of the current folder to a target as one translation unit. Most of
 # a file's compile time goes into templates that its neighbors instantiate too, and a unit does that once. The files
@@ -91,13 +99,14 @@ function(ottla_units target)
     endforeach()
 endfunction()
 
-# ottla_module(name [EXCEPTIONS] [HOT | COLD | UNOPTIMIZED] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
+# ottla_module(name [EXCEPTIONS | SERVER] [HOT | COLD | UNOPTIMIZED] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
 #   EXCEPTIONS   it uses a library that throws. Our own code does not, and compiles faster without them
+#   SERVER       it includes the headers of the server and the shard, which are precompiled for it
 #   HOT          it runs for every record or byte: it gets the default inlining, which other modules limit
 #   COLD         no record passes through it: it is optimized less
 #   UNOPTIMIZED  only commands or the start and stop of a node run it
 function(ottla_module name)
-    cmake_parse_arguments(ARG "EXCEPTIONS;HOT;COLD;UNOPTIMIZED" "" "LINK" ${ARGN})
+    cmake_parse_arguments(ARG "EXCEPTIONS;SERVER;HOT;COLD;UNOPTIMIZED" "" "LINK" ${ARGN})
     add_library(ottla_${name} OBJECT)
     ottla_units(ottla_${name} ${ARG_UNPARSED_ARGUMENTS})
     target_include_directories(ottla_${name} PUBLIC ${CMAKE_SOURCE_DIR}/include ${CMAKE_SOURCE_DIR}/src
@@ -116,6 +125,9 @@ function(ottla_module name)
         ottla_use_precompiled(ottla_${name} ottla_unoptimized_pch)
     elseif(ARG_EXCEPTIONS)
         ottla_use_precompiled(ottla_${name} ottla_exceptions_pch)
+    elseif(ARG_SERVER)
+        target_compile_options(ottla_${name} PRIVATE -fno-exceptions)
+        ottla_use_precompiled(ottla_${name} ottla_server_pch)
     else()
         target_compile_options(ottla_${name} PRIVATE -fno-exceptions)
         ottla_use_precompiled(ottla_${name} ottla_pch)

@@ -107,6 +107,22 @@ std::vector<PartitionKey> Coordinators::led() const {
     return keys;
 }
 
+Task<Result<coordinator::Answer>> Coordinators::ask_any(PartitionKey key,
+                                                        coordinator::Ticket ticket,
+                                                        MachineCall call) {
+    const auto found = led_.find(key);
+    if (found == led_.end()) {
+        co_return fail(ErrorCode::not_coordinator,
+                       "this broker is not the leader of the partition");
+    }
+    One& one = *found->second;
+    auto on_machine = [&one, &call](coordinator::Ticket asked, coordinator::Turn turn) {
+        call(*one.machine, asked, turn);
+    };
+    auto asking = one.state.ask<coordinator::Answer>(ticket, on_machine);
+    co_return co_await std::move(asking);
+}
+
 void Coordinators::forget(PartitionKey key, coordinator::Ticket ticket) {
     const auto found = led_.find(key);
     if (found != led_.end()) found->second->state.forget(ticket);

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/machine_call.h"
 #include "coordinator/replicated_machine.h"
 #include "coordinator/state_partition.h"
 #include "metadata/image.h"
@@ -35,6 +36,11 @@ public:
     [[nodiscard]] std::vector<PartitionKey> led() const;
     /// The client that asked is gone.
     void forget(PartitionKey key, coordinator::Ticket ticket);
+
+    /// Makes `call` on the machine of a partition; see ReplicatedMachine::ask.
+    Task<Result<coordinator::Answer>> ask_any(PartitionKey key,
+                                              coordinator::Ticket ticket,
+                                              MachineCall call);
 
 protected:
     struct One {
@@ -59,22 +65,12 @@ protected:
     /// It loads.
     virtual void started(One& /*one*/) {}
 
-    /// `decide(M&, Ticket, Turn)` on the machine of a partition; see ReplicatedMachine::ask.
+    /// ask_any, for a machine of type `M` that answers with a `Response`.
     template <class M, class Response, class Decide>
     Task<Result<Response>> ask_machine(PartitionKey key,
                                        coordinator::Ticket ticket,
                                        Decide decide) {
-        const auto found = led_.find(key);
-        if (found == led_.end()) {
-            co_return fail(ErrorCode::not_coordinator,
-                           "this broker is not the leader of the partition");
-        }
-        One& one = *found->second;
-        auto on_machine = [&one, &decide](coordinator::Ticket asked, coordinator::Turn turn) {
-            decide(static_cast<M&>(*one.machine), asked, turn);
-        };
-        auto asking = one.state.template ask<Response>(ticket, on_machine);
-        co_return co_await std::move(asking);
+        return response_as<Response>(ask_any(key, ticket, machine_call<M>(std::move(decide))));
     }
     [[nodiscard]] const std::map<PartitionKey, std::unique_ptr<One>>& all() const { return led_; }
 

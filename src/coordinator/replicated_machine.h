@@ -78,7 +78,11 @@ public:
         auto asking = serve(ticket, call);
         Result<Answer> answer = co_await std::move(asking);
         if (!answer) co_return std::unexpected(std::move(answer).error());
-        co_return answer->template take<Response>();
+        if constexpr (std::is_same_v<Response, Answer>) {
+            co_return answer;
+        } else {
+            co_return answer->template take<Response>();
+        }
     }
     /// An input that nobody waits for.
     template <class Decide>

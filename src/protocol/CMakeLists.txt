@@ -10,7 +10,7 @@ foreach(schema ${schemas})
         list(APPEND headers ${generated}/${stem}.h)
     endif()
 endforeach()
-set(units ${generated}/registry.cc ${generated}/tables_00.cc ${generated}/tables_01.cc ${generated}/tables_02.cc)
+set(units ${generated}/registry.cc ${generated}/tables.cc)
 
 add_custom_command(
     OUTPUT ${units}

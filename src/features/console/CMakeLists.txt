@@ -1,4 +1,4 @@
-ottla_module(console COLD
+ottla_module(console SERVER COLD
     UNIT access.cc caller.cc calls.cc cluster_calls.cc console.cc json_writer.cc logins.cc record_calls.cc
         traffic_history.cc)
 

@@ -12,11 +12,10 @@ ottla_module(groups COLD
         share/simple_assignor.cc streams/sticky_assignor.cc streams/streams_checks.cc streams/streams_group.cc
         streams/streams_groups.cc streams/streams_heartbeat.cc streams/streams_responses.cc
         streams/task_reconciliation.cc streams/topology.cc
-    UNIT group_activity.cc handlers/heartbeat_apis.cc handlers/share_offsets.cc share/share_state_driver.cc
-        streams/internal_topic_creator.cc
-    UNIT group_coordinators.cc handlers/group_admin.cc
-        handlers/transaction_offsets.cc transaction_offsets.cc
-    UNIT handlers/apis.cc handlers/consumer_groups.cc handlers/coordinator_call.cc handlers/group_offsets.cc
-        handlers/groups.cc
     UNIT consumer/reconciliation.cc classic/classic_groups_join.cc consumer/consumer_groups_classic.cc groups.cc
     LINK PkgConfig::xxhash)
+ottla_module(groups_handlers SERVER COLD
+    UNIT group_activity.cc handlers/heartbeat_apis.cc handlers/share_offsets.cc share/share_state_driver.cc
+        streams/internal_topic_creator.cc handlers/group_admin.cc handlers/transaction_offsets.cc
+    UNIT group_coordinators.cc transaction_offsets.cc handlers/apis.cc handlers/consumer_groups.cc
+        handlers/coordinator_call.cc handlers/group_offsets.cc handlers/groups.cc)

@@ -1,5 +1,5 @@
 # Its work is per request and per batch, never per record.
-ottla_module(share COLD
+ottla_module(share SERVER COLD
     UNIT state/share_states.cc state/stored_state.cc coordinator/broker_links.cc coordinator/share_coordinators.cc
         coordinator/state_client.cc coordinator/state_handlers.cc
     UNIT state/acknowledgements.cc state/dead_letter_batch.cc state/delivery_window.cc state/group_options.cc

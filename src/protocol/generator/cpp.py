@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Emits C++: one header of plain structs per schema file, layout tables in UNITS units, the registry."""
+"""Emits C++: one header of plain structs per schema file, layout tables, the registry."""
 
 from language import SchemaError, snake
 
-UNITS = 3
 BANNER = "// Written by src/protocol/generate.py from src/protocol/schema: do not edit.\n"
 TYPES = {"bool": ("bool", "boolean"), "int8": ("int8_t", "int8"), "int16": ("int16_t", "int16"),
          "uint16": ("uint16_t", "uint16"), "int32": ("int32_t", "int32"), "uint32": ("uint32_t", "uint32"),
@@ -240,12 +239,5 @@ def files(schema):
     texts = {"api_key.h": api_key(schema), "registry.cc": registry(schema, stems)}
     for stem in stems:
         texts[f"{stem}.h"] = header(stem, by_stem[stem], schema.file_prose.get(stem, []))
-    weight = {stem: sum(len(m.fields) + sum(map(len, m.structs.values())) for m in messages)
-              for stem, messages in by_stem.items()}
-    total, done, units = sum(weight.values()), 0, [[] for _ in range(UNITS)]
-    for stem in stems:
-        units[min(done * UNITS // total, UNITS - 1)].append(stem)
-        done += weight[stem]
-    for index, unit in enumerate(units):
-        texts[f"tables_{index:02}.cc"] = tables([m for stem in unit for m in by_stem[stem]], unit)
+    texts["tables.cc"] = tables([m for stem in stems for m in by_stem[stem]], stems)
     return texts

@@ -23,6 +23,23 @@ coordinator::Asker joining_client(const GroupContext& context) {
             make_uuid(high, low), context.session.identity};
 }
 
+Task<Result<coordinator::Answer>> call_coordinator(GroupContext context,
+                                                   std::string group,
+                                                   broker::MachineCall call) {
+    CO_TRY(const CoordinatorPlace place, coordinator_of(context, group));
+    const coordinator::Ticket ticket{context.router().next_ticket()};
+    auto work = [key = place.key, ticket,
+                 held = std::move(call)](broker::GroupCoordinators& there) mutable {
+        return there.ask_any(key, ticket, std::move(held));
+    };
+    auto asking = context.on(place.owner, std::move(work));
+    LetGo client(context, place, ticket);
+    Result<coordinator::Answer> answer = co_await std::move(asking);
+    co_await client.answered();
+    if (!answer) answer.error().code = coordinator::coordinator_error(answer.error().code);
+    co_return answer;
+}
+
 LetGo::LetGo(GroupContext context, CoordinatorPlace place, coordinator::Ticket ticket)
     : context_(context), place_(place), ticket_(ticket), changed_(context.runtime()) {
     context.runtime().spawn(watch());

@@ -41,21 +41,15 @@ private:
     Event changed_;
 };
 
+Task<Result<coordinator::Answer>> call_coordinator(GroupContext context,
+                                                   std::string group,
+                                                   broker::MachineCall call);
+
 /// `decide(Groups&, Ticket, Turn)` at the coordinator of `group`.
 template <class Response, class Decide>
 Task<Result<Response>> ask_group(GroupContext context, std::string group, Decide decide) {
-    CO_TRY(const CoordinatorPlace place, coordinator_of(context, group));
-    const coordinator::Ticket ticket{context.router().next_ticket()};
-    auto work = [key = place.key, ticket,
-                 held = std::move(decide)](broker::GroupCoordinators& there) mutable {
-        return there.template ask<Response>(key, ticket, std::move(held));
-    };
-    auto asking = context.on(place.owner, std::move(work));
-    LetGo client(context, place, ticket);
-    Result<Response> answer = co_await std::move(asking);
-    co_await client.answered();
-    if (!answer) answer.error().code = coordinator::coordinator_error(answer.error().code);
-    co_return answer;
+    return broker::response_as<Response>(call_coordinator(
+        context, std::move(group), broker::machine_call<coordinator::Groups>(std::move(decide))));
 }
 
 }  // namespace ottla::server
