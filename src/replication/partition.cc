@@ -261,6 +261,11 @@ Task<Status> Partition::wait_committed(Offset end, LeaderEpoch epoch, Instant de
     co_return Status();
 }
 
+bool Partition::is_committed(Offset end, LeaderEpoch epoch) const {
+    return committed_waiters_.has_reached(end) && check_written(epoch) &&
+           (!replicas_.is_leading() || replicas_.has_kept_enough());
+}
+
 bool Partition::isr_responded(const IsrProposal& sent, const IsrResponse& response) {
     const ReplicaSet::Effects effects = replicas_.responded(sent, response, runtime_.now());
     act(effects);

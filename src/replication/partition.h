@@ -217,6 +217,8 @@ public:
     Task<Status> wait_durable(Offset end, LeaderEpoch epoch);
     /// acks=all: on stable storage of every in-sync replica; request_timed_out at the deadline.
     Task<Status> wait_committed(Offset end, LeaderEpoch epoch, Instant deadline);
+    /// wait_committed would succeed at once.
+    [[nodiscard]] bool is_committed(Offset end, LeaderEpoch epoch) const;
 
     Task<FetchAnswer> fetch(FetchAsk ask);
     /// Everything of an answer but its records.

@@ -45,6 +45,7 @@ public:
     void release(Offset end);
     /// Everybody who waits is told; `end` is where a new log starts.
     void fail(const Error& why, Offset end);
+    [[nodiscard]] bool has_reached(Offset end) const { return end <= end_; }
     [[nodiscard]] bool empty() const { return ops_.empty(); }
     void cancel(Op& op) noexcept override;
 

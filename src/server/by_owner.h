@@ -29,8 +29,13 @@ public:
         std::vector<Place> places;
     };
 
+    void expect_per_owner(size_t items) { expected_ = items; }
     void add(ShardIndex owner, Item item, Place place) {
         Group& group = groups_[owner];
+        if (group.items.empty()) {
+            group.items.reserve(expected_);
+            group.places.reserve(expected_);
+        }
         group.items.push_back(std::move(item));
         group.places.push_back(place);
     }
@@ -38,6 +43,7 @@ public:
 
 private:
     std::map<ShardIndex, Group> groups_;
+    size_t expected_ = 0;
 };
 
 /// Answers in no particular order, each with its place.
@@ -47,15 +53,24 @@ Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
                                                 ByOwner<Item> asked,
                                                 Work call) {
     std::vector<Task<std::vector<Answer>>> calls;
+    calls.reserve(asked.groups().size());
+    size_t count = 0;
     for (auto& [owner, group] : asked.groups()) {
+        count += group.items.size();
         auto work = [call, items = std::move(group.items)](Service& there) mutable {
             return call(there, std::move(items));
         };
         calls.push_back(context.on(owner, local, std::move(work)));
     }
-    auto all = when_all(context.runtime(), std::move(calls));
-    std::vector<std::vector<Answer>> answers = co_await std::move(all);
+    std::vector<std::vector<Answer>> answers;
+    if (calls.size() == 1) {
+        answers.push_back(co_await std::move(calls.front()));
+    } else {
+        auto all = when_all(context.runtime(), std::move(calls));
+        answers = co_await std::move(all);
+    }
     std::vector<std::pair<Place, Answer>> placed;
+    placed.reserve(count);
     size_t which = 0;
     for (auto& [owner, group] : asked.groups()) {
         for (size_t i = 0; i < group.places.size(); ++i) {

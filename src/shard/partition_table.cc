@@ -20,6 +20,7 @@ void PartitionTable::set_role(const PartitionKey& key,
 
 void PartitionTable::remove(const PartitionKey& key, const Error& why) {
     if (waiting_.erase(key) != 0) changed_.notify_all();
+    found_.erase(placement_hash(key));
     auto node = open_.extract(key);
     if (!node.empty()) node.mapped()->leave(why);
     leaving_.emplace(key, node.empty() ? nullptr : std::move(node.mapped()));
@@ -76,8 +77,7 @@ Task<> PartitionTable::close(Error why) {
 }
 
 replication::Partition* PartitionTable::find(const PartitionKey& key) const {
-    const auto at = open_.find(key);
-    return at == open_.end() ? nullptr : at->second.get();
+    return found_.find(open_, key, placement_hash(key));
 }
 
 const storage::LogConfig* PartitionTable::config_of_opening(const PartitionKey& key) const {

@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 
+#include "base/lookup_cache.h"
 #include "ottla/sync.h"
 #include "replication/partition.h"
 #include "shard/placement.h"
@@ -87,6 +88,7 @@ private:
     replication::ReplicaSurroundings surroundings_;
     ReplicaEvents* replica_events_ = nullptr;
     std::map<PartitionKey, std::unique_ptr<replication::Partition>> open_;
+    mutable LookupCache<PartitionKey, replication::Partition> found_;
     std::map<PartitionKey, Role> waiting_;
     /// Removed, and not let go of; null where the log was not open.
     std::multimap<PartitionKey, std::unique_ptr<replication::Partition>> leaving_;

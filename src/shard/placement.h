@@ -4,6 +4,8 @@
 // the count was (DESIGN 7.2), so changing it only moves owners. pure
 #pragma once
 
+#include <array>
+#include <bit>
 #include <cstring>
 
 #include "ottla/types.h"
@@ -26,15 +28,16 @@ constexpr uint64_t mix(uint64_t value) {
     return value ^ (value >> 31U);
 }
 
+/// Neighbouring partitions get neighbouring numbers, so a topic spreads evenly over the shards.
+constexpr uint64_t placement_hash(const PartitionKey& key) {
+    static_assert(std::endian::native == std::endian::little);
+    const auto [high, low] = std::bit_cast<std::array<uint64_t, 2>>(key.topic_id.bytes);
+    const uint64_t topic = mix(std::byteswap(high) ^ mix(std::byteswap(low)));
+    return topic + static_cast<uint64_t>(key.index.value());
+}
+
 constexpr ShardIndex owner_of(const PartitionKey& key, uint32_t shard_count) {
-    uint64_t high = 0;
-    uint64_t low = 0;
-    for (size_t i = 0; i < 8; ++i) high = high << 8U | key.topic_id.bytes[i];
-    for (size_t i = 8; i < 16; ++i) low = low << 8U | key.topic_id.bytes[i];
-    // Neighbouring partitions go to neighbouring shards: a topic spreads evenly.
-    const uint64_t topic = mix(high ^ mix(low));
-    const auto partition = static_cast<uint64_t>(key.index.value());
-    return ShardIndex{static_cast<uint32_t>((topic + partition) % shard_count)};
+    return ShardIndex{static_cast<uint32_t>(placement_hash(key) % shard_count)};
 }
 
 }  // namespace ottla::broker

@@ -15,6 +15,13 @@ Status Acknowledgements::check_not_isolated(const Partition& partition) const {
                 "this broker has lost contact with the controllers and with its followers");
 }
 
+bool Acknowledgements::is_committed(const PartitionKey& key,
+                                    const replication::Appended& records) const {
+    const Partition* const partition = partitions_.find(key);
+    return partition != nullptr && partition->is_committed(records.end, records.epoch) &&
+           check_not_isolated(*partition);
+}
+
 // The partition may be removed during any wait, so it is looked up again after each.
 Task<Status> Acknowledgements::wait(PartitionKey key,
                                     replication::Appended records,

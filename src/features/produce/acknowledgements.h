@@ -27,6 +27,9 @@ public:
 
     /// not_leader_or_follower if this broker is isolated and the partition needs its followers.
     [[nodiscard]] Status check_not_isolated(const replication::Partition& partition) const;
+    /// With acks=all, `wait` would succeed at once. That holds for most partitions of a request after the first.
+    [[nodiscard]] bool is_committed(const PartitionKey& key,
+                                    const replication::Appended& records) const;
     /// On the shard that owns `key`; `acks` is 1 or -1.
     Task<Status> wait(PartitionKey key,
                       replication::Appended records,

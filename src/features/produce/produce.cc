@@ -230,6 +230,8 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
     if (options.acks == 0) co_return outcomes;
     for (size_t i = 0; i < items.size(); ++i) {
         if (!outcomes[i]) continue;
+        if (options.acks == -1 && acknowledgements_.is_committed(items[i].key, *outcomes[i]))
+            continue;
         auto waiting = acknowledgements_.wait(items[i].key, *outcomes[i], options.acks, deadline);
         Status acknowledged = co_await std::move(waiting);
         if (!acknowledged) {

@@ -169,6 +169,11 @@ void report_rejections(const Context& context, const ProduceResponse& response) 
                     first->error_message.value_or("")));
 }
 
+/// Partitions are numbered from zero without gaps.
+bool has_partition(const metadata::Topic& topic, PartitionIndex index) {
+    return index.value() >= 0 && static_cast<size_t>(index.value()) < topic.partitions.size();
+}
+
 /// Groups by owner what can be appended; the rest has its answer already.
 Appends place_answers(const Context& context, ProduceRequest& request, ProduceResponse& response) {
     Appends appends;
@@ -181,13 +186,15 @@ Appends place_answers(const Context& context, ProduceRequest& request, ProduceRe
         const metadata::TopicPtr topic = find_topic(context, data.name, data.topic_id);
         const Error refusal =
             whole.code != ErrorCode::none ? whole : topic_refusal(context, data.name, topic.get());
+        answers.partition_responses.reserve(data.partition_data.size());
+        appends.expect_per_owner(data.partition_data.size() / context.router().count());
         for (auto& partition : data.partition_data) {
             PartitionAnswer& answer = answers.partition_responses.emplace_back();
             answer.index = partition.index;
             const PartitionIndex index{partition.index};
             if (refusal.code != ErrorCode::none) {
                 set_error(answer, refusal.code, refusal.detail);
-            } else if (topic->partition(index) == nullptr) {
+            } else if (!has_partition(*topic, index)) {
                 set_error(answer, ErrorCode::unknown_topic_or_partition, {});
             } else {
                 const broker::PartitionKey key{topic->id, index};

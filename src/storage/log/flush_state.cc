@@ -46,14 +46,15 @@ uint64_t FlushState::readable_end(Offset segment_base, uint64_t size) const {
 }
 
 bool FlushState::has_work(size_t least, Offset durable_end) const {
-    if (next_ >= tail_.end() || !tail_.at(next_).group->durable) return false;
-    if (least == 0) return true;
+    if (next_ >= tail_.end()) return false;
     const TailBatch& first = tail_.at(next_);
+    if (least == 0) return first.group->durable;
     const TailBatch& newest = tail_.back();
     if (newest.segment_base == first.segment_base &&
         newest.position_end() - first.position < least) {
         return false;
     }
+    if (!first.group->durable) return false;
     uint64_t behind = tail_.find(durable_end);
     // Of a relaxed log the end runs ahead of the journal's syncs.
     while (behind > next_ && !tail_.at(behind - 1).group->durable) --behind;

@@ -6,17 +6,17 @@
 namespace ottla::storage {
 
 void LogJournal::declare(size_t bytes) {
+    const size_t own =
+        kEntryHeaderBytes + 24 + identity_.name.topic.size() + identity_.directory_name.size();
+    const uint64_t file = journal_.file_of_next(own + bytes);
+    if (file == declared_in_) return;
+    declared_in_ = file;
     JournalEntry entry;
     entry.kind = EntryKind::declare;
     entry.instance = identity_.instance;
     entry.topic_id = identity_.topic_id;
     entry.log = identity_.name;
     entry.directory_name = identity_.directory_name;
-    const size_t own =
-        kEntryHeaderBytes + 24 + entry.log.topic.size() + entry.directory_name.size();
-    const uint64_t file = journal_.file_of_next(own + bytes);
-    if (file == declared_in_) return;
-    declared_in_ = file;
     journal_.add_entry(entry);
 }
 

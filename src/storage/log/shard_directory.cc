@@ -159,13 +159,13 @@ void ShardDirectory::add(LogParts& log) {
 
 void ShardDirectory::remove(LogParts& log) {
     checkpointer_.catalogue_outdated();
+    found_.erase(log.identity.instance);
     logs_.erase(log.identity.instance);
     space_.goes_on(log);
 }
 
 LogParts* ShardDirectory::find(uint64_t instance) const {
-    const auto at = logs_.find(instance);
-    return at == logs_.end() ? nullptr : at->second;
+    return found_.find(logs_, instance, instance);
 }
 
 std::vector<uint64_t> ShardDirectory::instances() const {

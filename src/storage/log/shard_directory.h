@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lookup_cache.h"
 #include "ottla/ports.h"
 #include "ottla/sync.h"
 #include "records/codec.h"
@@ -143,6 +144,7 @@ private:
     OpenFiles open_files_;
     IndexCache& index_cache_;
     std::map<uint64_t, LogParts*> logs_;
+    mutable LookupCache<uint64_t, LogParts> found_;
     std::optional<Error> error_;
     DamageCounts damage_counts_;
     /// The journal has begun, or never will.

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/lookup_cache.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <random>
+
+namespace ottla {
+namespace {
+
+TEST(LookupCache, AgreesWithItsMapWhileKeysComeGoAndCollide) {
+    for (const uint64_t hashes : {1U, 7U, 1000U}) {
+        std::mt19937_64 dice(hashes);
+        std::map<uint64_t, std::unique_ptr<int>> values;
+        LookupCache<uint64_t, int> cache;
+        for (int step = 0; step < 20'000; ++step) {
+            const uint64_t id = dice() % 200;
+            const int* const wanted = values.contains(id) ? values.at(id).get() : nullptr;
+            ASSERT_EQ(cache.find(values, id, id % hashes), wanted);
+            if (dice() % 4 != 0) continue;
+            cache.erase(id % hashes);
+            if (values.erase(id) == 0) values.emplace(id, std::make_unique<int>(step));
+        }
+    }
+}
+
+}  // namespace
+}  // namespace ottla
