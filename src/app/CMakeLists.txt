@@ -5,14 +5,10 @@ else()
     set(OTTLA_YAML yaml-cpp)
 endif()
 ottla_module(app EXCEPTIONS COLD
-    UNIT cli/consume_command.cc cli/consume_loop.cc cli/consume_share.cc cli/line_reader.cc cli/placement.cc
-        cli/produce_command.cc cli/produce_loop.cc cli/record_text.cc common/arguments.cc common/config_providers.cc
-        common/configuration.cc common/core_dumps.cc common/environment.cc common/error_text.cc
-        common/java_web_options.cc common/output.cc common/setting_warnings.cc common/spelling.cc
-        common/standard_streams.cc common/text_file.cc common/yaml.cc daemon/console_log.cc daemon/log_floods.cc
-        kafka_tools/client_properties.cc kafka_tools/kafka_console.cc kafka_tools/kafka_consumer_perf.cc
-        kafka_tools/kafka_producer_perf.cc
-    UNIT cli/cluster_checks.cc common/mounted_secrets.cc
+    UNIT cli/consume_loop.cc cli/consume_share.cc cli/line_reader.cc cli/placement.cc cli/produce_loop.cc
+        cli/record_text.cc common/output.cc common/standard_streams.cc common/text_file.cc common/yaml.cc
+        daemon/console_log.cc daemon/log_floods.cc kafka_tools/kafka_console.cc kafka_tools/kafka_consumer_perf.cc
+        kafka_tools/kafka_producer_perf.cc cli/consume_command.cc cli/produce_command.cc common/spelling.cc
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
 ottla_module(app_commands UNOPTIMIZED
     UNIT cli/audit_command.cc cli/broker_command.cc cli/client_file.cc cli/cluster_command.cc cli/config_changes.cc
@@ -34,6 +30,8 @@ ottla_module(app_commands UNOPTIMIZED
         kafka_tools/kafka_topics.cc
     UNIT cli/group_view.cc cli/offset_reset.cc cli/topic_moves.cc inspect/indexes.cc inspect/journal.cc
         inspect/metadata.cc kafka_tools/kafka_user_configs.cc
+    UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc common/environment.cc common/error_text.cc common/java_web_options.cc common/setting_warnings.cc kafka_tools/client_properties.cc
+    UNIT cli/cluster_checks.cc common/mounted_secrets.cc
     UNIT cli/acl_words.cc inspect/producer_snapshot.cc)
 ottla_module(app_container UNOPTIMIZED
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc

@@ -1,8 +1,7 @@
 # What runs for every metadata image, heartbeat or audit event.
 ottla_module(node SERVER COLD
-    UNIT audit_log.cc audit_topic.cc membership.cc name_turns.cc node.cc node_disks.cc partition_manager.cc
-        quorum_link.cc quorum_setup.cc
-    UNIT partition_work.cc)
+    UNIT audit_log.cc audit_topic.cc membership.cc name_turns.cc node.cc partition_work.cc
+    UNIT node_disks.cc partition_manager.cc quorum_link.cc quorum_setup.cc)
 # What runs when a node starts or stops, or a few times a second.
 ottla_module(node_startup UNOPTIMIZED
     UNIT features.cc broker.cc broker_listeners.cc admin_port.cc certificates.cc node_report.cc patience.cc

@@ -3,16 +3,16 @@ ottla_module(groups_offsets
     UNIT group_records.cc groups_replay.cc offsets/group_offsets.cc offsets/groups_offsets.cc)
 # The rest runs per heartbeat or rebalance.
 ottla_module(groups COLD
-    UNIT classic/classic_group.cc classic/classic_groups.cc
-        classic/classic_groups_members.cc classic/classic_groups_rebalance.cc cluster_facts.cc consumer/assignors.cc
-        consumer/client_blobs.cc consumer/consumer_change.cc consumer/consumer_group.cc consumer/consumer_groups.cc
-        consumer/consumer_groups_rules.cc consumer/consumer_records.cc group_requests.cc groups_admin.cc
-        groups_migration.cc migration.cc rebalance_causes.cc
+    UNIT classic/classic_group.cc classic/classic_groups.cc classic/classic_groups_rebalance.cc cluster_facts.cc
+        consumer/assignors.cc consumer/client_blobs.cc consumer/consumer_change.cc consumer/consumer_group.cc
+        consumer/consumer_groups.cc consumer/consumer_groups_rules.cc consumer/consumer_records.cc migration.cc
+        rebalance_causes.cc
     UNIT heartbeat_rules.cc share/share_group.cc share/share_groups.cc share/share_groups_state.cc
         share/simple_assignor.cc streams/sticky_assignor.cc streams/streams_checks.cc streams/streams_group.cc
         streams/streams_groups.cc streams/streams_heartbeat.cc streams/streams_responses.cc
         streams/task_reconciliation.cc streams/topology.cc
     UNIT consumer/reconciliation.cc classic/classic_groups_join.cc consumer/consumer_groups_classic.cc groups.cc
+        classic/classic_groups_members.cc group_requests.cc groups_admin.cc groups_migration.cc
     LINK PkgConfig::xxhash)
 ottla_module(groups_handlers SERVER COLD
     UNIT group_activity.cc handlers/heartbeat_apis.cc handlers/share_offsets.cc share/share_state_driver.cc
