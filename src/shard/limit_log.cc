@@ -67,7 +67,8 @@ constexpr std::array<Row, kLimits> kRows = {{
     {share_session_partitions, "share_session_partitions", warning,
      "a share consumer asked for more than {} partitions in one session and was refused"},
     {share_partitions, "share_partitions", warning,
-     "share groups are reading {} partitions of this shard, so further ones are refused"},
+     "share groups are reading {} partitions of this shard, so further ones are refused "
+     "(ottla.share.max.partitions.per.shard)"},
     {share_record_locks, "share_record_locks", info,
      "a share group is {} records ahead of its oldest unacknowledged one, so its consumers wait "
      "(share.partition.max.record.locks)"},

@@ -62,7 +62,8 @@ class ShareDelivery(unittest.TestCase):
     def produce(self, count=1, partition=0, **more):
         self.s.prepare("Produce", self.topic.produce(batch(count, **more), partition))
 
-    def restart(self, how):
+    def restart(self, how, *settings):
+        self.broker.overrides += settings
         self.broker.restart(how)
         self.s.setup = self.s.connect()
 
@@ -84,6 +85,41 @@ class ShareDelivery(unittest.TestCase):
         self.restart("kill")
         self.assertEqual(Consumer(group).poll(), [(2, 3, 1), (5, 5, 2), (7, 10, 1)])
         self.broker.stop()
+
+    def test_the_state_is_loaded_from_a_compressed_log(self):
+        self.restart("stop", "share.coordinator.state.topic.compression.codec=4")
+        group = self.group()
+        consumer = Consumer(group)
+        consumer.poll(max_records=3)
+        self.assertEqual(consumer.commit(acks(0, 2, ACCEPT, RELEASE, ACCEPT)), 0)
+        self.broker.stop()
+        segments = [path.read_bytes() for path in pathlib.Path(self.broker.data).glob("__share_group_state-0/*.log")]
+        self.assertEqual({data[22] & 7 for data in segments if data}, {4})
+        self.broker.start()
+        self.assertEqual(Consumer(group).poll(), [(1, 1, 2), (3, 11, 1)])
+
+    def test_a_shutdown_delivers_nothing_and_waits_for_acknowledgements_and_dead_letters(self):
+        self.restart("stop", "ottla.share.drain.timeout.ms=600000")
+        group = self.group({"errors.deadletterqueue.topic.name": "dlq.late"})
+        consumer = Consumer(group)
+        self.assertEqual(consumer.poll(), [(0, 11, 1)])
+        woken = consumer.park()
+        self.broker.process.terminate()
+        self.assertEqual(woken(), [])
+        self.produce()
+        self.assertEqual(consumer.poll(acks(0, 9, ACCEPT), max_wait_ms=600_000), [])
+        self.assertEqual(consumer.poll(acks(10, 11, RELEASE, REJECT), max_wait_ms=600_000), [])
+        self.broker.process.wait(60)
+        self.restart("stop")
+        self.assertEqual(self.s.setup.end_offset("dlq.late"), 1)
+        self.assertEqual(Consumer(group).poll(), [(10, 10, 2), (12, 12, 1)])
+
+    def test_a_shutdown_does_not_wait_for_a_slow_consumer_beyond_its_timeout(self):
+        self.restart("stop", "ottla.share.drain.timeout.ms=50")
+        consumer = Consumer(self.group())
+        consumer.poll()
+        self.broker.stop()
+        self.assertIn("unfinished records after 50 ms", "".join(self.broker.lines))
 
     def test_latest_is_resolved_once(self):
         group = self.group(start=-1)
@@ -249,6 +285,19 @@ class ShareDelivery(unittest.TestCase):
         self.wait_for_start(group, 12)
         for wrong in ((), ("--group", "g", "--from-beginning"), ("--group", "g", "--release", "--reject")):
             self.assertEqual(consume(*wrong).returncode, 2)
+
+    def test_share_partitions_are_bounded_and_unused_ones_make_room(self):
+        self.restart("stop", "ottla.share.max.partitions.per.shard=2")
+        first, second, third = (Consumer(self.group()) for _ in range(3))
+        for consumer in (first, second):
+            self.assertEqual(consumer.poll(), [(0, 11, 1)])
+        [refused] = results(third.connection.call("ShareFetch", 2, third.fetch()))
+        self.assertEqual(refused["error_code"], -1)
+        self.assertIn("ottla.share.max.partitions.per.shard", refused["error_message"])
+        self.assertEqual(self.metric('ottla_limit_reached_total{limit="share_partitions"}'), 1)
+        self.assertEqual(first.commit(acks(0, 11, ACCEPT), share_session_epoch=-1), 0)
+        wait_until(lambda: self.metric("ottla_share_partitions") == 1)
+        self.assertEqual(third.poll(), [(0, 11, 1)])
 
     def test_sessions_and_their_partitions_are_bounded(self):
         wide = Consumer(self.group(start=None, partitions=10_001))

@@ -34,6 +34,11 @@ constexpr Setting kShareDeliveryRows[] = {
      "partition."},
     {"group.share.record.lock.duration.ms", int32, "30000", "1000..3600000", kStatic,
      "How long a share consumer may hold a record before it is delivered again."},
+    {kOttlaShareDrainTimeoutMs, int32, "2000", "0..", kStatic,
+     "How long a controlled shutdown waits for share consumers to acknowledge the records that "
+     "they hold. The broker delivers no records to share groups meanwhile."},
+    {kOttlaShareMaxPartitionsPerShard, int32, "100000", "1..", kStatic,
+     "The maximum number of pairs of a share group and a partition that a shard has in memory."},
     {kOttlaShareStatePruneIntervalMs, int32, "300000", "100..", kStatic,
      "How often a share coordinator deletes the records of __share_group_state that newer "
      "snapshots have replaced."},

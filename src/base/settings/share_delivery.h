@@ -12,6 +12,8 @@ inline constexpr FlagKey kErrorsDeadletterqueueAutoCreateTopicsEnable{
 inline constexpr TextKey kErrorsDeadletterqueueTopicNamePrefix{
     "errors.deadletterqueue.topic.name.prefix"};
 inline constexpr NumberKey kGroupShareMaxShareSessions{"group.share.max.share.sessions"};
+inline constexpr NumberKey kOttlaShareDrainTimeoutMs{"ottla.share.drain.timeout.ms"};
+inline constexpr NumberKey kOttlaShareMaxPartitionsPerShard{"ottla.share.max.partitions.per.shard"};
 inline constexpr NumberKey kOttlaShareStatePruneIntervalMs{"ottla.share.state.prune.interval.ms"};
 inline constexpr NumberKey kShareCoordinatorSnapshotUpdateRecordsPerSnapshot{
     "share.coordinator.snapshot.update.records.per.snapshot"};

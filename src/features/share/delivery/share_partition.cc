@@ -106,6 +106,10 @@ bool SharePartition::refresh() {
     return window_.has_value();
 }
 
+bool SharePartition::is_busy() const {
+    return is_writing_ || is_writing_dead_letters_ || (window_ && window_->in_flight() > 0);
+}
+
 void SharePartition::react() {
     if (!window_) return;
     start_ = window_->start();
@@ -117,8 +121,7 @@ void SharePartition::react() {
     const Instant now = runtime_.now();
     const bool has_waiters = !parked_.empty() || !parked_for_bytes_.empty();
     const bool is_idle = now >= last_used_ + kIdleTimeout;
-    const bool is_busy = is_writing_ || is_writing_dead_letters_ || window_->in_flight() > 0;
-    if (!is_busy && (attached_ == 0 || (is_idle && !has_waiters)))
+    if (!is_busy() && (attached_ == 0 || (is_idle && !has_waiters)))
         return close(Error(ErrorCode::none));
 
     if (now >= last_used_ + kReadBufferTimeout) drop_read_buffer();

@@ -38,6 +38,8 @@ struct DeliveryServices {
     Counter& dropped_dead_letters;
     /// How many more share partitions may keep records that were read ahead.
     size_t free_read_buffers = 0;
+    /// The broker is about to stop, so no record is acquired any more.
+    bool is_draining = false;
 };
 
 /// A fetch in the queue of one share partition.
@@ -61,6 +63,8 @@ public:
     /// Null unless it is closed.
     [[nodiscard]] const Error* closed_by() const { return closed_by_ ? &*closed_by_ : nullptr; }
     [[nodiscard]] bool was_loaded() const { return finished_end_ != kNoOffset; }
+    /// Records are in flight, or a change or a dead letter is not stored yet.
+    [[nodiscard]] bool is_busy() const;
     [[nodiscard]] Instant last_used() const { return last_used_; }
     [[nodiscard]] const DeliveryCounters& counters() const { return counters_; }
     /// Null once another broker has led the partition.

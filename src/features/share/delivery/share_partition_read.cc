@@ -17,7 +17,8 @@ constexpr int kMaxReads = 64;
 }  // namespace
 
 Offset SharePartition::next_readable(Offset from) const {
-    const Offset next = window_ ? window_->next_available(from) : kNoOffset;
+    if (!window_ || services_.is_draining) return kNoOffset;
+    const Offset next = window_->next_available(from);
     return next < std::min(readable_end_, empty_from_) ? next : kNoOffset;
 }
 

@@ -3,7 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/replication.h"
+#include "base/settings/share_delivery.h"
 #include "config/node_facts.h"
+#include "ottla/log.h"
 #include "shard/limit_log.h"
 #include "shard/partition_table.h"
 
@@ -16,6 +19,11 @@ constexpr Duration kAcknowledgeTimeout = std::chrono::seconds(20);
 constexpr Duration kConfirmTimeout = std::chrono::seconds(5);
 constexpr Duration kRemovalInterval = std::chrono::seconds(10);
 constexpr Duration kMetricsRetention = std::chrono::minutes(5);
+/// The longest wait of a fetch during a drain. While its fetch is parked, a client can neither
+/// acknowledge nor learn the result of the acknowledgements in that fetch.
+constexpr Duration kDrainInterval = std::chrono::milliseconds(20);
+/// For the responses to the last acknowledgements, before the connections close.
+constexpr Duration kDrainLinger = 5 * kDrainInterval;
 /// A read buffer may keep two blocks of 2 MiB alive.
 constexpr size_t kReadBufferCost = 4UZ * 1024 * 1024;
 
@@ -33,6 +41,8 @@ bool check_usable(SharePartition& partition, ShardWork& work, PartitionWork& one
 
 SharePartitions::SharePartitions(const broker::Services& services, StateClient& state)
     : Feature(services),
+      max_partitions_(static_cast<size_t>(
+          services.node.settings.number(setting::kOttlaShareMaxPartitionsPerShard))),
       background_(runtime()),
       dead_letters_(services),
       services_{services,
@@ -66,11 +76,12 @@ Result<SharePartitions::Pointer> SharePartitions::open(const ShareKey& key,
                                                        LeaderEpoch leader_epoch) {
     Pointer old = find(key);
     if (old && old->closed_by() == nullptr) return old;
-    if (!old && partitions_.size() >= kMaxPerShard) {
-        services_.shard.limits.reached(broker::Limit::share_partitions, kMaxPerShard);
+    if (!old && partitions_.size() >= max_partitions_) {
+        services_.shard.limits.reached(broker::Limit::share_partitions, max_partitions_);
         return fail(ErrorCode::unknown_server_error,
-                    fmt::format("the broker has reached its limit of {} share partitions per shard",
-                                kMaxPerShard));
+                    fmt::format("the broker has reached its limit of {} share partitions per shard "
+                                "(ottla.share.max.partitions.per.shard)",
+                                max_partitions_));
     }
     auto made = std::make_shared<SharePartition>(services_, key, leader_epoch,
                                                  old ? old->counters() : DeliveryCounters());
@@ -176,6 +187,7 @@ Task<Status> SharePartitions::park(ShardWork& work,
     const auto places = std::make_unique<ParkedFetch[]>(resolved.size());
     parked_[ticket] = &wake;
     while (true) {
+        if (services_.is_draining) deadline = std::min(deadline, runtime().now() + kDrainInterval);
         size_t available = 0;
         for (size_t i = 0; i < resolved.size(); ++i) {
             if (!resolved[i] || !check_usable(*resolved[i], work, *work.partitions[i])) continue;
@@ -219,7 +231,7 @@ Task<> SharePartitions::remove_closed() {
     while (!is_stopping_ && !partitions_.empty()) {
         auto stopping = stopping_.wait();
         (void)co_await with_deadline(runtime(), stopping, runtime().now() + kRemovalInterval);
-        const bool is_crowded = partitions_.size() > kMaxPerShard / 2;
+        const bool is_crowded = partitions_.size() > max_partitions_ / 2;
         std::erase_if(partitions_, [is_crowded, now = runtime().now()](const auto& entry) {
             const SharePartition& partition = *entry.second;
             return partition.closed_by() != nullptr &&
@@ -233,6 +245,39 @@ Task<> SharePartitions::remove_closed() {
 
 void SharePartitions::report(std::vector<broker::ShareDelivery>& deliveries) const {
     for (const auto& [key, partition] : partitions_) partition->report(deliveries);
+}
+
+Task<> SharePartitions::drain() {
+    const Settings& settings = services_.shard.node.settings;
+    const std::chrono::milliseconds timeout{settings.number(setting::kOttlaShareDrainTimeoutMs)};
+    if (timeout.count() == 0 || !settings.flag(setting::kControlledShutdownEnable)) co_return;
+    auto work = [timeout](SharePartitions& there) { return there.drain_here(timeout); };
+    std::vector<Task<Status>> calls;
+    calls.reserve(router().count());
+    for (uint32_t shard = 0; shard < router().count(); ++shard)
+        calls.push_back(on(ShardIndex{shard}, work));
+    const auto drained = co_await when_all(runtime(), std::move(calls));
+    if (std::ranges::all_of(drained, [](const Status& one) { return one.has_value(); })) co_return;
+    services_.shard.log.write(
+        LogLevel::warning,
+        fmt::format("share groups still have unfinished records after {} ms "
+                    "(ottla.share.drain.timeout.ms); those in flight will be delivered again",
+                    timeout.count()));
+}
+
+Task<Status> SharePartitions::drain_here(Duration timeout) {
+    services_.is_draining = true;
+    if (partitions_.empty()) co_return Status();
+    for (const auto& [ticket, wake] : parked_) wake->notify_all();
+    const Instant deadline = runtime().now() + timeout;
+    const auto is_busy = [](const auto& entry) { return entry.second->is_busy(); };
+    while (std::ranges::any_of(partitions_, is_busy)) {
+        if (runtime().now() >= deadline)
+            co_return fail(ErrorCode::request_timed_out, "a share partition is still busy");
+        (void)co_await runtime().sleep_for(kDrainInterval);
+    }
+    (void)co_await runtime().sleep_for(kDrainLinger);
+    co_return Status();
 }
 
 Task<> SharePartitions::resign() {

@@ -10,14 +10,15 @@
 #include "features/share/delivery/dead_letters.h"
 #include "features/share/delivery/shard_work.h"
 #include "features/share/delivery/share_partition.h"
+#include "features/share/feature.h"
 #include "shard/feature.h"
 
 namespace ottla::share {
 
-class SharePartitions final : public broker::Feature, public broker::ShareReporter {
+class SharePartitions final : public broker::Feature,
+                              public broker::ShareReporter,
+                              public broker::ShareDrain {
 public:
-    static constexpr size_t kMaxPerShard = 100'000;
-
     SharePartitions(const broker::Services& services, StateClient& state);
 
     /// Applies acknowledgements and forgotten partitions, and returns when they are stored.
@@ -34,6 +35,7 @@ public:
     void on_metadata(const metadata::MetadataImage& /*image*/) override {
         dead_letters_.links().abort_fenced();
     }
+    Task<> drain() override;
     Task<> resign() override;
     Task<> stop() override { return background_.close(); }
 
@@ -52,7 +54,9 @@ private:
     /// The share partition of each of `work.partitions`, or null. The first call attaches the member.
     std::vector<Pointer> resolve(ShardWork& work);
     Task<> remove_closed();
+    Task<Status> drain_here(Duration timeout);
 
+    const size_t max_partitions_;
     Gate background_;
     DeadLetters dead_letters_;
     DeliveryServices services_;
