@@ -4,8 +4,10 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 public final class ShareWorker {
@@ -25,7 +27,8 @@ public final class ShareWorker {
         consumer.subscribe(List.of(topic));
         while (true) {
             Map<Integer, String> accepted = new HashMap<>();
-            for (var record : consumer.poll(Duration.ofSeconds(1))) {
+            var records = consumer.poll(Duration.ofSeconds(1));
+            for (var record : records) {
                 int value = Integer.parseInt(record.value());
                 short count = record.deliveryCount().orElseThrow();
                 System.out.println("got " + value + " " + count);
@@ -38,8 +41,9 @@ public final class ShareWorker {
                     accepted.merge(record.partition(), " " + value, String::concat);
                 }
             }
+            if (!records.isEmpty()) LockSupport.parkNanos(Duration.ofMillis(300).toNanos());
             consumer.commitSync().forEach((partition, error) -> System.out.println(error.isPresent()
-                    ? "unconfirmed " + error.get().getClass().getSimpleName()
+                    ? "unconfirmed " + partition.partition() + " " + Errors.forException(error.get())
                     : "confirmed" + accepted.getOrDefault(partition.partition(), "")));
         }
     }

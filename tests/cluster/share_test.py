@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real share consumers while brokers and consumers are killed. Run it with share/run, which builds one of them."""
+"""Real share consumers through kills and a rolling restart. Run it with share/run, which builds one of them."""
 
 import unittest
 
 import chaos
+from leader_changes import LeaderChanges
 from mixed_test import under_node_1
 from nodes import COUNT, Cluster, Node
 from share_workload import ShareWorkload
 from wire import Wire
+
+CLIENTS = ("java", "librdkafka", "franz-go")
 
 
 class SmallNode(Node):
@@ -19,9 +22,21 @@ class SmallNode(Node):
         return super().settings() | chaos.FEW_PARTITIONS | sessions | heartbeats | pruning
 
 
+class RollingRestart(unittest.TestCase):
+    def test_a_shutdown_fails_no_acknowledgement(self):
+        with Cluster([SmallNode] * COUNT) as cluster, ShareWorkload(cluster, CLIENTS) as workload:
+            workload.make_progress()
+            changes = LeaderChanges(workload)
+            for node in cluster.nodes:
+                changes.stop(node)
+                changes.start(node)
+            workload.finish()
+            changes.finish()
+
+
 class Kills(unittest.TestCase):
     def work_through_kills(self, kinds):
-        with Cluster(kinds) as cluster, ShareWorkload(cluster, ("java", "librdkafka", "franz-go")) as workload:
+        with Cluster(kinds) as cluster, ShareWorkload(cluster, CLIENTS) as workload:
             workload.make_progress()
             for node in cluster.nodes:
                 node.kill()

@@ -4,6 +4,7 @@
 import os
 import sys
 import threading
+import time
 
 from librdkafka import kafka
 
@@ -31,9 +32,12 @@ def work():
             else:
                 consumer.acknowledge(message, kafka.AcknowledgeType.ACCEPT)
                 accepted.append((message.partition(), value))
-        for partition, error in consumer.commit_sync().items() if messages else ():
+        if not messages:
+            continue
+        time.sleep(0.3)
+        for partition, error in consumer.commit_sync().items():
             if error:
-                say("unconfirmed", error)
+                say("unconfirmed", partition.partition, error.args[0].name())
             else:
                 say("confirmed", *(value for index, value in accepted if index == partition.partition))
 

@@ -2,8 +2,9 @@
 """A producer of numbers, and a share group for each kind of client that works on them.
 
 A worker gets BOOTSTRAP TOPIC GROUP, and runs until its input ends. It rejects numbers that end in 3, releases those
-that end in 7 at their first delivery, and accepts the rest. It prints `got NUMBER DELIVERIES`, `confirmed NUMBER...`
-for acceptances that the broker has confirmed, `unconfirmed WHY`, and `error WHAT` for anything that a poll reports.
+that end in 7 at their first delivery, and accepts the rest. It works on the records of a poll for 300 ms, so that most
+leader changes find some in flight. It prints `got NUMBER DELIVERIES`, `confirmed NUMBER...` for acceptances that the
+broker has confirmed, `unconfirmed PARTITION ERROR`, and `error WHAT` for anything that a poll reports.
 """
 
 import collections
@@ -58,11 +59,29 @@ def read_topic(cluster, topic, line_format="%s", count=None):
     return run("kcat", "-C", "-b", cluster.bootstrap, *words).stdout.decode().splitlines()
 
 
+def dead_letter_reads(node):
+    """Kafka's log lines about the records that it has read for dead letters."""
+    return [line for line in node.lines if "ShareGroupDLQRecordFetcher" in line]
+
+
+def records_named(line):
+    found = re.search(r"groupId=([^,]+), topicIdPartition=\S+-(\d+), firstOffset=(\d+), lastOffset=(\d+)", line)
+    return [(found[1], int(found[2]), at) for at in range(int(found[3]), int(found[4]) + 1)] if found else []
+
+
+def uncopied_by_kafka(cluster):
+    """(group, partition, offset) of the records that a Kafka node has failed to read for their dead letters."""
+    for node in cluster.nodes:
+        for line, following in itertools.pairwise([*dead_letter_reads(node), ""]):
+            if " WARN " in line or re.search(r"requested: (\d+), Records found: (?!\1\b)", following):
+                yield from records_named(line)
+
+
 class Group:
     def __init__(self, name, cluster, topic):
         self.name, self.command = name, [*command_of(name), cluster.bootstrap, topic, name]
         self.handled, self.confirmed, self.problems = set(), {}, []
-        self.unconfirmed = collections.Counter()
+        self.unconfirmed = collections.deque()
         self.start()
 
     def start(self):
@@ -93,7 +112,7 @@ class Group:
                 for value in words:
                     self.confirmed.setdefault(int(value), now)
             elif kind == "unconfirmed":
-                self.unconfirmed[" ".join(words)] += 1
+                self.unconfirmed.append((int(words[0]), words[1].rstrip(":")))
             else:
                 self.problems.append(" ".join(words))
 
@@ -123,7 +142,10 @@ class ShareWorkload:
         self.stopping.set()
         for group in self.groups:
             log = group.kill()
-            print(f"{group.name}: {len(group.handled)} of {len(self.produced)}, unconfirmed: {dict(group.unconfirmed)}")
+            print(
+                f"{group.name}: {len(group.handled)} of {len(self.produced)}",
+                *sorted({why for _, why in group.unconfirmed}),
+            )
             if failure:
                 print(f"not handled: {sorted(set(self.produced) - group.handled)[:20]}\n{log}")
 
@@ -157,8 +179,7 @@ class ShareWorkload:
         [topic] = call(self.cluster, "DescribeShareGroupOffsets", 1, request)["groups"][0]["topics"]
         return [partition["lag"] for partition in topic["partitions"]]
 
-    def finish(self, all_copied=True):
-        """Without `all_copied`, a dead letter may lack the value of its record."""
+    def finish(self):
         self.stopping.set()
         self.producer.join()
         assert not self.failed, self.failed
@@ -167,15 +188,20 @@ class ShareWorkload:
             assert len(group.confirmed) > len(self.produced) / 2, f"{group.name}: few acceptances were confirmed"
         self.wait_until_handled()
         if self.dead_letters:
-            self.check_dead_letters(all_copied)
+            self.check_dead_letters()
 
-    def check_dead_letters(self, all_copied):
+    def check_dead_letters(self):
+        excused = set(uncopied_by_kafka(self.cluster))
         values = dict(line.split() for line in read_topic(self.cluster, self.topic, "%p:%o %s"))
         letters = set()
         for line in read_topic(self.cluster, LETTERS, "%s %h"):
             copy, headers = line.partition(" ")[0], dict(re.findall(r"__dlq\.errors\.(\w+)=([^,]*)", line))
             value = values[f"{headers['partition']}:{headers['offset']}"]
-            assert copy == value or not (copy or all_copied), line
+            if copy != value:
+                assert not copy and (headers["group"], int(headers["partition"]), int(headers["offset"])) in excused, (
+                    line
+                )
+                print(f"Kafka wrote a dead letter without its value: {line}")
             letters.add((headers["group"], int(value)))
         wrong = letters ^ {(group.name, value) for group in self.groups for value in self.produced if value % 10 == 3}
         assert not wrong, f"missing or unexpected dead letters: {wrong}"

@@ -13,10 +13,10 @@ import unittest
 
 import chaos
 import load
+from leader_changes import LeaderChanges
 from mixed_test import ReplacedNode
 from nodes import COUNT, Cluster, wait_for
-from share_workload import ShareWorkload, call, read_topic
-from wire import Wire
+from share_workload import ShareWorkload, call, dead_letter_reads, read_topic, records_named
 
 # The source, the group and sink, and the number of keys of tests/clients/java-apps' Counter.
 SOURCE, COUNTS, KEYS = "numbers", "count-streams", 7
@@ -38,6 +38,10 @@ def streams_application(cluster):
                 process.kill()
 
 
+def program_of(node):
+    return "Kafka" if node.successor is None else "Ottla"
+
+
 def parties(cluster, workload):
     """For each share partition, whether its group coordinator, its leader and its share coordinator are Ottla's."""
 
@@ -56,31 +60,29 @@ def parties(cluster, workload):
 
 class StockSwap(unittest.TestCase):
     def swap(self, run, workload, application):
-        cluster, seen = run.cluster, set()
+        cluster, seen, changes = run.cluster, set(), LeaderChanges(workload, program_of)
 
         def work():
-            workload.make_progress()
             read_topic(cluster, COUNTS, count=len(workload.produced))
             self.assertIsNone(application.poll(), "the Streams application has failed")
             for group in workload.groups:
                 wait_for(lambda g=group: min(workload.lags(g)) >= 0, "the group coordinator knows the lag")
             seen.update(parties(cluster, workload))
 
+        workload.make_progress()
         work()
         for successor in (chaos.FEW_PARTITIONS | {"ottla.share.state.prune.interval.ms": 5000}, None):
             for node in cluster.nodes:
-                node.stop()
+                changes.stop(node)
                 node.successor = successor
-                ready, ended = node.spawn()
-                self.assertTrue(ready.wait(node.START_LIMIT) and not ended.is_set(), "the node did not start")
-                run.wait_in_sync()
-                for topic in (SOURCE, "__share_group_state"):
-                    cluster.wait_in_sync(topic)
-                cluster.ask(Wire.elect_preferred_leaders)
+                changes.start(node, run.wait_in_sync)
                 work()
-                print(f"node {node.number} runs {'Ottla' if successor else 'Kafka'}", flush=True)
-        # Kafka leaves the value out if it cannot read the record. share_test.py requires every value of Ottla.
-        workload.finish(all_copied=False)
+                print(f"node {node.number} runs {program_of(node)}", flush=True)
+        workload.finish()
+        changes.finish()
+        if workload.dead_letters:
+            reads = [line for node in cluster.nodes for line in dead_letter_reads(node)]
+            self.assertTrue(any(map(records_named, reads)), f"Kafka's log does not name its dead letters: {reads[:3]}")
         # Each kind of group coordinator and of leader has used each kind of share coordinator.
         for party in (0, 1):
             self.assertEqual(len({(one[party], one[2]) for one in seen}), 4, seen)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -22,7 +23,7 @@ func work() {
 			for _, result := range results {
 				if result.Err != nil {
 					failed.Store(true)
-					fmt.Println("unconfirmed", result.Err)
+					fmt.Println("unconfirmed", result.Partition, result.Err)
 				}
 			}
 		}))
@@ -32,6 +33,7 @@ func work() {
 	for {
 		fetches := client.PollFetches(context.Background())
 		fetches.EachError(func(_ string, _ int32, err error) { fmt.Println("error", err) })
+		time.Sleep(300 * time.Millisecond)
 		accepted := []any{"confirmed"}
 		fetches.EachRecord(func(record *kgo.Record) {
 			value, _ := strconv.Atoi(string(record.Value))
