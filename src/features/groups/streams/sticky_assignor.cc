@@ -2,6 +2,7 @@
 #include "features/groups/streams/sticky_assignor.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "features/groups/even_quota.h"
@@ -15,7 +16,7 @@ class StickyAssignment {
 public:
     StickyAssignment(const std::vector<AssignorMember>& members,
                      const std::vector<AssignorSubtopology>& subtopologies)
-        : members_(members), targets_(members.size()) {
+        : members_(members), loads_(members.size()) {
         std::map<std::string, size_t> process_ids;
         for (size_t member = 0; member < members.size(); ++member) {
             const size_t process =
@@ -25,9 +26,11 @@ public:
             processes_[process].members.emplace(0, member);
             by_load_.emplace(0, process);
         }
-        for (const AssignorSubtopology& one : subtopologies) {
-            for (int32_t index = 0; index < one.tasks; ++index)
-                tasks_[{one.id, index}].is_stateful = one.is_stateful;
+        for (const AssignorSubtopology& one : subtopologies) subtopologies_[one.id].given = &one;
+        for (auto& [id, one] : subtopologies_) {
+            one.first_task = tasks_.size();
+            for (int32_t index = 0; index < one.given->tasks; ++index)
+                tasks_.push_back({.subtopology = one.given, .partition = index});
         }
         find_candidates();
     }
@@ -37,7 +40,15 @@ public:
         for (size_t process = 0; process < processes_.size(); ++process)
             by_load_.insert(load_of(process));
         assign_standbys(std::min(standby_replicas, processes_.size() - 1));
-        return std::move(targets_);
+        std::vector<Tasks> targets(members_.size());
+        for (const Placement& task : tasks_) {
+            for (const size_t member : task.owners) {
+                targets[member].emplace_hint(
+                    targets[member].end(), TaskId{task.subtopology->id, task.partition},
+                    member == task.owners.front() ? TaskRole::active : TaskRole::standby);
+            }
+        }
+        return targets;
     }
 
 private:
@@ -47,27 +58,50 @@ private:
         ByLoad members;
         size_t tasks = 0;
     };
+    struct TaskRange {
+        const AssignorSubtopology* given = nullptr;
+        size_t first_task = 0;
+    };
     struct Placement {
-        bool is_stateful = false;
+        const AssignorSubtopology* subtopology = nullptr;
+        int32_t partition = 0;
         /// The members that have its state, the most recent state first.
         std::vector<size_t> candidates;
-        std::set<size_t> processes;
+        /// The member on which it is active, and then those with its standbys.
+        std::vector<size_t> owners;
     };
 
+    [[nodiscard]] std::optional<size_t> index_of(const TaskId& id) const {
+        const auto found = subtopologies_.find(id.subtopology);
+        if (found == subtopologies_.end() || id.partition < 0 ||
+            id.partition >= found->second.given->tasks)
+            return std::nullopt;
+        return found->second.first_task + static_cast<size_t>(id.partition);
+    }
+
     void find_candidates() {
-        std::multimap<int64_t, std::pair<Placement*, size_t>> on_disk;
+        std::multimap<int64_t, std::pair<size_t, size_t>> on_disk;
         for (size_t member = 0; member < members_.size(); ++member) {
             for (const auto& [id, role] : members_[member].previous) {
-                if (!tasks_.contains(id)) continue;
-                std::vector<size_t>& list = tasks_[id].candidates;
+                const std::optional<size_t> task = index_of(id);
+                if (!task) continue;
+                std::vector<size_t>& list = tasks_[*task].candidates;
                 list.insert(role == TaskRole::active ? list.begin() : list.end(), member);
+                if (role == TaskRole::active)
+                    previous_owners_[id.partition].emplace_back(*task, member);
             }
             for (const auto& [id, offset] : members_[member].offsets) {
-                if (offset >= 0 && tasks_.contains(id))
-                    on_disk.insert({-offset, {&tasks_[id], member}});
+                const std::optional<size_t> task = index_of(id);
+                if (task && offset >= 0) on_disk.insert({-offset, {*task, member}});
             }
         }
-        for (const auto& [order, state] : on_disk) state.first->candidates.push_back(state.second);
+        for (const auto& [order, state] : on_disk)
+            tasks_[state.first].candidates.push_back(state.second);
+    }
+
+    [[nodiscard]] bool is_in(const Placement& task, size_t process) const {
+        return std::ranges::any_of(task.owners,
+                                   [&](size_t owner) { return process_of_[owner] == process; });
     }
 
     [[nodiscard]] std::pair<size_t, size_t> load_of(size_t process) const {
@@ -79,43 +113,38 @@ private:
         return processes_[process].members.begin()->second;
     }
 
-    void place(const TaskId& id, TaskRole role, size_t member) {
+    void place(Placement& task, size_t member) {
         const size_t index = process_of_[member];
-        const bool is_first = tasks_.at(id).processes.insert(index).second;
-        CHECK(is_first, "a process has a task once");
+        CHECK(!is_in(task, index), "a process has a task once");
+        task.owners.push_back(member);
         Process& process = processes_[index];
         by_load_.erase(load_of(index));
-        process.members.erase({targets_[member].size(), member});
-        targets_[member].emplace(id, role);
+        process.members.erase({loads_[member], member});
         ++process.tasks;
-        process.members.emplace(targets_[member].size(), member);
+        process.members.emplace(++loads_[member], member);
         by_load_.insert(load_of(index));
     }
 
     void assign_active() {
         EvenQuota quota(tasks_.size(), members_.size());
-        const auto offer = [&](const TaskId& id, size_t member) {
-            if (!tasks_.at(id).processes.empty()) return true;
-            if (!quota.take(targets_[member].size())) return false;
-            place(id, TaskRole::active, member);
+        const auto offer = [&](Placement& task, size_t member) {
+            if (!task.owners.empty()) return true;
+            if (!quota.take(loads_[member])) return false;
+            place(task, member);
             return true;
         };
         // By partition, so that a member with too many tasks keeps some of every subtopology.
-        std::set<std::pair<int32_t, std::string>> by_partition;
-        for (const auto& [id, task] : tasks_) by_partition.emplace(id.partition, id.subtopology);
-        for (const auto& [partition, subtopology] : by_partition) {
-            const TaskId id{subtopology, partition};
-            for (const size_t member : tasks_.at(id).candidates) {
-                if (has_active(members_[member].previous, id)) offer(id, member);
-            }
+        for (const auto& [partition, owners] : previous_owners_) {
+            for (const auto& [task, member] : owners) offer(tasks_[task], member);
         }
-        for (const auto& [id, task] : tasks_) {
+        for (Placement& task : tasks_) {
             for (const size_t member : task.candidates) {
-                if (offer(id, member) || offer(id, least_loaded_member(process_of_[member]))) break;
+                if (offer(task, member) || offer(task, least_loaded_member(process_of_[member])))
+                    break;
             }
         }
-        for (const auto& [id, task] : tasks_) {
-            while (!offer(id, least_loaded_member(by_load_.begin()->second))) {
+        for (Placement& task : tasks_) {
+            while (!offer(task, least_loaded_member(by_load_.begin()->second))) {
                 by_load_.erase(by_load_.begin());
                 CHECK(!by_load_.empty(), "the quotas add up to the number of tasks");
             }
@@ -126,8 +155,8 @@ private:
     [[nodiscard]] size_t shared_tags(const Placement& task, size_t process) const {
         const auto& tags = members_[least_loaded_member(process)].rack_tags;
         size_t shared = 0;
-        for (const size_t other : task.processes) {
-            const auto& theirs = members_[least_loaded_member(other)].rack_tags;
+        for (const size_t owner : task.owners) {
+            const auto& theirs = members_[least_loaded_member(process_of_[owner])].rack_tags;
             for (size_t i = 0; i < tags.size(); ++i) shared += tags[i] == theirs[i] ? 1U : 0U;
         }
         return shared;
@@ -137,7 +166,7 @@ private:
     [[nodiscard]] std::pair<size_t, size_t> best_for_standby(const Placement& task) const {
         std::pair<size_t, size_t> best{SIZE_MAX, 0};
         for (const auto& [load, process] : by_load_) {
-            if (task.processes.contains(process)) continue;
+            if (is_in(task, process)) continue;
             if (const size_t shared = shared_tags(task, process); shared < best.first)
                 best = {shared, process};
             if (best.first == 0) break;
@@ -147,24 +176,24 @@ private:
 
     void assign_standbys(size_t replicas) {
         size_t total = 0;
-        for (const auto& [id, task] : tasks_) total += task.is_stateful ? replicas + 1 : 1;
+        for (const Placement& task : tasks_)
+            total += task.subtopology->is_stateful ? replicas + 1 : 1;
         const size_t max_load = (total + members_.size() - 1) / members_.size();
         const auto needs_standby = [replicas](const Placement& task) {
-            return task.is_stateful && task.processes.size() <= replicas;
+            return task.subtopology->is_stateful && task.owners.size() <= replicas;
         };
-        for (const auto& [id, task] : tasks_) {
+        for (Placement& task : tasks_) {
             for (const size_t member : task.candidates) {
                 const size_t process = process_of_[member];
-                if (needs_standby(task) && targets_[member].size() < max_load &&
-                    !task.processes.contains(process) &&
+                if (needs_standby(task) && loads_[member] < max_load && !is_in(task, process) &&
                     shared_tags(task, process) == best_for_standby(task).first) {
-                    place(id, TaskRole::standby, member);
+                    place(task, member);
                 }
             }
         }
-        for (const auto& [id, task] : tasks_) {
+        for (Placement& task : tasks_) {
             while (needs_standby(task))
-                place(id, TaskRole::standby, least_loaded_member(best_for_standby(task).second));
+                place(task, least_loaded_member(best_for_standby(task).second));
         }
     }
 
@@ -172,8 +201,13 @@ private:
     std::vector<size_t> process_of_;
     std::vector<Process> processes_;
     ByLoad by_load_;
-    std::map<TaskId, Placement> tasks_;
-    std::vector<Tasks> targets_;
+    std::map<std::string, TaskRange> subtopologies_;
+    /// In the order of their ids.
+    std::vector<Placement> tasks_;
+    /// The number of tasks of each member.
+    std::vector<size_t> loads_;
+    /// The tasks that were active and their members, by partition.
+    std::map<int32_t, std::vector<std::pair<size_t, size_t>>> previous_owners_;
 };
 
 }  // namespace

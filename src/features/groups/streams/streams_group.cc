@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "ottla/check.h"
+
 namespace ottla::coordinator {
 
 namespace {
@@ -28,22 +30,34 @@ TaskAssignment to_task_assignment(const CurrentTasksValue& value) {
             auto epochs = ids.assignment_epochs.value_or(std::vector<int32_t>());
             epochs.resize(ids.partitions.size(), std::max(value.member_epoch, 0));
             for (size_t i = 0; i < epochs.size(); ++i)
-                current.active_since[{ids.subtopology_id, ids.partitions[i]}] = epochs[i];
+                current.active_since.insert_or_assign(
+                    current.active_since.end(), {ids.subtopology_id, ids.partitions[i]}, epochs[i]);
         }
     }
     return current;
+}
+
+std::vector<const TaskId*> held_only_by(const TaskAssignment& one, const TaskAssignment& other) {
+    std::vector<const TaskId*> result;
+    for (const Tasks* tasks : {&one.assigned, &one.revoking}) {
+        TaskCursor assigned(other.assigned);
+        TaskCursor revoking(other.revoking);
+        for (const auto& [task, role] : *tasks) {
+            if (assigned.find(task) == nullptr && revoking.find(task) == nullptr)
+                result.push_back(&task);
+        }
+    }
+    return result;
 }
 
 void set_current(StreamsGroup& group, const std::string& id, TaskAssignment current) {
     StreamsMember& member = group.members[id];
     if (member.info.user_endpoint && current.assigned != member.current.assigned)
         touch_endpoints(group);
-    for (const Tasks* tasks : {&member.current.assigned, &member.current.revoking}) {
-        for (const auto& [task, role] : *tasks) group.holders.erase({task, id});
-    }
-    for (const Tasks* tasks : {&current.assigned, &current.revoking}) {
-        for (const auto& [task, role] : *tasks) group.holders.emplace(task, id);
-    }
+    for (const TaskId* task : held_only_by(member.current, current))
+        group.holders.erase({*task, id});
+    for (const TaskId* task : held_only_by(current, member.current))
+        group.holders.emplace_hint(group.holders.end(), *task, id);
     member.current = std::move(current);
 }
 
@@ -165,10 +179,14 @@ StateRecord StreamsGroup::current_record(const std::string& member,
     write_tasks(current.revoking, value.active_tasks_pending_revocation,
                 value.standby_tasks_pending_revocation, value.warmup_tasks_pending_revocation);
     for (auto* list : {&value.active_tasks, &value.active_tasks_pending_revocation}) {
+        TaskCursor since(current.active_since);
         for (auto& ids : *list) {
             auto& epochs = ids.assignment_epochs.emplace();
-            for (const int32_t index : ids.partitions)
-                epochs.push_back(current.active_since.at({ids.subtopology_id, index}));
+            for (const int32_t index : ids.partitions) {
+                const int32_t* const found = since.find({ids.subtopology_id, index});
+                CHECK(found != nullptr, "an active task has an epoch");
+                epochs.push_back(*found);
+            }
         }
     }
     return make_record(protocol::StreamsGroupCurrentMemberAssignmentKey{id, member}, value);

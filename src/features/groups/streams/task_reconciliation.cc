@@ -22,11 +22,11 @@ bool is_free_for(const StreamsGroup& group,
                  const TaskId& task,
                  TaskRole role,
                  const TestFaults& faults) {
-    const std::string& process = group.members.at(member).info.process_id;
     for (auto at = group.holders.lower_bound({task, ""});
          at != group.holders.end() && at->first == task; ++at) {
         if (at->second == member) continue;
         const StreamsMember& other = group.members.at(at->second);
+        const std::string& process = group.members.at(member).info.process_id;
         if (other.info.process_id == process && !faults.ignore_task_process) return false;
         const bool are_both_active =
             role == TaskRole::active && other.current.active_since.contains(task);
@@ -45,16 +45,17 @@ TaskAssignment reconcile_tasks(const StreamsGroup& group,
 
     const Tasks& target = group.target_of(report.member);
     TaskAssignment next{.epoch = current.epoch, .previous_epoch = current.previous_epoch};
+    TaskCursor in_target(target);
     for (const auto& [task, role] : current.assigned) {
-        const auto wanted = target.find(task);
+        const TaskRole* const wanted = in_target.find(task);
         // A static member may have come back in a process that holds the task already.
-        if (wanted == target.end() || !is_free_for(group, report.member, task, role, faults)) {
-            next.revoking.emplace(task, role);
-        } else if (role == TaskRole::active && wanted->second != role) {
-            next.revoking.emplace(task, role);
-            next.assigned.insert(*wanted);
+        if (wanted == nullptr || !is_free_for(group, report.member, task, role, faults)) {
+            next.revoking.emplace_hint(next.revoking.end(), task, role);
+        } else if (role == TaskRole::active && *wanted != role) {
+            next.revoking.emplace_hint(next.revoking.end(), task, role);
+            next.assigned.emplace_hint(next.assigned.end(), task, *wanted);
         } else {
-            next.assigned.emplace(task, role);
+            next.assigned.emplace_hint(next.assigned.end(), task, role);
         }
     }
     // Only a joining member is known to have nothing. Another one may be about to start a task
@@ -65,16 +66,24 @@ TaskAssignment reconcile_tasks(const StreamsGroup& group,
     } else {
         if (next.epoch != group.assignment_epoch) next.previous_epoch = report.epoch;
         next.epoch = group.assignment_epoch;
+        TaskCursor kept(next.assigned);
         for (const auto& [task, role] : target) {
-            if (is_free_for(group, report.member, task, role, faults)) next.assigned[task] = role;
+            if (const TaskRole* const has = kept.find(task); has != nullptr && *has == role)
+                continue;
+            if (is_free_for(group, report.member, task, role, faults))
+                next.assigned.insert_or_assign(next.assigned.end(), task, role);
         }
         if (next.assigned != target) next.state = TaskAssignment::State::unreleased;
     }
     for (const Tasks* tasks : {&next.assigned, &next.revoking}) {
+        TaskCursor roles(current.assigned);
+        TaskCursor epochs(current.active_since);
         for (const auto& [task, role] : *tasks) {
             if (role != TaskRole::active) continue;
-            next.active_since[task] =
-                has_active(current.assigned, task) ? current.active_since.at(task) : next.epoch;
+            const TaskRole* const before = roles.find(task);
+            const bool was_active = before != nullptr && *before == TaskRole::active;
+            const int32_t since = was_active ? *epochs.find(task) : next.epoch;
+            next.active_since.emplace_hint(next.active_since.end(), task, since);
         }
     }
     return next;

@@ -21,9 +21,29 @@ struct TaskId {
 
 enum class TaskRole : uint8_t { active, standby, warmup };
 
-/// A member has a task in one role.
+/// A member has a task in one role. Tasks mostly come in order, so insertions give the end as a hint.
 using Tasks = std::map<TaskId, TaskRole>;
 using TaskOffsets = std::map<TaskId, int64_t>;
+
+/// Looks up ascending tasks in a map, in one pass over it.
+template <class Value>
+class TaskCursor {
+public:
+    explicit TaskCursor(const std::map<TaskId, Value>& map) : at_(map.begin()), end_(map.end()) {}
+
+    /// Null if the map does not have the task.
+    const Value* find(const TaskId& task) {
+        for (; at_ != end_; ++at_) {
+            if (const auto order = at_->first <=> task; order >= 0)
+                return order == 0 ? &at_->second : nullptr;
+        }
+        return nullptr;
+    }
+
+private:
+    std::map<TaskId, Value>::const_iterator at_;
+    std::map<TaskId, Value>::const_iterator end_;
+};
 
 inline bool has_active(const Tasks& tasks, const TaskId& task) {
     const auto found = tasks.find(task);
@@ -38,7 +58,7 @@ Tasks read_tasks(const std::vector<Ids>& active,
     const auto add = [&tasks](const std::vector<Ids>& list, TaskRole role) {
         for (const Ids& ids : list) {
             for (const int32_t index : ids.partitions)
-                tasks.emplace(TaskId{ids.subtopology_id, index}, role);
+                tasks.emplace_hint(tasks.end(), TaskId{ids.subtopology_id, index}, role);
         }
     };
     add(active, TaskRole::active);
