@@ -73,17 +73,25 @@ Status check_heartbeat(const Context& context, const StreamsGroups::Request& req
     return StreamsGroups::validate(request);
 }
 
+template <class Outcome, class Request>
+Task<Result<Outcome>> heartbeat(GroupContext context, Request request) {
+    CO_TRY_STATUS(check_heartbeat(context, request));
+    std::string group = request.group_id;
+    auto decide = [caller = joining_client(context), held = std::move(request)](
+                      Groups& groups, Ticket ticket, Turn step) {
+        if constexpr (std::is_same_v<Request, ShareGroups::Request>) {
+            groups.share().heartbeat(ticket, caller, held, step);
+        } else {
+            groups.streams().heartbeat(ticket, caller, held, step);
+        }
+    };
+    co_return co_await ask_group<Outcome>(context, std::move(group), std::move(decide));
+}
+
 Task<protocol::ShareGroupHeartbeatResponse> handle_share_heartbeat(GroupContext context,
                                                                    ShareGroups::Request request) {
     using Response = protocol::ShareGroupHeartbeatResponse;
-    if (const Status valid = check_heartbeat(context, request); !valid)
-        co_return error_response<Response>(valid.error());
-    auto decide = [caller = joining_client(context), request](Groups& groups, Ticket ticket,
-                                                              Turn step) {
-        groups.share().heartbeat(ticket, caller, request, step);
-    };
-    auto result = co_await ask_group<coordinator::ShareHeartbeatResult>(context, request.group_id,
-                                                                        std::move(decide));
+    auto result = co_await heartbeat<coordinator::ShareHeartbeatResult>(context, request);
     if (!result) co_return error_response<Response>(result.error());
     if (result->should_initialize) {
         const coordinator::ShareStateChange change{.group = request.group_id};
@@ -95,14 +103,7 @@ Task<protocol::ShareGroupHeartbeatResponse> handle_share_heartbeat(GroupContext 
 Task<protocol::StreamsGroupHeartbeatResponse> handle_streams_heartbeat(
     GroupContext context, StreamsGroups::Request request) {
     using Response = protocol::StreamsGroupHeartbeatResponse;
-    if (const Status valid = check_heartbeat(context, request); !valid)
-        co_return error_response<Response>(valid.error());
-    auto decide = [caller = joining_client(context), request](Groups& groups, Ticket ticket,
-                                                              Turn step) {
-        groups.streams().heartbeat(ticket, caller, request, step);
-    };
-    auto result = co_await ask_group<coordinator::StreamsHeartbeatResult>(context, request.group_id,
-                                                                          std::move(decide));
+    auto result = co_await heartbeat<coordinator::StreamsHeartbeatResult>(context, request);
     if (!result) co_return error_response<Response>(result.error());
     if (auto& statuses = result->status; statuses && !result->missing_topics.empty()) {
         const std::string failure = context.feature().internal_topics().create(
