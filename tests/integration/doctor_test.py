@@ -5,6 +5,7 @@ It covers app/doctor_command, app/diagnosis, app/findings, app/requests, app/con
 It also covers app/migrate_command, app/feature_levels and app/error_text. tests/kafka-tools examines Apache Kafka.
 """
 
+import contextlib
 import json
 import pathlib
 import socket
@@ -13,6 +14,7 @@ import unittest
 
 from harness import OTTLA, Broker, cli, free_port, run
 from local_cluster import LocalCluster, ask, states, wait_until
+from messages import Connection
 
 LOGIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="{}" password="{}"'
 # An empty label makes the resolver fail without asking a name server.
@@ -200,6 +202,19 @@ class ConfigCheck(unittest.TestCase):
 
 
 class Cluster(unittest.TestCase):
+    def test_a_dead_broker_is_one_finding(self):
+        with LocalCluster() as cluster:
+            alive, _, dead = cluster.nodes
+            wait_until(lambda: set(states(cluster).values()) == {"good"})
+            dead.kill()
+            with contextlib.closing(Connection(alive.port)) as connection:
+                wait_until(lambda: len(connection.call("Metadata", 12, {})["brokers"]) == 2)
+            for bootstrap, state in ((alive.address, "warning"), (cluster.address, "problem")):
+                _, rows = findings("doctor", "--bootstrap-server", bootstrap)
+                found = of_state(rows, "warning") + of_state(rows, "problem")
+                self.assertEqual([row["state"] for row in found], [state], found)
+                self.assertIn("broker 3 is down or fenced", found[0]["detail"])
+
     def test_features_and_the_migration_check_follow_the_cluster(self):
         with LocalCluster() as cluster:
 

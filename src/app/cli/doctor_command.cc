@@ -3,6 +3,8 @@
 // advertised address, and checks the brokers that it reaches. It changes nothing.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
 #include <set>
 
 #include "app/cli/cluster_checks.h"
@@ -71,6 +73,7 @@ private:
         const Target target = target_at(session, endpoint);
         const auto metadata = co_await try_bootstrap(target);
         if (!metadata) {
+            failed_bootstraps_[endpoint] = findings_.size();
             findings_.push_back(co_await diagnose(target, metadata.error()));
             co_return;
         }
@@ -101,25 +104,35 @@ private:
         }
         const std::set<int32_t> running = co_await check_own_views(session);
         for (const auto& broker : cluster->brokers) {
-            if (broker.is_fenced && running.contains(broker.broker_id)) {
-                const Endpoint endpoint{broker.host, static_cast<uint16_t>(broker.port)};
-                (void)co_await check_advertised(session, broker.broker_id, endpoint);
+            const Endpoint endpoint{broker.host, static_cast<uint16_t>(broker.port)};
+            if (!broker.is_fenced || running.contains(broker.broker_id)) {
+                const bool is_reachable =
+                    co_await check_advertised(session, broker.broker_id, endpoint);
+                if (!is_reachable) continue;
             }
             if (broker.is_fenced) {
-                add(State::warning, "cluster",
-                    fmt::format("broker {} is down or fenced", broker.broker_id),
-                    "start it, or see its log; `ottla cluster health` shows what is affected");
-                continue;
+                add_fenced(broker.broker_id, endpoint);
+            } else {
+                co_await check_broker(session, broker.broker_id, endpoint);
             }
-            const Endpoint endpoint{broker.host, static_cast<uint16_t>(broker.port)};
-            const bool is_reachable =
-                co_await check_advertised(session, broker.broker_id, endpoint);
-            if (is_reachable) co_await check_broker(session, broker.broker_id, endpoint);
         }
         co_await check_clock(session);
     }
 
-    /// What the nodes have found wrong themselves. Returns those that follow the quorum, and so are running.
+    /// If the broker has failed as a bootstrap server, this explains that finding.
+    void add_fenced(int32_t broker, const Endpoint& endpoint) {
+        std::string detail = fmt::format("broker {} is down or fenced", broker);
+        std::string fix = "start it, or see its log; `ottla cluster health` shows what is affected";
+        const auto failed = failed_bootstraps_.find(endpoint);
+        if (failed == failed_bootstraps_.end())
+            return add(State::warning, "cluster", std::move(detail), std::move(fix));
+        Finding& finding = findings_[failed->second];
+        finding.detail = fmt::format("{}: {}", detail, finding.detail);
+        finding.fix = std::move(fix);
+    }
+
+    /// What the nodes have found wrong themselves. Returns the fenced brokers that follow the quorum,
+    /// and so are running.
     Task<std::set<int32_t>> check_own_views(Session session) {
         std::set<int32_t> running;
         const auto survey = co_await take_survey(session);
@@ -131,10 +144,13 @@ private:
                     "correct the listeners or the address that this names");
             }
         }
-        if (survey->has_lost_quorum()) co_return running;
-        const auto quorum = co_await request_quorum(session, source_of(*survey));
+        if (survey->has_lost_quorum() ||
+            std::ranges::none_of(survey->brokers, &SurveyedBroker::is_fenced))
+            co_return running;
+        const auto quorum = co_await request_confirmed_quorum(session, source_of(*survey));
         for (const SurveyedBroker& broker : survey->brokers) {
-            if (quorum && is_following(quorum->state, broker.id)) running.insert(broker.id);
+            if (broker.is_fenced && quorum && is_following(quorum->state, broker.id))
+                running.insert(broker.id);
         }
         co_return running;
     }
@@ -247,7 +263,8 @@ private:
     }
 
     std::vector<Finding> findings_;
-    std::optional<Endpoint> entry_;  ///< the first bootstrap server that works
+    std::map<Endpoint, size_t> failed_bootstraps_;  ///< indexes of their findings
+    std::optional<Endpoint> entry_;                 ///< the first bootstrap server that works
     std::set<Endpoint> certificates_seen_;
 };
 
