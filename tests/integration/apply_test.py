@@ -77,5 +77,14 @@ class Apply(unittest.TestCase):
         self.assertEqual(self.state(), before)
 
 
+class WithoutAuthorizer(unittest.TestCase):
+    def test_acls_fail_with_advice_before_any_change(self):
+        with Broker() as broker:
+            for words in (("apply", "-"), ("acl", "list")):
+                done = cli(broker, *words, stdin=EXAMPLE.encode(), check=False)
+                self.assertEqual((done.returncode, done.stderr.decode().count(AUTHORIZER)), (1, 1), done.stderr)
+            self.assertNotIn(b"orders", cli(broker, "topic", "list").stdout)
+
+
 if __name__ == "__main__":
     unittest.main()

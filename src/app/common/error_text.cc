@@ -68,7 +68,10 @@ constexpr Meaning kMeanings[] = {
     {ErrorCode::producer_fenced, "a newer producer has the same transactional id"},
     {ErrorCode::invalid_txn_state, "the transaction is in a state that does not allow this"},
     {ErrorCode::concurrent_transactions, "the previous transaction is still ending; try again"},
-    {ErrorCode::security_disabled, "the brokers have no authorizer.class.name"},
+    {ErrorCode::security_disabled,
+     "ACLs need an authorizer; start every node with "
+     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and "
+     "super.users"},
     {ErrorCode::kafka_storage_error, "the broker's disk is full or has failed"},
     {ErrorCode::log_dir_not_found, "the broker has no such directory in log.dirs"},
     {ErrorCode::reassignment_in_progress, "the partition is being reassigned"},
@@ -99,9 +102,12 @@ constexpr Meaning kMeanings[] = {
 std::string error_text(const Error& error) {
     const std::string_view name = name_of(error.code);
     std::string text = error.detail.empty() ? std::string(name) : error.detail;
-    if (!text.ends_with(name)) return text;
+    // The broker's message for security_disabled does not say what to do.
+    if (!text.ends_with(name) && error.code != ErrorCode::security_disabled) return text;
     for (const Meaning& meaning : kMeanings) {
-        if (meaning.code == error.code) return fmt::format("{}: {}", text, meaning.text);
+        if (meaning.code != error.code || text.contains(meaning.text)) continue;
+        if (text.ends_with('.')) text.pop_back();
+        return fmt::format("{}: {}", text, meaning.text);
     }
     return text;
 }
