@@ -6,6 +6,7 @@ covers features/groups/streams/internal_topic_creator and features/observability
 """
 
 import contextlib
+import json
 import pathlib
 import unittest
 import urllib.request
@@ -13,8 +14,14 @@ import urllib.request
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
 from harness import Broker, cli, free_port
 from local_cluster import ask, wait_until
-from messages import Connection
+from messages import Connection, error_codes
 from tool_session import ottla_tool
+
+AUDITED = (
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found=true",
+    "ottla.audit.file=audit.log",
+)
 
 
 class GroupTypes(unittest.TestCase):
@@ -39,6 +46,11 @@ class GroupTypes(unittest.TestCase):
     def metrics(self):
         with urllib.request.urlopen(f"http://127.0.0.1:{self.admin}/metrics") as page:
             return page.read().decode().splitlines()
+
+    def stop_for_audit(self):
+        self.broker.stop()
+        paths = pathlib.Path(self.broker.directory).glob("audit*")
+        return [line for path in paths for line in path.read_text().splitlines()]
 
     def rows(self, words, *columns):
         return [tuple(row[column] for column in columns) for row in ask(self.broker, *words.split())]
@@ -123,24 +135,47 @@ class GroupTypes(unittest.TestCase):
         self.assertEqual(self.rows("group list", "state"), [("NotReady",)])
         self.broker.stop()
 
-    def test_internal_topics_need_the_clients_permission_and_are_audited(self):
-        call = self.start(
-            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            "allow.everyone.if.no.acl.found=true",
-            "ottla.audit.file=audit.log",
+    def test_the_requests_of_a_share_consumer_are_audited(self):
+        member = ShareMember(self.start(*AUDITED), "jobs", "t").work()
+        connection = self.enterContext(contextlib.closing(Connection(self.broker.port)))
+        member.call = lambda api, fields: connection.call(api, 2, fields)
+        for resource, code in (("topic:t", 29), ("group:jobs", 30)):
+            cli(self.broker, "acl", "deny", "ANONYMOUS", "read", resource)
+            wait_until(lambda code=code: code in error_codes(member.in_session("ShareFetch", max_records=1)))
+        fields = ("api", "result", "operation", "resource_type", "resource")
+        events = {" ".join(json.loads(line).get(name, "") for name in fields) for line in self.stop_for_audit()}
+        expected = {"ShareGroupHeartbeat allowed READ GROUP jobs", "ShareGroupHeartbeat allowed DESCRIBE TOPIC t"}
+        for resource in ("GROUP jobs", "TOPIC t"):
+            expected.add(f"ShareFetch denied READ {resource}")
+            for api in ("ShareFetch", "ShareAcknowledge", "AlterShareGroupOffsets"):
+                expected.add(f"{api} allowed READ {resource}")
+        self.assertEqual(expected - events, set())
+
+    def test_defaults_outside_the_bounds_for_groups_are_warnings(self):
+        self.start("group.share.record.lock.duration.ms=2000", "group.streams.num.standby.replicas=3")
+        log = "".join(self.broker.lines)
+        self.assertIn(
+            "min.record.lock.duration.ms=15000 should not exceed group.share.record.lock.duration.ms=2000", log
         )
+        self.assertIn("num.standby.replicas=3 should not exceed group.streams.max.standby.replicas=2", log)
+        self.assertEqual(log.count("should not exceed"), 2)
+
+    def test_the_tool_says_why_it_has_no_topology_description(self):
+        self.start()
+        words = ("--bootstrap-server", self.broker.address, "--describe", "--group", "app", "--topology")
+        done = ottla_tool("streams-groups", *words)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(b"KIP-1331", done.stderr)
+
+    def test_internal_topics_need_the_clients_permission_and_are_audited(self):
+        call = self.start(*AUDITED)
         cli(self.broker, "acl", "allow", "ANONYMOUS", "describe", "topic:app-*")
         cli(self.broker, "acl", "allow", "ANONYMOUS", "alter", "cluster")
         member = StreamsMember(call, "app", counting_topology("app", "t"))
         self.assertIn("not authorized to create app-repartition", member.beat()["status"][0]["status_detail"])
         cli(self.broker, "acl", "allow", "ANONYMOUS", "create", "topic:app-*")
         member.stable()
-        self.broker.stop()
-        lines = [
-            line
-            for path in pathlib.Path(self.broker.directory).glob("audit*")
-            for line in path.read_text().splitlines()
-        ]
+        lines = self.stop_for_audit()
         for api in ("StreamsGroupHeartbeat", "CreateTopics"):
             self.assertTrue(any(api in line and "app-repartition" in line for line in lines), lines)
 

@@ -4,31 +4,36 @@
 #include <fmt/format.h>
 
 #include "base/ip_address.h"
+#include "base/resource_settings.h"
 #include "base/settings/groups.h"
 #include "base/settings/network.h"
 #include "base/settings/replication.h"
+#include "base/settings/share_groups.h"
 
 namespace ottla::app {
 namespace {
 
 /// The first setting of each pair must not exceed the second.
-constexpr std::pair<NumberKey, NumberKey> kOrdered[] = {
-    {setting::kReplicaFetchWaitMaxMs, setting::kReplicaLagTimeMaxMs},
-    {setting::kReplicaFetchWaitMaxMs, setting::kReplicaSocketTimeoutMs},
-    {setting::kGroupMinSessionTimeoutMs, setting::kGroupMaxSessionTimeoutMs},
-    {setting::kGroupConsumerMinSessionTimeoutMs, setting::kGroupConsumerSessionTimeoutMs},
-    {setting::kGroupConsumerSessionTimeoutMs, setting::kGroupConsumerMaxSessionTimeoutMs},
-    {setting::kGroupConsumerMinHeartbeatIntervalMs, setting::kGroupConsumerHeartbeatIntervalMs},
-    {setting::kGroupConsumerHeartbeatIntervalMs, setting::kGroupConsumerMaxHeartbeatIntervalMs},
-    {setting::kGroupConsumerHeartbeatIntervalMs, setting::kGroupConsumerSessionTimeoutMs},
-    {setting::kGroupConsumerMinAssignmentIntervalMs, setting::kGroupConsumerAssignmentIntervalMs},
-    {setting::kGroupConsumerAssignmentIntervalMs, setting::kGroupConsumerMaxAssignmentIntervalMs}};
+std::vector<std::pair<NumberKey, NumberKey>> ordered_settings() {
+    std::vector<std::pair<NumberKey, NumberKey>> pairs{
+        {setting::kReplicaFetchWaitMaxMs, setting::kReplicaLagTimeMaxMs},
+        {setting::kReplicaFetchWaitMaxMs, setting::kReplicaSocketTimeoutMs},
+        {setting::kGroupMinSessionTimeoutMs, setting::kGroupMaxSessionTimeoutMs},
+        {setting::kGroupConsumerHeartbeatIntervalMs, setting::kGroupConsumerSessionTimeoutMs},
+        {setting::kGroupShareHeartbeatIntervalMs, setting::kGroupShareSessionTimeoutMs},
+        {setting::kGroupStreamsHeartbeatIntervalMs, setting::kGroupStreamsSessionTimeoutMs}};
+    for (const GroupSetting& one : group_settings()) {
+        if (!one.least.empty()) pairs.emplace_back(one.least, one.broker_setting);
+        if (!one.most.empty()) pairs.emplace_back(one.broker_setting, one.most);
+    }
+    return pairs;
+}
 
 }  // namespace
 
 std::vector<std::string> setting_warnings(const Settings& settings) {
     std::vector<std::string> warnings;
-    for (const auto& [lower, upper] : kOrdered) {
+    for (const auto& [lower, upper] : ordered_settings()) {
         if (settings.number(lower) <= settings.number(upper)) continue;
         warnings.push_back(fmt::format("{}={} should not exceed {}={}", lower.name,
                                        settings.text(lower), upper.name, settings.text(upper)));

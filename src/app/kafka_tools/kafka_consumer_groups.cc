@@ -458,6 +458,11 @@ public:
 Result<std::unique_ptr<Command>> read_describe(Arguments& arguments, GroupKind kind) {
     auto describe = std::make_unique<Describe>();
     TRY(describe->choice, take_groups(arguments, kind));
+    if (kind == GroupKind::streams && arguments.flag("--topology")) {
+        return usage_error(
+            "--topology needs a broker plugin that stores topology descriptions (KIP-1331), which "
+            "Ottla does not have; the console shows a group's subtopologies and their topics");
+    }
     const bool offsets = arguments.flag("--offsets");
     const bool members = arguments.flag("--members");
     const bool state = arguments.flag("--state");
