@@ -14,6 +14,7 @@
 #
 # KAFKA_CACHE  where the jars go (default ~/.cache/ottla/apache-kafka)
 # KAFKA_VERSION  another release than that of pom.xml
+# KAFKA_PLUGINS  a folder of more classes for a broker
 # KAFKA_HEAP   memory options of a broker (default -Xmx512m); TOOL_HEAP of a tool (default -Xmx256m)
 set -euo pipefail
 
@@ -116,7 +117,7 @@ start() {
     write_properties "$directory" "$port" "$@" >"$properties"
     # shellcheck disable=SC2086
     exec java ${KAFKA_HEAP:--Xmx512m} -server -XX:+UseSerialGC -Djava.awt.headless=true -Dbroker.level=INFO \
-        "${logging[@]}" -cp "$cache/jars/*" kafka.Kafka "$properties"
+        "${logging[@]}" -cp "$cache/jars/*${KAFKA_PLUGINS:+:$KAFKA_PLUGINS}" kafka.Kafka "$properties"
 }
 
 case ${1:-} in

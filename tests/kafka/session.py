@@ -222,6 +222,8 @@ class Session:
             return self.names.get(value, "PRODUCER")
         if name == "session_id" and value:
             return "SESSION"
+        if name == "subscription_id" and value:
+            return "SUBSCRIPTION"
         if name == "port":
             return {self.broker.port + n: f"PORT+{n}" for n in range(3)}.get(value, value)
         if "time" in name and abs(days := round((value - time.time() * 1000) / DAY_MS)) < 30:
