@@ -14,7 +14,6 @@
 #include "config/storage_settings.h"
 #include "features/console/console.h"
 #include "features/observability/admin.h"
-#include "features/share/feature.h"
 #include "node/admin_port.h"
 #include "node/broker_listeners.h"
 #include "node/certificates.h"
@@ -100,7 +99,6 @@ public:
             features.push_back(node::add_features(*shards_.back()));
         }
         const node::Features& first = features.front();
-        share_ = &first.share;
         const broker::Services& services = shards_.front()->services();
         node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, first.frontend);
         audit_ = std::make_unique<node::AuditLog>(first.frontend, first.produce);
@@ -129,7 +127,7 @@ public:
     Task<Status> stop() override {
         phase_ = admin::Phase::stopping;
         co_await listeners_->stop();
-        if (!node_->failure()) co_await share_->drain();
+        if (!node_->failure()) co_await shards_.front()->drain();
         co_await node_->hand_over();
         co_await node_->begin_leaving();
         co_await server_->stop();
@@ -198,7 +196,6 @@ private:
     std::vector<std::unique_ptr<broker::Shard>> shards_;
     std::vector<broker::Shard*> pointers_;
     std::unique_ptr<node::AuditLog> audit_;
-    broker::ShareDrain* share_ = nullptr;
     std::unique_ptr<node::Node> node_;
     std::unique_ptr<server::Server> server_;
     std::unique_ptr<admin::Admin> admin_;

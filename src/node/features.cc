@@ -31,7 +31,7 @@ Features add_features(broker::Shard& shard) {
     telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
     shard.add(std::move(clients.feature));
     auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter);
-    return {frontend, produce, monitor, console, share.drain};
+    return {frontend, produce, monitor, console};
 }
 
 }  // namespace ottla::node

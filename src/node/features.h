@@ -10,7 +10,6 @@ class Frontend;
 }  // namespace ottla::server
 namespace ottla::broker {
 class Produce;
-class ShareDrain;
 }  // namespace ottla::broker
 namespace ottla::admin {
 class ShardMonitor;
@@ -27,7 +26,6 @@ struct Features {
     broker::Produce& produce;
     admin::ShardMonitor& monitor;
     console::Calls& console;
-    broker::ShareDrain& share;
 };
 
 /// Once for each shard, before the shards are joined.

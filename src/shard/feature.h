@@ -34,6 +34,9 @@ public:
     /// A partition's log is open. That can be later than the image that gave it its role.
     virtual void on_partition_open(const PartitionKey& /*key*/) {}
 
+    /// A clean shutdown begins, and requests are still served: finish, within a bounded time, what a leader
+    /// change would break. Called on the first shard only.
+    virtual Task<> drain() { co_return; }
     /// The broker is stopping and the partitions are still open: start no more work on them.
     virtual Task<> resign() { co_return; }
     /// The partitions are closed. Returns when no coroutine of this feature runs any more.

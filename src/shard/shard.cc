@@ -79,6 +79,10 @@ Task<Status> Shard::stop_waiting_for_space() {
     co_return Status();
 }
 
+Task<> Shard::drain() {
+    for (const auto& feature : features_) co_await feature->drain();
+}
+
 Task<Status> Shard::close() {
     const Error why{ErrorCode::not_leader_or_follower, "the broker is stopping"};
     for (const auto& feature : features_) co_await feature->resign();

@@ -62,6 +62,8 @@ public:
     Task<Status> stop_waiting_for_space();
     /// Stops the features and closes the partitions. The logs stay open.
     Task<Status> close();
+    /// See Feature::drain.
+    Task<> drain();
 
 private:
     void settings_changed(const Settings& settings) override;

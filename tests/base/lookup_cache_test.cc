@@ -5,14 +5,16 @@
 
 #include <map>
 #include <memory>
-#include <random>
 
 namespace ottla {
 namespace {
 
 TEST(LookupCache, AgreesWithItsMapWhileKeysComeGoAndCollide) {
     for (const uint64_t hashes : {1U, 7U, 1000U}) {
-        std::mt19937_64 dice(hashes);
+        auto dice = [state = hashes]() mutable {
+            state = state * 6364136223846793005U + 1442695040888963407U;
+            return state >> 33U;
+        };
         std::map<uint64_t, std::unique_ptr<int>> values;
         LookupCache<uint64_t, int> cache;
         for (int step = 0; step < 20'000; ++step) {

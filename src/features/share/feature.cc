@@ -15,7 +15,7 @@ ShareFeatures make_share_features(const Services& services, server::Frontend& fr
     auto sessions = std::make_unique<share::ShareSessions>(services, *partitions);
     frontend.add_apis(*coordinators, share::share_state_apis());
     frontend.add_apis(*sessions, share::share_delivery_apis());
-    ShareFeatures made{{}, *client, *partitions, *partitions};
+    ShareFeatures made{{}, *client, *partitions};
     made.features.push_back(std::move(coordinators));
     made.features.push_back(std::move(client));
     made.features.push_back(std::move(partitions));

@@ -16,23 +16,11 @@
 
 namespace ottla::broker {
 
-/// Locks do not survive a leader change, so a controlled shutdown begins with this.
-class ShareDrain {
-public:
-    /// Stops the delivery on all shards. Returns when the records in flight are acknowledged and the
-    /// pending dead letters written, or after ottla.share.drain.timeout.ms.
-    virtual Task<> drain() = 0;
-
-protected:
-    ~ShareDrain() = default;
-};
-
 struct ShareFeatures {
     /// To be added to the shard in this order.
     std::vector<std::unique_ptr<Feature>> features;
     ShareStateClient& state;
     ShareReporter& reporter;
-    ShareDrain& drain;
 };
 
 ShareFeatures make_share_features(const Services& services, server::Frontend& frontend);

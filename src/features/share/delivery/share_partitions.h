@@ -10,14 +10,11 @@
 #include "features/share/delivery/dead_letters.h"
 #include "features/share/delivery/shard_work.h"
 #include "features/share/delivery/share_partition.h"
-#include "features/share/feature.h"
 #include "shard/feature.h"
 
 namespace ottla::share {
 
-class SharePartitions final : public broker::Feature,
-                              public broker::ShareReporter,
-                              public broker::ShareDrain {
+class SharePartitions final : public broker::Feature, public broker::ShareReporter {
 public:
     SharePartitions(const broker::Services& services, StateClient& state);
 
@@ -35,6 +32,8 @@ public:
     void on_metadata(const metadata::MetadataImage& /*image*/) override {
         dead_letters_.links().abort_fenced();
     }
+    /// Stops the delivery on all shards. Returns when the records in flight are acknowledged and the
+    /// pending dead letters written, or after ottla.share.drain.timeout.ms.
     Task<> drain() override;
     Task<> resign() override;
     Task<> stop() override { return background_.close(); }
