@@ -3,6 +3,7 @@
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
 #include "config/internal_topic_names.h"
 #include "coordinator/leadership_check.h"
+#include "features/groups/group_records.h"
 #include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "features/groups/handlers/offset_topics.h"
