@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The broker's CPU time and memory for 100 and for 1,000 share groups and streams groups.
+"""The broker's CPU time and memory for 100 and for 1,000 share groups and streams groups, and its CPU time for
+the heartbeats that assign the tasks of one large streams group.
 
 usage: OTTLA=build/release/ottla bench/groups.py
 
@@ -43,7 +44,24 @@ def measure(kind: str, count: int) -> None:
         print(f"{kind:8}{count:5} groups: {after[0] - before[0]:6.2f} CPU-s {after[1] - before[1]:6.1f} MiB")
 
 
+def measure_assignment(tasks: int) -> None:
+    topology = [{"subtopology_id": str(number), "source_topics": ["t"]} for number in range(tasks // 100)]
+    with Broker(*SETTINGS) as broker, contextlib.closing(Connection(broker.port)) as connection:
+        cli(broker, "topic", "create", "t", "--partitions", "100")
+        call = caller(connection)
+        StreamsMember(call, "warm-up", topology[:1]).stable()
+        first, second = (StreamsMember(call, "large", topology, name) for name in "ab")
+        steps = {"first join": first, "second join": second, "revoke": first, "confirm": first, "take over": second}
+        for step, member in steps.items():
+            before = usage(broker.process.pid)[0]
+            member.beat()
+            print(f"{tasks:7} tasks, {step:12}{usage(broker.process.pid)[0] - before:6.3f} CPU-s")
+        assert sum(len(one["partitions"]) for one in second.assigned) == tasks // 2
+
+
 if __name__ == "__main__":
     for group_kind in ("share", "streams"):
         for groups in (100, 1000):
             measure(group_kind, groups)
+    for task_count in (10_000, 100_000):
+        measure_assignment(task_count)
