@@ -1,7 +1,7 @@
 ottla_module(io EXCEPTIONS
     UNIT auth_threads.cc backend.cc block_pool.cc certificate_name.cc io_threads.cc memory_limit.cc name_threads.cc
         net_address.cc page_cache.cc posix_error.cc posix_file.cc receive_buffer.cc runtime_loop.cc saslauthd.cc
-        tls.cc
+        tls.cc commit_priority.cc
     UNIT control_group.cc cpu_limit.cc posix_file_system.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc
         tcp_stream.cc tcp_transport.cc write_back.cc reactor.cc sector_alignment.cc write_ring.cc process_usage.cc
     UNIT gssapi_session.cc

@@ -23,6 +23,7 @@
 #include <thread>
 #include <vector>
 
+#include "io/commit_priority.h"
 #include "io/runtime_loop.h"
 #include "io/scheduling.h"
 #include "ottla/buffer.h"
@@ -114,8 +115,10 @@ public:
     IoQueue& metadata() { return metadata_; }
     /// For the journals of `shard` and the segment writes of their groups.
     IoQueue& journal(ShardIndex shard);
+    CommitPriority& priority() { return priority_; }
 
 private:
+    CommitPriority priority_;
     IoQueue bulk_;
     IoQueue reads_;
     IoQueue sends_;

@@ -108,11 +108,13 @@ public:
         for (const Buffer& piece : bytes_.pieces()) {
             vectors_.push_back({const_cast<std::byte*>(piece.data()), piece.size()});
         }
+        file.queues_.priority.begin_commit(op.length);
         file.queues_.ring->add(file.descriptor_, op.position, vectors_, *this);
     }
 
     void completed(int32_t result) override {
         const std::unique_ptr<RingWrite> self(this);
+        file_.queues_.priority.end_commit();
         const bool is_whole = std::cmp_equal(result, op_.length);
         // A thread repeats what was refused or cut short, and finds out why. Any other error may be
         // that of the sync, which is never repeated.
@@ -169,8 +171,11 @@ Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
     switch (op.kind) {
         case FileOp::Kind::read: return read(op);
         case FileOp::Kind::write: {
+            if (op.syncs_only_itself) queues_.priority.begin_commit(op.length);
             Status written = op.staged && direct_ ? write_direct(op, scratch) : write(op, op.bytes);
-            return written && op.then_sync ? sync() : written;
+            if (written && op.then_sync) written = sync();
+            if (op.syncs_only_itself) queues_.priority.end_commit();
+            return written;
         }
         case FileOp::Kind::allocate: return allocate(op.position, op.length);
         case FileOp::Kind::truncate:
@@ -238,8 +243,9 @@ Status PosixFile::read_through(int descriptor, bool past_cache, FileOp& op) cons
     while (op.transferred < op.length) {
         const size_t done = op.transferred;
         const size_t most = past_cache ? (direct_ ? op.length : kDiskStep) : kCopyStep;
-        const ssize_t count = ::pread(descriptor, into + done, std::min(op.length - done, most),
-                                      to_off(op.position + done));
+        const size_t step = std::min(op.length - done, most);
+        if (past_cache && !direct_) queues_.priority.wait_to_read(step);
+        const ssize_t count = ::pread(descriptor, into + done, step, to_off(op.position + done));
         if (count < 0 && errno == EINTR) continue;
         if (count < 0) return failure("read", errno);
         op.transferred += static_cast<size_t>(count);

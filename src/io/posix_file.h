@@ -64,6 +64,7 @@ public:
         IoQueue& lane;
         IoQueue& reading;
         IoQueue& closing;
+        CommitPriority& priority;
         WriteRing* ring = nullptr;
     };
     struct Opened {

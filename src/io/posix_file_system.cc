@@ -253,7 +253,8 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     IoQueue& lane = journal ? threads_.journal(home_.loop().shard()) : queue_for(threads_, op.path);
     IoQueue& reading = &lane == &threads_.bulk() ? threads_.reads() : lane;
     const PosixFile::Opened file{opened.release(), static_cast<uint64_t>(about.st_size), direct};
-    const PosixFile::Queues queues{lane, reading, threads_.bulk(), journal ? ring_.get() : nullptr};
+    const PosixFile::Queues queues{lane, reading, threads_.bulk(), threads_.priority(),
+                                   journal ? ring_.get() : nullptr};
     op.file = std::make_unique<PosixFile>(file, op.path, queues, home_);
     return {};
 }
