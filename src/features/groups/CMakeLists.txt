@@ -1,5 +1,5 @@
 # What every offset commit runs, and every record that a coordinator loads.
-ottla_module(groups_offsets
+ottla_module(groups_offsets HOT
     UNIT group_records.cc groups_replay.cc offsets/group_offsets.cc offsets/groups_offsets.cc)
 # The rest runs per heartbeat or rebalance.
 ottla_module(groups COLD

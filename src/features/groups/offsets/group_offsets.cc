@@ -34,7 +34,10 @@ void GroupOffsets::keep(const std::string& group,
                         int32_t partition,
                         CommittedOffset offset,
                         Offset seen_from) {
-    OfGroup& kept = groups_[group];
+    if (last_group_ == nullptr || last_group_->first != group) {
+        last_group_ = &*groups_.try_emplace(group).first;
+    }
+    OfGroup& kept = last_group_->second;
     kept.changed = std::max(kept.changed, seen_from);
     const auto [at, is_new] = kept.topics[topic].insert_or_assign(partition, std::move(offset));
     if (is_new) ++size_;
@@ -62,6 +65,7 @@ void GroupOffsets::remove(const RecordPlace& place, const protocol::OffsetCommit
         if (found->second.topics.empty()) {
             emptied_ = std::max(emptied_, found->second.changed);
             groups_.erase(found);
+            last_group_ = nullptr;
         }
     }
     const auto open = open_.find(key.group);

@@ -38,6 +38,10 @@ struct CommittedOffset {
 
 class GroupOffsets {
 public:
+    GroupOffsets() = default;
+    GroupOffsets(const GroupOffsets&) = delete;
+    GroupOffsets& operator=(const GroupOffsets&) = delete;
+
     using ByPartition = std::map<int32_t, CommittedOffset>;
     using ByTopic = std::map<std::string, ByPartition, std::less<>>;
 
@@ -87,6 +91,8 @@ private:
               Offset seen_from);
 
     std::map<std::string, OfGroup, std::less<>> groups_;
+    /// The entry of `groups_` that was written last: the offsets of one commit follow each other.
+    std::pair<const std::string, OfGroup>* last_group_ = nullptr;
     std::map<ProducerId, Transaction> transactions_;
     std::map<std::string, std::set<ProducerId>, std::less<>> open_;
     /// Behind the last record that left a group without offsets.
