@@ -104,7 +104,18 @@ def replicated(bench, cluster):
     return {"p50 ms": found["p50_us"] / 1000, "p99 ms": found["p99_us"] / 1000, "us/record": found["cpu_us_per_record"]}
 
 
-MEASURES = {one.__name__: one for one in (large, middle, small, single, latency, beside_produce, replicated)}
+def replicated_large(bench, cluster):
+    """Three nodes, acks=all: a producer for each node with four 64 KB batches in flight."""
+    measures.on_all(bench, cluster, "first", "first", "--partitions", 1, "--patience", 120)
+    loads = measures.on_all(bench, cluster, "in", "produce", "--partitions", 3, "--connections", 1, "--in-flight", 4,
+                            "--warmup", 4, "--seconds", bench.seconds)
+    return {"MB/s": sum(load["mb_per_s"] for load in loads),
+            "CPU s/GB": sum(load["cpu_s"] for load in loads) / sum(load["bytes"] for load in loads) * 1e9,
+            "p99 ms": max(load["p99_us"] for load in loads) / 1000}
+
+
+MEASURES = {one.__name__: one for one in (large, middle, small, single, latency, beside_produce, replicated,
+                                          replicated_large)}
 
 
 def arguments():
@@ -125,7 +136,7 @@ def one(options, parent, build, measure):
     programs = {"ottla": os.path.abspath(program), "load": options.load, "jars": ""}
     bench = measures.Bench(programs, parent, False, options.touch_gib)
     bench.seconds = options.seconds
-    is_alone = MEASURES[measure] is not replicated
+    is_alone = MEASURES[measure] not in (replicated, replicated_large)
     broker = brokers.Ottla(parent, programs, settings) if is_alone else brokers.Cluster("ottla", parent, programs, settings)
     try:
         broker.start()
