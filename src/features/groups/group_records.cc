@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/groups/group_records.h"
 
+#include "features/groups/offsets/group_offsets.h"
 #include "protocol/coordinator_record.h"
 
 namespace ottla::coordinator {

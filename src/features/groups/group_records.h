@@ -8,9 +8,10 @@
 #include <string>
 
 #include "features/groups/classic/classic_group.h"
-#include "features/groups/offsets/group_offsets.h"
 
 namespace ottla::coordinator {
+
+struct CommittedOffset;
 
 /// A group that somebody is about to join.
 StateRecord new_group_record(const ClassicGroup& group);

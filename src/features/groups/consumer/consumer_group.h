@@ -19,21 +19,16 @@
 #include <string_view>
 
 #include "coordinator/machine.h"
+#include "features/groups/group_type.h"
 #include "features/groups/rebalance_causes.h"
 #include "protocol/group_records.h"
 
 namespace ottla::coordinator {
 
-/// Partitions by topic; a topic without any is not there.
-using Assignment = std::map<Uuid, std::set<int32_t>>;
-/// The same, each with the assignment epoch in which its owner got it.
+/// An Assignment, each partition with the assignment epoch in which its owner got it.
 using Ownership = std::map<Uuid, std::map<int32_t, int32_t>>;
 
 Assignment partitions_of(const Ownership& owned);
-
-/// Members that heartbeats say are leaving; also what a static member has while it is away.
-inline constexpr int32_t kLeaveEpoch = -1;
-inline constexpr int32_t kAwayEpoch = -2;
 
 struct ConsumerMember {
     /// Numbers as in the records.

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "features/groups/consumer/consumer_group.h"
+#include "features/groups/group_type.h"
 #include "features/groups/heartbeat_rules.h"
 #include "protocol/group_records.h"
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "features/groups/consumer/consumer_group.h"
+#include "features/groups/group_type.h"
 
 namespace ottla::coordinator {
 

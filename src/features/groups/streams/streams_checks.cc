@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "features/groups/consumer/consumer_group.h"
+#include "features/groups/group_type.h"
 #include "features/groups/streams/streams_groups.h"
 
 namespace ottla::coordinator {
