@@ -14,3 +14,4 @@ ottla_module(base EXCEPTIONS HOT
     UNIT version.cc
     LINK OpenSSL::Crypto ${BOOST_JSON_LIBRARY})
 set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS OTTLA_VERSION="${PROJECT_VERSION}")
+target_sources(ottla_base PRIVATE ${CMAKE_SOURCE_DIR}/cmake/fmt_format_to.cc)
