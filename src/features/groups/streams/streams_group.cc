@@ -37,6 +37,12 @@ TaskAssignment to_task_assignment(const CurrentTasksValue& value) {
     return current;
 }
 
+int32_t active_epoch(TaskCursor<int32_t>& since, const TaskId& task) {
+    const int32_t* const found = since.find(task);
+    CHECK(found != nullptr, "an active task has an epoch");
+    return *found;
+}
+
 std::vector<const TaskId*> held_only_by(const TaskAssignment& one, const TaskAssignment& other) {
     std::vector<const TaskId*> result;
     for (const Tasks* tasks : {&one.assigned, &one.revoking}) {
@@ -182,11 +188,8 @@ StateRecord StreamsGroup::current_record(const std::string& member,
         TaskCursor since(current.active_since);
         for (auto& ids : *list) {
             auto& epochs = ids.assignment_epochs.emplace();
-            for (const int32_t index : ids.partitions) {
-                const int32_t* const found = since.find({ids.subtopology_id, index});
-                CHECK(found != nullptr, "an active task has an epoch");
-                epochs.push_back(*found);
-            }
+            for (const int32_t index : ids.partitions)
+                epochs.push_back(active_epoch(since, {ids.subtopology_id, index}));
         }
     }
     return make_record(protocol::StreamsGroupCurrentMemberAssignmentKey{id, member}, value);
