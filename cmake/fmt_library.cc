@@ -13,7 +13,3 @@ template detail::locale_ref::locale_ref(const std::locale&);
 template std::locale detail::locale_ref::get<std::locale>() const;
 template detail::thousands_sep_result<char> detail::thousands_sep_impl<char>(detail::locale_ref);
 template char detail::decimal_point_impl<char>(detail::locale_ref);
-template void detail::vformat_to<char>(detail::buffer<char>&,
-                                       fmt::string_view,
-                                       fmt::format_args,
-                                       detail::locale_ref);

@@ -20,7 +20,7 @@
 #include "ottla/task.h"
 #include "ottla/types.h"
 
-// The library of fmt 9 has this function, but its header does not say so. Each caller of format_to would compile it.
+// Compiled once, in fmt_format_to.cc. With fmt 9, each caller of format_to would compile it.
 #if FMT_VERSION / 10000 == 9 && !defined(FMT_HEADER_ONLY)
 extern template void fmt::detail::vformat_to<char>(fmt::detail::buffer<char>&,
                                                    fmt::string_view,
