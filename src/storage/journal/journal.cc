@@ -151,6 +151,13 @@ bool Journal::wants_checkpoint() const {
     return live_bytes() * 4 > settings_.journal_limit_bytes * 3 || !has_file_for(entry_size(0));
 }
 
+bool Journal::wants_full_flush() const {
+    if (!wants_checkpoint()) return false;
+    const uint64_t limit = settings_.journal_limit_bytes;
+    return undone_bytes_ * 4 > limit || live_bytes() * 16 > limit * 15 ||
+           !has_file_for(entry_size(0));
+}
+
 std::vector<uint64_t> Journal::in_doubt() const {
     std::set<uint64_t> instances;
     for (const JournalGroup* group : unwritten_) {

@@ -125,6 +125,8 @@ public:
 
     /// A checkpoint would give appends room.
     [[nodiscard]] bool wants_checkpoint() const;
+    /// That checkpoint would free too little, or come too late, unless everything is flushed first.
+    [[nodiscard]] bool wants_full_flush() const;
     /// The process is about to stop: a group that finds no space fails the journal, whose replay loses nothing.
     void stop_waiting_for_space() { patient_ = false; }
     /// Is there space for large files?

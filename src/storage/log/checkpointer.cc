@@ -62,7 +62,7 @@ Task<> Checkpointer::run() {
         }
         if (!appended_since_tick_ && dirty_.empty()) journal.trim();
         appended_since_tick_ = false;
-        const bool full = journal.wants_checkpoint();
+        const bool full = journal.wants_full_flush();
         const Status done = co_await checkpoint(full);
         if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
         // Whoever is pressed asks for the next one at once: not on a full disk.

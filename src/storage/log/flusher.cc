@@ -24,7 +24,16 @@ void Flusher::press() {
 bool Flusher::is_pressed() const {
     const Journal& journal = home_.journal();
     return pressed_ || journal.undone_bytes() * 2 > home_.settings().chunk_budget_bytes ||
-           journal.wants_checkpoint();
+           journal.wants_full_flush();
+}
+
+/// Every queued log is flushed once while this much is committed: just below what `is_pressed`.
+uint64_t Flusher::round_bytes() const { return home_.settings().chunk_budget_bytes * 15 / 32; }
+
+void Flusher::note_commit(size_t bytes) {
+    const bool is_filling = home_.journal().undone_bytes() * 4 > round_bytes() * 3;
+    credit_ = is_filling ? credit_ + bytes * queue_.size() : 0;
+    if (credit_ >= round_bytes() || is_pressed()) wake();
 }
 
 void Flusher::flush_soon(LogParts& log) {
@@ -33,12 +42,22 @@ void Flusher::flush_soon(LogParts& log) {
     wake();
 }
 
+/// Logs that get work at the same moment are spread over up to half a flush delay.
+Instant Flusher::next_due_time() const {
+    constexpr size_t kMinSlots = 512;
+    const Duration delay = home_.settings().flush_delay;
+    const Instant due = home_.runtime().now() + delay;
+    if (queue_.empty()) return due;
+    const auto slots = static_cast<int64_t>(std::max(kMinSlots, 2 * home_.log_count()));
+    return std::clamp(queue_.back().due + delay / slots, due, due + delay / 2);
+}
+
 void Flusher::note_work(LogParts& log) {
     if (log.deleted) return;
     const size_t piece = home_.settings().flush_piece_bytes;
     if (home_.writes_direct() && log.flush.has_work(piece, log.ends.durable())) flush_soon(log);
     if (std::exchange(log.lists.queued, true)) return;
-    queue_.push_back({log.identity.instance, home_.runtime().now() + home_.settings().flush_delay});
+    queue_.push_back({log.identity.instance, next_due_time()});
     // Else somebody sleeps until the front is due, which comes first.
     if (queue_.size() == 1) wake();
 }
@@ -51,7 +70,8 @@ std::optional<Flusher::Turn> Flusher::next_turn() {
         ready_.pop_front();
         return Turn{instance, Depth::pieces};
     }
-    if (queue_.empty() || (!due && !is_pressed())) return std::nullopt;
+    if (queue_.empty() || (!due && credit_ < round_bytes() && !is_pressed())) return std::nullopt;
+    credit_ -= std::min(credit_, round_bytes());
     const uint64_t instance = queue_.front().instance;
     queue_.pop_front();
     return Turn{instance, due ? Depth::everything : Depth::large};

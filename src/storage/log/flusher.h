@@ -4,7 +4,8 @@
 //
 // A log whose group became durable waits flush_delay for more bytes, or, where flushes are direct,
 // until it has a whole piece; then one of a few workers runs its lane. When memory or the journal
-// runs short nobody waits. Invariant: a log is at most once in each queue. It stops at the first
+// runs short nobody waits. Shortly before that, logs are flushed in step with the journal, so that
+// commits never queue behind the flushes of all logs at once. Invariant: a log is at most once in each queue. It stops at the first
 // error of the disk, which is the directory's end; a full disk only stalls the log
 // (directory_space.h).
 #pragma once
@@ -32,6 +33,8 @@ public:
     void note_work(LogParts& log);
     /// The log does not wait for more bytes, and its DirectSegment is maintained afterwards.
     void flush_soon(LogParts& log);
+    /// A group of that size has become durable.
+    void note_commit(size_t bytes);
     /// An append found no room: nobody waits for more bytes until something was flushed.
     void press();
     /// Flushes and checkpoints are behind.
@@ -57,6 +60,8 @@ private:
     };
 
     Task<> run();
+    [[nodiscard]] Instant next_due_time() const;
+    [[nodiscard]] uint64_t round_bytes() const;
     [[nodiscard]] std::optional<Turn> next_turn();
     Task<Status> flush_log(Turn turn);
     Task<Status> flush_one_of_all(uint64_t instance, Status& all);
@@ -64,6 +69,8 @@ private:
     ShardDirectory& home_;
     std::deque<Queued> queue_;
     std::deque<uint64_t> ready_;
+    /// Committed bytes times queued logs. Each `round_bytes()` of it lets one log go before it is due.
+    uint64_t credit_ = 0;
     bool pressed_ = false;
     Event work_;
 };

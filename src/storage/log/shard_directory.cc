@@ -240,8 +240,7 @@ void ShardDirectory::group_durable(const JournalGroup& group) {
         flusher_.note_work(*log);
     }
     room_changed_.notify_all();
-    // Whoever sleeps until a flush is due looks again, before appends have to be pushed back.
-    if (flusher_.is_pressed()) flusher_.wake();
+    flusher_.note_commit(group.end - group.begin);
     if (journal_.wants_checkpoint()) checkpointer_.hurry();
 }
 

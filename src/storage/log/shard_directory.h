@@ -87,6 +87,7 @@ public:
     void remove(LogParts& log);
     [[nodiscard]] LogParts* find(uint64_t instance) const;
     [[nodiscard]] std::vector<uint64_t> instances() const;
+    [[nodiscard]] size_t log_count() const { return logs_.size(); }
 
     /// Why it is offline.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
