@@ -3,7 +3,7 @@
 // records does not delay producers (docs/adr/0043). One for each process; every thread may call it.
 //
 // Invariant: readers are never starved. Each committed byte lets kReadsPerByte bytes be read without waiting, so a
-// consumer or follower catches up with any producer, and a step beyond that waits kMaxWait at most.
+// consumer or follower catches up with any producer. A read beyond that is delayed by kMaxWait + kMaxPause at most.
 #pragma once
 
 #include <atomic>
@@ -15,21 +15,35 @@ namespace ottla::io {
 
 class CommitPriority {
 public:
+    using Clock = std::chrono::steady_clock;
+
     static constexpr int64_t kReadsPerByte = 8;
     static constexpr int64_t kMaxCredit = 16L * 1024 * 1024;
     static constexpr std::chrono::microseconds kMaxWait{1000};
+    static constexpr std::chrono::microseconds kMaxPause{2000};
+    /// A reader leaves the disk alone for this many times as long as it has used it.
+    static constexpr int kPauseFactor = 5;
+    /// For this long after a commit, another one is expected.
+    static constexpr std::chrono::milliseconds kBusyTime{10};
 
-    void begin_commit(size_t bytes);
+    void begin_commit(size_t bytes, Clock::time_point now);
     void end_commit() { commits_.fetch_sub(1, std::memory_order_relaxed); }
+    [[nodiscard]] bool is_committing() const {
+        return commits_.load(std::memory_order_relaxed) > 0;
+    }
+    [[nodiscard]] bool is_busy(Clock::time_point now) const;
 
-    /// Whether a read of that size has to wait for now. It uses up the credit that it finds.
-    [[nodiscard]] bool defers_read(size_t bytes);
-    /// Blocks while `defers_read`, up to kMaxWait.
-    void wait_to_read(size_t bytes);
+    /// True if commits have paid for a read of that size, which then neither waits nor pauses.
+    [[nodiscard]] bool take_credit(size_t bytes);
+    /// Blocks while `is_committing`, up to kMaxWait.
+    void wait_for_commits() const;
+    [[nodiscard]] Clock::duration pause_after_read(Clock::time_point began,
+                                                   Clock::time_point now) const;
 
 private:
     std::atomic<int> commits_{0};
     std::atomic<int64_t> credit_{0};
+    std::atomic<Clock::time_point> busy_until_{};
 };
 
 }  // namespace ottla::io

@@ -18,6 +18,8 @@ struct FileSystemOptions {
     bool uses_io_uring = true;
     /// Large reads get huge pages, which costs memory and saves CPU time.
     bool reads_into_huge_pages = false;
+    /// See commit_priority.h.
+    bool reads_yield_to_commits = true;
 };
 
 }  // namespace ottla::io

@@ -11,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <thread>
 
 #include "io/page_cache.h"
 #include "io/posix_error.h"
@@ -108,7 +109,7 @@ public:
         for (const Buffer& piece : bytes_.pieces()) {
             vectors_.push_back({const_cast<std::byte*>(piece.data()), piece.size()});
         }
-        file.queues_.priority.begin_commit(op.length);
+        file.queues_.priority.begin_commit(op.length, std::chrono::steady_clock::now());
         file.queues_.ring->add(file.descriptor_, op.position, vectors_, *this);
     }
 
@@ -171,10 +172,16 @@ Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
     switch (op.kind) {
         case FileOp::Kind::read: return read(op);
         case FileOp::Kind::write: {
-            if (op.syncs_only_itself) queues_.priority.begin_commit(op.length);
+            if (op.syncs_only_itself)
+                queues_.priority.begin_commit(op.length, std::chrono::steady_clock::now());
             Status written = op.staged && direct_ ? write_direct(op, scratch) : write(op, op.bytes);
             if (written && op.then_sync) written = sync();
             if (op.syncs_only_itself) queues_.priority.end_commit();
+            // Without commits, as during recovery, nobody would wait behind the sync.
+            if (written && !direct_ && !op.then_sync &&
+                queues_.priority.is_busy(std::chrono::steady_clock::now())) {
+                start_write_back(descriptor_, op.position, op.length);
+            }
             return written;
         }
         case FileOp::Kind::allocate: return allocate(op.position, op.length);
@@ -244,10 +251,18 @@ Status PosixFile::read_through(int descriptor, bool past_cache, FileOp& op) cons
         const size_t done = op.transferred;
         const size_t most = past_cache ? (direct_ ? op.length : kDiskStep) : kCopyStep;
         const size_t step = std::min(op.length - done, most);
-        if (past_cache && !direct_) queues_.priority.wait_to_read(step);
+        CommitPriority& priority = queues_.priority;
+        const bool yields =
+            queues_.reads_yield && past_cache && !direct_ && !priority.take_credit(step);
+        if (yields) priority.wait_for_commits();
+        const auto began = std::chrono::steady_clock::now();
         const ssize_t count = ::pread(descriptor, into + done, step, to_off(op.position + done));
         if (count < 0 && errno == EINTR) continue;
         if (count < 0) return failure("read", errno);
+        if (yields) {
+            std::this_thread::sleep_for(
+                priority.pause_after_read(began, std::chrono::steady_clock::now()));
+        }
         op.transferred += static_cast<size_t>(count);
         if (count == 0) return {};
         // The end of a file is where direct reads become short; going on there would be misaligned.

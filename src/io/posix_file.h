@@ -66,6 +66,7 @@ public:
         IoQueue& closing;
         CommitPriority& priority;
         WriteRing* ring = nullptr;
+        bool reads_yield = true;
     };
     struct Opened {
         int descriptor = -1;

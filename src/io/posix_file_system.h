@@ -65,6 +65,7 @@ private:
     BlockPool::Handle read_blocks_;
     BlockPool::Handle write_blocks_;
     bool may_create_ring_;
+    const bool reads_yield_;
     /// Made with the first journal file, so that tools have none.
     std::unique_ptr<WriteRing> ring_;
 };

@@ -42,4 +42,14 @@ int write_back_error(int descriptor) {
     return ::fdatasync(descriptor) == 0 ? 0 : errno;
 }
 
+void start_write_back(int descriptor, uint64_t position, uint64_t length) {
+    const auto page_bytes = static_cast<uint64_t>(::getpagesize());
+    const uint64_t from = position / kWriteBackBytes * kWriteBackBytes;
+    const uint64_t to = (position + length) / page_bytes * page_bytes;
+    if (to < from + kWriteBackBytes) return;
+    // With a WAIT flag, the call would take the file's error away from the sync.
+    (void)::sync_file_range(descriptor, static_cast<off_t>(from), static_cast<off_t>(to - from),
+                            SYNC_FILE_RANGE_WRITE);
+}
+
 }  // namespace ottla::io

@@ -8,9 +8,18 @@
 // those that are known to keep them are asked like that, for all others it is fdatasync.
 #pragma once
 
+#include <cstdint>
+
 namespace ottla::io {
 
 /// 0, or the errno of a write that failed and that nobody was told about yet.
 int write_back_error(int descriptor);
+
+inline constexpr uint64_t kWriteBackBytes = 64ULL * 1024;
+
+/// Call it after a buffered append. Each time the file passes a multiple of kWriteBackBytes, the kernel starts to
+/// write its full pages, so that commits do not wait behind all of them at the next sync (docs/adr/0050). This waits
+/// for nothing and makes nothing durable. Errors are reported by that sync.
+void start_write_back(int descriptor, uint64_t position, uint64_t length);
 
 }  // namespace ottla::io

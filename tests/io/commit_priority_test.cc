@@ -6,34 +6,56 @@
 namespace ottla::io {
 namespace {
 
-constexpr size_t kReadStep = 256UZ * 1024;
+using std::chrono::microseconds;
 
-TEST(CommitPriority, AReadWaitsOnlyWhileACommitRuns) {
+constexpr size_t kReadStep = 256UZ * 1024;
+constexpr CommitPriority::Clock::time_point kCommitTime{std::chrono::hours(1)};
+
+TEST(CommitPriority, CountsOverlappingCommits) {
     CommitPriority priority;
-    EXPECT_FALSE(priority.defers_read(kReadStep));
-    priority.begin_commit(4096);
-    priority.begin_commit(4096);
+    EXPECT_FALSE(priority.is_committing());
+    priority.begin_commit(4096, kCommitTime);
+    priority.begin_commit(4096, kCommitTime);
     priority.end_commit();
-    EXPECT_TRUE(priority.defers_read(kReadStep));
+    EXPECT_TRUE(priority.is_committing());
     priority.end_commit();
-    EXPECT_FALSE(priority.defers_read(kReadStep));
+    EXPECT_FALSE(priority.is_committing());
+}
+
+TEST(CommitPriority, AReaderPausesOnlyWhileProducersWrite) {
+    CommitPriority priority;
+    const microseconds read(100);
+    EXPECT_EQ(priority.pause_after_read(kCommitTime - read, kCommitTime), microseconds(0));
+    priority.begin_commit(4096, kCommitTime);
+    priority.end_commit();
+    EXPECT_EQ(priority.pause_after_read(kCommitTime, kCommitTime + read),
+              CommitPriority::kPauseFactor * read);
+    const auto later = kCommitTime + CommitPriority::kBusyTime;
+    EXPECT_EQ(priority.pause_after_read(later, later + read), microseconds(0));
+}
+
+TEST(CommitPriority, ASlowDiskDoesNotLengthenThePause) {
+    CommitPriority priority;
+    priority.begin_commit(4096, kCommitTime);
+    EXPECT_EQ(priority.pause_after_read(kCommitTime, kCommitTime + std::chrono::seconds(1)),
+              CommitPriority::kMaxPause);
 }
 
 TEST(CommitPriority, ReadersOutrunAProducerThatNeverPauses) {
     CommitPriority priority;
     for (int round = 0; round < 100; ++round) {
-        priority.begin_commit(kReadStep);
+        priority.begin_commit(kReadStep, kCommitTime);
         int64_t reads = 0;
-        while (!priority.defers_read(kReadStep)) ++reads;
+        while (priority.take_credit(kReadStep)) ++reads;
         ASSERT_EQ(reads, CommitPriority::kReadsPerByte);
     }
 }
 
 TEST(CommitPriority, CreditDoesNotPileUpWithoutReaders) {
     CommitPriority priority;
-    for (int round = 0; round < 1000; ++round) priority.begin_commit(kReadStep);
-    EXPECT_FALSE(priority.defers_read(CommitPriority::kMaxCredit));
-    EXPECT_TRUE(priority.defers_read(kReadStep));
+    for (int round = 0; round < 1000; ++round) priority.begin_commit(kReadStep, kCommitTime);
+    EXPECT_TRUE(priority.take_credit(CommitPriority::kMaxCredit));
+    EXPECT_FALSE(priority.take_credit(kReadStep));
 }
 
 }  // namespace

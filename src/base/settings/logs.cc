@@ -162,6 +162,9 @@ constexpr Setting kLogsRows[] = {
     {kOttlaLostDirectories, list, "", "", kStatic,
      "The directory.id values of permanently lost log directories, as shown in the startup error. "
      "Their replicas are recreated empty."},
+    {kOttlaReadThrottleEnable, boolean, "true", "", kStatic,
+     "Whether reads of old records from disk slow down while producers write, to protect produce "
+     "latency. Reads of up to eight times the write rate are never slowed."},
     {kOttlaRebuildLostDirectories, boolean, "false", "", kStatic,
      "Whether a broker that starts with an empty disk copies its replicas again without "
      "ottla.lost.directories. It waits until other brokers lead all its partitions, and does not "

@@ -22,6 +22,7 @@ inline constexpr NumberKey kOttlaDiskTimeoutMs{"ottla.disk.timeout.ms"};
 inline constexpr TextKey kOttlaDurability{"ottla.durability"};
 inline constexpr FlagKey kOttlaIoUringEnable{"ottla.io.uring.enable"};
 inline constexpr ListKey kOttlaLostDirectories{"ottla.lost.directories"};
+inline constexpr FlagKey kOttlaReadThrottleEnable{"ottla.read.throttle.enable"};
 inline constexpr FlagKey kOttlaRebuildLostDirectories{"ottla.rebuild.lost.directories"};
 inline constexpr NumberKey kOttlaScrubBytesPerSecond{"ottla.scrub.bytes.per.second"};
 inline constexpr NumberKey kOttlaScrubIntervalMs{"ottla.scrub.interval.ms"};
