@@ -31,5 +31,9 @@ foreach(folder base protocol records storage raft metadata controller replicatio
     endif()
 endforeach()
 
-add_test(NAME unit COMMAND ottla_unit --gtest_brief=1)
-set_tests_properties(unit PROPERTIES LABELS unit TIMEOUT 1500)
+# In parts, so that they use every core. Under the sanitizers they take 11 CPU-minutes together.
+foreach(part RANGE 3)
+    add_test(NAME unit_${part} COMMAND ottla_unit --gtest_brief=1)
+    set_tests_properties(unit_${part} PROPERTIES ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part}"
+        LABELS unit TIMEOUT 1500)
+endforeach()
