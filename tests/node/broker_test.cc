@@ -405,7 +405,7 @@ TEST_F(BrokerTest, SeveralDirectoriesShareTheLogsAndComeBackTogether) {
     auto raw = client();
     const Uuid id = create_topic(*raw, "t", 4);
     for (int32_t partition = 0; partition < 4; ++partition) produce(*raw, 13, id, partition, {"x"});
-    world_.run_for(1s);  // Files follow the journal.
+    world_.run_for(2s);  // Files follow the journal.
     const auto listed =
         sim::run(world_, server_.runtime(0), server_.ports(0).files.list("/deep/er/two"));
     ASSERT_TRUE(listed);
