@@ -3,9 +3,12 @@
 """The files that did not exist in version 0.1.0. Older ones, moved or not, are exempt from the linters.
 
 usage: new_files.py [SUFFIX]...    prints those with one of the suffixes; exits with 3 without the history
+
+A script without a suffix counts as .py if its first line names Python.
 """
 
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -33,8 +36,16 @@ def new_files(root):
     return {path for path in present if path not in old and pathlib.Path(root, path).is_file()}
 
 
+def has_suffix(file, suffixes):
+    if file.suffix or ".py" not in suffixes:
+        return file.name.endswith(tuple(suffixes) or "")
+    with file.open("rb") as content:
+        return re.match(rb"#!.*\bpython", content.readline(200)) is not None
+
+
 if __name__ == "__main__":
-    paths = new_files(pathlib.Path(__file__).resolve().parents[2])
+    top = pathlib.Path(__file__).resolve().parents[2]
+    paths = new_files(top)
     if paths is None:
         sys.exit(3)
-    sys.stdout.writelines(f"{path}\n" for path in sorted(paths) if path.endswith(tuple(sys.argv[1:]) or ""))
+    sys.stdout.writelines(f"{path}\n" for path in sorted(paths) if has_suffix(top / path, sys.argv[1:]))

@@ -10,6 +10,7 @@ from unittest import mock
 
 sys.dont_write_bytecode = True
 import tidy  # noqa: E402
+from new_files import has_suffix  # noqa: E402
 from source import RULES  # noqa: E402
 
 HEAD = "// SPDX-License-Identifier: Apache-2.0\n// A thing of the test: it owns nothing and promises nothing.\n"
@@ -206,6 +207,15 @@ class TidyTest(unittest.TestCase):
         for tree in GOOD:
             with self.subTest(tree=tree):
                 self.assertEqual([], names_of(tree))
+
+    def test_a_script_without_a_suffix_is_python_if_its_first_line_says_so(self):
+        script = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "run")
+        for text, is_python in (("#!/usr/bin/python3\n", True), ("#!/usr/bin/env python3\n", True),
+                                ("#!/bin/sh\npython3 x.py\n", False), ("", False)):
+            with self.subTest(text=text):
+                script.write_text(text)
+                self.assertEqual(has_suffix(script, [".py"]), is_python)
+                self.assertFalse(has_suffix(script, [".h", ".cc"]))
 
 
 if __name__ == "__main__":
