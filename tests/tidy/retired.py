@@ -17,6 +17,17 @@ RETIRED = {
     "guest": "connection", "stranger": "unauthenticated client", "stir": "notify or wake", "anew": "again or full",
     "parting": "divergence",
 }
+# The same for words that are standard elsewhere: a token has claims.
+RETIRED_IN_STORAGE = {"claim": "reservation or reserve"}
+# Words that are retired only in this sequence, anywhere in a name.
+RETIRED_PHRASES = {
+    "standing poll": "idle fetch cache", "other word": "error or redirect", "knows enough": "log is up to date",
+    "keep promises": "wait for durable state",
+}
+# Whole names. Their words are fine in others, such as FetchBudget, is_content_type and describe_group.
+RETIRED_NAMES = {
+    "One": "what it is one of", "Budget": "Semaphore, or Mutex if it has one unit", "is_content": "has_live_leader",
+} | {f"{call}_group": f"{call}_on_owner" for call in ("append", "read", "list_offsets", "delete_records", "epoch_end")}
 _ENDINGS = ("", "s", "es", "ed", "ing")
 _NOT_TYPES = r"(?:return|co_return|co_await|case|else|new|delete|goto|using|operator|sizeof|public|private)\b"
 _DECLARATIONS = [
@@ -39,19 +50,23 @@ def declared_names(code):
             yield name, match.start()
 
 
-def retired_word(name):
-    for word in re.findall(r"[A-Z]?[a-z]+", name):
-        for retired in RETIRED:
-            if any(word.lower() == retired + ending for ending in _ENDINGS):
-                return retired
+def retired_word(name, path):
+    """(what is retired in the name, what to write), or None."""
+    if name in RETIRED_NAMES:
+        return name, RETIRED_NAMES[name]
+    words = " ".join(re.findall(r"[A-Z]?[a-z]+", name)).lower()
+    local = RETIRED_IN_STORAGE if path.startswith(("src/storage/", "tests/storage/")) else {}
+    for retired, standard in (RETIRED | RETIRED_PHRASES | local).items():
+        if retired in words and any(f" {retired}{ending} " in f" {words} " for ending in _ENDINGS):
+            return retired, standard
     return None
 
 
 def findings_in(source):
     for name, position in sorted(set(declared_names(source.code)), key=lambda found: found[1]):
-        if word := retired_word(name):
+        if found := retired_word(name, source.path):
             line = source.code.count("\n", 0, position) + 1
-            yield source.path, line, f"{name}: '{word}' is retired; write {RETIRED[word]}"
+            yield source.path, line, f"{name}: '{found[0]}' is retired; write {found[1]}"
 
 
 @rule("retired-word")

@@ -48,8 +48,11 @@ BAD = {
         {"src/raft/x.h": header(body)}
         for body in ("struct VoteAnswer {};\n", "constexpr int kMostVoters = 9;\n", "void f(Duration patience);\n",
                      "enum class Kind { plain, wish };\n", "void f() { auto [news, n] = g(); }\n",
-                     "using Terms = int;\n", "std::vector<int> asked;\n")
-    ],
+                     "using Terms = int;\n", "std::vector<int> asked;\n", "class StandingPoll {};\n",
+                     "int standing_polls_;\n", "struct One {};\n", "class Budget {};\n", "bool has_other_word();\n",
+                     "bool knows_enough();\n", "bool is_content();\n", "void keep_promises();\n",
+                     "Task<> append_group(int shard);\n")
+    ] + [{"src/storage/log/x.h": header(body)} for body in ("struct SpaceClaim {};\n", "int64_t claimed_;\n")],
     "room": [
         {"src/storage/log.h": header("")},
         {"src/storage/segment/x.h": header('#include "storage/log/log.h"\n')},
@@ -178,6 +181,11 @@ GOOD = [
      "tests/raft/CMakeLists.txt": "ottla_tests(x_test.cc)\n"},
     {"include/ottla/x.h": header("struct NodeFacts;\nstruct X : Y { void stir() override; };\n"
                                  "inline Answer f(Turn step) { return ask(step, returned, a > kMost); }\n")},
+    {"include/ottla/x.h": header("struct FetchBudget { Budget bytes; int one; bool is_content_type; };\n"
+                                 "void describe_group(std::string claim, int outstanding_polls);\n")},
+    {"src/storage/log/log.h": header("void reclaim(int reclaimed_bytes);\n"),
+     "tests/storage/log/log_test.cc": unit('#include "storage/log/log.h"\n'),
+     "tests/storage/CMakeLists.txt": "ottla_tests(log/log_test.cc)\n"},
     {"docs/x.md": "# Two words: `code`\n[here](#two-words-code) [there](y.md) [web](https://example.org)\n"
                   "```\n[no](link.md)\n```\n", "docs/y.md": "text\n"},
 ]
