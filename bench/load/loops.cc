@@ -34,6 +34,26 @@ int16_t error_of(const Result<protocol::ProduceResponse>& answer) {
     return 0;
 }
 
+/// Returns the offset to fetch next, once it is more than --behind records before the log end, or
+/// the run is over. Without a `position` yet, the consumer starts that far behind.
+Task<Result<int64_t>> wait_for_lag(Bench& bench,
+                                   client::Connection& connection,
+                                   int32_t partition,
+                                   std::optional<int64_t> position) {
+    constexpr Duration kPollInterval = std::chrono::milliseconds(20);
+    Runtime& runtime = bench.ports.runtime;
+    while (bench.goes_on(connection)) {
+        CO_TRY(const auto ends,
+               co_await ends_of(connection, bench.load, runtime.now() + kAnswerLimit));
+        const int64_t target = ends[static_cast<size_t>(partition)] - bench.load.behind;
+        if (target < 0) co_return fail(ErrorCode::invalid_argument, "--behind exceeds the log");
+        if (!position) position = target;
+        if (*position < target) break;
+        co_await runtime.sleep_for(kPollInterval);
+    }
+    co_return position.value_or(0);
+}
+
 }  // namespace
 
 Buffer make_batch(int64_t count, int64_t record_bytes, WallTime timestamp) {
@@ -166,7 +186,15 @@ Task<int> produce_loop(Bench& bench, client::Connection& connection, int32_t fir
 Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t partition) {
     Runtime& runtime = bench.ports.runtime;
     int64_t offset = 0;
-    while (bench.goes_on(connection)) {
+    for (bool is_first = true; bench.goes_on(connection); is_first = false) {
+        if (bench.load.behind > 0) {
+            const std::optional<int64_t> position = is_first ? std::nullopt : std::optional(offset);
+            const auto next = co_await wait_for_lag(bench, connection,
+                                                    partition % bench.load.partitions, position);
+            if (!next) co_return app::complain(next.error());
+            if (!bench.goes_on(connection)) break;
+            offset = *next;
+        }
         protocol::FetchRequest request;
         request.max_wait_ms = 0;  // At the end of a partition it starts again.
         request.min_bytes = 0;

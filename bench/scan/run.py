@@ -7,6 +7,10 @@ once more, which shows how much two equal steps differ. With --control also `els
 broker of the same kind, which takes as much of the machine and nothing of the first broker. Each contestant's broker stays up over all rounds, its
 topic is filled once; every round takes all steps of every contestant in turn, in changing order. In between the topic is
 read with nothing beside it: MB/s and what the broker spends on a GB.
+
+The step `lagging` adds a third topic, which is written at --lag-rate and read by a consumer that stays --lag-seconds
+behind its end. `all three` is the same beside the cold scan. The lagging consumer keeps up if its MB/s are those of
+--lag-rate; its p99 is that of its fetch requests.
 """
 import argparse
 import contextlib
@@ -30,6 +34,8 @@ import measures  # noqa: E402
 from control_group import Group  # noqa: E402
 
 TOPIC = "large"
+LAG_TOPIC = "lagging"
+LAG_RECORD_BYTES = 16_000
 GIB, MIB = 2**30, 2**20
 FILL_SECONDS = 5
 SPARE = 10 * GIB  # What must stay free for whoever else uses the disk.
@@ -44,19 +50,25 @@ def arguments():
     parser.add_argument("--scanners", type=int, default=1, help="connections that read it, one request a partition each")
     parser.add_argument("--fetch-bytes", type=int, default=MIB, help="of a partition in one answer (default 1 MiB)")
     parser.add_argument("--rate", type=int, default=1000, help="paced records a second (default 1000)")
+    parser.add_argument("--lag-seconds", type=int, default=120, help="of the lagging consumer (default 120)")
+    parser.add_argument("--lag-rate", type=float, default=5, help="MB/s written to the topic that it reads (default 5)")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=6, help="of each paced step (default 6)")
     parser.add_argument("--memory", type=int, metavar="MIB", help="each broker in a control group of its own")
     parser.add_argument("--system", choices=["ottla", "kafka", "both"], default="ottla")
     parser.add_argument("--build", action="append", metavar="NAME=PROGRAM[,KEY=VALUE...]",
                         help="compare these builds or settings of Ottla, instead of the one in --programs")
-    parser.add_argument("--only", action="append", choices=["cold", "warm"])
+    parser.add_argument("--only", action="append", choices=["cold", "warm", "lagging"])
     parser.add_argument("--control", action="store_true", help="also beside a scan of another broker")
     parser.add_argument("--touch-gib", type=float, default=2, help="memory touched and freed before each contestant's turn")
     parser.add_argument("--output", choices=["table", "json"], default="table")
     parser.add_argument("--directory", default=str(machine.ROOT / "build"), help="where the brokers' data goes")
     parser.add_argument("--programs", default=str(machine.ROOT / "build/bench"), help="where ottla and ottla_load are")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.lag_seconds < 1 or options.lag_rate <= 0:
+        parser.error("--lag-seconds and --lag-rate must be positive")
+    options.only = options.only or ["cold", "warm", "lagging"]
+    return options
 
 
 def say(text):
@@ -76,6 +88,8 @@ class Contestant:
         self.broker = make(parent)
         self.other = make(parent) if options.control else None
         self.bench = measures.Bench(programs, parent, quick=False, touch_gib=options.touch_gib)
+        self.lag_records_per_second = max(1, round(options.lag_rate * 1e6 / LAG_RECORD_BYTES))
+        self.lag_records = self.lag_records_per_second * options.lag_seconds
         if options.memory:
             self.group = Group(options.memory * MIB, name)
             command = self.broker.command
@@ -88,6 +102,8 @@ class Contestant:
                 broker.start()
                 self.bench.load(broker, "first", "first", "--partitions", 1)
                 self.fill(broker)
+        if "lagging" in self.options.only:
+            self.fill_backlog()
         self.paced(3)
 
     def fill(self, broker):
@@ -97,6 +113,15 @@ class Contestant:
             found = self.bench.load(broker, "produce", TOPIC, "--seconds", FILL_SECONDS, "--partitions",
                                     self.options.partitions, "--config", f"segment.bytes={256 * MIB}")
             say(f"{self.name}: {have / GIB:.1f} GiB on disk, {found['mb_per_s']:.0f} MB/s")
+
+    def fill_backlog(self) -> None:
+        """Writes the records that the lagging consumer is behind at full speed, instead of waiting for minutes."""
+        records = 0
+        while records < self.lag_records:
+            if shutil.disk_usage(self.broker.directory).free < SPARE:
+                raise measures.Failed(f"too little space is free in {self.broker.directory}")
+            records += self.bench.load(self.broker, "produce", LAG_TOPIC, "--seconds", 1, "--partitions", 1,
+                                       "--record-bytes", LAG_RECORD_BYTES, "--batch-bytes", LAG_RECORD_BYTES)["records"]
 
     def evict(self):
         for path in files_of(self.broker):
@@ -143,10 +168,28 @@ class Contestant:
         found["scan MB/s"] = sum(one["bytes"] for one in passes) / 1e6 / sum(one["seconds"] for one in passes)
         return found
 
+    def paced_beside_lagging(self, with_scan: bool) -> dict[str, float]:
+        common = ("--partitions", 1, "--warmup", 1, "--seconds", self.options.seconds + 1)
+        producer = self.bench.start_load(self.broker, "latency", LAG_TOPIC, *common,
+                                         "--rate", self.lag_records_per_second, "--record-bytes", LAG_RECORD_BYTES)
+        consumer = self.bench.start_load(self.broker, "fetch", LAG_TOPIC, *common, "--connections", 1, "--in-flight", 1,
+                                         "--behind", self.lag_records, "--fetch-bytes", self.options.fetch_bytes)
+        with producer, consumer:
+            found = self.paced_beside_scan(cold=True) if with_scan else self.paced(self.options.seconds)
+            self.bench.figures(producer)
+            read = self.bench.figures(consumer)
+        if read["records"] == 0:
+            raise measures.Failed("the lagging consumer read nothing: raise --lag-rate or --seconds")
+        return found | {"lagging MB/s": read["mb_per_s"], "lagging p99": read["p99_us"] / 1000}
+
     def round(self):
         self.bench.wait_until_idle()
         found = {"alone": self.paced(self.options.seconds)}
-        for kind in self.options.only or ("cold", "warm"):
+        for kind in self.options.only:
+            if kind == "lagging":
+                found["lagging"] = self.paced_beside_lagging(with_scan=False)
+                found["all three"] = self.paced_beside_lagging(with_scan=True)
+                continue
             prepare = self.evict if kind == "cold" else self.bring_in
             prepare()
             one = self.scan()
@@ -204,6 +247,9 @@ def table(rounds):
             for key in QUANTILES if step != "alone" and "p50" in own[0][step] else ():
                 ratios = [one[step][key] / one["alone"][key] for one in own]
                 lines.append(f"{step + ' : alone, ' + key:42} {spread(ratios)}")
+        for key in ("p99", "lagging p99") if "all three" in own[0] else ():
+            ratios = [one["all three"][key] / one["lagging"][key] for one in own]
+            lines.append(f"{'all three : lagging, ' + key:42} {spread(ratios)}")
     return "\n".join(lines)
 
 
@@ -212,6 +258,7 @@ def main():
     parent = tempfile.mkdtemp(prefix="scan-", dir=options.directory)
     about, rounds, all_of = machine.facts(parent, ""), [], []
     about |= {key: getattr(options, key) for key in ("gib", "partitions", "scanners", "fetch_bytes", "rate", "memory")}
+    about |= {"lag_seconds": options.lag_seconds, "lag_rate": options.lag_rate}
     try:
         for one in contestants(options, parent):
             all_of.append(one)
