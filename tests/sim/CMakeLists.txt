@@ -117,6 +117,7 @@ ottla_found_by(damage 2800015702 damaged-sums-do-not-delete-the-newer-copy-of-a-
 ottla_found_by(damage 3300006671 the-recovery-point-does-not-pass-a-segment-with-old-indexes)
 ottla_found_by(damage 3300015843 a-segment-that-waited-for-a-truncation-is-trimmed)
 ottla_found_by(damage 3400005923 a-log-start-is-not-left-to-a-file-without-a-checksum)
+ottla_found_by(damage 3742525103 a-raised-epoch-before-a-replayed-truncation-is-found)
 ottla_found_by(storage 17982033719 a-start-finds-no-zeros-in-an-emptied-preallocated-segment)
 ottla_found_by(storage 6430932181 reserved-room-stays-away-after-a-failed-sync)
 ottla_found_by(transactions 3500000213 a-late-record-may-come-before-its-marker-on-one-node)

@@ -116,6 +116,9 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     if (stored.leader_epoch() >= LeaderEpoch{0} &&
         (!latest || latest->epoch < stored.leader_epoch())) {
         log.epochs.assign(stored.leader_epoch(), base);
+    } else if (leads && stored.leader_epoch() >= LeaderEpoch{0} &&
+               stored.leader_epoch() < latest->epoch) {
+        log.epochs.correct(stored.leader_epoch(), base);
     }
     feed_segment(log.producers, stored, segment);
     log.effects.snapshot_follows(*place.group);

@@ -25,6 +25,12 @@ public:
 
     /// `epoch` writes from `start` on.
     void assign(LeaderEpoch epoch, Offset start) { change().assign(epoch, start); }
+    /// The leader's `epoch` is older than the latest entry, which therefore came from a corrupt batch.
+    /// That entry goes, as in Kafka, and the rest is no longer used to reject batches.
+    void correct(LeaderEpoch epoch, Offset start) {
+        assign(epoch, start);
+        table_.doubt_below(start + 1);
+    }
     /// `epoch` leads here and has no record yet: only memory knows, until the next append or truncation,
     /// whoever leads then (log_role.cc).
     void begin(LeaderEpoch epoch) {

@@ -36,13 +36,19 @@ bool looks_like_head(const BatchView& head, Offset start) {
 constexpr uint64_t kMostEpochs = 16ULL * 1024 * 1024;
 
 /// `in_doubt`: the checkpoint file may be older than a truncation here, and describe what was cut. It says
-/// nothing of what lies below `log_start`.
+/// nothing of what lies below `log_start`. Below `verified_end` the epochs come from a catalogue,
+/// whose checksum outweighs a batch.
 class EpochFeeder final : public BatchVisitor {
 public:
-    EpochFeeder(LeaderEpochs& epochs, bool in_doubt, Offset log_start)
-        : epochs_(epochs), in_doubt_(in_doubt), log_start_(log_start) {}
+    EpochFeeder(LeaderEpochs& epochs, bool in_doubt, Offset log_start, Offset verified_end)
+        : epochs_(epochs), in_doubt_(in_doubt), log_start_(log_start), verified_end_(verified_end) {}
     void visit(const BatchView& batch, uint64_t) override {
         const LeaderEpoch own = batch.leader_epoch();
+        const Offset last = batch.last_offset();
+        if (last >= log_start_ && last < verified_end_ && !epochs_.allows(own, last)) {
+            has_outvoted = true;
+            return;
+        }
         // Two sources against one: this batch is damaged, which whoever reads it finds out.
         has_outvoted = has_outvoted || (own != kNoLeaderEpoch && own < confirmed_);
         if (own < confirmed_) return;
@@ -83,6 +89,7 @@ private:
     LeaderEpochs& epochs_;
     const bool in_doubt_;
     const Offset log_start_;
+    const Offset verified_end_;
     LeaderEpoch newest_ = kNoLeaderEpoch;
     /// The newest epoch that a batch shares with the one before it, or with the checkpoint file.
     LeaderEpoch confirmed_{0};
@@ -147,7 +154,8 @@ public:
           clean_(found.clean && !grew(found)),
           walks_all_(found.picture_lost),
           has_epochs_of_file_(!found.epochs),
-          log_start_(found.log_start) {
+          log_start_(found.log_start),
+          verified_epochs_end_(found.epochs ? found.recovery_point : kNoOffset) {
         if (found.end) known_end_ = std::max(*found.end, found.log_start);
     }
 
@@ -185,7 +193,7 @@ private:
 
     Task<Status> recover(size_t index) {
         const LeaderEpochs before = log_.epochs.table();
-        EpochFeeder epochs(log_.epochs.loading(), true, log_start_);
+        EpochFeeder epochs(log_.epochs.loading(), true, log_start_, verified_epochs_end_);
         // What preallocation left behind them: where the next segment goes on, or the log was known to
         // end. A torn end of the last one goes whatever it holds.
         const bool last = index + 1 == log_.segments.size();
@@ -236,7 +244,7 @@ private:
              fmt::format("rebuilding the indexes of {}: {}", segment->log_path(), why)});
         Segment scratch(log_.home.files(), log_.identity.path, segment->base(), log_.limits(),
                         WallTime{0});
-        EpochFeeder epochs(log_.epochs.loading(), in_doubt, log_start_);
+        EpochFeeder epochs(log_.epochs.loading(), in_doubt, log_start_, verified_epochs_end_);
         SoundWalk walk(log_, segment, segment->size(), limit_of(index));
         uint64_t behind = 0;
         for (;;) {
@@ -307,6 +315,8 @@ private:
     bool walks_all_;
     bool has_epochs_of_file_;
     Offset log_start_;
+    /// The recovery point is below every truncation that the catalogue's epochs do not reflect.
+    Offset verified_epochs_end_;
     /// Where the log ends, if somebody else knows it.
     std::optional<Offset> known_end_;
     bool damaged_ = false;
@@ -337,7 +347,7 @@ Task<Status> rewrite_topic_id(LogParts& log) {
 Task<Status> rebuild_epochs(LogParts& log) {
     log.epochs.loading() = LeaderEpochs();
     log.epochs.set_certain(false);  // The walk must not hold batches against half a table.
-    EpochFeeder feeder(log.epochs.loading(), false, log.ends.start());
+    EpochFeeder feeder(log.epochs.loading(), false, log.ends.start(), kNoOffset);
     CO_TRY_STATUS(co_await visit_batches(log, log.ends.start(), log.ends.end(), feeder));
     log.epochs.set_certain(true);
     co_return Status();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What storage/ is told from outside: the topic's settings for one log, and the process's settings
-// for a shard's share of storage. Kafka's names and defaults (kafka_facts (c)); values are checked
+// for a shard's share of storage. The names and defaults are Kafka's; values are checked
 // by whoever parsed them. `durability` has no key of its own: relaxed is the broker's setting or an
-// explicit flush.messages=9223372036854775807 on the topic (DESIGN 7.2). pure
+// explicit flush.messages=9223372036854775807 on the topic. pure
 #pragma once
 
 #include <cstddef>

@@ -226,6 +226,51 @@ TEST(Restart, AWrongLeaderEpochOfABatchIsNotThatOfTheLog) {
     }
 }
 
+/// A replayed truncation makes it the last batch, so that only the catalogue can contradict it.
+TEST(Restart, ARaisedEpochBeforeAReplayedTruncationIsCorruption) {
+    StoreBench bench(1, forgetful_settings());
+    bench.start();
+    Log& log = bench.create("t");
+    bench.epoch = LeaderEpoch{1};
+    append_durably(bench, log, {"one", "two", "three"});
+    forget(bench);
+    ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{2})));
+    append_durably(bench, *bench.find("other"), {"something"});
+    bench.kill();
+    const std::string path = kDirectory + "/t-0/00000000000000000000.log";
+    const uint64_t second = make_batch(bench.codecs, "one").size();
+    ASSERT_TRUE(bench.bench.disk().flip_bit(path, second + batch_layout::kLeaderEpoch + 3, 3));
+    bench.start();
+    Log& found = *bench.find("t");
+    EXPECT_EQ(found.latest_epoch(), LeaderEpoch{1});
+    const Values values = bench.values(found);
+    ASSERT_EQ(values.size(), 2U);
+    EXPECT_TRUE(values[1].starts_with("<" + path + " at ")) << values[1];
+}
+
+/// Nothing contradicts the raised epoch of the last batch until a leader writes an older one.
+TEST(Restart, ARaisedEpochThatWasNotDetectedDoesNotHideLaterRecords) {
+    StoreBench bench;
+    bench.start();
+    bench.epoch = LeaderEpoch{1};
+    append_durably(bench, bench.create("t"), {"one", "two"});
+    bench.clean_stop();
+    for (const char* name : {".ottla-sums", ".ottla-catalogue-0", "t-0/leader-epoch-checkpoint"}) {
+        ASSERT_TRUE(bench.bench.run(bench.bench.files().unlink(kDirectory + "/" + name)));
+    }
+    const std::string path = kDirectory + "/t-0/00000000000000000000.log";
+    const uint64_t second = make_batch(bench.codecs, "one").size();
+    ASSERT_TRUE(bench.bench.disk().flip_bit(path, second + batch_layout::kLeaderEpoch + 3, 3));
+    bench.start();
+    ASSERT_EQ(bench.find("t")->latest_epoch(), LeaderEpoch{9});
+    bench.epoch = LeaderEpoch{2};
+    append_durably(bench, *bench.find("t"), {"three"});
+    bench.clean_stop();
+    bench.start();
+    EXPECT_EQ(bench.find("t")->latest_epoch(), LeaderEpoch{2});
+    EXPECT_EQ(bench.values(*bench.find("t"), Offset{2}), Values{"three"});
+}
+
 /// Operators delete or edit that file, and Kafka goes on with what is left of it.
 TEST(Restart, AWrongEpochFileOfKafkaNeverMakesSoundBatchesDamaged) {
     StoreBench bench;
