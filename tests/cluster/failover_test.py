@@ -13,7 +13,7 @@ from writer import Writer
 PARTITIONS = 1_000
 WRITERS = 3
 KILLS = int(os.environ.get("OTTLA_KILLS", 6))
-# On a machine of two busy cores that runs all three nodes; issue 14 D asks for half of it from the slowest of a hundred.
+# On a machine of two busy cores that runs all three nodes. The goal is half of it, for the slowest of a hundred kills.
 LIMIT_SECONDS = 2
 
 

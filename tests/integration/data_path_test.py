@@ -6,6 +6,7 @@ import contextlib
 import pathlib
 import re
 import signal
+import socket
 import ssl
 import struct
 import subprocess
@@ -132,6 +133,29 @@ class SocketBuffers(Case):
         self.assertEqual(self.buffers(*sizes), (50000, 70000))
         self.assertNotIn(102400, self.buffers())
         self.assertEqual(self.buffers("socket.receive.buffer.bytes=-1", "socket.send.buffer.bytes=-1"), self.buffers())
+
+    def outgoing_receive_buffer(self, *overrides):
+        """Of a broker's connection to its controller, which here only accepts."""
+        with socket.create_server(("127.0.0.1", 0)) as controller, contextlib.ExitStack() as cleanup:
+            controller.settimeout(60)
+            port = controller.getsockname()[1]
+            broker = Broker("process.roles=broker", "node.id=2", "cluster.id=4L6g3nShT-eMCtK--X86sw",
+                            "controller.listener.names=CONTROLLER", f"controller.quorum.voters=1@127.0.0.1:{port}",
+                            *overrides)
+            cleanup.push(broker)
+            broker.spawn()
+            for _ in range(10):  # The broker may time out and reconnect before ss has seen the connection.
+                cleanup.enter_context(controller.accept()[0])
+                sockets = run("ss", "-tmn", "state", "established", f"dport = :{port}").stdout.decode()
+                if found := re.search(r"\brb(\d+)", sockets):
+                    return int(found[1]) // 2
+            self.fail("ss shows no connection to the controller")
+
+    def test_the_replica_buffer_applies_to_connections_to_other_nodes(self):
+        self.assertEqual(self.outgoing_receive_buffer("replica.socket.receive.buffer.bytes=50000"), 50000)
+        kernel_default = int(pathlib.Path("/proc/sys/net/ipv4/tcp_rmem").read_text().split()[1]) // 2
+        for other in ("replica.socket.receive.buffer.bytes=-1", "socket.receive.buffer.bytes=50000"):
+            self.assertEqual(self.outgoing_receive_buffer(other), kernel_default, other)
 
 
 class Moves(Case):
