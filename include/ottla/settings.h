@@ -135,14 +135,14 @@ private:
 /// A topic's setting: its override or the broker's default, typed. Overrides are read as they were
 /// written, by Kafka perhaps: one that does not fit (any more) counts as not given.
 using TopicOverrides = std::map<std::string, std::string, std::less<>>;
-std::optional<std::string> topic_override(const TopicOverrides& overrides, std::string_view name);
+std::optional<std::string> topic_override(const TopicOverrides& overrides, TopicTextKey key);
 std::string topic_text(const Settings& settings,
                        const TopicOverrides& overrides,
-                       std::string_view name);
+                       TopicTextKey key);
 int64_t topic_number(const Settings& settings,
                      const TopicOverrides& overrides,
-                     std::string_view name);
-bool topic_flag(const Settings& settings, const TopicOverrides& overrides, std::string_view name);
+                     TopicNumberKey key);
+bool topic_flag(const Settings& settings, const TopicOverrides& overrides, TopicFlagKey key);
 /// Each of them fits its row (check_topic_setting); invalid_config when they contradict each other.
 Status check_topic_overrides(const Settings& settings, const TopicOverrides& overrides);
 

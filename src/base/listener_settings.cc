@@ -73,24 +73,24 @@ std::string listener_prefix(std::string_view listener) {
     return fmt::format("{}{}.", kPrefix, lower(listener));
 }
 
-bool has_own_text(const Settings& settings, std::string_view listener, std::string_view name) {
-    return settings.is_set(listener_prefix(listener).append(name));
+bool has_own_text(const Settings& settings, std::string_view listener, TextKey key) {
+    return settings.is_set(listener_prefix(listener).append(key.name));
 }
 
 std::optional<std::string> listener_text(const Settings& settings,
                                          std::string_view listener,
-                                         std::string_view name) {
-    const std::string own = listener_prefix(listener).append(name);
-    return settings.find(settings.is_set(own) ? std::string_view(own) : name);
+                                         TextKey key) {
+    const std::string own = listener_prefix(listener).append(key.name);
+    return settings.find(settings.is_set(own) ? std::string_view(own) : key.name);
 }
 
 std::optional<std::string> mechanism_text(const Settings& settings,
                                           std::string_view listener,
                                           std::string_view mechanism,
-                                          std::string_view name) {
+                                          TextKey key) {
     const std::string own =
-        fmt::format("{}{}.{}.{}", kPrefix, lower(listener), lower(mechanism), name);
-    return settings.is_set(own) ? settings.find(own) : listener_text(settings, listener, name);
+        fmt::format("{}{}.{}.{}", kPrefix, lower(listener), lower(mechanism), key.name);
+    return settings.is_set(own) ? settings.find(own) : listener_text(settings, listener, key);
 }
 
 }  // namespace ottla

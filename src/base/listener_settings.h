@@ -27,15 +27,15 @@ bool is_fixed_listener_setting(const Settings& settings, std::string_view name);
 std::string listener_prefix(std::string_view listener);
 
 /// Is it set for this listener alone?
-bool has_own_text(const Settings& settings, std::string_view listener, std::string_view name);
+bool has_own_text(const Settings& settings, std::string_view listener, TextKey key);
 
 /// `listener` and `mechanism` however they are written; nothing when it is set nowhere and has no default.
 std::optional<std::string> listener_text(const Settings& settings,
                                          std::string_view listener,
-                                         std::string_view name);
+                                         TextKey key);
 std::optional<std::string> mechanism_text(const Settings& settings,
                                           std::string_view listener,
                                           std::string_view mechanism,
-                                          std::string_view name);
+                                          TextKey key);
 
 }  // namespace ottla

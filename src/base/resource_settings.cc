@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/resources.h"
 #include "ottla/check.h"
 
 namespace ottla {
@@ -16,8 +17,6 @@ constexpr std::string_view kClientProperties[] = {
     "client_instance_id",    "client_id",         "client_software_name", "client_software_version",
     "client_source_address", "client_source_port"};
 
-constexpr std::string_view kDeadLetterTopic{"errors.deadletterqueue.topic.name"};
-constexpr std::string_view kOffsetReset{"share.auto.offset.reset"};
 constexpr std::string_view kMatch{"match"};
 
 std::unexpected<Error> bad(std::string detail) {
@@ -84,8 +83,8 @@ Status check_one(const Settings& settings, std::string_view name, std::string_vi
     if (setting == nullptr) return bad(fmt::format("Unknown group config name: {}", name));
     TRY_STATUS(check_value(setting->row, given));
     const std::string value = plain_value(setting->row, given);
-    if (name == kOffsetReset) return check_offset_reset(value);
-    if (name == kDeadLetterTopic && value.starts_with("__")) {
+    if (name == group_setting::kShareAutoOffsetReset.name) return check_offset_reset(value);
+    if (name == group_setting::kErrorsDeadletterqueueTopicName.name && value.starts_with("__")) {
         return bad(fmt::format("{} must not begin with \"__\", as internal topics do", name));
     }
     return check_bounds(settings, *setting, value);
@@ -118,10 +117,10 @@ std::optional<std::string> group_default(const Settings& settings, const GroupSe
     return std::string(*setting.row.default_value);
 }
 
-int64_t group_number(const Settings& settings, const TopicOverrides& own, std::string_view name) {
-    const GroupSetting* const setting = find_group_setting(name);
+int64_t group_number(const Settings& settings, const TopicOverrides& own, GroupNumberKey key) {
+    const GroupSetting* const setting = find_group_setting(key);
     CHECK(setting != nullptr, "only settings of the table are read");
-    const auto given = own.find(name);
+    const auto given = own.find(key.name);
     // One that Kafka let in, or that no longer fits, counts as not given.
     if (given == own.end() || !check_value(setting->row, given->second)) {
         return number_of(group_default(settings, *setting).value_or("0"));
@@ -139,7 +138,8 @@ Status check_group_settings(const Settings& settings, const TopicOverrides& own)
         const std::string session = protocol + ".session.timeout.ms";
         const std::string heartbeat = protocol + ".heartbeat.interval.ms";
         if (!own.contains(session) && !own.contains(heartbeat)) continue;
-        if (group_number(settings, own, session) > group_number(settings, own, heartbeat)) continue;
+        const int64_t timeout = group_number(settings, own, GroupNumberKey(session));
+        if (timeout > group_number(settings, own, GroupNumberKey(heartbeat))) continue;
         return bad(fmt::format("{} must be greater than {}", session, heartbeat));
     }
     return {};

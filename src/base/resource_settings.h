@@ -30,7 +30,7 @@ std::span<const Setting> client_metrics_settings();
 /// Without a value of its own: what the broker says, else the row's default.
 std::optional<std::string> group_default(const Settings& settings, const GroupSetting& setting);
 /// What acts for a group with these values of its own: within the bounds of the broker.
-int64_t group_number(const Settings& settings, const TopicOverrides& own, std::string_view name);
+int64_t group_number(const Settings& settings, const TopicOverrides& own, GroupNumberKey key);
 
 /// May a group have these values? invalid_config names what is unknown, out of bounds, or contradicts another.
 Status check_group_settings(const Settings& settings, const TopicOverrides& own);

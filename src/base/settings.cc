@@ -13,6 +13,7 @@
 #include "base/resource_settings.h"
 #include "base/settings/tables.h"
 #include "base/setting_values.h"
+#include "base/settings/topic.h"
 #include "ottla/check.h"
 
 namespace ottla {
@@ -362,10 +363,10 @@ std::optional<std::string> Settings::topic_default(std::string_view topic_settin
     return std::string(*setting->default_value);
 }
 
-std::optional<std::string> topic_override(const TopicOverrides& overrides, std::string_view name) {
-    const auto found = overrides.find(name);
+std::optional<std::string> topic_override(const TopicOverrides& overrides, TopicTextKey key) {
+    const auto found = overrides.find(key.name);
     if (found == overrides.end()) return std::nullopt;
-    const Setting* setting = find_topic_setting(name);
+    const Setting* setting = find_topic_setting(key);
     CHECK(setting != nullptr, "only settings of the table are read");
     if (!check_value(*setting, found->second)) return std::nullopt;
     return plain_value(*setting, found->second);
@@ -373,26 +374,26 @@ std::optional<std::string> topic_override(const TopicOverrides& overrides, std::
 
 std::string topic_text(const Settings& settings,
                        const TopicOverrides& overrides,
-                       std::string_view name) {
-    if (auto own = topic_override(overrides, name)) return *std::move(own);
-    return settings.topic_default(name).value_or("");
+                       TopicTextKey key) {
+    if (auto own = topic_override(overrides, key)) return *std::move(own);
+    return settings.topic_default(key).value_or("");
 }
 
 int64_t topic_number(const Settings& settings,
                      const TopicOverrides& overrides,
-                     std::string_view name) {
-    const auto value = parse_number<int64_t>(topic_text(settings, overrides, name));
+                     TopicNumberKey key) {
+    const auto value = parse_number<int64_t>(topic_text(settings, overrides, key));
     CHECK(value.has_value(), "checked when it was set");
     return *value;
 }
 
-bool topic_flag(const Settings& settings, const TopicOverrides& overrides, std::string_view name) {
-    return topic_text(settings, overrides, name) == "true";
+bool topic_flag(const Settings& settings, const TopicOverrides& overrides, TopicFlagKey key) {
+    return topic_text(settings, overrides, key) == "true";
 }
 
 Status check_topic_overrides(const Settings& settings, const TopicOverrides& overrides) {
-    const int64_t least = topic_number(settings, overrides, "min.compaction.lag.ms");
-    const int64_t most = topic_number(settings, overrides, "max.compaction.lag.ms");
+    const int64_t least = topic_number(settings, overrides, topic_setting::kMinCompactionLagMs);
+    const int64_t most = topic_number(settings, overrides, topic_setting::kMaxCompactionLagMs);
     if (least <= most) return {};
     return fail(ErrorCode::invalid_config,
                 fmt::format("conflict topic config setting min.compaction.lag.ms ({}) > "

@@ -37,7 +37,7 @@ std::string_view request_key_kind(Coordinated what) {
 
 Client::Client(Ports ports, std::vector<Endpoint> bootstrap, ConnectionOptions options)
     : ports_(ports), bootstrap_(std::move(bootstrap)), connections_(ports, std::move(options)) {
-    CHECK(!bootstrap_.empty(), "a client needs somebody to ask");
+    CHECK(!bootstrap_.empty(), "a client needs at least one bootstrap server");
 }
 
 std::vector<Endpoint> Client::addresses() const {

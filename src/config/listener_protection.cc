@@ -11,6 +11,7 @@
 #include "base/protocol_map.h"
 #include "base/settings/oauth.h"
 #include "base/settings/sasl.h"
+#include "base/settings/tls.h"
 #include "config/node_facts.h"
 #include "security/bearer_login.h"
 #include "security/jaas.h"
@@ -81,7 +82,7 @@ Result<std::optional<JaasModule>> find_module(const Settings& settings,
 Status add_plain_users(const Settings& settings, std::string_view listener, SaslRules& rules) {
     TRY(const auto module, find_module(settings, listener, security::kPlain));
     rules.saslauthd_socket =
-        listener_text(settings, listener, "ottla.saslauthd.socket").value_or("");
+        listener_text(settings, listener, setting::kOttlaSaslauthdSocket).value_or("");
     if (!module && !rules.saslauthd_socket.empty()) return {};
     if (!module) {
         return bad(fmt::format(
@@ -101,8 +102,8 @@ Status add_plain_users(const Settings& settings, std::string_view listener, Sasl
 
 /// Kafka 4.4 wants to know for whom and from whom tokens are, unless it is told that this does not matter.
 Result<BearerRules> bearer_rules(const Settings& settings, std::string_view listener) {
-    const auto text = [&](std::string_view name) {
-        return mechanism_text(settings, listener, security::kBearer, name).value_or("");
+    const auto text = [&](TextKey key) {
+        return mechanism_text(settings, listener, security::kBearer, key).value_or("");
     };
     const auto missing = [listener](std::string_view name, std::string_view why) {
         return bad(fmt::format("listener {}: OAUTHBEARER needs {}: {}", listener, name, why));
@@ -112,8 +113,8 @@ Result<BearerRules> bearer_rules(const Settings& settings, std::string_view list
     rules.tokens.audiences = split_list(text(setting::kSaslOauthbearerExpectedAudience));
     rules.tokens.issuer = text(setting::kSaslOauthbearerExpectedIssuer);
     rules.tokens.user_claim = text(setting::kSaslOauthbearerSubClaimName);
-    const auto number = [&text](std::string_view name) {
-        return whole_number<int64_t>(text(name)).value_or(0);
+    const auto number = [&text](NumberKey key) {
+        return whole_number<int64_t>(text(key)).value_or(0);
     };
     rules.tokens.clock_skew =
         std::chrono::seconds(number(setting::kSaslOauthbearerClockSkewSeconds));
@@ -153,7 +154,7 @@ Result<GssapiRules> gssapi_rules(const Settings& settings, std::string_view list
             "listener {}: to accept clients, Krb5LoginModule needs useKeyTab=true", listener));
     }
     const auto written =
-        listener_text(settings, listener, "sasl.kerberos.principal.to.local.rules");
+        listener_text(settings, listener, setting::kSaslKerberosPrincipalToLocalRules);
     TRY(auto names, security::KerberosRules::parse(split_list(written.value_or(""))));
     return GssapiRules{std::move(own.kerberos), std::move(names)};
 }
@@ -161,7 +162,7 @@ Result<GssapiRules> gssapi_rules(const Settings& settings, std::string_view list
 Result<SaslRules> sasl_rules(const Settings& settings, std::string_view listener) {
     SaslRules rules;
     rules.mechanisms =
-        split_list(listener_text(settings, listener, "sasl.enabled.mechanisms").value_or(""));
+        split_list(listener_text(settings, listener, setting::kSaslEnabledMechanisms).value_or(""));
     if (rules.mechanisms.empty()) {
         return bad(fmt::format("listener {}: sasl.enabled.mechanisms is empty", listener));
     }
@@ -184,7 +185,7 @@ Result<SaslRules> sasl_rules(const Settings& settings, std::string_view listener
                             listener, mechanism));
         }
         const auto reauthentication =
-            mechanism_text(settings, listener, mechanism, "connections.max.reauth.ms");
+            mechanism_text(settings, listener, mechanism, setting::kConnectionsMaxReauthMs);
         rules.sessions[mechanism] = std::chrono::milliseconds(std::max<int64_t>(
             whole_number<int64_t>(reauthentication.value_or("0")).value_or(0), 0));
     }
@@ -209,7 +210,7 @@ Result<ListenerProtection> protection_of(const Settings& settings, std::string_v
     if (protection.has_sasl()) {
         TRY(protection.sasl, sasl_rules(settings, listener));
     }
-    const auto rules = listener_text(settings, listener, "ssl.principal.mapping.rules");
+    const auto rules = listener_text(settings, listener, setting::kSslPrincipalMappingRules);
     TRY(protection.principals, security::PrincipalRules::parse(rules.value_or("DEFAULT")));
     return protection;
 }

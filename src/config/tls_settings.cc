@@ -16,16 +16,16 @@ namespace ottla::broker {
 
 namespace {
 
-constexpr std::string_view kKeyStore = "ssl.keystore.location";
-constexpr std::string_view kTrustStore = "ssl.truststore.location";
+constexpr TextKey kKeyStore = setting::kSslKeystoreLocation;
+constexpr TextKey kTrustStore = setting::kSslTruststoreLocation;
 
 class Stores {
 public:
     Stores(const Settings& settings, std::string_view listener, const KeyFiles& files)
         : settings_(settings), listener_(listener), files_(files) {}
 
-    [[nodiscard]] std::string text(std::string_view name) const {
-        return listener_text(settings_, listener_, name).value_or("");
+    [[nodiscard]] std::string text(TextKey key) const {
+        return listener_text(settings_, listener_, key).value_or("");
     }
 
     /// Without any: both are empty.
@@ -36,7 +36,7 @@ public:
         if (!chain.empty() ||
             (!text(setting::kSslKeystoreKey).empty() && text(kKeyStore).empty())) {
             return named(
-                "ssl.keystore.key",
+                setting::kSslKeystoreKey,
                 security::read_own_key(text(setting::kSslKeystoreKey) + "\n" + chain, passwords));
         }
         if (text(kKeyStore).empty()) return security::OwnKey{};
@@ -46,7 +46,8 @@ public:
     [[nodiscard]] Result<std::string> trusted() const {
         const std::string inline_pem = text(setting::kSslTruststoreCertificates);
         if (!inline_pem.empty()) {
-            return named("ssl.truststore.certificates", security::read_trusted(inline_pem, ""));
+            return named(setting::kSslTruststoreCertificates,
+                         security::read_trusted(inline_pem, ""));
         }
         if (text(kTrustStore).empty()) return std::string();
         TRY(const std::string store, content(kTrustStore));
@@ -55,20 +56,20 @@ public:
     }
 
 private:
-    [[nodiscard]] Result<std::string> content(std::string_view name) const {
-        const auto found = files_.find(text(name));
+    [[nodiscard]] Result<std::string> content(TextKey key) const {
+        const auto found = files_.find(text(key));
         if (found != files_.end()) return found->second;
         return fail(ErrorCode::invalid_config,
-                    fmt::format("listener {}: {}={}: the file cannot be read", listener_, name,
-                                text(name)));
+                    fmt::format("listener {}: {}={}: the file cannot be read", listener_, key.name,
+                                text(key)));
     }
     template <class T>
-    [[nodiscard]] Result<T> named(std::string_view name, Result<T> read) const {
+    [[nodiscard]] Result<T> named(TextKey key, Result<T> read) const {
         if (read) return read;
-        const bool is_file = name.ends_with(".location");
+        const bool is_file = key.name.ends_with(".location");
         return fail(read.error().code,
-                    fmt::format("listener {}: {}{}: {}", listener_, name,
-                                is_file ? "=" + text(name) : "", read.error().detail));
+                    fmt::format("listener {}: {}{}: {}", listener_, key.name,
+                                is_file ? "=" + text(key) : "", read.error().detail));
     }
 
     const Settings& settings_;
@@ -91,8 +92,9 @@ Result<std::shared_ptr<TlsProfile>> common_profile(const Stores& stores) {
 std::string client_auth(const Settings& settings,
                         std::string_view listener,
                         metadata::SecurityProtocol protocol) {
-    const std::string asked = listener_text(settings, listener, "ssl.client.auth").value_or("none");
-    const bool is_own = has_own_text(settings, listener, "ssl.client.auth");
+    const std::string asked =
+        listener_text(settings, listener, setting::kSslClientAuth).value_or("none");
+    const bool is_own = has_own_text(settings, listener, setting::kSslClientAuth);
     return protocol == metadata::SecurityProtocol::ssl || is_own ? asked : "none";
 }
 
@@ -109,8 +111,8 @@ std::vector<std::string> key_files(const Settings& settings) {
         all.emplace_back(setting::kHttpsListenerName);
     }
     for (const std::string& listener : all) {
-        for (const std::string_view name : {kKeyStore, kTrustStore}) {
-            names.insert(listener_text(settings, listener, name).value_or(""));
+        for (const TextKey key : {kKeyStore, kTrustStore}) {
+            names.insert(listener_text(settings, listener, key).value_or(""));
         }
     }
     names.erase("");

@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "base/settings/logs.h"
+#include "base/settings/topic.h"
 #include "base/settings/transactions.h"
 #include "base/coordinator_topics.h"
 
@@ -21,19 +22,20 @@ storage::Durability durability(const Settings& settings, const TopicOverrides& o
 }
 
 std::optional<Compression> compression(const Settings& settings, const TopicOverrides& overrides) {
-    const std::string type = topic_text(settings, overrides, "compression.type");
+    const std::string type = topic_text(settings, overrides, topic_setting::kCompressionType);
     if (type == "producer") return std::nullopt;
-    const auto level = [&](std::string_view name) {
-        return static_cast<int>(topic_number(settings, overrides, name));
+    const auto level = [&](TopicNumberKey key) {
+        return static_cast<int>(topic_number(settings, overrides, key));
     };
     if (type == "gzip") {
-        const int chosen = level("compression.gzip.level");
+        const int chosen = level(topic_setting::kCompressionGzipLevel);
         if (chosen == -1) return Compression{Codec::gzip, std::nullopt};
         return Compression{Codec::gzip, chosen};
     }
     if (type == "snappy") return Compression{Codec::snappy, std::nullopt};
-    if (type == "lz4") return Compression{Codec::lz4, level("compression.lz4.level")};
-    if (type == "zstd") return Compression{Codec::zstd, level("compression.zstd.level")};
+    if (type == "lz4") return Compression{Codec::lz4, level(topic_setting::kCompressionLz4Level)};
+    if (type == "zstd")
+        return Compression{Codec::zstd, level(topic_setting::kCompressionZstdLevel)};
     return Compression{};
 }
 
@@ -47,50 +49,52 @@ int64_t millionths(const std::string& text) {
 void add_cleanup(storage::LogConfig& log,
                  const Settings& settings,
                  const TopicOverrides& overrides) {
-    const auto policies = split_list(topic_text(settings, overrides, "cleanup.policy"));
-    const auto number = [&](std::string_view name) {
-        return topic_number(settings, overrides, name);
+    const auto policies =
+        split_list(topic_text(settings, overrides, topic_setting::kCleanupPolicy));
+    const auto number = [&](TopicNumberKey key) {
+        return topic_number(settings, overrides, key);
     };
     log.deletes = std::ranges::find(policies, "delete") != policies.end();
     log.compacts = std::ranges::find(policies, "compact") != policies.end();
-    log.retention_ms = number("retention.ms");
-    log.retention_bytes = number("retention.bytes");
-    log.delete_retention_ms = number("delete.retention.ms");
-    log.min_compaction_lag_ms = number("min.compaction.lag.ms");
-    log.max_compaction_lag_ms = number("max.compaction.lag.ms");
+    log.retention_ms = number(topic_setting::kRetentionMs);
+    log.retention_bytes = number(topic_setting::kRetentionBytes);
+    log.delete_retention_ms = number(topic_setting::kDeleteRetentionMs);
+    log.min_compaction_lag_ms = number(topic_setting::kMinCompactionLagMs);
+    log.max_compaction_lag_ms = number(topic_setting::kMaxCompactionLagMs);
     log.min_cleanable_dirty_millionths =
-        millionths(topic_text(settings, overrides, "min.cleanable.dirty.ratio"));
+        millionths(topic_text(settings, overrides, topic_setting::kMinCleanableDirtyRatio));
 }
 
 }  // namespace
 
 replication::PartitionConfig partition_config(const Settings& settings,
                                               const TopicOverrides& overrides) {
-    const auto number = [&](std::string_view name) {
-        return topic_number(settings, overrides, name);
+    const auto number = [&](TopicNumberKey key) {
+        return topic_number(settings, overrides, key);
     };
     replication::PartitionConfig config;
-    config.log.segment_bytes = number("segment.bytes");
-    config.log.segment_ms = number("segment.ms");
-    config.log.segment_jitter_ms = number("segment.jitter.ms");
-    config.log.segment_index_bytes = number("segment.index.bytes");
-    config.log.index_interval_bytes = number("index.interval.bytes");
+    config.log.segment_bytes = number(topic_setting::kSegmentBytes);
+    config.log.segment_ms = number(topic_setting::kSegmentMs);
+    config.log.segment_jitter_ms = number(topic_setting::kSegmentJitterMs);
+    config.log.segment_index_bytes = number(topic_setting::kSegmentIndexBytes);
+    config.log.index_interval_bytes = number(topic_setting::kIndexIntervalBytes);
     config.log.producer_id_expiration_ms = settings.number(setting::kProducerIdExpirationMs);
     config.log.durability = durability(settings, overrides);
-    config.log.preallocate = topic_flag(settings, overrides, "preallocate");
+    config.log.preallocate = topic_flag(settings, overrides, topic_setting::kPreallocate);
     add_cleanup(config.log, settings, overrides);
     config.rules.compacted = config.log.compacts;
-    config.rules.max_message_bytes = static_cast<size_t>(number("max.message.bytes"));
-    config.rules.max_record_bytes = static_cast<size_t>(number("max.decompressed.message.bytes"));
+    config.rules.max_message_bytes = static_cast<size_t>(number(topic_setting::kMaxMessageBytes));
+    config.rules.max_record_bytes =
+        static_cast<size_t>(number(topic_setting::kMaxDecompressedMessageBytes));
     config.rules.segment_bytes = static_cast<size_t>(config.log.segment_bytes);
     config.rules.timestamp_type =
-        topic_text(settings, overrides, "message.timestamp.type") == "LogAppendTime"
+        topic_text(settings, overrides, topic_setting::kMessageTimestampType) == "LogAppendTime"
             ? TimestampType::log_append_time
             : TimestampType::create_time;
-    config.rules.timestamp_before_max_ms = number("message.timestamp.before.max.ms");
-    config.rules.timestamp_after_max_ms = number("message.timestamp.after.max.ms");
+    config.rules.timestamp_before_max_ms = number(topic_setting::kMessageTimestampBeforeMaxMs);
+    config.rules.timestamp_after_max_ms = number(topic_setting::kMessageTimestampAfterMaxMs);
     config.rules.compression = compression(settings, overrides);
-    config.min_in_sync = static_cast<int32_t>(number("min.insync.replicas"));
+    config.min_in_sync = static_cast<int32_t>(number(topic_setting::kMinInsyncReplicas));
     return config;
 }
 
@@ -112,17 +116,17 @@ void set_throttles(replication::PartitionConfig& config,
                    const TopicOverrides& overrides,
                    PartitionIndex partition,
                    BrokerId self) {
-    const auto is_named = [&](std::string_view setting) {
+    const auto is_named = [&](TopicTextKey setting) {
         return is_throttled(topic_override(overrides, setting).value_or(""), partition, self);
     };
-    config.is_throttled_leader = is_named("leader.replication.throttled.replicas");
-    config.is_throttled_follower = is_named("follower.replication.throttled.replicas");
+    config.is_throttled_leader = is_named(topic_setting::kLeaderReplicationThrottledReplicas);
+    config.is_throttled_follower = is_named(topic_setting::kFollowerReplicationThrottledReplicas);
 }
 
 bool is_relaxed(const TopicOverrides& overrides) {
     constexpr std::string_view kNoLimit = "9223372036854775807";
-    return topic_override(overrides, "flush.messages") == kNoLimit &&
-           topic_override(overrides, "flush.ms") != kNoLimit;
+    return topic_override(overrides, topic_setting::kFlushMessages) == kNoLimit &&
+           topic_override(overrides, topic_setting::kFlushMs) != kNoLimit;
 }
 
 bool is_internal_topic(std::string_view name) {

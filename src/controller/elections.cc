@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/settings/topic.h"
 #include "controller/placement.h"
 #include "metadata/delta.h"
 #include "ottla/check.h"
@@ -64,7 +65,7 @@ size_t needed_in_sync(const ElectionView& view,
                       const metadata::Partition& partition) {
     const auto& overrides = view.image.config(metadata::ResourceType::topic, topic.name);
     int32_t needed = view.min_insync_replicas;
-    if (const auto own = topic_override(overrides, "min.insync.replicas")) {
+    if (const auto own = topic_override(overrides, topic_setting::kMinInsyncReplicas)) {
         std::from_chars(own->data(), own->data() + own->size(), needed);
     }
     return std::min(static_cast<size_t>(std::max(needed, 1)), partition.replicas.size());
@@ -309,7 +310,7 @@ void append_elections(const ElectionView& view, std::vector<protocol::MetadataRe
 
 bool allows_unclean_elections(const ElectionView& view, const metadata::Topic& topic) {
     const auto& overrides = view.image.config(metadata::ResourceType::topic, topic.name);
-    const auto own = topic_override(overrides, "unclean.leader.election.enable");
+    const auto own = topic_override(overrides, topic_setting::kUncleanLeaderElectionEnable);
     return own ? *own == "true" : view.unclean_elections;
 }
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/topic.h"
 #include "controller/access_rules.h"
 #include "metadata/delta.h"
 #include "ottla/settings.h"
@@ -58,7 +59,7 @@ void FoundMetadata::keep(const protocol::MetadataRecord& record) {
 }
 
 void FoundMetadata::keep_tiering(const protocol::MetadataRecord& record) {
-    constexpr std::string_view kTiering = "remote.storage.enable";
+    constexpr TopicFlagKey kTiering = topic_setting::kRemoteStorageEnable;
     if (const auto* topic = std::get_if<protocol::TopicRecord>(&record)) {
         topic_names_[topic->topic_id] = topic->name;
     }
@@ -68,7 +69,8 @@ void FoundMetadata::keep_tiering(const protocol::MetadataRecord& record) {
     }
     const auto* config = std::get_if<protocol::ConfigRecord>(&record);
     const auto topics = static_cast<int8_t>(metadata::ResourceType::topic);
-    if (config == nullptr || config->resource_type != topics || config->name != kTiering) return;
+    if (config == nullptr || config->resource_type != topics || config->name != kTiering.name)
+        return;
     const TopicOverrides overrides{{config->name, config->value.value_or("false")}};
     if (topic_override(overrides, kTiering) == "true") {
         tiered_topics_.insert(config->resource_name);

@@ -41,10 +41,12 @@ std::vector<int32_t> numbers(const std::vector<BrokerId>& brokers) {
 /// The partition as it was before the reassignment.
 Result<PartitionGoal> cancelled(const ElectionView& view,
                                 const metadata::Topic& topic,
+                                PartitionIndex index,
                                 const Partition& partition) {
     if (!is_moving(partition)) {
         return fail(ErrorCode::no_reassignment_in_progress,
-                    "No partition reassignment is in progress.");
+                    fmt::format("No reassignment of partition {}-{} is in progress.", topic.name,
+                                index.value()));
     }
     PartitionGoal goal(partition);
     const auto is_new = [&partition](BrokerId one) {
@@ -108,7 +110,7 @@ Result<Change> alter_one(const ElectionView& view,
     }
     TRY(PartitionGoal goal,
         wanted.replicas ? reassigned(view.image, *partition, *wanted.replicas, may_change_factor)
-                        : cancelled(view, *topic, *partition));
+                        : cancelled(view, *topic, index, *partition));
     return change_partition(view, *topic, index, *partition, std::move(goal));
 }
 

@@ -50,7 +50,9 @@ Result<MetadataRecord> change(const metadata::MetadataImage& image,
     TRY_STATUS(check(asked.name, asked.mechanism));
     if (!image.scram_credentials.contains(metadata::ScramUser{asked.name, asked.mechanism})) {
         return fail(ErrorCode::resource_not_found,
-                    "Attempt to delete a user credential that does not exist");
+                    fmt::format("Cannot delete the SCRAM credential of user {}: the user has none "
+                                "for this mechanism",
+                                asked.name));
     }
     return MetadataRecord{protocol::RemoveUserScramCredentialRecord{asked.name, asked.mechanism}};
 }
@@ -76,7 +78,9 @@ Decision<AlterUserScramCredentialsResponse> alter_scram_credentials(
         const auto [at, fresh] = changes.try_emplace(asked.name, MetadataRecord{});
         at->second = fresh ? change(image, asked)
                            : fail(ErrorCode::duplicate_resource,
-                                  "A user credential cannot be altered twice in the same request");
+                                  fmt::format("The credentials of user {} cannot be altered twice "
+                                              "in the same request",
+                                              asked.name));
     };
     for (const auto& asked : request.deletions) take(asked);
     for (const auto& asked : request.upsertions) take(asked);

@@ -245,7 +245,7 @@ Result<std::unique_ptr<Listener>> Acceptors::listen(ShardNetwork& network,
                                                     const Endpoint& endpoint,
                                                     int backlog,
                                                     TlsContextPtr tls) {
-    CHECK(backlog > 0, "somebody must be able to wait");
+    CHECK(backlog > 0, "the listen backlog must be positive");
     const std::lock_guard lock(mutex_);
     std::erase_if(open_, [](const auto& acceptor) { return acceptor->is_closing(); });
     for (const auto& acceptor : open_) {

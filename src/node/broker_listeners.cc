@@ -116,12 +116,12 @@ Result<std::vector<ListenerConfig>> BrokerListeners::wanted_by(const Settings& s
         const ListenerConfig* const next = named(wanted, name);
         if (next == nullptr || *next != one.config) {
             if (name == for_brokers) {
-                return needs_restart(name,
-                                     "is the inter-broker listener, which has to stay as it is");
+                return needs_restart(
+                    name, "is the inter-broker listener, which cannot change at run time");
             }
             if (named(config_.advertised, name) != nullptr) {
                 return needs_restart(name,
-                                     "is in advertised.listeners, so it has to stay as it is");
+                                     "is in advertised.listeners, so it cannot change at run time");
             }
         }
         if (next == nullptr) continue;

@@ -23,10 +23,13 @@ constexpr int64_t kDayMs = 24LL * 3600 * 1000;
 constexpr int64_t kWarnedDays = 30;
 constexpr uint64_t kMostBytes = 4ULL * 1024 * 1024;
 
-constexpr std::string_view kStores[] = {"ssl.keystore.location", "ssl.truststore.location"};
-constexpr std::string_view kStoreSettings[] = {
-    "ssl.key.password",      "ssl.keystore.certificate.chain", "ssl.keystore.key",
-    "ssl.keystore.password", "ssl.truststore.certificates",    "ssl.truststore.password"};
+constexpr TextKey kStores[] = {setting::kSslKeystoreLocation, setting::kSslTruststoreLocation};
+constexpr TextKey kStoreSettings[] = {setting::kSslKeyPassword,
+                                      setting::kSslKeystoreCertificateChain,
+                                      setting::kSslKeystoreKey,
+                                      setting::kSslKeystorePassword,
+                                      setting::kSslTruststoreCertificates,
+                                      setting::kSslTruststorePassword};
 
 }  // namespace
 
@@ -185,11 +188,11 @@ Task<> Certificates::look_everywhere() {
 
 Task<Certificates::Stores> Certificates::read_stores(const Place& place, Settings settings) {
     Stores stores;
-    for (const std::string_view name : kStoreSettings) {
-        stores.basis += listener_text(settings, place.listener, name).value_or("") + '\0';
+    for (const TextKey key : kStoreSettings) {
+        stores.basis += listener_text(settings, place.listener, key).value_or("") + '\0';
     }
-    for (const std::string_view name : kStores) {
-        const std::string path = listener_text(settings, place.listener, name).value_or("");
+    for (const TextKey key : kStores) {
+        const std::string path = listener_text(settings, place.listener, key).value_or("");
         stores.basis += path + '\0';
         if (path.empty()) continue;
         const Result<Buffer> content = co_await storage::read_file(files_, path, kMostBytes);

@@ -13,6 +13,7 @@
 #include "base/settings/network.h"
 #include "base/settings/quorum.h"
 #include "base/settings/sasl.h"
+#include "base/settings/tls.h"
 #include "controller/access_rules.h"
 #include "controller/scram_credentials.h"
 #include "ottla/log.h"
@@ -35,7 +36,7 @@ Status read_https_keys(broker::NodeFacts& facts, const broker::KeyFiles& files) 
     protection->protocol = metadata::SecurityProtocol::sasl_ssl;
     TRY(protection->tls,
         broker::serving_profile(facts.settings, name, protection->protocol, files));
-    const auto rules = listener_text(facts.settings, name, "ssl.principal.mapping.rules");
+    const auto rules = listener_text(facts.settings, name, setting::kSslPrincipalMappingRules);
     TRY(protection->principals, security::PrincipalRules::parse(rules.value_or("DEFAULT")));
     facts.protections[name] = std::move(protection);
     return {};
@@ -118,7 +119,7 @@ Status check_plugins(const Settings& settings) {
 Status check_client_auth(const Settings& configured,
                          const Settings& found,
                          const std::string& listener) {
-    constexpr std::string_view kName = "ssl.client.auth";
+    constexpr TextKey kName = setting::kSslClientAuth;
     TRY(const auto protocol, broker::protocol_of(found, listener));
     if (protocol != metadata::SecurityProtocol::ssl || has_own_text(found, listener, kName) ||
         found.find(kName) == configured.find(kName)) {
@@ -126,7 +127,7 @@ Status check_client_auth(const Settings& configured,
     }
     return fail(ErrorCode::invalid_config,
                 fmt::format("listener {}: a dynamic {} would not be enforced without the prefix {}",
-                            listener, kName, listener_prefix(listener)));
+                            listener, kName.name, listener_prefix(listener)));
 }
 
 }  // namespace

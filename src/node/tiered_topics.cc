@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/settings/topic.h"
 #include "ottla/settings.h"
 #include "storage/segment/file_names.h"
 
@@ -10,7 +11,7 @@ namespace ottla::node {
 
 bool is_tiered(const metadata::MetadataImage& image, std::string_view topic) {
     const auto& overrides = image.config(metadata::ResourceType::topic, topic);
-    return topic_override(overrides, "remote.storage.enable") == "true";
+    return topic_override(overrides, topic_setting::kRemoteStorageEnable) == "true";
 }
 
 Error tiered_log_error(const std::string& log_dir, const TopicPartition& name) {

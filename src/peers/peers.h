@@ -27,7 +27,7 @@ public:
         : connections_(ports, std::move(options)) {}
 
     void learn(PeerKey peer, Endpoint endpoint) {
-        CHECK(peer.id != kNoBroker, "an address is somebody's");
+        CHECK(peer.id != kNoBroker, "a peer address needs a valid node id");
         known_[peer] = std::move(endpoint);
     }
     /// Of every registered node that is on that listener; others keep what was learned before.

@@ -389,7 +389,7 @@ void Raft::install(const SnapshotId& id, Buffer bytes) {
         contacts_.leave_alone(state_.leader, now_ + timeouts_.election);
     }
     if (!content || id.end <= std::max(high_watermark_, snapshot_.end)) return;
-    CHECK(output_.append.empty(), "who fetches has nothing on its way to the disk");
+    CHECK(output_.append.empty(), "a snapshot cannot be installed while an append is pending");
     output_.truncate_to.reset();
     quorum_ = {};
     quorum_.read_snapshot(id, *content);

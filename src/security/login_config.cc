@@ -5,6 +5,7 @@
 
 #include "base/listener_settings.h"
 #include "base/settings/oauth.h"
+#include "base/settings/sasl.h"
 #include "security/bearer_login.h"
 #include "security/scram.h"
 
@@ -35,7 +36,7 @@ Result<KerberosLogin> read_kerberos(const JaasModule& module,
                                     std::string_view listener) {
     const std::string named = module.option("serviceName");
     KerberosLogin login{
-        .service = mechanism_text(settings, listener, kGssapi, "sasl.kerberos.service.name")
+        .service = mechanism_text(settings, listener, kGssapi, setting::kSaslKerberosServiceName)
                        .value_or(named),
         .principal = module.option("principal"),
         .uses_keytab = is_true(module, "useKeyTab"),
@@ -59,8 +60,8 @@ Result<KerberosLogin> read_kerberos(const JaasModule& module,
 Result<std::shared_ptr<BearerLogin>> read_bearer(const JaasModule& module,
                                                  const Settings& settings,
                                                  std::string_view listener) {
-    const auto text = [&](std::string_view name) {
-        return mechanism_text(settings, listener, kBearer, name);
+    const auto text = [&](TextKey key) {
+        return mechanism_text(settings, listener, kBearer, key);
     };
     auto login = std::make_shared<BearerLogin>();
     login->url = text(setting::kSaslOauthbearerTokenEndpointUrl).value_or("");

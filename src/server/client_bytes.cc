@@ -10,7 +10,7 @@ namespace ottla::broker {
 ClientBytes::ClientBytes(Runtime& runtime, size_t limit, Duration timeout, std::string_view stall)
     : runtime_(runtime), limit_(limit), timeout_(timeout), stall_(stall) {}
 
-ClientBytes::~ClientBytes() { CHECK(held_ == 0, "whoever holds bytes ends before it"); }
+ClientBytes::~ClientBytes() { CHECK(held_ == 0, "connections must release their bytes first"); }
 
 void ClientBytes::remove(size_t bytes) {
     CHECK(held_ >= bytes, "what a connection holds is counted");

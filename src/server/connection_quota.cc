@@ -178,7 +178,7 @@ Status ConnectionQuota::take_place(const std::string& address, const Slot& slot)
 Task<Status> ConnectionQuota::release(std::string address, Slot slot) {
     auto& counts = counts_of(slot.guests);
     const auto here = counts.find(address);
-    CHECK(here != counts.end(), "who leaves was admitted");
+    CHECK(here != counts.end(), "a released connection must be counted for its address");
     if (--here->second == 0) counts.erase(here);
     --count_;
     --limits_of(slot.listener).count;

@@ -118,11 +118,11 @@ void RequestedMoves::move_ended(storage::Log& log, const std::string& log_dir, c
                    fmt::format("{} stays in {}: its move to {} was aborted: {}", name,
                                log.log_dir(), log_dir, how.error().detail));
     }
-    runtime_.spawn(assign(key_of(log), log.log_dir()));
+    runtime_.spawn(assign(key_of(log), name, log.log_dir()));
 }
 
 /// Where the log is now, whatever the move wanted.
-Task<> RequestedMoves::assign(PartitionKey key, std::string log_dir) {
+Task<> RequestedMoves::assign(PartitionKey key, std::string name, std::string log_dir) {
     const Gate::Pass inside = background_.enter();
     if (!inside) co_return;
     auto telling = controller_.log_moved({key, log_dir});
@@ -131,8 +131,9 @@ Task<> RequestedMoves::assign(PartitionKey key, std::string log_dir) {
     const Status assigned = co_await std::move(assigning);
     if (assigned) co_return;
     log_.write(LogLevel::warning,
-               fmt::format("failed to tell the controller that a replica is in {}: {}", log_dir,
-                           assigned.error().detail));
+               fmt::format("failed to tell the controller that {} is in {}, so the cluster "
+                           "metadata may name another log directory until this broker restarts: {}",
+                           name, log_dir, assigned.error().detail));
 }
 
 }  // namespace ottla::broker

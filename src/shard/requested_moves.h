@@ -45,7 +45,7 @@ public:
 
 private:
     Task<> assign_and_permit(TopicPartition name, PartitionKey key, std::string log_dir);
-    Task<> assign(PartitionKey key, std::string log_dir);
+    Task<> assign(PartitionKey key, std::string name, std::string log_dir);
 
     Runtime& runtime_;
     const MetadataView& metadata_;

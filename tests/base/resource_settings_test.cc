@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/resource_settings.h"
 
+#include "base/settings/resources.h"
+
 #include <gtest/gtest.h>
 
 namespace ottla {
@@ -51,14 +53,15 @@ TEST(ResourceSettings, AGroupStaysWithinTheBoundsOfTheBroker) {
 }
 
 TEST(ResourceSettings, WhatActsForAGroupFollowsTheBrokerWhenItsBoundsMove) {
-    const std::string name = "consumer.session.timeout.ms";
+    constexpr GroupNumberKey kKey = group_setting::kConsumerSessionTimeoutMs;
+    const std::string name(kKey.name);
     Settings settings;
-    EXPECT_EQ(group_number(settings, {}, name), 45'000);
-    EXPECT_EQ(group_number(settings, {{name, "50000"}}, name), 50'000);
-    EXPECT_EQ(group_number(settings, {{name, "?"}}, name), 45'000);
+    EXPECT_EQ(group_number(settings, {}, kKey), 45'000);
+    EXPECT_EQ(group_number(settings, {{name, "50000"}}, kKey), 50'000);
+    EXPECT_EQ(group_number(settings, {{name, "?"}}, kKey), 45'000);
     ASSERT_TRUE(
         settings.set("group.consumer.max.session.timeout.ms", "48000", Settings::Source::file));
-    EXPECT_EQ(group_number(settings, {{name, "50000"}}, name), 48'000);
+    EXPECT_EQ(group_number(settings, {{name, "50000"}}, kKey), 48'000);
 }
 
 TEST(ResourceSettings, WhereAShareGroupBegins) {

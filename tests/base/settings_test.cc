@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/settings/requests.h"
+#include "base/settings/topic.h"
 #include "ottla/settings.h"
 
 #include <gtest/gtest.h>
@@ -56,18 +57,20 @@ TEST(Settings, ValuesAreReadAsKafkaReadsThem) {
     Settings settings;
     ASSERT_TRUE(settings.set("auto.create.topics.enable", " False ", Source::file));
     EXPECT_FALSE(settings.flag(setting::kAutoCreateTopicsEnable));
-    EXPECT_EQ(topic_number(settings, {{"retention.ms", " 5000 "}}, "retention.ms"), 5000);
-    EXPECT_TRUE(topic_flag(settings, {{"preallocate", "TRUE"}}, "preallocate"));
+    EXPECT_EQ(topic_number(settings, {{"retention.ms", " 5000 "}}, topic_setting::kRetentionMs),
+              5000);
+    EXPECT_TRUE(topic_flag(settings, {{"preallocate", "TRUE"}}, topic_setting::kPreallocate));
     // A default in its place would delete what a topic of Kafka's keeps.
-    EXPECT_EQ(topic_number(settings, {{"retention.ms", "+31536000000"}}, "retention.ms"),
-              31'536'000'000);
+    EXPECT_EQ(
+        topic_number(settings, {{"retention.ms", "+31536000000"}}, topic_setting::kRetentionMs),
+        31'536'000'000);
     EXPECT_FALSE(settings.set("log.retention.ms", "+-1", Source::file));
 }
 
 TEST(Settings, ATopicsValueThatDoesNotFitCountsAsNotGiven) {
     Settings settings;
     ASSERT_TRUE(settings.set("log.retention.ms", "7", Source::file));
-    EXPECT_EQ(topic_number(settings, {{"retention.ms", "soon"}}, "retention.ms"), 7);
+    EXPECT_EQ(topic_number(settings, {{"retention.ms", "soon"}}, topic_setting::kRetentionMs), 7);
 }
 
 TEST(Settings, AddressLimitsThatCannotBeReadAreRefused) {
@@ -118,8 +121,8 @@ TEST(Settings, ATopicSettingFallsBackThroughSynonymsToTheDefault) {
     EXPECT_EQ(settings.topic_default("retention.ms"), "180000");
     EXPECT_EQ(settings.topic_default_source("retention.ms"), "log.retention.minutes");
     ASSERT_TRUE(settings.set("log.retention.ms", "-1", Source::file));
-    EXPECT_EQ(topic_number(settings, {}, "retention.ms"), -1);
-    EXPECT_EQ(topic_number(settings, {{"retention.ms", "5"}}, "retention.ms"), 5);
+    EXPECT_EQ(topic_number(settings, {}, topic_setting::kRetentionMs), -1);
+    EXPECT_EQ(topic_number(settings, {{"retention.ms", "5"}}, topic_setting::kRetentionMs), 5);
 }
 
 TEST(Settings, AHugeNumberOfHoursDoesNotOverflow) {

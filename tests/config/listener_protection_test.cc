@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "base/listener_settings.h"
+#include "base/settings/sasl.h"
+#include "base/settings/tls.h"
 #include "config/tls_settings.h"
 #include "tests/broker/configured.h"
 #include "tests/security/stores.h"
@@ -30,10 +32,10 @@ TEST(ListenerSettings, AListenersOwnValueWinsOverThatOfAll) {
         configured({{"ssl.client.auth", "none"},
                     {"listener.name.inside.ssl.client.auth", "required"},
                     {"listener.name.inside.plain.connections.max.reauth.ms", "5"}});
-    EXPECT_EQ(listener_text(settings, "INSIDE", "ssl.client.auth"), "required");
-    EXPECT_EQ(listener_text(settings, "OUTSIDE", "ssl.client.auth"), "none");
-    EXPECT_EQ(mechanism_text(settings, "INSIDE", "PLAIN", "connections.max.reauth.ms"), "5");
-    EXPECT_EQ(mechanism_text(settings, "INSIDE", "SCRAM-SHA-256", "connections.max.reauth.ms"),
+    EXPECT_EQ(listener_text(settings, "INSIDE", setting::kSslClientAuth), "required");
+    EXPECT_EQ(listener_text(settings, "OUTSIDE", setting::kSslClientAuth), "none");
+    EXPECT_EQ(mechanism_text(settings, "INSIDE", "PLAIN", setting::kConnectionsMaxReauthMs), "5");
+    EXPECT_EQ(mechanism_text(settings, "INSIDE", "SCRAM-SHA-256", setting::kConnectionsMaxReauthMs),
               "0");
     Settings strict;
     EXPECT_FALSE(

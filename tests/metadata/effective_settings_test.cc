@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/settings/network.h"
+#include "base/settings/topic.h"
 #include "metadata/effective_settings.h"
 
 #include <gtest/gtest.h>
@@ -20,7 +21,9 @@ protected:
                                              std::make_shared<const ConfigValues>(values));
         effective_ = effective_.at(image_);
     }
-    std::string retention() { return topic_text(effective_.settings(), {}, "retention.ms"); }
+    std::string retention() {
+        return topic_text(effective_.settings(), {}, topic_setting::kRetentionMs);
+    }
 
     Settings configured_;
     MetadataImage image_;
@@ -36,7 +39,9 @@ TEST_F(EffectiveSettingsTest, LayersGoFromTheFileToAllBrokersToThisOneToTheTopic
     EXPECT_EQ(retention(), "-1") << "another broker's";
     change("3", {{"log.retention.ms", " 3000 "}});
     EXPECT_EQ(retention(), "3000");
-    EXPECT_EQ(topic_text(effective_.settings(), {{"retention.ms", "7"}}, "retention.ms"), "7");
+    EXPECT_EQ(
+        topic_text(effective_.settings(), {{"retention.ms", "7"}}, topic_setting::kRetentionMs),
+        "7");
     change("3", {});
     EXPECT_EQ(retention(), "-1");
     change("", {});
@@ -53,9 +58,9 @@ TEST_F(EffectiveSettingsTest, WhatIsNoValueIsNamedAndTheOneBeforeStaysInForce) {
               "log.retention.ms=soon: must be a 64-bit integer; the previous value -1 remains "
               "in effect");
     // A start has no value before.
-    EXPECT_EQ(
-        topic_text(EffectiveSettings(configured_, kSelf).at(image_).settings(), {}, "retention.ms"),
-        "604800000");
+    EXPECT_EQ(topic_text(EffectiveSettings(configured_, kSelf).at(image_).settings(), {},
+                         topic_setting::kRetentionMs),
+              "604800000");
 }
 
 TEST_F(EffectiveSettingsTest, WhatKafkaWouldNotChangeWhileABrokerRunsIsIgnored) {

@@ -34,7 +34,7 @@ void add_module(const security::JaasModule& module, Fields& fields) {
 Result<Fields> read_setting(const std::string& name, const std::string& value, bool of_topic) {
     if (of_topic) {
         TRY_STATUS(check_topic_setting(name, value));
-        return Fields{*topic_override({{name, value}}, name)};
+        return Fields{*topic_override({{name, value}}, TopicTextKey(name))};
     }
     Settings settings;
     TRY_STATUS(settings.set(name, value, Settings::Source::file));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Kafka's rules for what a producer may send (kafka_facts.md, traps 29-33), one test a rule.
+// Kafka's rules for what a producer may send, one test a rule.
 #include "records/validate.h"
 
 #include <gtest/gtest.h>

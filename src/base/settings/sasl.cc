@@ -12,7 +12,7 @@ constexpr Setting kSaslRows[] = {
     {kConnectionFailedAuthenticationDelayMs, int32, "100", "0..", kStatic,
      "The delay before the response to a failed authentication, which slows down password "
      "guessing."},
-    {"connections.max.reauth.ms", int64, "0", "", kStatic,
+    {kConnectionsMaxReauthMs, int64, "0", "", kStatic,
      "The time after which a SASL client must re-authenticate on its connection; 0 means never. "
      "Can be prefixed with listener.name.NAME.MECHANISM."},
     {"delegation.token.expiry.check.interval.ms",
@@ -35,11 +35,11 @@ constexpr Setting kSaslRows[] = {
     {kOttlaJaasConfig, password, kUnset, "", kStatic,
      "A JAAS configuration, KafkaServer { ... };, in the format of the file that "
      "java.security.auth.login.config names in KAFKA_OPTS."},
-    {"ottla.saslauthd.socket", string, kUnset, "", kStatic,
+    {kOttlaSaslauthdSocket, string, kUnset, "", kStatic,
      "The socket of a saslauthd (/run/saslauthd/mux) that authenticates PLAIN users who are not in "
      "the login module, for example against LDAP. Can be prefixed with listener.name.NAME."},
     {"sasl.client.callback.handler.class", class_name, kUnset, "", kStatic, {}},
-    {"sasl.enabled.mechanisms", list, "GSSAPI", "", kPerBroker,
+    {kSaslEnabledMechanisms, list, "GSSAPI", "", kPerBroker,
      "The mechanisms enabled on SASL listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, "
      "GSSAPI."},
     {"sasl.jaas.config", password, kUnset, "", kPerBroker,
@@ -59,10 +59,10 @@ constexpr Setting kSaslRows[] = {
      kPerBroker,
      {},
      "A login gets a new ticket after half the lifetime of the current one."},
-    {"sasl.kerberos.principal.to.local.rules", list, "DEFAULT", "", kPerBroker,
+    {kSaslKerberosPrincipalToLocalRules, list, "DEFAULT", "", kPerBroker,
      "The rules that map a Kerberos principal to a user name, RULE:... or DEFAULT. The first "
      "matching rule applies."},
-    {"sasl.kerberos.service.name", string, kUnset, "", kPerBroker,
+    {kSaslKerberosServiceName, string, kUnset, "", kPerBroker,
      "The first component of the brokers' Kerberos principals, usually kafka."},
     {"sasl.kerberos.ticket.renew.jitter",
      float64,

@@ -18,7 +18,7 @@ constexpr Setting kTlsRows[] = {
     {kSslCipherSuites, list, "", "", kPerBroker,
      "The enabled cipher suites, by their standard (IANA) names; empty uses OpenSSL's secure "
      "defaults."},
-    {"ssl.client.auth", string, "none", "required|requested|none", kPerBroker,
+    {kSslClientAuth, string, "none", "required|requested|none", kPerBroker,
      "Whether SSL listeners request or require a client certificate. For a SASL_SSL listener it "
      "must be prefixed with listener.name.NAME."},
     {kSslEnabledProtocols, list, "TLSv1.2,TLSv1.3", "", kPerBroker,
@@ -35,7 +35,7 @@ constexpr Setting kTlsRows[] = {
      "The certificate chain in PEM format, as an alternative to ssl.keystore.location."},
     {kSslKeystoreKey, password, kUnset, "", kPerBroker,
      "The private key in PEM format, used with ssl.keystore.certificate.chain."},
-    {"ssl.keystore.location", string, kUnset, "", kPerBroker,
+    {kSslKeystoreLocation, string, kUnset, "", kPerBroker,
      "The file with this node's private key and certificates. Its format (JKS, PKCS12 or PEM) is "
      "detected from the content."},
     {kSslKeystorePassword, password, kUnset, "", kPerBroker, "The password of the key store."},
@@ -46,7 +46,7 @@ constexpr Setting kTlsRows[] = {
      kPerBroker,
      {},
      "The store format is detected from the content."},
-    {"ssl.principal.mapping.rules", string, "DEFAULT", "", kStatic,
+    {kSslPrincipalMappingRules, string, "DEFAULT", "", kStatic,
      "The rules that map the subject of a client certificate to a principal: "
      "RULE:pattern/replacement/[LU] or DEFAULT."},
     {"ssl.protocol", string, "TLSv1.3", "", kPerBroker, {}},
@@ -55,7 +55,7 @@ constexpr Setting kTlsRows[] = {
     {"ssl.trustmanager.algorithm", string, "PKIX", "", kPerBroker, {}},
     {kSslTruststoreCertificates, password, kUnset, "", kPerBroker,
      "The trusted certificates in PEM format, as an alternative to ssl.truststore.location."},
-    {"ssl.truststore.location", string, kUnset, "", kPerBroker,
+    {kSslTruststoreLocation, string, kUnset, "", kPerBroker,
      "The file with the trusted certificates (JKS, PKCS12 or PEM); if unset, the system trust "
      "store is used."},
     {kSslTruststorePassword, password, kUnset, "", kPerBroker, "The password of the trust store."},

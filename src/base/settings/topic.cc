@@ -1,27 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topic settings. Names, types, bounds and defaults are Kafka 4.4's;
 // a row with prose is honoured here, one without is accepted and reported but changes nothing yet.
+#include "base/settings/topic.h"
+
 #include "base/settings/tables.h"
 
 namespace ottla::setting {
 
 namespace {
 constexpr Setting kRows[] = {
-    {"cleanup.policy", list, "delete", "compact|delete", kDynamic,
+    {topic_setting::kCleanupPolicy, list, "delete", "compact|delete", kDynamic,
      "delete removes the oldest segments by age and size; compact keeps the latest record for each "
      "key. Both can be listed; an empty list keeps everything."},
-    {"compression.gzip.level", int32, "-1", "-1|1..9", kDynamic,
+    {topic_setting::kCompressionGzipLevel, int32, "-1", "-1|1..9", kDynamic,
      "The gzip level used when the broker compresses a batch."},
-    {"compression.lz4.level", int32, "9", "1..17", kDynamic,
+    {topic_setting::kCompressionLz4Level, int32, "9", "1..17", kDynamic,
      "The lz4 level used when the broker compresses a batch."},
-    {"compression.type", string, "producer", "uncompressed|zstd|lz4|snappy|gzip|producer", kDynamic,
+    {topic_setting::kCompressionType, string, "producer",
+     "uncompressed|zstd|lz4|snappy|gzip|producer", kDynamic,
      "The compression type of stored batches; `producer` keeps the producer's compression."},
-    {"compression.zstd.level", int32, "3", "-131072..22", kDynamic,
+    {topic_setting::kCompressionZstdLevel, int32, "3", "-131072..22", kDynamic,
      "The zstd level used when the broker compresses a batch."},
-    {"delete.retention.ms", int64, "86400000", "0..", kDynamic,
+    {topic_setting::kDeleteRetentionMs, int64, "86400000", "0..", kDynamic,
      "How long compaction keeps tombstones and transaction markers after they become eligible for "
      "removal."},
-    {"errors.deadletterqueue.group.enable", boolean, "false", "", kDynamic,
+    {topic_setting::kErrorsDeadletterqueueGroupEnable, boolean, "false", "", kDynamic,
      "Whether share groups may use this topic as their dead-letter topic."},
     {"file.delete.delay.ms",
      int64,
@@ -30,64 +33,66 @@ constexpr Setting kRows[] = {
      kDynamic,
      {},
      "Segment files are unlinked immediately; reads in progress still complete (docs/adr/0040)."},
-    {"flush.messages", int64, "9223372036854775807", "1..", kDynamic,
+    {topic_setting::kFlushMessages, int64, "9223372036854775807", "1..", kDynamic,
      "Explicitly setting 9223372036854775807 acknowledges records before they are synced to disk "
      "(relaxed durability), unless flush.ms has that value too, as when a tool copies all "
      "defaults."},
-    {"flush.ms", int64, "9223372036854775807", "0..", kDynamic,
+    {topic_setting::kFlushMs, int64, "9223372036854775807", "0..", kDynamic,
      "Records are synced to disk as soon as they are written, regardless of this value; see "
      "flush.messages."},
-    {"follower.replication.throttled.replicas", list, "", "", kDynamic,
+    {topic_setting::kFollowerReplicationThrottledReplicas, list, "", "", kDynamic,
      "The replicas whose fetching is limited by follower.replication.throttled.rate: a list of "
      "partition:broker, or * for all."},
-    {"index.interval.bytes", int32, "4096", "0..", kDynamic,
+    {topic_setting::kIndexIntervalBytes, int32, "4096", "0..", kDynamic,
      "The number of log bytes between two offset index entries."},
-    {"leader.replication.throttled.replicas", list, "", "", kDynamic,
+    {topic_setting::kLeaderReplicationThrottledReplicas, list, "", "", kDynamic,
      "The replicas whose serving to followers is limited by leader.replication.throttled.rate: a "
      "list of partition:broker, or * for all."},
     {"local.retention.bytes", int64, "-2", "-2..", kDynamic, {}},
     {"local.retention.ms", int64, "-2", "-2..", kDynamic, {}},
-    {"max.compaction.lag.ms", int64, "9223372036854775807", "1..", kDynamic,
+    {topic_setting::kMaxCompactionLagMs, int64, "9223372036854775807", "1..", kDynamic,
      "A log is compacted when an uncompacted record reaches this age, regardless of its dirty "
      "ratio."},
-    {"max.decompressed.message.bytes", int32, "2147483639", "1..2147483639", kDynamic,
+    {topic_setting::kMaxDecompressedMessageBytes, int32, "2147483639", "1..2147483639", kDynamic,
      "The maximum size of a record in a compressed batch, after decompression."},
-    {"max.message.bytes", int32, "1048588", "0..", kDynamic,
+    {topic_setting::kMaxMessageBytes, int32, "1048588", "0..", kDynamic,
      "The maximum size of a record batch, after compression."},
-    {"message.timestamp.after.max.ms", int64, "3600000", "0..", kDynamic,
+    {topic_setting::kMessageTimestampAfterMaxMs, int64, "3600000", "0..", kDynamic,
      "How far a record's timestamp may be ahead of the broker's clock."},
-    {"message.timestamp.before.max.ms", int64, "9223372036854775807", "0..", kDynamic,
+    {topic_setting::kMessageTimestampBeforeMaxMs, int64, "9223372036854775807", "0..", kDynamic,
      "How far a record's timestamp may be behind the broker's clock."},
-    {"message.timestamp.type", string, "CreateTime", "CreateTime|LogAppendTime", kDynamic,
+    {topic_setting::kMessageTimestampType, string, "CreateTime", "CreateTime|LogAppendTime",
+     kDynamic,
      "Whether records keep the producer's timestamp (CreateTime) or get the broker's "
      "(LogAppendTime)."},
-    {"min.cleanable.dirty.ratio", float64, "0.5", "0..1", kDynamic,
+    {topic_setting::kMinCleanableDirtyRatio, float64, "0.5", "0..1", kDynamic,
      "The ratio of uncompacted to total bytes above which a log is compacted."},
-    {"min.compaction.lag.ms", int64, "0", "0..", kDynamic,
+    {topic_setting::kMinCompactionLagMs, int64, "0", "0..", kDynamic,
      "The minimum age of a record before it can be compacted."},
-    {"min.insync.replicas", int32, "1", "1..", kDynamic,
+    {topic_setting::kMinInsyncReplicas, int32, "1", "1..", kDynamic,
      "The minimum number of in-sync replicas for a write with acks=all to succeed."},
-    {"preallocate", boolean, "false", "", kDynamic,
+    {topic_setting::kPreallocate, boolean, "false", "", kDynamic,
      "Whether a new segment allocates segment.bytes on disk with its first record, provided that "
      "is at most half of the free space. Unused space is released when the segment rolls."},
     {"remote.copy.lag.bytes", int64, "-1", "-1..", kDynamic, {}},
     {"remote.copy.lag.ms", int64, "0", "-1..", kDynamic, {}},
     {"remote.log.copy.disable", boolean, "false", "", kDynamic, {}},
     {"remote.log.delete.on.disable", boolean, "false", "", kDynamic, {}},
-    {"remote.storage.enable", boolean, "false", "", kDynamic,
+    {topic_setting::kRemoteStorageEnable, boolean, "false", "", kDynamic,
      "Must be false: tiered storage is not supported."},
-    {"retention.bytes", int64, "-1", "", kDynamic,
+    {topic_setting::kRetentionBytes, int64, "-1", "", kDynamic,
      "The partition size above which the oldest segments are deleted; -1 means no limit."},
-    {"retention.ms", int64, "604800000", "-1..", kDynamic,
+    {topic_setting::kRetentionMs, int64, "604800000", "-1..", kDynamic,
      "Segments are deleted when their largest timestamp is older than this; -1 means no limit."},
-    {"segment.bytes", int32, "1073741824", "1048576..", kDynamic,
+    {topic_setting::kSegmentBytes, int32, "1073741824", "1048576..", kDynamic,
      "The size at which a segment is rolled."},
-    {"segment.index.bytes", int32, "10485760", "4..", kDynamic,
+    {topic_setting::kSegmentIndexBytes, int32, "10485760", "4..", kDynamic,
      "The maximum size of a segment's index. A full index rolls the segment."},
-    {"segment.jitter.ms", int64, "0", "0..", kDynamic,
+    {topic_setting::kSegmentJitterMs, int64, "0", "0..", kDynamic,
      "The maximum random jitter subtracted from segment.ms."},
-    {"segment.ms", int64, "604800000", "1..", kDynamic, "The age at which a segment is rolled."},
-    {"unclean.leader.election.enable", boolean, "false", "", kDynamic,
+    {topic_setting::kSegmentMs, int64, "604800000", "1..", kDynamic,
+     "The age at which a segment is rolled."},
+    {topic_setting::kUncleanLeaderElectionEnable, boolean, "false", "", kDynamic,
      "Whether an out-of-sync replica may become leader when no in-sync or eligible replica is "
      "available. Acknowledged records may then be lost."},
 };

@@ -134,7 +134,7 @@ void describe_topic_setting(const Context& context,
                             const metadata::ConfigValues& overrides,
                             ConfigAnswer& answer) {
     std::vector<Synonym> synonyms;
-    const auto own = topic_override(overrides, setting.name);
+    const auto own = topic_override(overrides, TopicTextKey(setting.name));
     if (own) synonyms.push_back({std::string(setting.name), *own, kFromTopic});
     const auto names = broker_synonyms(setting.name);
     if (!names.empty()) {

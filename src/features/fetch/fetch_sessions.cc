@@ -72,7 +72,7 @@ void FetchSession::change(std::vector<NamedPartition> named,
 }
 
 std::vector<bool> FetchSession::tell(std::span<const FetchNews> news) {
-    CHECK(news.size() == partitions_.size(), "there is news of each partition");
+    CHECK(news.size() == partitions_.size(), "each session partition needs one update");
     std::vector<bool> told;
     told.reserve(news.size());
     for (size_t i = 0; i < news.size(); ++i) {

@@ -122,7 +122,7 @@ Result<std::set<std::string>> ClusterFacts::matching(const std::string& expressi
 }
 
 int64_t ClusterFacts::group_time(std::string_view group,
-                                 std::string_view setting,
+                                 GroupNumberKey setting,
                                  const GroupTime& time) const {
     const std::string* text = group_setting(group, setting);
     if (text == nullptr) return time.ms;

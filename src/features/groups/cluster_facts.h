@@ -15,6 +15,7 @@
 #include "features/groups/group_settings.h"
 #include "metadata/image.h"
 #include "ottla/result.h"
+#include "ottla/setting_key.h"
 
 namespace ottla::coordinator {
 
@@ -58,12 +59,12 @@ public:
 
     /// The dynamic setting of that name which the group has, within bounds, or what holds for all groups.
     [[nodiscard]] int64_t group_time(std::string_view group,
-                                     std::string_view setting,
+                                     GroupNumberKey setting,
                                      const GroupTime& time) const;
     /// Null unless the group has that dynamic setting.
     [[nodiscard]] const std::string* group_setting(std::string_view group,
-                                                   std::string_view setting) const {
-        return image_.config_value(metadata::ResourceType::group, group, setting);
+                                                   GroupTextKey setting) const {
+        return image_.config_value(metadata::ResourceType::group, group, setting.name);
     }
 
 private:

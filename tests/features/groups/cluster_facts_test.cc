@@ -89,15 +89,16 @@ TEST_F(ClusterFactsTest, AnExpressionThatIsNoneSaysWhere) {
 }
 
 TEST_F(ClusterFactsTest, TimesOfAGroupStayWithinTheBroker) {
+    constexpr GroupNumberKey kTime{"time"};
     const GroupTime time{45, 40, 60};
-    EXPECT_EQ(facts.group_time("g", "time", time), 45);
+    EXPECT_EQ(facts.group_time("g", kTime, time), 45);
     configure("50");
-    EXPECT_EQ(facts.group_time("g", "time", time), 50);
-    EXPECT_EQ(facts.group_time("other", "time", time), 45);
+    EXPECT_EQ(facts.group_time("g", kTime, time), 50);
+    EXPECT_EQ(facts.group_time("other", kTime, time), 45);
     configure("5");
-    EXPECT_EQ(facts.group_time("g", "time", time), 40);
+    EXPECT_EQ(facts.group_time("g", kTime, time), 40);
     configure("soon");
-    EXPECT_EQ(facts.group_time("g", "time", time), 45);
+    EXPECT_EQ(facts.group_time("g", kTime, time), 45);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/settings/resources.h"
 #include "base/uuid.h"
 #include "features/groups/consumer/consumer_records.h"
 #include "protocol/coordinator_record.h"
@@ -120,18 +121,18 @@ Error unknown_member(const ConsumerGroup& group, const std::string& member) {
 }  // namespace
 
 int64_t ConsumerGroups::session_timeout_ms(const std::string& group) const {
-    return cluster_.group_time(group, "consumer.session.timeout.ms",
+    return cluster_.group_time(group, group_setting::kConsumerSessionTimeoutMs,
                                settings_.consumer.session_timeout);
 }
 
 int64_t ConsumerGroups::heartbeat_interval_ms(const std::string& group) const {
-    return cluster_.group_time(group, "consumer.heartbeat.interval.ms",
+    return cluster_.group_time(group, group_setting::kConsumerHeartbeatIntervalMs,
                                settings_.consumer.heartbeat_interval);
 }
 
 AssignmentTerms ConsumerGroups::terms(const std::string& group, Turn turn) const {
     return {turn.moment.wall,
-            cluster_.group_time(group, "consumer.assignment.interval.ms",
+            cluster_.group_time(group, group_setting::kConsumerAssignmentIntervalMs,
                                 settings_.consumer.assignment_interval),
             settings_.consumer.assignors.front()};
 }

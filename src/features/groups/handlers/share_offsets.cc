@@ -2,6 +2,8 @@
 // DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets.
 #include "features/groups/handlers/share_offsets.h"
 
+#include <fmt/format.h>
+
 #include "config/internal_topic_names.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "features/groups/share/share_groups.h"
@@ -37,15 +39,17 @@ void set_error(Part& part, const Error& error) {
     part.error_message = error.detail;
 }
 
-Error no_such_partition() {
-    return {ErrorCode::unknown_topic_or_partition, "The topic or partition does not exist."};
+Error no_such_partition(std::string_view topic, int32_t index) {
+    return {ErrorCode::unknown_topic_or_partition,
+            fmt::format("Partition {}-{} does not exist.", topic, index)};
 }
 
 Result<metadata::TopicPtr> readable_topic(const Context& context, const std::string& name) {
     if (!context.may(Operation::read, ResourceType::topic, name))
         return std::unexpected(controller::not_authorized(ResourceType::topic));
     if (metadata::TopicPtr topic = context.image().topic(name)) return topic;
-    return std::unexpected(no_such_partition());
+    return fail(ErrorCode::unknown_topic_or_partition,
+                fmt::format("Topic {} does not exist.", name));
 }
 
 bool is_visible(const Context& context, const std::string& topic) {
@@ -193,7 +197,7 @@ Task<AlterShareGroupOffsetsResponse> handle_alter_share_offsets(
             if (!topic) {
                 set_error(partition, topic.error());
             } else if ((*topic)->partition(PartitionIndex{wanted.partition_index}) == nullptr) {
-                set_error(partition, no_such_partition());
+                set_error(partition, no_such_partition(named.topic_name, wanted.partition_index));
             } else if (wanted.start_offset < -1) {
                 set_error(partition, {ErrorCode::invalid_request, "The start offset is negative."});
             } else {
@@ -235,7 +239,8 @@ Task<DeleteShareGroupOffsetsResponse> handle_delete_share_offsets(
         } else if (topic.error_code == 0 && !done->to_delete.contains(topic.topic_id)) {
             topic.topic_id = Uuid();
             set_error(topic, {ErrorCode::unknown_topic_or_partition,
-                              "The group has no offsets for this topic."});
+                              fmt::format("Share group {} has no offsets for topic {}.",
+                                          request.group_id, topic.topic_name)});
         }
     }
     co_return response;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/settings/resources.h"
 #include "features/groups/share/simple_assignor.h"
 
 namespace ottla::coordinator {
@@ -153,8 +154,8 @@ std::set<Uuid> ShareGroups::topic_ids(const ShareMember& member) const {
 
 Write ShareGroups::assign(const ShareGroup& group, WallTime now) const {
     Write write{.atomic = false};
-    const int64_t interval = cluster_.group_time(group.id, "share.assignment.interval.ms",
-                                                 settings_.assignment_interval);
+    const int64_t interval = cluster_.group_time(
+        group.id, group_setting::kShareAssignmentIntervalMs, settings_.assignment_interval);
     if (!group.is_assignment_due(now, interval)) return write;
     std::vector<ShareSubscriber> subscribers;
     subscribers.reserve(group.members.size());
@@ -185,8 +186,8 @@ void ShareGroups::respond(Ticket ticket, const Request& request, Turn step) {
     result.member_id = id;
     result.member_epoch = group.assignment_epoch;
     result.should_initialize = group.has_uninitialized && step.moment.now >= group.initialize_after;
-    int64_t interval =
-        cluster_.group_time(group.id, "share.heartbeat.interval.ms", settings_.heartbeat_interval);
+    int64_t interval = cluster_.group_time(group.id, group_setting::kShareHeartbeatIntervalMs,
+                                           settings_.heartbeat_interval);
     if (group.has_uninitialized || group.assignment_epoch < group.epoch) {
         interval = std::min(interval, kRebalanceHeartbeatMs);
     }
@@ -217,9 +218,10 @@ void ShareGroups::respond(Ticket ticket, const Request& request, Turn step) {
 }
 
 void ShareGroups::keep_alive(const std::string& id, const std::string& member, Turn step) {
-    set_deadline({id, member},
-                 cluster_.group_time(id, "share.session.timeout.ms", settings_.session_timeout),
-                 step);
+    set_deadline(
+        {id, member},
+        cluster_.group_time(id, group_setting::kShareSessionTimeoutMs, settings_.session_timeout),
+        step);
 }
 
 std::vector<StateRecord> ShareGroups::removal_records(const ShareGroup& group,

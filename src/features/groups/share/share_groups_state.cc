@@ -85,7 +85,8 @@ Status ShareGroups::check_change(const ShareStateChange& change) const {
         return std::unexpected(not_found(change.group));
     }
     if (change.kind == ChangeKind::initialize_subscribed || group->members.empty()) return {};
-    return fail(ErrorCode::non_empty_group, "The group is not empty.");
+    return fail(ErrorCode::non_empty_group,
+                fmt::format("Share group {} is not empty: stop its members first.", change.group));
 }
 
 void ShareGroups::begin_change(Ticket ticket, const ShareStateChange& change, Turn step) const {

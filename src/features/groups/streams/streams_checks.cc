@@ -52,8 +52,10 @@ Status check_sent_topology(const StreamsRequest::Topology& topology) {
 Status check_distinct(const std::vector<StreamsRequest::TaskOffset>& offsets) {
     std::set<TaskId> seen;
     for (const auto& one : offsets) {
-        if (!seen.insert({one.subtopology_id, one.partition}).second)
-            return bad_request("A task has two offsets.");
+        if (!seen.insert({one.subtopology_id, one.partition}).second) {
+            return bad_request(fmt::format("The heartbeat has two offsets for task {}_{}.",
+                                           one.subtopology_id, one.partition));
+        }
     }
     return {};
 }
@@ -65,8 +67,10 @@ Status check_task_lists(const StreamsRequest& request) {
         const auto& list = *field;
         if (request.member_epoch == 0 && (!list || !list->empty()))
             return bad_request("A joining member must send three empty task lists.");
-        if (list.has_value() != request.active_tasks.has_value())
-            return bad_request("Either all task lists are null or none.");
+        if (list.has_value() != request.active_tasks.has_value()) {
+            return bad_request(
+                "ActiveTasks, StandbyTasks and WarmupTasks must be all null or all non-null.");
+        }
         if (!list) continue;
         for (const auto& ids : *list) {
             TRY_STATUS(check_id_length(ids.subtopology_id));

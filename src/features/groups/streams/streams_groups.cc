@@ -2,6 +2,7 @@
 // Streams groups between heartbeats: timeouts, offsets and deletion.
 #include "features/groups/streams/streams_groups.h"
 
+#include "base/settings/resources.h"
 #include "ottla/settings.h"
 
 namespace ottla::coordinator {
@@ -9,12 +10,13 @@ namespace ottla::coordinator {
 namespace {
 
 constexpr int16_t kFirstCommitWithMemberEpoch = 9;
-constexpr std::string_view kRackTagsSetting = "streams.rack.aware.assignment.tags";
+constexpr GroupTextKey kRackTagsSetting = group_setting::kStreamsRackAwareAssignmentTags;
 
 }  // namespace
 
 int64_t StreamsGroups::standby_replicas(const std::string& id) const {
-    return cluster_.group_time(id, "streams.num.standby.replicas", settings_.standby_replicas);
+    return cluster_.group_time(id, group_setting::kStreamsNumStandbyReplicas,
+                               settings_.standby_replicas);
 }
 
 std::vector<std::string> StreamsGroups::rack_tags(const std::string& id) const {
@@ -23,9 +25,10 @@ std::vector<std::string> StreamsGroups::rack_tags(const std::string& id) const {
 }
 
 void StreamsGroups::keep_alive(const std::string& id, const std::string& member, Turn step) {
-    set_deadline({id, member},
-                 cluster_.group_time(id, "streams.session.timeout.ms", settings_.session_timeout),
-                 step);
+    set_deadline(
+        {id, member},
+        cluster_.group_time(id, group_setting::kStreamsSessionTimeoutMs, settings_.session_timeout),
+        step);
 }
 
 void StreamsGroups::watch_revocation(const std::string& id, const std::string& member, Turn step) {

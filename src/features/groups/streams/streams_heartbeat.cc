@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/settings/resources.h"
 #include "features/groups/group_type.h"
 #include "features/groups/streams/sticky_assignor.h"
 #include "features/groups/streams/streams_groups.h"
@@ -181,12 +182,13 @@ void StreamsGroups::update_target(const HeartbeatPtr& beat, Turn step) {
     if (request.shutdown_application && group.shutdown_requester.empty())
         group.shutdown_requester = request.member_id;
     if (beat->is_first_member) {
-        const int64_t delay = cluster_.group_time(group.id, "streams.initial.rebalance.delay.ms",
-                                                  settings_.initial_rebalance_delay);
+        const int64_t delay =
+            cluster_.group_time(group.id, group_setting::kStreamsInitialRebalanceDelayMs,
+                                settings_.initial_rebalance_delay);
         group.assign_after = step.moment.now + std::chrono::milliseconds(delay);
     }
-    const int64_t interval = cluster_.group_time(group.id, "streams.assignment.interval.ms",
-                                                 settings_.assignment_interval);
+    const int64_t interval = cluster_.group_time(
+        group.id, group_setting::kStreamsAssignmentIntervalMs, settings_.assignment_interval);
     const bool is_due = step.moment.now >= group.assign_after &&
                         group.is_assignment_due(step.moment.wall, interval);
     write_then<StreamsHeartbeatResult>(is_due ? assign(group, step.moment.wall) : Write(),

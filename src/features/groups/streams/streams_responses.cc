@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/settings/resources.h"
 #include "features/groups/streams/streams_groups.h"
 
 namespace ottla::coordinator {
@@ -152,7 +153,7 @@ StreamsHeartbeatResult StreamsGroups::response(const Heartbeat& beat,
     result.missing_topics = beat.configured->missing_topics;
     add_status(beat, now, result);
 
-    int64_t interval = cluster_.group_time(group.id, "streams.heartbeat.interval.ms",
+    int64_t interval = cluster_.group_time(group.id, group_setting::kStreamsHeartbeatIntervalMs,
                                            settings_.heartbeat_interval);
     // Clients wait two intervals for a missing source topic, so that interval is never shortened.
     const bool is_waiting = beat.configured->problem ? !result.missing_topics.empty()
@@ -160,9 +161,9 @@ StreamsHeartbeatResult StreamsGroups::response(const Heartbeat& beat,
     if (is_waiting) interval = std::min(interval, kRebalanceHeartbeatMs);
     result.heartbeat_interval_ms = static_cast<int32_t>(interval);
     result.task_offset_interval_ms = static_cast<int32_t>(cluster_.group_time(
-        group.id, "streams.task.offset.interval.ms", settings_.task_offset_interval));
+        group.id, group_setting::kStreamsTaskOffsetIntervalMs, settings_.task_offset_interval));
     result.acceptable_recovery_lag = cluster_.group_time(
-        group.id, "streams.acceptable.recovery.lag", settings_.acceptable_recovery_lag);
+        group.id, group_setting::kStreamsAcceptableRecoveryLag, settings_.acceptable_recovery_lag);
 
     // A member that reports other tasks may have missed a response.
     const bool differs = beat.report.owned && *beat.report.owned != current.assigned;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/settings/share_delivery.h"
+#include "base/settings/topic.h"
 #include "config/node_facts.h"
 #include "features/share/state/dead_letter_batch.h"
 #include "protocol/create_topics.h"
@@ -18,7 +19,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kProduceTimeout{5000};
 constexpr size_t kOriginalsBytes = 512UZ * 1024;
-constexpr std::string_view kEnableSetting = "errors.deadletterqueue.group.enable";
+constexpr TopicFlagKey kEnableSetting = topic_setting::kErrorsDeadletterqueueGroupEnable;
 
 std::unexpected<Error> unfit(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
@@ -42,13 +43,13 @@ Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
     if (!source_topic) co_return fail(ErrorCode::unknown_topic_id, "the source topic was deleted");
     const auto& own = services_.metadata.image().config(metadata::ResourceType::topic, topic->name);
     const Settings& settings = services_.metadata.settings();
-    DeadLetterParams params{
-        .group = source.group,
-        .topic = source_topic->name,
-        .partition = source.partition.index,
-        .now = runtime().wall_time(),
-        .max_bytes = static_cast<size_t>(topic_number(settings, own, "max.message.bytes")),
-        .max_decompressed_bytes = services_.node.memory.decompressed_bytes};
+    DeadLetterParams params{.group = source.group,
+                            .topic = source_topic->name,
+                            .partition = source.partition.index,
+                            .now = runtime().wall_time(),
+                            .max_bytes = static_cast<size_t>(
+                                topic_number(settings, own, topic_setting::kMaxMessageBytes)),
+                            .max_decompressed_bytes = services_.node.memory.decompressed_bytes};
     if (options.copies_dead_records) {
         CO_TRY(params.originals, co_await read_originals(source.partition, records.front().offset));
     }
@@ -87,7 +88,7 @@ Task<Result<metadata::TopicPtr>> DeadLetters::find_topic(std::string name) {
     if (!topic) co_return fail(ErrorCode::unknown_topic_or_partition, "it is being created");
     if (!topic_flag(view.settings(), view.image().config(metadata::ResourceType::topic, name),
                     kEnableSetting)) {
-        co_return unfit(fmt::format("it does not have {}=true", kEnableSetting));
+        co_return unfit(fmt::format("it does not have {}=true", kEnableSetting.name));
     }
     co_return topic;
 }
@@ -98,7 +99,7 @@ Task<Status> DeadLetters::create_topic(std::string name) {
     topic.name = std::move(name);
     topic.num_partitions = -1;
     topic.replication_factor = -1;
-    topic.configs.push_back({std::string(kEnableSetting), "true"});
+    topic.configs.push_back({std::string(kEnableSetting.name), "true"});
     CO_TRY(const auto response, co_await services_.controller.send(std::move(request)));
     for (const auto& result : response.topics) {
         const ErrorCode code{result.error_code};

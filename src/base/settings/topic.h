@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// The keys of the topic settings in topic.cc that code reads.
+// pure
+#pragma once
+
+#include "ottla/setting_key.h"
+
+namespace ottla::topic_setting {
+
+inline constexpr TopicTextKey kCleanupPolicy{"cleanup.policy"};
+inline constexpr TopicNumberKey kCompressionGzipLevel{"compression.gzip.level"};
+inline constexpr TopicNumberKey kCompressionLz4Level{"compression.lz4.level"};
+inline constexpr TopicTextKey kCompressionType{"compression.type"};
+inline constexpr TopicNumberKey kCompressionZstdLevel{"compression.zstd.level"};
+inline constexpr TopicNumberKey kDeleteRetentionMs{"delete.retention.ms"};
+inline constexpr TopicFlagKey kErrorsDeadletterqueueGroupEnable{
+    "errors.deadletterqueue.group.enable"};
+inline constexpr TopicNumberKey kFlushMessages{"flush.messages"};
+inline constexpr TopicNumberKey kFlushMs{"flush.ms"};
+inline constexpr TopicTextKey kFollowerReplicationThrottledReplicas{
+    "follower.replication.throttled.replicas"};
+inline constexpr TopicNumberKey kIndexIntervalBytes{"index.interval.bytes"};
+inline constexpr TopicTextKey kLeaderReplicationThrottledReplicas{
+    "leader.replication.throttled.replicas"};
+inline constexpr TopicNumberKey kMaxCompactionLagMs{"max.compaction.lag.ms"};
+inline constexpr TopicNumberKey kMaxDecompressedMessageBytes{"max.decompressed.message.bytes"};
+inline constexpr TopicNumberKey kMaxMessageBytes{"max.message.bytes"};
+inline constexpr TopicNumberKey kMessageTimestampAfterMaxMs{"message.timestamp.after.max.ms"};
+inline constexpr TopicNumberKey kMessageTimestampBeforeMaxMs{"message.timestamp.before.max.ms"};
+inline constexpr TopicTextKey kMessageTimestampType{"message.timestamp.type"};
+inline constexpr TopicTextKey kMinCleanableDirtyRatio{"min.cleanable.dirty.ratio"};
+inline constexpr TopicNumberKey kMinCompactionLagMs{"min.compaction.lag.ms"};
+inline constexpr TopicNumberKey kMinInsyncReplicas{"min.insync.replicas"};
+inline constexpr TopicFlagKey kPreallocate{"preallocate"};
+inline constexpr TopicFlagKey kRemoteStorageEnable{"remote.storage.enable"};
+inline constexpr TopicNumberKey kRetentionBytes{"retention.bytes"};
+inline constexpr TopicNumberKey kRetentionMs{"retention.ms"};
+inline constexpr TopicNumberKey kSegmentBytes{"segment.bytes"};
+inline constexpr TopicNumberKey kSegmentIndexBytes{"segment.index.bytes"};
+inline constexpr TopicNumberKey kSegmentJitterMs{"segment.jitter.ms"};
+inline constexpr TopicNumberKey kSegmentMs{"segment.ms"};
+inline constexpr TopicFlagKey kUncleanLeaderElectionEnable{"unclean.leader.election.enable"};
+
+}  // namespace ottla::topic_setting
