@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/reactor.h"
 
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <chrono>
 
 #include "ottla/check.h"
 
@@ -41,9 +44,26 @@ void Reactor::run_deferred() {
     while (!due.empty()) due.pop_front().on_deferred();
 }
 
-void Reactor::poll(int timeout_ms) {
-    const int count =
-        ::epoll_wait(epoll_, events_.data(), static_cast<int>(events_.size()), timeout_ms);
+/// epoll_wait counts in milliseconds, which would make every timer up to one late. epoll_pwait2 needs
+/// Linux 5.11, and a sandbox may forbid it.
+int Reactor::wait_for_events(std::optional<Duration> timeout) {
+    using namespace std::chrono_literals;
+    const auto capacity = static_cast<int>(events_.size());
+    if (!timeout) return ::epoll_wait(epoll_, events_.data(), capacity, -1);
+    if (has_precise_timeouts_) {
+        const timespec precise{.tv_sec = *timeout / 1s, .tv_nsec = *timeout % 1s / 1ns};
+        const long count =
+            ::syscall(SYS_epoll_pwait2, epoll_, events_.data(), capacity, &precise, nullptr, 0UZ);
+        if (count >= 0 || errno == EINTR) return static_cast<int>(count);
+        has_precise_timeouts_ = false;
+    }
+    const int64_t rounded = std::chrono::ceil<std::chrono::milliseconds>(*timeout).count();
+    return ::epoll_wait(epoll_, events_.data(), capacity,
+                        static_cast<int>(std::min<int64_t>(rounded, INT32_MAX)));
+}
+
+void Reactor::poll(std::optional<Duration> timeout) {
+    const int count = wait_for_events(timeout);
     if (count < 0) {
         CHECK(errno == EINTR, "epoll_wait fails only when it is interrupted");
         if (interrupted_ != nullptr) interrupted_->on_events(0);

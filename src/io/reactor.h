@@ -8,9 +8,11 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "ottla/op.h"
+#include "ottla/types.h"
 
 namespace ottla::io {
 
@@ -49,11 +51,14 @@ public:
 
     void run_deferred();
     [[nodiscard]] bool has_deferred() const { return !deferred_.empty(); }
-    /// One epoll_wait and its callbacks. -1: without a timeout.
-    void poll(int timeout_ms);
+    /// One wait for events, and their callbacks.
+    void poll(std::optional<Duration> timeout);
 
 private:
+    int wait_for_events(std::optional<Duration> timeout);
+
     const int epoll_;
+    bool has_precise_timeouts_ = true;
     std::array<epoll_event, 128> events_{};
     std::span<epoll_event> undelivered_;
     LinkList<Watcher> deferred_;

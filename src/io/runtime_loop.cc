@@ -121,15 +121,14 @@ void RuntimeLoop::run_batch() {
     while (!batch.empty()) batch.pop_front().finish();
 }
 
-int RuntimeLoop::timeout_ms(Duration at_most, Instant precise) {
+std::optional<Duration> RuntimeLoop::sleep_time(Duration at_most, Instant precise) {
     const uint64_t tick = wheel_.next_tick();
     const bool has_timer = tick != TimerWheel::kNoTick;
     const Instant timer = has_timer ? Instant{kTick * static_cast<int64_t>(tick)} : kNever;
     const Instant limit = at_most == kNever.since_start ? kNever : now_ + at_most;
     const Instant until = std::min(timer, limit);
-    if (until == kNever) return -1;
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - precise);
-    return static_cast<int>(std::clamp<int64_t>(left.count(), 0, INT32_MAX));
+    if (until == kNever) return std::nullopt;
+    return std::max(until - precise, Duration{});
 }
 
 void RuntimeLoop::wait(Duration at_most) {
@@ -140,11 +139,11 @@ void RuntimeLoop::wait(Duration at_most) {
         stats_.busy += idle_from - now_;
         note_delay(idle_from - now_);
     }
-    const int timeout = sleeps ? timeout_ms(at_most, idle_from) : 0;
+    const std::optional<Duration> timeout = sleeps ? sleep_time(at_most, idle_from) : Duration{};
     reactor_.poll(timeout);
     read_clock();
     // A late wake-up means that the process was paused or got no CPU.
-    if (timeout >= 0) note_delay(now_ - idle_from - std::chrono::milliseconds(timeout));
+    if (timeout) note_delay(now_ - idle_from - *timeout);
 }
 
 void RuntimeLoop::note_delay(Duration delay) {

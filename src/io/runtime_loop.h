@@ -65,7 +65,7 @@ private:
     void run_turn();
     void run_batch();
     void wait(Duration at_most);
-    [[nodiscard]] int timeout_ms(Duration at_most, Instant precise);
+    [[nodiscard]] std::optional<Duration> sleep_time(Duration at_most, Instant precise);
     void note_delay(Duration delay);
     void read_clock();
     [[nodiscard]] bool has_work() { return !ready_[filling_].empty() || !own_messages_.empty(); }

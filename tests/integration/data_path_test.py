@@ -120,6 +120,29 @@ class Signals(Case):
             broker.stop()
 
 
+class WithoutPreciseTimeouts(Broker):
+    """As on Linux before 5.11. With -D, the broker stays our child."""
+
+    def command(self):
+        self.trace = pathlib.Path(self.directory, "trace")
+        return ["strace", "-D", "-f", "-o", str(self.trace), "-e", "trace=epoll_pwait2",
+                "-e", "inject=epoll_pwait2:error=ENOSYS", *super().command()]
+
+
+class Timers(Case):
+    def test_a_fetch_times_out_where_epoll_pwait2_is_missing(self):
+        if subprocess.run(["strace", "-D", "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("this process may not trace others")
+        with WithoutPreciseTimeouts("ottla.shards=2") as broker:
+            wire = self.connect(broker)
+            wire.create_topic("t", 1)
+            self.assertEqual(wire.produce("t", SMALL), (0, 0))
+            body = struct.pack(">iiiibi", -1, 20, 1, 1 << 20, 0, 1) + text("t")
+            wire.send(1, 6, body + struct.pack(">iiqqi", 1, 0, 1, -1, 1 << 20))
+            self.assertNotIn(b"one record", wire.receive()[1])
+            self.assertEqual(broker.trace.read_text().count("INJECTED"), 2, "each shard tries it once")
+
+
 class SocketBuffers(Case):
     def buffers(self, *overrides):
         """(receive, send) of an accepted connection, which the kernel reports doubled."""
