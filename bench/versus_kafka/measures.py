@@ -9,6 +9,7 @@ import sys
 import time
 
 import brokers
+import disk
 import machine
 import perf_tools
 
@@ -117,8 +118,15 @@ def cost_to_machine(bench, broker, topic):
     return found if device_before is None else found | {"in_device_bytes": (device_after - device_before) / produced}
 
 
+def disk_rate(bench: Bench, pattern: disk.Pattern, logs: int, in_flight: int) -> float:
+    bench.wait_until_idle()
+    return pattern(bench.parent, logs, in_flight, bench.warmup, bench.seconds)
+
+
 def bytes_in_and_out(bench, system):
     """64 KB batches of 1 KB records to 8 partitions, 2 connections with 8 requests in flight; then the same read."""
+    if system == "disk":
+        return {"in_mb_s": disk_rate(bench, disk.written_once, 8, 16 * 64 * disk.KIB) / 1e6}
     broker, topic = bench.broker(system), bench.fresh_topic()
     gone_soon = ("--config", "file.delete.delay.ms=1000")
     written = closed_loop(bench, broker, "produce", topic, *gone_soon)
@@ -132,6 +140,8 @@ def bytes_in_and_out(bench, system):
 
 def durable(bench, contestant):
     """4 KB batches to 100 partitions, 8 connections with 8 in flight."""
+    if contestant == "disk":
+        return {"records_s": disk_rate(bench, disk.through_journal, 100, 64 * 4 * disk.KIB) / disk.KIB}
     system, _, flush = contestant.partition("+")
     broker, topic = bench.broker(system), bench.fresh_topic()
     configs = ["--config", "file.delete.delay.ms=1000"] + (["--config", "flush.messages=1"] if flush else [])
@@ -293,6 +303,9 @@ def warm_up(bench, cluster, step):
 def three_nodes(bench, system):
     """acks=all on three processes, whose data share a disk: 64 KB batches as fast as they go, then 500 single records
     a second."""
+    if system == "disk":
+        copies = len(brokers.NODES)
+        return {"in_mb_s": disk_rate(bench, disk.written_once, copies * 9, copies * 12 * 64 * disk.KIB) / copies / 1e6}
     cluster = brokers.Cluster(system, bench.parent, bench.programs)
     try:
         cluster.start()
@@ -325,8 +338,8 @@ def three_nodes(bench, system):
 
 # name: (function, contestants). The first contestant is the one the others are compared with.
 MEASURES = {
-    "bytes": (bytes_in_and_out, ["kafka", "ottla"]),
-    "durable": (durable, ["kafka", "kafka+flush", "ottla"]),
+    "bytes": (bytes_in_and_out, ["kafka", "ottla", "disk"]),
+    "durable": (durable, ["kafka", "kafka+flush", "ottla", "disk"]),
     "small": (small, ["kafka", "ottla"]),
     "transactions": (transactions, ["kafka", "ottla"]),
     "share": (share, ["kafka", "ottla"]),
@@ -335,5 +348,5 @@ MEASURES = {
     "java": (java_clients, ["kafka", "ottla"]),
     "start": (start, ["kafka", "ottla"]),
     "kill": (kill, ["kafka", "ottla"]),
-    "three-nodes": (three_nodes, ["kafka", "ottla"]),
+    "three-nodes": (three_nodes, ["kafka", "ottla", "disk"]),
 }

@@ -25,7 +25,8 @@ def arguments():
     parser.add_argument("--only", action="append", choices=list(measures.MEASURES), metavar="NAME",
                         help="only this measure, repeatable: " + ", ".join(measures.MEASURES))
     parser.add_argument("--quick", action="store_true", help="short rounds, to see that everything works")
-    parser.add_argument("--system", choices=["ottla", "kafka"], help="only one of the two, without ratios")
+    parser.add_argument("--system", choices=["ottla", "kafka", "disk"],
+                        help="only this contestant, without ratios; disk is the synced writes alone")
     parser.add_argument("--output", choices=["table", "json"], default="table")
     parser.add_argument("--directory", default=str(machine.ROOT / "build"), help="where the brokers' data goes")
     parser.add_argument("--touch-gib", type=float, default=3, help="memory touched and freed before each timed step")
@@ -41,7 +42,7 @@ def arguments():
 def programs_of(options):
     found = {"ottla": os.path.join(options.programs, "ottla"), "load": os.path.join(options.programs, "ottla_load"),
              "jars": ""}
-    if options.system != "ottla":
+    if options.system in (None, "kafka"):
         subprocess.run([brokers.KAFKA, "install"], check=True, stdin=subprocess.DEVNULL, stdout=sys.stderr)
         found["jars"] = subprocess.run([brokers.KAFKA, "jars"], check=True, stdout=subprocess.PIPE,
                                        text=True).stdout.strip()
