@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// LookupCache: remembers lookups in an ordered map that is searched for every batch. A hit reads one slot, where the
-// map reads a node for each level. Keys that share a slot replace each other, so the worst case is the map's.
+// LookupCache: remembers lookups in an ordered map that is searched for every batch. A hit reads a few adjacent slots,
+// where the map reads a node for each level. Keys of a full bucket replace each other.
 //
 // Invariant: the owner calls `erase` before a value goes.
 // pure
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -21,17 +23,22 @@ public:
     template <class Map>
     Value* find(const Map& map, const Key& key, uint64_t hash) {
         if (map.empty()) return nullptr;
-        if (slots_.size() < 2 * map.size()) slots_.assign(std::bit_ceil(2 * map.size()), Slot());
-        Slot& slot = slot_of(hash);
-        if (slot.value != nullptr && slot.key == key) return slot.value;
+        if (const size_t wanted = map.size() / 2 + 2; buckets_.size() < wanted) {
+            buckets_.assign(std::bit_ceil(wanted), Bucket());
+        }
+        Bucket& bucket = bucket_of(hash);
+        for (const Slot& slot : bucket) {
+            if (slot.value != nullptr && slot.key == key) return slot.value;
+        }
         const auto found = map.find(key);
         if (found == map.end()) return nullptr;
-        slot = {key, std::to_address(found->second)};
-        return slot.value;
+        std::shift_right(bucket.begin(), bucket.end(), 1);
+        bucket.front() = {key, std::to_address(found->second)};
+        return bucket.front().value;
     }
 
     void erase(uint64_t hash) {
-        if (!slots_.empty()) slot_of(hash).value = nullptr;
+        if (!buckets_.empty()) bucket_of(hash) = {};
     }
 
 private:
@@ -39,14 +46,15 @@ private:
         Key key{};
         Value* value = nullptr;
     };
+    using Bucket = std::array<Slot, 6>;
 
-    Slot& slot_of(uint64_t hash) {
+    Bucket& bucket_of(uint64_t hash) {
         // Fibonacci hashing spreads consecutive numbers, and every n-th of them, evenly.
         constexpr uint64_t kGoldenRatio = 0x9e3779b97f4a7c15U;
-        return slots_[hash * kGoldenRatio >> (64 - std::countr_zero(slots_.size()))];
+        return buckets_[hash * kGoldenRatio >> (64 - std::countr_zero(buckets_.size()))];
     }
 
-    std::vector<Slot> slots_;
+    std::vector<Bucket> buckets_;
 };
 
 }  // namespace ottla

@@ -28,5 +28,26 @@ TEST(LookupCache, AgreesWithItsMapWhileKeysComeGoAndCollide) {
     }
 }
 
+TEST(LookupCache, FewRandomKeysReplaceEachOther) {
+    struct CountingMap : std::map<uint64_t, int*> {
+        [[nodiscard]] auto find(uint64_t key) const {
+            ++lookups;
+            return map::find(key);
+        }
+        mutable int lookups = 0;
+    };
+    CountingMap values;
+    int value = 0;
+    for (uint64_t id = 1; values.size() < 1000; id = id * 6364136223846793005U + 1) {
+        values[id ^ (id >> 29U)] = &value;
+    }
+    LookupCache<uint64_t, int> cache;
+    for (int pass = 0; pass < 2; ++pass) {
+        values.lookups = 0;
+        for (const auto& [id, wanted] : values) ASSERT_EQ(cache.find(values, id, id), wanted);
+    }
+    EXPECT_LT(values.lookups, 50);
+}
+
 }  // namespace
 }  // namespace ottla

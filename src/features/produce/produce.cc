@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/produce/produce.h"
 
+#include <algorithm>
+#include <array>
+#include <span>
+
+#include "base/prefetch.h"
 #include "features/produce/apis.h"
 #include "shard/limit_log.h"
 #include "shard/metadata_view.h"
@@ -11,6 +16,22 @@
 namespace ottla::broker {
 
 namespace {
+
+constexpr size_t kPrefetchedItems = 16;
+
+void prefetch_partitions(const PartitionTable& table, std::span<const AppendItem> items) {
+    std::array<replication::Partition*, kPrefetchedItems> partitions{};
+    size_t count = 0;
+    for (const AppendItem& item : items.first(std::min(items.size(), kPrefetchedItems))) {
+        if (item.records)
+            prefetch_bytes(item.records->data(), std::min(item.records->size(), 256UZ));
+        if (auto* const partition = table.find(item.key)) partitions[count++] = partition;
+    }
+    std::array<const storage::Log*, kPrefetchedItems> logs{};
+    for (size_t i = 0; i < count; ++i) logs[i] = &partitions[i]->log();
+    storage::Log::prefetch_for_append(std::span(logs).first(count));
+    for (size_t i = 0; i < count; ++i) prefetch(*partitions[i]);
+}
 
 AppendOutcome append_error(Error why) {
     return std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
@@ -205,6 +226,8 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
     std::vector<Task<Status>> late;
     std::vector<EnteringItem> entering;
     for (size_t i = 0; i < items.size(); ++i) {
+        if (i % kPrefetchedItems == 0)
+            prefetch_partitions(partitions_, std::span(items).subspan(i));
         AppendItem& item = items[i];
         if (enters_transaction(item, options)) {
             entering.push_back({item, outcomes[i]});

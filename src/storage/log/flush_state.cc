@@ -27,6 +27,7 @@ Chain part_of(const Chain& bytes, uint64_t skipped, uint64_t size) {
 namespace {
 
 constexpr uint64_t kMinDirectBytes = 64;
+constexpr uint64_t kSeveralSegments = UINT64_MAX / 2;
 
 /// The run ends at `run.end`, which may be inside its last batch.
 void note_partial_batch(FlushRun& run, const LogTail& tail) {
@@ -45,16 +46,21 @@ uint64_t FlushState::readable_end(Offset segment_base, uint64_t size) const {
     return segment_base == unwritten->segment_base ? unwritten->position : 0;
 }
 
-bool FlushState::has_work(size_t least, Offset durable_end) const {
-    if (next_ >= tail_.end()) return false;
-    const TailBatch& first = tail_.at(next_);
-    if (least == 0) return first.group->durable;
-    const TailBatch& newest = tail_.back();
-    if (newest.segment_base == first.segment_base &&
-        newest.position_end() - first.position < least) {
-        return false;
+void FlushState::append(const TailBatch& batch) {
+    if (next_ == tail_.end()) {
+        max_pending_bytes_ = 0;
+    } else if (batch.position == 0) {
+        max_pending_bytes_ = kSeveralSegments;
     }
+    max_pending_bytes_ += batch.bytes;
+    tail_.push_back(batch);
+}
+
+bool FlushState::has_work(size_t least, Offset durable_end) const {
+    if (next_ >= tail_.end() || max_pending_bytes_ < least) return false;
+    const TailBatch& first = tail_.at(next_);
     if (!first.group->durable) return false;
+    if (least == 0) return true;
     uint64_t behind = tail_.find(durable_end);
     // Of a relaxed log the end runs ahead of the journal's syncs.
     while (behind > next_ && !tail_.at(behind - 1).group->durable) --behind;
@@ -140,6 +146,9 @@ uint64_t FlushState::finish(const FlushRun& run) {
     if (counted > run.first) {
         next_ = counted;
         written_part_ = 0;
+    }
+    if (next_ < tail_.end() && tail_.at(next_).segment_base == tail_.back().segment_base) {
+        max_pending_bytes_ = tail_.back().position_end() - tail_.at(next_).position;
     }
     // A batch of which a part is written may have been cut away meanwhile; another took its number.
     if (run.part > 0 && end == run.behind && counted == run.whole) written_part_ = run.part;

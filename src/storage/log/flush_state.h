@@ -72,7 +72,7 @@ public:
     /// Are `least` durable bytes not in their file yet, or the end of a segment? 0: any.
     [[nodiscard]] bool has_work(size_t least, Offset durable_end) const;
 
-    void append(const TailBatch& batch) { tail_.push_back(batch); }
+    void append(const TailBatch& batch);
 
     /// has_work(0) is true.
     [[nodiscard]] FlushRun next_run(const FlushRules& rules) const;
@@ -104,6 +104,9 @@ private:
     const TestFaults faults_;
     LogTail tail_;
     uint64_t next_ = 0;
+    /// At least the bytes from batch `next_` on; kSeveralSegments or more if they may be of several
+    /// segments. It spares `has_work`, which runs for every log of every commit, reading the tail.
+    uint64_t max_pending_bytes_ = 0;
     /// So many bytes of batch `next_` are in its file: the blocks of the run before reached so far.
     uint32_t written_part_ = 0;
     /// Batches of the run under way count up to here.

@@ -11,6 +11,7 @@
 #include "storage/log/producer_recovery.h"
 #include "storage/log/shard_directory.h"
 #include "base/coordinator_topics.h"
+#include "base/prefetch.h"
 
 namespace ottla::storage {
 
@@ -50,7 +51,33 @@ std::unexpected<Error> refuse_for_space(LogParts& log, const BatchView& batch) {
 bool is_coordinator_log(const TopicPartition& name) {
     return find_coordinator_topic(name.topic) != nullptr;
 }
+
+void note_epoch(LogEpochs& epochs, LeaderEpoch epoch, Offset base, bool is_leader) {
+    epochs.end_begun();
+    if (epoch < LeaderEpoch{0}) return;
+    const auto latest = epochs.table().latest();
+    if (!latest || latest->epoch < epoch) {
+        epochs.assign(epoch, base);
+    } else if (is_leader && epoch < latest->epoch) {
+        epochs.correct(epoch, base);
+    }
+}
 }  // namespace
+
+// Each loop follows one more pointer, and is short enough for the processor to run ahead in it.
+void Log::prefetch_for_append(std::span<const Log* const> logs) {
+    for (const Log* log : logs) prefetch(log->parts_->segments);
+    for (const Log* log : logs) prefetch(*log->parts_);
+    for (const Log* log : logs) {
+        const LogParts& parts = *log->parts_;
+        parts.flush.tail().prefetch_end();
+        if (!parts.segments.empty()) prefetch(parts.segments.back());
+        prefetch_bytes(parts.epochs.table().entries().data(), 1);
+    }
+    for (const Log* log : logs) {
+        if (!log->parts_->segments.empty()) prefetch(log->parts_->segments.active());
+    }
+}
 
 Result<AppendResult> Log::append(const AppendRequest& request) {
     LogParts& log = *parts_;
@@ -111,15 +138,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     segment.note_append(stored);
     log.flush.append(entry);
     log.home.space().claim(disk_cost(entry.bytes, reserved));
-    log.epochs.end_begun();
-    const auto latest = log.epochs.table().latest();
-    if (stored.leader_epoch() >= LeaderEpoch{0} &&
-        (!latest || latest->epoch < stored.leader_epoch())) {
-        log.epochs.assign(stored.leader_epoch(), base);
-    } else if (leads && stored.leader_epoch() >= LeaderEpoch{0} &&
-               stored.leader_epoch() < latest->epoch) {
-        log.epochs.correct(stored.leader_epoch(), base);
-    }
+    note_epoch(log.epochs, stored.leader_epoch(), base, leads);
     feed_segment(log.producers, stored, segment);
     log.effects.snapshot_follows(*place.group);
     log.ends.extend(last + 1);

@@ -144,6 +144,8 @@ public:
     /// batches is answered with the original offsets and nothing is appended (trap 34): it may
     /// still be on its way to the disk, so await durable_end for it as for any other.
     Result<AppendResult> append(const AppendRequest& request);
+    /// Only a hint (base/prefetch.h).
+    static void prefetch_for_append(std::span<const Log* const> logs);
 
     /// Whole batches from the one that holds `from` (or the first behind it) up to `upper`, at most
     /// max_bytes, from memory. at_least_one: the first batch whatever its size. would_block: not in

@@ -10,6 +10,9 @@ namespace {
 /// iovec.
 constexpr size_t kSmallBatch = 4096;
 constexpr size_t kLargestCopy = 256UZ * 1024;
+/// A log's small batches are scattered over the journal, so the processor cannot predict them.
+constexpr uint64_t kPrefetchDistance = 8;
+constexpr size_t kMaxPrefetchBytes = 256;
 
 }  // namespace
 
@@ -29,6 +32,11 @@ Chain LogTail::gather(uint64_t from, uint64_t to) const {
         BlockRef block = make_block(run_bytes);
         std::byte* into = block->data();
         for (; from < run_end; ++from) {
+            if (from + kPrefetchDistance < run_end) {
+                const TailBatch& later = at(from + kPrefetchDistance);
+                prefetch_bytes(later.group->chunk->block->data() + later.in_chunk,
+                               std::min<size_t>(later.bytes, kMaxPrefetchBytes));
+            }
             const TailBatch& batch = at(from);
             std::memcpy(into, batch.group->chunk->block->data() + batch.in_chunk, batch.bytes);
             into += batch.bytes;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/capacity.h"
+#include "base/prefetch.h"
 #include "ottla/buffer.h"
 #include "ottla/types.h"
 #include "storage/journal/journal_memory.h"
@@ -42,6 +43,11 @@ public:
     }
     [[nodiscard]] const TailBatch& front() const { return at(begin()); }
     [[nodiscard]] const TailBatch& back() const { return batches_.back(); }
+    /// Where the next batch goes, which may be two cache lines.
+    void prefetch_end() const {
+        const size_t count = std::min(2UZ, batches_.capacity() - batches_.size());
+        prefetch_bytes(batches_.data() + batches_.size(), count * sizeof(TailBatch));
+    }
 
     void push_back(const TailBatch& batch) { batches_.push_back(batch); }
     void pop_back() { batches_.pop_back(); }

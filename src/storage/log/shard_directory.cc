@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/prefetch.h"
 #include "storage/log/log_parts.h"
 
 namespace ottla::storage {
@@ -232,9 +233,13 @@ void ShardDirectory::group_written(const JournalGroup& group) {
 void ShardDirectory::group_durable(const JournalGroup& group) {
     checkpointer_.note_append();
     space_.journal_goes_on();
+    const auto log_at = [&](size_t i) {
+        return i < group.marks.size() ? find(group.marks[i].instance) : nullptr;
+    };
     // By index: an observer may append, which marks a later group, never this one.
     for (size_t i = 0; i < group.marks.size(); ++i) {
-        LogParts* log = find(group.marks[i].instance);
+        if (const LogParts* later = log_at(i + 2)) prefetch(*later);
+        LogParts* log = log_at(i);
         if (log == nullptr) continue;
         log->advance_durable(group.marks[i].end);
         flusher_.note_work(*log);

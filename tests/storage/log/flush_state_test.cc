@@ -66,6 +66,24 @@ TEST(FlushState, ARunTakesDurableBatchesOfOneSegment) {
     EXPECT_EQ(bench.flush.readable_end(Offset{2}, 700), 300U) << "what follows is not in the file";
 }
 
+TEST(FlushState, WorkIsDueWithEnoughBytesOrTheEndOfASegment) {
+    FlushBench bench;
+    bench.append(600);
+    const FlushRun run = bench.run_of();
+    EXPECT_FALSE(bench.flush.has_work(1000, bench.end));
+    bench.append(400);
+    EXPECT_TRUE(bench.flush.has_work(1000, bench.end));
+    bench.write(run);
+    EXPECT_TRUE(bench.flush.has_work(400, bench.end));
+    EXPECT_FALSE(bench.flush.has_work(401, bench.end));
+    bench.roll();
+    bench.append(100);
+    EXPECT_TRUE(bench.flush.has_work(1000, bench.end));
+    bench.write(bench.run_of());
+    EXPECT_TRUE(bench.flush.has_work(100, bench.end));
+    EXPECT_FALSE(bench.flush.has_work(101, bench.end));
+}
+
 TEST(FlushState, ADirectRunEndsWithABlockAndTheNextOneGoesOnThere) {
     FlushBench bench;
     for (int i = 0; i < 3; ++i) bench.append(3000);
