@@ -6,9 +6,13 @@ usage: clang_tidy.py PROGRAM BUILD_TREE FILE...
 
 Most of clang-tidy's time goes into the headers that a file includes, so the given files of one unit
 (cmake/ottla.cmake) are checked together. Headers that none of them includes are checked in a unit of their own.
+Units with the same flags and different private names are joined further. If such a batch fails, which joining may
+have caused, its units are checked one by one, and that result counts.
 """
 
 import concurrent.futures
+import functools
+import itertools
 import json
 import os
 import pathlib
@@ -23,6 +27,12 @@ from source import Tree  # noqa: E402
 from units import with_headers  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+MAX_BATCH_FILES = 30
+# What a line at namespace scope declares: a type or alias, or the name before its first bracket or equals sign.
+DECLARED = re.compile(r"^(?:(?:struct|class|enum class|enum) (\w+)|using [\w:]*?(\w+)(?: =|;)"
+                      r"|(?!namespace|template)[\w\[][^(={\n]* (\w+)(?: =|[({\[]))", re.MULTILINE)
+# Puts clang-tidy's heap on huge pages.
+ENVIRONMENT = os.environ | {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"}
 
 
 def members(unit):
@@ -57,13 +67,43 @@ def jobs(build, wanted):
         yield flags, [path]
 
 
+def declared_names(files):
+    return {"".join(groups) for path in files for groups in DECLARED.findall(path.read_text())}
+
+
+def batches(units):
+    """(flags, units) for the given (flags, files), the largest first."""
+    found = []
+    for flags, files in units:
+        names = declared_names(files)
+        for their_flags, joined, taken in found:
+            if their_flags == flags and not names & taken and sum(map(len, [files, *joined])) <= MAX_BATCH_FILES:
+                joined.append(files)
+                taken.update(names)
+                break
+        else:
+            found.append((flags, [files], names))
+    return sorted(((flags, joined) for flags, joined, _ in found), key=lambda batch: -sum(map(len, batch[1])))
+
+
+def check_batch(run, flags, units):
+    """The results of `run(flags, files)` that count."""
+    if len(units) > 1:
+        # The build checks the compiler's warnings, and joined files shadow each other's names.
+        done = run([*flags, "-w"], [path for files in units for path in files])
+        if done.returncode == 0:
+            return [done]
+        print(f"clang-tidy: checking {len(units)} units one by one, after:", *done.stdout.splitlines()[:1], flush=True)
+    return [run(flags, files) for files in units]
+
+
 def check(program, build, pattern, flags, files):
     with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=build) as unit:
         unit.writelines(f'#include "{path}"\n' for path in files)
         unit.flush()
         command = [program, "--quiet", f"--config-file={ROOT / '.clang-tidy'}", "--warnings-as-errors=*",
                    f"--header-filter={pattern}", unit.name, "--", *flags, "-fno-caret-diagnostics"]
-        return subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
+        return subprocess.run(command, cwd=build, env=ENVIRONMENT, capture_output=True, text=True, check=False)
 
 
 def main(program, build, *names):
@@ -72,7 +112,9 @@ def main(program, build, *names):
     pattern = "/(" + "|".join(re.escape(str(path.relative_to(ROOT))) for path in wanted) + ")$"
     failed, printed = False, set()
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for done in pool.map(lambda job: check(program, build, pattern, *job), jobs(build, wanted)):
+        run = functools.partial(check, program, build, pattern)
+        results = pool.map(lambda batch: check_batch(run, *batch), batches(jobs(build, wanted)))
+        for done in itertools.chain.from_iterable(results):
             findings = [line for line in done.stdout.splitlines() if ": error: " in line]
             for line in findings if findings or done.returncode == 0 else done.stderr.splitlines():
                 if line not in printed:

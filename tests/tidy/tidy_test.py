@@ -9,6 +9,7 @@ import unittest
 from unittest import mock
 
 sys.dont_write_bytecode = True
+import clang_tidy  # noqa: E402
 import tidy  # noqa: E402
 from new_files import has_suffix  # noqa: E402
 from source import RULES  # noqa: E402
@@ -230,6 +231,27 @@ class TidyTest(unittest.TestCase):
                 script.write_text(text)
                 self.assertEqual(has_suffix(script, [".py"]), is_python)
                 self.assertFalse(has_suffix(script, [".h", ".cc"]))
+
+
+class ClangTidyBatches(unittest.TestCase):
+    def test_units_are_joined_unless_their_flags_differ_or_their_names_collide(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        a, b, c, d = files = [folder / name for name in "abcd"]
+        for path, text in zip(files, ("constexpr int kMax = 1;\n", "struct B {};\n", "const int kMax{2};\n", ""),
+                              strict=True):
+            path.write_text(text)
+        found = clang_tidy.batches([(["-O1"], [a]), (["-O1"], [b]), (["-O1"], [c]), (["-O0"], [d])])
+        self.assertEqual(found, [(["-O1"], [[a], [b]]), (["-O1"], [[c]]), (["-O0"], [[d]])])
+
+    def test_a_finding_in_a_batch_is_reported_for_its_unit(self):
+        def run(_flags, files):
+            return mock.Mock(returncode=int("bad" in files), stdout="")
+
+        def codes(units):
+            return [done.returncode for done in clang_tidy.check_batch(run, [], units)]
+
+        self.assertEqual(codes([["good"], ["fine"]]), [0])
+        self.assertEqual(codes([["good"], ["bad"]]), [0, 1])
 
 
 if __name__ == "__main__":
