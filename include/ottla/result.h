@@ -8,9 +8,14 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
+#include <new>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
+
+#include "ottla/check.h"
 
 namespace ottla {
 
@@ -193,7 +198,197 @@ struct [[nodiscard]] Error {
 };
 
 template <class T>
-using Result = std::expected<T, Error>;
+class Result;
+
+namespace detail {
+
+/// An error that TRY moves from one Result into the next, without a temporary in between.
+struct PropagatedError {
+    Error* error;
+};
+inline PropagatedError propagate(Error&& error) noexcept { return {&error}; }
+template <class E>
+std::unexpected<E> propagate(E error) {
+    return std::unexpected(std::move(error));
+}
+
+template <class T>
+inline constexpr bool kIsResult = false;
+template <class T>
+inline constexpr bool kIsResult<Result<T>> = true;
+
+// These use the compiler's built-in traits, because the library's instantiate several classes each.
+template <class U>
+concept Failure = __is_same(__remove_cvref(U), std::unexpected<Error>) ||
+                  __is_same(__remove_cvref(U), PropagatedError);
+template <class T, class U>
+concept ConstructibleFrom = __is_constructible(T, U);
+/// A Result converts to bool, but is never the value of a Result<bool>.
+template <class U, class T>
+concept ValueFor =
+    !Failure<U> && !__is_same(__remove_cvref(U), Result<T>) &&
+    !(__is_same(T, bool) && kIsResult<__remove_cvref(U)>) && __is_constructible(T, U);
+
+}  // namespace detail
+
+/// A value or an Error: the part of std::expected<T, Error> that we use. The program has hundreds of
+/// these types, and the standard one takes several times as long to compile.
+template <class T>
+class Result {
+public:
+    using value_type = T;
+
+    Result() : value_() {}
+    template <detail::ValueFor<T> U = T>
+    explicit(!__is_convertible(U, T)) Result(U&& value)
+        : value_(static_cast<T>(std::forward<U>(value))) {}
+    Result(const std::unexpected<Error>& failure) : error_(failure.error()), has_value_(false) {}
+    Result(std::unexpected<Error>&& failure) noexcept
+        : error_(std::move(failure.error())), has_value_(false) {}
+    Result(detail::PropagatedError failure) noexcept
+        : error_(std::move(*failure.error)), has_value_(false) {}
+    template <class U>
+        requires(!__is_same(T, U) && detail::ConstructibleFrom<T, U> &&
+                 !detail::ConstructibleFrom<T, Result<U>>)
+    explicit(!__is_convertible(U, T)) Result(Result<U> other) : has_value_(other.has_value()) {
+        if (has_value_)
+            ::new (&value_) T(static_cast<T>(*std::move(other)));
+        else
+            ::new (&error_) Error(std::move(other).error());
+    }
+    Result(const Result& other)
+        requires detail::ConstructibleFrom<T, const T&>
+        : has_value_(other.has_value_) {
+        if (has_value_)
+            ::new (&value_) T(other.value_);
+        else
+            ::new (&error_) Error(other.error_);
+    }
+    Result(Result&& other) noexcept : has_value_(other.has_value_) {
+        if (has_value_)
+            ::new (&value_) T(std::move(other.value_));
+        else
+            ::new (&error_) Error(std::move(other.error_));
+    }
+    Result& operator=(Result other) noexcept {
+        this->~Result();
+        return *::new (this) Result(std::move(other));
+    }
+    ~Result() {
+        if (has_value_)
+            value_.~T();
+        else
+            error_.~Error();
+    }
+
+    [[nodiscard]] bool has_value() const noexcept { return has_value_; }
+    explicit operator bool() const noexcept { return has_value_; }
+
+    T* operator->() noexcept {
+        DCHECK(has_value_, "the result has a value");
+        return &value_;
+    }
+    const T* operator->() const noexcept {
+        DCHECK(has_value_, "the result has a value");
+        return &value_;
+    }
+    T& operator*() & noexcept { return *operator->(); }
+    const T& operator*() const& noexcept { return *operator->(); }
+    T&& operator*() && noexcept { return std::move(*operator->()); }
+
+    /// Like `*`, but checked in every build.
+    template <class Self>
+    decltype(auto) value(this Self&& self) {
+        CHECK(self.has_value(), self.error().detail.c_str());
+        return *std::forward<Self>(self);
+    }
+    template <class Self, class U = T>
+    T value_or(this Self&& self, U&& otherwise) {
+        if (self.has_value()) return *std::forward<Self>(self);
+        return static_cast<T>(std::forward<U>(otherwise));
+    }
+
+    Error& error() & noexcept {
+        DCHECK(!has_value_, "the result is an error");
+        return error_;
+    }
+    const Error& error() const& noexcept {
+        DCHECK(!has_value_, "the result is an error");
+        return error_;
+    }
+    Error&& error() && noexcept { return std::move(error()); }
+
+    /// Compares with another Result, a failure or a value.
+    template <class U>
+    bool operator==(const U& other) const {
+        if constexpr (detail::kIsResult<U>) {
+            return other ? *this == *other : !has_value_ && error_ == other.error();
+        } else if constexpr (detail::Failure<U>) {
+            return !has_value_ && error_ == other.error();
+        } else {
+            return has_value_ && std::equal_to<>()(value_, other);
+        }
+    }
+
+private:
+    union {
+        T value_;
+        Error error_;
+    };
+    bool has_value_ = true;
+};
+
+template <>
+class Result<void> {
+public:
+    using value_type = void;
+
+    Result() noexcept {}
+    Result(const std::unexpected<Error>& failure) : error_(failure.error()), has_value_(false) {}
+    Result(std::unexpected<Error>&& failure) noexcept
+        : error_(std::move(failure.error())), has_value_(false) {}
+    Result(detail::PropagatedError failure) noexcept
+        : error_(std::move(*failure.error)), has_value_(false) {}
+    Result(const Result& other) : has_value_(other.has_value_) {
+        if (!has_value_) ::new (&error_) Error(other.error_);
+    }
+    Result(Result&& other) noexcept : has_value_(other.has_value_) {
+        if (!has_value_) ::new (&error_) Error(std::move(other.error_));
+    }
+    Result& operator=(Result other) noexcept {
+        this->~Result();
+        return *::new (this) Result(std::move(other));
+    }
+    ~Result() {
+        if (!has_value_) error_.~Error();
+    }
+
+    [[nodiscard]] bool has_value() const noexcept { return has_value_; }
+    explicit operator bool() const noexcept { return has_value_; }
+    void operator*() const noexcept { DCHECK(has_value_, "the status is a success"); }
+    void value() const { CHECK(has_value_, error_.detail.c_str()); }
+
+    Error& error() & noexcept {
+        DCHECK(!has_value_, "the status is an error");
+        return error_;
+    }
+    const Error& error() const& noexcept {
+        DCHECK(!has_value_, "the status is an error");
+        return error_;
+    }
+    Error&& error() && noexcept { return std::move(error()); }
+
+    bool operator==(const Result& other) const {
+        return has_value_ == other.has_value_ && (has_value_ || error_ == other.error_);
+    }
+
+private:
+    union {
+        Error error_;
+    };
+    bool has_value_ = true;
+};
+
 using Status = Result<void>;
 
 [[gnu::cold]] std::unexpected<Error> fail(ErrorCode code, std::string detail = {});
@@ -202,14 +397,16 @@ using Status = Result<void>;
 
 #define OTTLA_CAT2(a, b) a##b
 #define OTTLA_CAT(a, b) OTTLA_CAT2(a, b)
-#define OTTLA_TRY_IMPL(ret, tmp, decl, expr)                             \
-    auto tmp = (expr);                                                   \
-    if (!tmp) [[unlikely]] ret std::unexpected(std::move(tmp).error());  \
+#define OTTLA_TRY_IMPL(ret, tmp, decl, expr)                    \
+    auto tmp = (expr);                                          \
+    if (!tmp) [[unlikely]]                                      \
+        ret ::ottla::detail::propagate(std::move(tmp).error()); \
     decl = *std::move(tmp)
-#define OTTLA_CHECK_IMPL(ret, tmp, expr)                                 \
-    do {                                                                 \
-        auto tmp = (expr);                                               \
-        if (!tmp) [[unlikely]] ret std::unexpected(std::move(tmp).error()); \
+#define OTTLA_CHECK_IMPL(ret, tmp, expr)                            \
+    do {                                                            \
+        auto tmp = (expr);                                          \
+        if (!tmp) [[unlikely]]                                      \
+            ret ::ottla::detail::propagate(std::move(tmp).error()); \
     } while (false)
 
 /// TRY(auto x, f()); binds the value or returns the error. TRY_STATUS(f()); for a Status.

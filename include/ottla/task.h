@@ -65,15 +65,20 @@ public:
         Task get_return_object() { return Task{Handle::from_promise(*this)}; }
         template <class U>
         void return_value(U&& result) {
-            std::construct_at(&value, std::forward<U>(result));
+            static_assert(__is_constructible(T, U));
+            ::new (&value) T(static_cast<T>(std::forward<U>(result)));
             has_value = true;
         }
     };
     using Handle = std::coroutine_handle<promise_type>;
 
-    Task(Task&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}
+    /// A placeholder, which must be assigned to before it is awaited.
+    static Task empty() { return Task{Handle()}; }
+    Task(Task&& other) noexcept : handle_(other.handle_) { other.handle_ = Handle(); }
     Task& operator=(Task&& other) noexcept {
-        std::swap(handle_, other.handle_);
+        const Handle previous = handle_;
+        handle_ = other.handle_;
+        other.handle_ = previous;
         return *this;
     }
     ~Task() {
@@ -101,7 +106,7 @@ public:
     };
     using Handle = std::coroutine_handle<promise_type>;
 
-    Task(Task&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}
+    Task(Task&& other) noexcept : handle_(other.handle_) { other.handle_ = Handle(); }
     Task& operator=(Task&& other) noexcept {
         std::swap(handle_, other.handle_);
         return *this;

@@ -96,15 +96,13 @@ public:
                 return encode(context, Response());
             }
         }
-        task_.emplace(Handler(HandlerContext(context), *std::move(request)));
+        task_ = Handler(HandlerContext(context), *std::move(request));
         return std::nullopt;
     }
     std::coroutine_handle<> start(std::coroutine_handle<> waiter) override {
-        return task_->await_suspend(waiter);
+        return task_.await_suspend(waiter);
     }
-    Answer finish(const Context& context) override {
-        return encode(context, task_->await_resume());
-    }
+    Answer finish(const Context& context) override { return encode(context, task_.await_resume()); }
 
 private:
     static Answer encode(const Context& context, const Response& response) {
@@ -117,13 +115,14 @@ private:
         return result;
     }
 
-    std::optional<Task<Response>> task_;
+    Task<Response> task_ = Task<Response>::empty();
 };
 
 /// Decodes, calls the handler, encodes.
 template <auto Handler>
 Task<Answer> handle(Context context, Buffer body) {
-    return serve_call(context, std::move(body), std::make_unique<TypedCall<Handler>>());
+    // make_unique would instantiate a unique_ptr for each API.
+    return serve_call(context, std::move(body), std::unique_ptr<Call>(new TypedCall<Handler>));
 }
 
 template <auto Handler>
