@@ -25,7 +25,7 @@ bool is_of_listeners(std::string_view name) {
            std::ranges::find(kOthers, name) != std::end(kOthers);
 }
 
-std::string lower(std::string_view text) {
+std::string lowercased(std::string_view text) {
     std::string result(text);
     std::ranges::transform(result, result.begin(), [](char c) {
         return static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
@@ -33,7 +33,7 @@ std::string lower(std::string_view text) {
     return result;
 }
 
-const Setting* row_of(std::string_view name) {
+const Setting* listener_row(std::string_view name) {
     return is_of_listeners(name) ? find_broker_setting(name) : nullptr;
 }
 
@@ -45,11 +45,11 @@ const Setting* find_listener_setting(std::string_view name) {
     const size_t listener = name.find('.');
     if (listener == std::string_view::npos || listener == 0) return nullptr;
     name.remove_prefix(listener + 1);
-    if (const Setting* const row = row_of(name)) return row;
+    if (const Setting* const row = listener_row(name)) return row;
     const size_t mechanism = name.find('.');
     if (mechanism == std::string_view::npos) return nullptr;
     name.remove_prefix(mechanism + 1);
-    return is_connection_limit(name) ? nullptr : row_of(name);
+    return is_connection_limit(name) ? nullptr : listener_row(name);
 }
 
 bool is_listener_store_setting(std::string_view name) {
@@ -70,7 +70,7 @@ bool is_fixed_listener_setting(const Settings& settings, std::string_view name) 
 }
 
 std::string listener_prefix(std::string_view listener) {
-    return fmt::format("{}{}.", kPrefix, lower(listener));
+    return fmt::format("{}{}.", kPrefix, lowercased(listener));
 }
 
 bool has_own_text(const Settings& settings, std::string_view listener, TextKey key) {
@@ -89,7 +89,7 @@ std::optional<std::string> mechanism_text(const Settings& settings,
                                           std::string_view mechanism,
                                           TextKey key) {
     const std::string own =
-        fmt::format("{}{}.{}.{}", kPrefix, lower(listener), lower(mechanism), key.name);
+        fmt::format("{}{}.{}.{}", kPrefix, lowercased(listener), lowercased(mechanism), key.name);
     return settings.is_set(own) ? settings.find(own) : listener_text(settings, listener, key);
 }
 

@@ -36,7 +36,7 @@ bool is_seen(std::string_view sequence) {
         kUnseen, [code](const Range& range) { return range.first <= code && code <= range.last; });
 }
 
-void append_escaped(std::string& out, std::string_view bytes) {
+void append_hex_escapes(std::string& out, std::string_view bytes) {
     for (const char c : bytes) {
         switch (c) {
             case '\n': out += "\\n"; break;
@@ -59,7 +59,7 @@ size_t append_seen(std::string& out, std::string_view text, size_t most, bool in
         if (length != 0 && is_seen(next)) {
             out += next;
         } else {
-            append_escaped(out, next);
+            append_hex_escapes(out, next);
         }
         text.remove_prefix(next.size());
     }

@@ -19,7 +19,7 @@ constexpr std::string_view kClientProperties[] = {
 
 constexpr std::string_view kMatch{"match"};
 
-std::unexpected<Error> bad(std::string detail) {
+std::unexpected<Error> bad_config(std::string detail) {
     return fail(ErrorCode::invalid_config, std::move(detail));
 }
 
@@ -61,31 +61,32 @@ Status check_offset_reset(std::string_view value) {
         value == "earliest" || value == "latest" ||
         (value.starts_with(kByDuration) && is_duration(value.substr(kByDuration.size())));
     if (known) return {};
-    return bad(fmt::format(
+    return bad_config(fmt::format(
         "share.auto.offset.reset={}: must be earliest, latest or by_duration:PT1H", value));
 }
 
 Status check_bounds(const Settings& settings, const GroupSetting& setting, std::string_view value) {
     const std::string_view name = setting.row.name;
     if (!setting.least.empty() && number_of(value) < settings.number(NumberKey(setting.least))) {
-        return bad(fmt::format("{} must be greater than or equal to {}, which is {}", name,
-                               setting.least, settings.text(TextKey(setting.least))));
+        return bad_config(fmt::format("{} must be greater than or equal to {}, which is {}", name,
+                                      setting.least, settings.text(TextKey(setting.least))));
     }
     if (!setting.most.empty() && number_of(value) > settings.number(NumberKey(setting.most))) {
-        return bad(fmt::format("{} must be less than or equal to {}, which is {}", name,
-                               setting.most, settings.text(TextKey(setting.most))));
+        return bad_config(fmt::format("{} must be less than or equal to {}, which is {}", name,
+                                      setting.most, settings.text(TextKey(setting.most))));
     }
     return {};
 }
 
 Status check_one(const Settings& settings, std::string_view name, std::string_view given) {
     const GroupSetting* const setting = find_group_setting(name);
-    if (setting == nullptr) return bad(fmt::format("Unknown group config name: {}", name));
+    if (setting == nullptr) return bad_config(fmt::format("Unknown group config name: {}", name));
     TRY_STATUS(check_value(setting->row, given));
     const std::string value = plain_value(setting->row, given);
     if (name == group_setting::kShareAutoOffsetReset.name) return check_offset_reset(value);
     if (name == group_setting::kErrorsDeadletterqueueTopicName.name && value.starts_with("__")) {
-        return bad(fmt::format("{} must not begin with \"__\", as internal topics do", name));
+        return bad_config(
+            fmt::format("{} must not begin with \"__\", as internal topics do", name));
     }
     return check_bounds(settings, *setting, value);
 }
@@ -99,7 +100,7 @@ Status check_pattern(std::string_view pattern) {
         std::ranges::find(kClientProperties, property.front()) != std::end(kClientProperties)) {
         return {};
     }
-    return bad(fmt::format("Illegal client matching pattern: {}", pattern));
+    return bad_config(fmt::format("Illegal client matching pattern: {}", pattern));
 }
 
 }  // namespace
@@ -140,7 +141,7 @@ Status check_group_settings(const Settings& settings, const TopicOverrides& own)
         if (!own.contains(session) && !own.contains(heartbeat)) continue;
         const int64_t timeout = group_number(settings, own, GroupNumberKey(session));
         if (timeout > group_number(settings, own, GroupNumberKey(heartbeat))) continue;
-        return bad(fmt::format("{} must be greater than {}", session, heartbeat));
+        return bad_config(fmt::format("{} must be greater than {}", session, heartbeat));
     }
     return {};
 }

@@ -52,7 +52,7 @@ std::string_view trimmed(std::string_view text, std::string_view blanks = " \t\r
 constexpr std::string_view kAddressLimits = "max.connections.per.ip.overrides";
 
 /// Whether `value` fits one alternative of the bounds: a word, or a range "min..max" for numbers.
-bool fits(std::string_view alternative, std::string_view value) {
+bool fits_alternative(std::string_view alternative, std::string_view value) {
     const size_t dots = alternative.find("..");
     if (dots == std::string_view::npos) return alternative == value;
     const auto number = parse_number<double>(value);
@@ -65,7 +65,7 @@ bool fits_any(std::string_view bounds, std::string_view value) {
     if (bounds.empty()) return true;
     while (true) {
         const size_t bar = bounds.find('|');
-        if (fits(bounds.substr(0, bar), value)) return true;
+        if (fits_alternative(bounds.substr(0, bar), value)) return true;
         if (bar == std::string_view::npos) return false;
         bounds.remove_prefix(bar + 1);
     }

@@ -44,10 +44,10 @@ std::string_view word_for(ConfigOf what) {
     return "resource";
 }
 
-Status refused(ConfigOf what,
-               std::string_view name,
-               int16_t wire,
-               const std::optional<std::string>& why) {
+Status config_status(ConfigOf what,
+                     std::string_view name,
+                     int16_t wire,
+                     const std::optional<std::string>& why) {
     const auto code = static_cast<ErrorCode>(wire);
     if (code == ErrorCode::none) return {};
     return fail(code, fmt::format("{} {}: {}{}{}", word_for(what), name.empty() ? "defaults" : name,
@@ -86,7 +86,7 @@ Task<Result<std::vector<ConfigEntry>>> describe_configs(Client& client,
                        "the DescribeConfigs response does not match the requested resources");
     }
     auto& result = answer.results.front();
-    CO_TRY_STATUS(refused(what, name, result.error_code, result.error_message));
+    CO_TRY_STATUS(config_status(what, name, result.error_code, result.error_message));
     std::ranges::sort(result.configs, {}, &ConfigEntry::name);
     co_return std::move(result.configs);
 }
@@ -104,8 +104,8 @@ Task<Result<std::map<std::string, std::vector<ConfigEntry>>>> describe_topic_con
         CO_TRY(Connection * connection, co_await client.any(deadline));
         CO_TRY(auto response, co_await connection->call(std::move(request), deadline));
         for (auto& result : response.results) {
-            CO_TRY_STATUS(refused(ConfigOf::topic, result.resource_name, result.error_code,
-                                  result.error_message));
+            CO_TRY_STATUS(config_status(ConfigOf::topic, result.resource_name, result.error_code,
+                                        result.error_message));
             configs[result.resource_name] = std::move(result.configs);
         }
     }
@@ -141,7 +141,7 @@ Task<Status> alter_configs(Client& client,
     }
     CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
     for (const auto& response : answer.responses) {
-        CO_TRY_STATUS(refused(what, name, response.error_code, response.error_message));
+        CO_TRY_STATUS(config_status(what, name, response.error_code, response.error_message));
     }
     co_return Status{};
 }

@@ -13,7 +13,7 @@ namespace ottla::client {
 
 namespace {
 
-constexpr int32_t kMaxBytes = 50 * 1024 * 1024;
+constexpr int32_t kMaxFetchBytes = 50 * 1024 * 1024;
 constexpr size_t kMaxPlainBytes = 256 * 1024 * 1024;
 constexpr Duration kAnswerSlack = std::chrono::seconds(30);
 constexpr Duration kBackoff = std::chrono::milliseconds(100);
@@ -202,7 +202,7 @@ protocol::FetchRequest Consumer::request_for(const std::vector<int32_t>& partiti
         static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(wait).count());
     request.min_bytes = 1;
     request.isolation_level = static_cast<int8_t>(isolation_);
-    request.max_bytes = kMaxBytes;
+    request.max_bytes = kMaxFetchBytes;
     auto& asked = request.topics.emplace_back();
     asked.topic = topic_;
     asked.topic_id = topic.id;

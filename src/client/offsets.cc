@@ -55,7 +55,7 @@ Task<Result<std::map<BrokerId, ListOffsetsRequest>>> requests_for(
     co_return requests;
 }
 
-Status take(const ListOffsetsResponse& answer, Found& found) {
+Status take_offsets(const ListOffsetsResponse& answer, Found& found) {
     for (const auto& topic : answer.topics) {
         for (const auto& partition : topic.partitions) {
             const auto code = static_cast<ErrorCode>(partition.error_code);
@@ -81,7 +81,7 @@ Task<Result<Found>> ask_once(Client& client,
         request.isolation_level = static_cast<int8_t>(isolation);
         CO_TRY(Connection * connection, co_await client.broker(leader, deadline));
         CO_TRY(const auto answer, co_await connection->call(std::move(request), deadline));
-        CO_TRY_STATUS(take(answer, found));
+        CO_TRY_STATUS(take_offsets(answer, found));
     }
     for (const TopicPartition& wanted : partitions) {
         if (found.contains(wanted)) continue;

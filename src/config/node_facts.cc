@@ -12,19 +12,19 @@ namespace ottla::broker {
 
 namespace {
 
-Status bad(std::string_view text, std::string_view why) {
+Status bad_entry(std::string_view text, std::string_view why) {
     return fail(ErrorCode::invalid_config, fmt::format("listener \"{}\": {}", text, why));
 }
 
 Result<ListenerConfig> parse_one(std::string_view text) {
     const size_t scheme = text.find("://");
     if (scheme == std::string_view::npos || scheme == 0) {
-        TRY_STATUS(bad(text, "must have the form PLAINTEXT://host:9092"));
+        TRY_STATUS(bad_entry(text, "must have the form PLAINTEXT://host:9092"));
     }
     ListenerConfig listener{.name = listener_name(text.substr(0, scheme)), .host = {}};
     const std::string_view address = text.substr(scheme + 3);
     const size_t colon = address.rfind(':');
-    if (colon == std::string_view::npos) TRY_STATUS(bad(text, "the port is missing"));
+    if (colon == std::string_view::npos) TRY_STATUS(bad_entry(text, "the port is missing"));
     std::string_view host = address.substr(0, colon);
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
     listener.host = host;
@@ -32,7 +32,7 @@ Result<ListenerConfig> parse_one(std::string_view text) {
     const auto [end, error] =
         std::from_chars(port.data(), port.data() + port.size(), listener.port);
     if (error != std::errc() || end != port.data() + port.size()) {
-        TRY_STATUS(bad(text, "the port must be a number from 0 to 65535"));
+        TRY_STATUS(bad_entry(text, "the port must be a number from 0 to 65535"));
     }
     return listener;
 }
@@ -58,7 +58,7 @@ Result<std::vector<ListenerConfig>> parse_listeners(std::string_view text) {
         TRY(ListenerConfig one, parse_one(item));
         for (const ListenerConfig& other : listeners) {
             if (other.name == one.name)
-                TRY_STATUS(bad(item, "the listener name is used more than once"));
+                TRY_STATUS(bad_entry(item, "the listener name is used more than once"));
         }
         listeners.push_back(std::move(one));
     }

@@ -38,7 +38,7 @@ Key key_of(const AccessControlEntryRecord& record) {
             record.host,          record.operation,     record.permission_type};
 }
 
-AccessControlEntryRecord record_of(const CreateAclsRequest::AclCreation& creation) {
+AccessControlEntryRecord acl_record(const CreateAclsRequest::AclCreation& creation) {
     AccessControlEntryRecord record;
     record.resource_type = creation.resource_type;
     record.resource_name = creation.resource_name;
@@ -98,7 +98,7 @@ Decision<CreateAclsResponse> create_acls(const metadata::MetadataImage& image,
     Decision<CreateAclsResponse> decision;
     std::vector<AccessControlEntryRecord> wanted;
     for (size_t i = 0; i < request.creations.size(); ++i) {
-        AccessControlEntryRecord record = record_of(request.creations[i]);
+        AccessControlEntryRecord record = acl_record(request.creations[i]);
         const Status good = check_creation(image, acl_of(record));
         auto& result = decision.response.results.emplace_back();
         if (!good) {

@@ -35,19 +35,18 @@ Status check_match_patterns(const metadata::ConfigValues& subscription) {
 using metadata::ConfigResource;
 using metadata::ConfigValues;
 using metadata::MetadataImage;
-using metadata::ResourceType;
-using Records = std::vector<protocol::MetadataRecord>;
+using MetadataRecords = std::vector<protocol::MetadataRecord>;
 
 constexpr std::string_view kMinInSync{"min.insync.replicas"};
 constexpr std::string_view kCordonedDirectories{"cordoned.log.dirs"};
 constexpr size_t kLongestValue = std::numeric_limits<int16_t>::max();
 
 /// Kafka's numbers of what is done to a setting.
-enum class Operation : int8_t { set = 0, remove = 1, append = 2, subtract = 3 };
+enum class ConfigOperation : int8_t { set = 0, remove = 1, append = 2, subtract = 3 };
 
 struct Change {
     std::string name;
-    Operation operation = Operation::set;
+    ConfigOperation operation = ConfigOperation::set;
     std::optional<std::string> value;
 };
 
@@ -68,15 +67,15 @@ std::unexpected<Error> bad_config(std::string detail) {
     return fail(ErrorCode::invalid_config, std::move(detail));
 }
 
-const Setting* row_of(ResourceType type, std::string_view name) {
+const Setting* row_of(metadata::ResourceType type, std::string_view name) {
     switch (type) {
-        case ResourceType::topic: return find_topic_setting(name);
-        case ResourceType::broker: return find_broker_setting(name);
-        case ResourceType::group: {
+        case metadata::ResourceType::topic: return find_topic_setting(name);
+        case metadata::ResourceType::broker: return find_broker_setting(name);
+        case metadata::ResourceType::group: {
             const GroupSetting* const found = find_group_setting(name);
             return found == nullptr ? nullptr : &found->row;
         }
-        case ResourceType::client_metrics: {
+        case metadata::ResourceType::client_metrics: {
             const auto rows = client_metrics_settings();
             const auto found = std::ranges::find(rows, name, &Setting::name);
             return found == rows.end() ? nullptr : &*found;
@@ -98,12 +97,12 @@ public:
           before_(image.config(resource_.type, resource_.name)),
           after_(before_) {}
 
-    Result<Records> decide() {
+    Result<MetadataRecords> decide_configs() {
         TRY_STATUS(check_form());
         for (const Change& change : wanted_.changes) TRY_STATUS(apply(change));
         if (wanted_.replaces) remove_others();
         TRY_STATUS(check_values());
-        Records records;
+        MetadataRecords records;
         for (const auto& [name, value] : written_) {
             records.emplace_back(protocol::ConfigRecord{static_cast<int8_t>(resource_.type),
                                                         resource_.name, name, value});
@@ -119,7 +118,7 @@ private:
             if (!names.insert(change.name).second) {
                 return bad_request("Error due to duplicate config keys");
             }
-            const bool needs_value = change.operation != Operation::remove;
+            const bool needs_value = change.operation != ConfigOperation::remove;
             if (needs_value && !change.value) without_value.push_back(change.name);
         }
         if (without_value.empty()) return {};
@@ -132,10 +131,10 @@ private:
         const bool had = old != before_.end();
         std::optional<std::string> value;
         switch (change.operation) {
-            case Operation::set: value = change.value; break;
-            case Operation::remove: break;
-            case Operation::append:
-            case Operation::subtract: {
+            case ConfigOperation::set: value = change.value; break;
+            case ConfigOperation::remove: break;
+            case ConfigOperation::append:
+            case ConfigOperation::subtract: {
                 TRY(value, edited(change, had ? &old->second : nullptr));
                 break;
             }
@@ -144,14 +143,15 @@ private:
                     fmt::format("Unknown operations type {}", static_cast<int>(change.operation)));
         }
         const bool same = had ? value == old->second : !value.has_value();
-        if (!same || resource_.type == ResourceType::broker) write(change.name, std::move(value));
+        if (!same || resource_.type == metadata::ResourceType::broker)
+            write(change.name, std::move(value));
         return {};
     }
 
     /// A list with items more or less; the first change of one begins with its default.
     [[nodiscard]] Result<std::string> edited(const Change& change, const std::string* old) const {
         const Setting* const row = row_of(resource_.type, change.name);
-        const bool appends = change.operation == Operation::append;
+        const bool appends = change.operation == ConfigOperation::append;
         if (row == nullptr || row->type != SettingType::list) {
             return bad_config(fmt::format("Can't {} to key {} because its type is not LIST.",
                                           appends ? "APPEND" : "SUBTRACT", change.name));
@@ -187,13 +187,13 @@ private:
                                           kLongestValue, value->size()));
         }
         switch (resource_.type) {
-            case ResourceType::topic: return check_topic();
-            case ResourceType::broker: return check_broker();
-            case ResourceType::client_metrics:
+            case metadata::ResourceType::topic: return check_topic();
+            case metadata::ResourceType::broker: return check_broker();
+            case metadata::ResourceType::client_metrics:
                 if (resource_.name.empty()) return bad_request("Subscription name can't be empty");
                 TRY_STATUS(check_client_metrics(after_));
                 return check_match_patterns(after_);
-            case ResourceType::group:
+            case metadata::ResourceType::group:
                 if (resource_.name.empty()) {
                     return bad_request("Default group resources are not allowed.");
                 }
@@ -274,7 +274,7 @@ private:
 
 /// Without a leader nothing is committed, so who was eligible still has everything. Forgotten, they would leave the
 /// partition offline until an unclean election.
-void restore_leaderless(const metadata::Topic& topic, Records& records) {
+void restore_leaderless(const metadata::Topic& topic, MetadataRecords& records) {
     for (const auto& [index, partition] : topic.partitions) {
         if (partition->leader != kNoBroker) continue;
         protocol::PartitionChangeRecord change;
@@ -291,13 +291,14 @@ void restore_leaderless(const metadata::Topic& topic, Records& records) {
 }
 
 /// Who was eligible was judged by another number.
-void forget_eligible(const MetadataImage& image, Records& records) {
+void forget_eligible(const MetadataImage& image, MetadataRecords& records) {
     if (!image.keeps_eligible_replicas()) return;
-    Records forgotten;
+    MetadataRecords forgotten;
     for (const protocol::MetadataRecord& record : records) {
         const auto& config = std::get<protocol::ConfigRecord>(record);
         if (config.name != kMinInSync) continue;
-        const bool of_topic = config.resource_type == static_cast<int8_t>(ResourceType::topic);
+        const bool of_topic =
+            config.resource_type == static_cast<int8_t>(metadata::ResourceType::topic);
         forgotten.emplace_back(
             protocol::ClearElrRecord{of_topic ? config.resource_name : std::string()});
         for (const auto& [name, topic] : image.topics) {
@@ -310,28 +311,28 @@ void forget_eligible(const MetadataImage& image, Records& records) {
 ResourceChange change_of(
     const protocol::IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
     ResourceChange wanted{
-        {static_cast<ResourceType>(resource.resource_type), resource.resource_name}, {}};
+        {static_cast<metadata::ResourceType>(resource.resource_type), resource.resource_name}, {}};
     for (const auto& config : resource.configs) {
         wanted.changes.push_back(
-            {config.name, static_cast<Operation>(config.config_operation), config.value});
+            {config.name, static_cast<ConfigOperation>(config.config_operation), config.value});
     }
     return wanted;
 }
 
 ResourceChange change_of(const protocol::AlterConfigsRequest::AlterConfigsResource& resource) {
     ResourceChange wanted{
-        {static_cast<ResourceType>(resource.resource_type), resource.resource_name}, {}};
+        {static_cast<metadata::ResourceType>(resource.resource_type), resource.resource_name}, {}};
     for (const auto& config : resource.configs) {
-        wanted.changes.push_back({config.name, Operation::set, config.value});
+        wanted.changes.push_back({config.name, ConfigOperation::set, config.value});
     }
     wanted.replaces = true;
     return wanted;
 }
 
 template <class Request>
-Decision<typename Request::Response> decide(const MetadataImage& image,
-                                            const Settings& settings,
-                                            const Request& request) {
+Decision<typename Request::Response> decide_configs(const MetadataImage& image,
+                                                    const Settings& settings,
+                                                    const Request& request) {
     std::map<std::pair<int8_t, std::string>, size_t> times;
     for (const auto& resource : request.resources) {
         ++times[{resource.resource_type, resource.resource_name}];
@@ -339,9 +340,9 @@ Decision<typename Request::Response> decide(const MetadataImage& image,
     Decision<typename Request::Response> decision;
     for (const auto& resource : request.resources) {
         const ResourceChange wanted = change_of(resource);
-        Result<Records> made = bad_request("Each resource must appear at most once.");
+        Result<MetadataRecords> made = bad_request("Each resource must appear at most once.");
         if (times[{resource.resource_type, resource.resource_name}] == 1) {
-            made = ResourceDecision(image, settings, wanted).decide();
+            made = ResourceDecision(image, settings, wanted).decide_configs();
         }
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest / 2) {
             made = fail(ErrorCode::policy_violation,
@@ -369,14 +370,14 @@ Decision<protocol::IncrementalAlterConfigsResponse> incremental_alter_configs(
     const MetadataImage& image,
     const Settings& settings,
     const protocol::IncrementalAlterConfigsRequest& request) {
-    return decide(image, settings, request);
+    return decide_configs(image, settings, request);
 }
 
 Decision<protocol::AlterConfigsResponse> alter_configs(
     const MetadataImage& image,
     const Settings& settings,
     const protocol::AlterConfigsRequest& request) {
-    return decide(image, settings, request);
+    return decide_configs(image, settings, request);
 }
 
 }  // namespace ottla::controller

@@ -50,7 +50,7 @@ Result<std::vector<std::string>> renewers_of(const CreateDelegationTokenRequest&
     return renewers;
 }
 
-Decision<protocol::CreateDelegationTokenResponse> decide(
+Decision<protocol::CreateDelegationTokenResponse> decide_request(
     const CreateDelegationTokenRequest& request, const Circumstances& at) {
     auto renewers = renewers_of(request);
     if (!renewers) return {{}, refuse(request, renewers.error())};
@@ -112,15 +112,15 @@ Decision<typename Request::Response> move_end(const Request& request,
     return decision;
 }
 
-Decision<protocol::RenewDelegationTokenResponse> decide(const RenewDelegationTokenRequest& request,
-                                                        const Circumstances& at) {
+Decision<protocol::RenewDelegationTokenResponse> decide_request(
+    const RenewDelegationTokenRequest& request, const Circumstances& at) {
     const int64_t usual = at.settings.number(setting::kDelegationTokenExpiryTimeMs);
     const int64_t span =
         request.renew_period_ms <= 0 ? usual : std::min(usual, request.renew_period_ms);
     return move_end(request, find(request.hmac, at), span, at);
 }
 
-Decision<protocol::ExpireDelegationTokenResponse> decide(
+Decision<protocol::ExpireDelegationTokenResponse> decide_request(
     const ExpireDelegationTokenRequest& request, const Circumstances& at) {
     const auto token = find(request.hmac, at);
     if (request.expiry_time_period_ms >= 0 || !token) {
@@ -150,7 +150,7 @@ Result<EncodedDecision> answer(const ControllerAsk& ask, const Circumstances& at
     } else if (at.image.metadata_version() < kFirstWithTokens) {
         decision.response = refuse(request, {ErrorCode::unsupported_version, {}});
     } else {
-        decision = decide(request, at);
+        decision = decide_request(request, at);
         if (!decision.records.empty()) remove_old(at, decision.records);
     }
     return EncodedDecision{std::move(decision.records),

@@ -16,7 +16,7 @@ using metadata::FeatureRanges;
 using protocol::UpdateFeaturesRequest;
 using protocol::UpdateFeaturesResponse;
 
-constexpr std::string_view kMinInSync{"min.insync.replicas"};
+constexpr std::string_view kMinIsrSetting{"min.insync.replicas"};
 
 /// Kafka's numbers of what an update may do.
 constexpr int8_t kUpgrade = 1;
@@ -133,9 +133,9 @@ Updates updates_of(const UpdateFeaturesRequest& request) {
     return updates;
 }
 
-Result<std::vector<protocol::MetadataRecord>> decide(const metadata::MetadataImage& image,
-                                                     const Settings& settings,
-                                                     const Updates& updates) {
+Result<std::vector<protocol::MetadataRecord>> update_records(const metadata::MetadataImage& image,
+                                                             const Settings& settings,
+                                                             const Updates& updates) {
     const auto metadata_update = updates.find(metadata::kMetadataVersion);
     const int16_t metadata_version =
         metadata_update == updates.end() ? image.metadata_version() : metadata_update->second.level;
@@ -162,15 +162,15 @@ std::vector<protocol::MetadataRecord> agree_on_min_insync(const metadata::Metada
     using metadata::ResourceType;
     std::vector<protocol::MetadataRecord> records;
     constexpr auto kBroker = static_cast<int8_t>(ResourceType::broker);
-    if (image.config_value(ResourceType::broker, "", kMinInSync) == nullptr) {
-        records.emplace_back(protocol::ConfigRecord{kBroker, "", std::string(kMinInSync),
+    if (image.config_value(ResourceType::broker, "", kMinIsrSetting) == nullptr) {
+        records.emplace_back(protocol::ConfigRecord{kBroker, "", std::string(kMinIsrSetting),
                                                     settings.text(setting::kMinInsyncReplicas)});
     }
     for (const auto& [resource, values] : image.configs) {
         const bool of_one = resource.type == ResourceType::broker && !resource.name.empty();
-        if (!of_one || !values->contains(kMinInSync)) continue;
+        if (!of_one || !values->contains(kMinIsrSetting)) continue;
         records.emplace_back(
-            protocol::ConfigRecord{kBroker, resource.name, std::string(kMinInSync), {}});
+            protocol::ConfigRecord{kBroker, resource.name, std::string(kMinIsrSetting), {}});
     }
     return records;
 }
@@ -180,7 +180,7 @@ Decision<UpdateFeaturesResponse> update_features(const metadata::MetadataImage& 
                                                  const UpdateFeaturesRequest& request) {
     Decision<UpdateFeaturesResponse> decision;
     const Updates updates = updates_of(request);
-    auto decided = decide(image, settings, updates);
+    auto decided = update_records(image, settings, updates);
     if (!decided) {
         decision.response.error_code = wire_code(decided.error().code);
         decision.response.error_message = fmt::format(

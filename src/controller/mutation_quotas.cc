@@ -16,7 +16,7 @@ int32_t milliseconds(Duration span) {
 }
 
 template <class Result>
-void refuse(Result& result, Duration pause) {
+void set_throttled(Result& result, Duration pause) {
     result.error_code = wire_code(ErrorCode::throttling_quota_exceeded);
     result.error_message = fmt::format(
         "The controller_mutation_rate quota of this client is exceeded; retry in {} "
@@ -81,7 +81,7 @@ void keep_to(MutationQuotas::Budget budget, Decision<protocol::CreateTopicsRespo
         names.insert(result.name);
         ids.insert(result.topic_id);
         result = {.name = result.name};
-        refuse(result, budget.pause());
+        set_throttled(result, budget.pause());
     }
     decision.response.throttle_time_ms = milliseconds(budget.pause());
     if (names.empty()) return;
@@ -97,7 +97,7 @@ void keep_to(MutationQuotas::Budget budget,
         const metadata::TopicPtr topic = image.topic(result.topic_id);
         if (budget.take(static_cast<int64_t>(topic->partitions.size()))) continue;
         ids.insert(result.topic_id);
-        refuse(result, budget.pause());
+        set_throttled(result, budget.pause());
     }
     decision.response.throttle_time_ms = milliseconds(budget.pause());
     if (ids.empty()) return;
@@ -117,7 +117,7 @@ void keep_to(MutationQuotas::Budget budget,
         const auto present = static_cast<int64_t>(topic->partitions.size());
         if (budget.take(wanted.at(result.name) - present)) continue;
         ids.insert(topic->id);
-        refuse(result, budget.pause());
+        set_throttled(result, budget.pause());
     }
     decision.response.throttle_time_ms = milliseconds(budget.pause());
     if (ids.empty()) return;

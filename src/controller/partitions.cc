@@ -20,7 +20,7 @@ using protocol::CreatePartitionsRequest;
 using protocol::CreatePartitionsResponse;
 using protocol::ElectLeadersRequest;
 using protocol::ElectLeadersResponse;
-using Records = std::vector<protocol::MetadataRecord>;
+using MetadataRecords = std::vector<protocol::MetadataRecord>;
 
 constexpr int8_t kPreferred = 0;
 constexpr int8_t kUnclean = 1;
@@ -54,8 +54,9 @@ Result<int32_t> additional_partitions(
     return additional;
 }
 
-Result<Records> new_partitions(const metadata::MetadataImage& image,
-                               const CreatePartitionsRequest::CreatePartitionsTopic& wanted) {
+Result<MetadataRecords> new_partitions(
+    const metadata::MetadataImage& image,
+    const CreatePartitionsRequest::CreatePartitionsTopic& wanted) {
     const metadata::TopicPtr topic = image.topic(wanted.name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,
@@ -82,7 +83,7 @@ Result<Records> new_partitions(const metadata::MetadataImage& image,
         const uint64_t turn = spread_of(topic->id) + static_cast<uint64_t>(first);
         TRY(placed, place_replicas(image, additional, static_cast<int16_t>(replicas), turn));
     }
-    Records records;
+    MetadataRecords records;
     int32_t index = first;
     for (const NewPartition& one : placed) {
         records.emplace_back(new_partition(image, topic->id, index++, one));
@@ -100,7 +101,7 @@ Decision<CreatePartitionsResponse> create_partitions(const metadata::MetadataIma
     for (const auto& topic : request.topics) {
         const size_t count = std::exchange(times[topic.name], 0);
         if (count == 0) continue;  // Answered once.
-        Result<Records> made = fail(ErrorCode::invalid_request, "Duplicate topic name.");
+        Result<MetadataRecords> made = fail(ErrorCode::invalid_request, "Duplicate topic name.");
         if (count == 1) made = new_partitions(image, topic);
         if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest) {
             made = fail(ErrorCode::policy_violation,
@@ -128,7 +129,7 @@ Status elect_one(const ElectionView& view,
                  Election election,
                  const std::string& name,
                  int32_t index,
-                 Records& records) {
+                 MetadataRecords& records) {
     const metadata::TopicPtr topic = view.image.topic(name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,

@@ -247,21 +247,21 @@ Result<Permitted> permit_anybody(const Judge& judge, Operation, ControllerAsk as
     return permitted;
 }
 
-struct Row {
+struct PermitRow {
     ApiKey key;
     Operation needed;  // of the cluster; none: of each resource
     Result<Permitted> (*permit)(const Judge&, Operation, ControllerAsk);
 };
 template <class Request>
-constexpr Row whole(Operation needed) {
+constexpr PermitRow whole(Operation needed) {
     return {Request::kApiKey, needed, &permit_whole<Request>};
 }
 template <class Request>
-constexpr Row parts() {
+constexpr PermitRow parts() {
     return {Request::kApiKey, Operation::unknown, &permit_parts<Request>};
 }
 
-constexpr Row kRows[] = {
+constexpr PermitRow kPermitRows[] = {
     parts<protocol::CreateTopicsRequest>(),
     parts<protocol::DeleteTopicsRequest>(),
     parts<protocol::CreatePartitionsRequest>(),
@@ -306,8 +306,8 @@ Result<Permitted> permit(const AccessRules& rules,
         return permitted;
     }
     const Asker asker = ask.asker;
-    const auto* const row = std::ranges::find(kRows, ask.key, &Row::key);
-    if (row == std::end(kRows)) {
+    const auto* const row = std::ranges::find(kPermitRows, ask.key, &PermitRow::key);
+    if (row == std::end(kPermitRows)) {
         // A request that was forgotten here is nobody's.
         return fail(ErrorCode::cluster_authorization_failed,
                     "The controller does not accept this request type from any principal.");

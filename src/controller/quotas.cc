@@ -16,7 +16,7 @@ namespace {
 using metadata::QuotaEntity;
 using protocol::AlterClientQuotasRequest;
 using protocol::AlterClientQuotasResponse;
-using Records = std::vector<protocol::MetadataRecord>;
+using MetadataRecords = std::vector<protocol::MetadataRecord>;
 
 constexpr std::string_view kUser = "user";
 constexpr std::string_view kClientId = "client-id";
@@ -86,14 +86,14 @@ Status check_quota(const std::string& key, double value, bool of_addresses) {
     return {};
 }
 
-Result<Records> alter_one(const metadata::MetadataImage& image,
-                          const QuotaEntity& entity,
-                          const AlterClientQuotasRequest::EntryData& entry) {
+Result<MetadataRecords> alter_one(const metadata::MetadataImage& image,
+                                  const QuotaEntity& entity,
+                                  const AlterClientQuotasRequest::EntryData& entry) {
     const auto* const known = image.client_quotas.find(entity);
     static const metadata::Quotas kNone;
     const metadata::Quotas& before = known == nullptr ? kNone : **known;
     std::set<std::string_view> keys;
-    Records records;
+    MetadataRecords records;
     for (const auto& change : entry.ops) {
         if (!keys.insert(change.key).second) {
             return bad(fmt::format("Duplicate quota key {}", change.key));
@@ -129,7 +129,8 @@ Decision<AlterClientQuotasResponse> alter_client_quotas(const metadata::Metadata
         for (const auto& part : entry.entity)
             told.entity.push_back({part.entity_type, part.entity_name});
         const Result<QuotaEntity> entity = entity_of(entry);
-        Result<Records> made = bad("The quota entity appears more than once in the request.");
+        Result<MetadataRecords> made =
+            bad("The quota entity appears more than once in the request.");
         if (!entity) {
             made = std::unexpected(entity.error());
         } else if (times[*entity] == 1) {

@@ -16,7 +16,7 @@ using protocol::AlterPartitionReassignmentsRequest;
 using protocol::AlterPartitionReassignmentsResponse;
 using protocol::ListPartitionReassignmentsRequest;
 using protocol::ListPartitionReassignmentsResponse;
-using Wanted = AlterPartitionReassignmentsRequest::ReassignablePartition;
+using Reassignable = AlterPartitionReassignmentsRequest::ReassignablePartition;
 using Change = std::optional<protocol::PartitionChangeRecord>;
 
 /// Those of `brokers` that are not among `others`, in the order of their ids as Kafka lists them.
@@ -32,7 +32,7 @@ bool is_moving(const Partition& partition) {
     return !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
 }
 
-std::vector<int32_t> numbers(const std::vector<BrokerId>& brokers) {
+std::vector<int32_t> broker_numbers(const std::vector<BrokerId>& brokers) {
     std::vector<int32_t> values;
     for (BrokerId broker : brokers) values.push_back(broker.value());
     return values;
@@ -93,10 +93,10 @@ Result<PartitionGoal> reassigned(const metadata::MetadataImage& image,
     return goal;
 }
 
-Result<Change> alter_one(const ElectionView& view,
-                         const std::string& name,
-                         const Wanted& wanted,
-                         bool may_change_factor) {
+Result<Change> reassign_one(const ElectionView& view,
+                            const std::string& name,
+                            const Reassignable& wanted,
+                            bool may_change_factor) {
     const metadata::TopicPtr topic = view.image.topic(name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,
@@ -125,11 +125,11 @@ Decision<AlterPartitionReassignmentsResponse> alter_partition_reassignments(
     for (const auto& topic : request.topics) {
         auto& of_topic = decision.response.responses.emplace_back();
         of_topic.name = topic.name;
-        for (const Wanted& wanted : topic.partitions) {
+        for (const Reassignable& wanted : topic.partitions) {
             auto& told = of_topic.partitions.emplace_back();
             told.partition_index = wanted.partition_index;
             Result<Change> change =
-                alter_one(view, topic.name, wanted, request.allow_replication_factor_change);
+                reassign_one(view, topic.name, wanted, request.allow_replication_factor_change);
             if (change && *change && !changed.emplace(topic.name, wanted.partition_index).second) {
                 change = fail(ErrorCode::invalid_request,
                               "The partition appears more than once in the request.");
@@ -159,9 +159,9 @@ Decision<ListPartitionReassignmentsResponse> list_partition_reassignments(
         moving.name = topic.name;
         for (const auto& [index, partition] : topic.partitions) {
             if (!is_moving(*partition) || !is_wanted(index.value())) continue;
-            moving.partitions.push_back({index.value(), numbers(partition->replicas),
-                                         numbers(partition->adding_replicas),
-                                         numbers(partition->removing_replicas)});
+            moving.partitions.push_back({index.value(), broker_numbers(partition->replicas),
+                                         broker_numbers(partition->adding_replicas),
+                                         broker_numbers(partition->removing_replicas)});
         }
         if (!moving.partitions.empty()) decision.response.topics.push_back(std::move(moving));
     };

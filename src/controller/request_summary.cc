@@ -19,9 +19,7 @@ namespace ottla::controller {
 namespace {
 
 using security::Effect;
-using security::Operation;
 using security::PatternType;
-using security::ResourceType;
 
 class Summary {
 public:
@@ -63,9 +61,9 @@ private:
     }
     void describe(const protocol::CreateAclsRequest& request) {
         for (const auto& one : request.creations) {
-            add(to_string(security::Acl{ResourceType{one.resource_type}, one.resource_name,
-                                        PatternType{one.resource_pattern_type}, one.principal,
-                                        one.host, Operation{one.operation},
+            add(to_string(security::Acl{security::ResourceType{one.resource_type},
+                                        one.resource_name, PatternType{one.resource_pattern_type},
+                                        one.principal, one.host, security::Operation{one.operation},
                                         Effect{one.permission_type}}));
         }
     }
@@ -73,8 +71,8 @@ private:
         for (const auto& one : request.filters) {
             add(fmt::format("{} {} from {} to {} {} {} ({})", name_of(Effect{one.permission_type}),
                             one.principal_filter.value_or("ANY"), one.host_filter.value_or("ANY"),
-                            name_of(Operation{one.operation}),
-                            name_of(ResourceType{one.resource_type_filter}),
+                            name_of(security::Operation{one.operation}),
+                            name_of(security::ResourceType{one.resource_type_filter}),
                             one.resource_name_filter.value_or("ANY"),
                             name_of(PatternType{one.pattern_type_filter})));
         }

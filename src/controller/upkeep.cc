@@ -14,7 +14,7 @@
 namespace ottla::controller {
 namespace {
 
-using Records = std::vector<protocol::MetadataRecord>;
+using MetadataRecords = std::vector<protocol::MetadataRecord>;
 
 /// A broker has been live for this long before it gets leaderships back.
 constexpr Duration kReturnDelay = std::chrono::seconds(3);
@@ -59,7 +59,10 @@ void share_preference(std::map<BrokerId, size_t>& preferred, std::vector<BrokerI
     std::rotate(replicas.begin(), least, least + 1);
 }
 
-void grow(const ElectionView& view, const metadata::Topic& topic, size_t wanted, Records& records) {
+void grow(const ElectionView& view,
+          const metadata::Topic& topic,
+          size_t wanted,
+          MetadataRecords& records) {
     std::map<BrokerId, size_t> load;
     std::map<BrokerId, size_t> preferred;
     for (const auto& [index, partition] : topic.partitions) {
@@ -105,12 +108,12 @@ std::optional<protocol::PartitionChangeRecord> better_leader(const ElectionView&
 
 }  // namespace
 
-Records grow_internal_topics(const ElectionView& view, const Settings& settings) {
+MetadataRecords grow_internal_topics(const ElectionView& view, const Settings& settings) {
     size_t active = 0;
     for (const auto& [id, broker] : view.image.brokers) {
         active += takes_replicas(view.image, id) ? 1 : 0;
     }
-    Records records;
+    MetadataRecords records;
     for (const CoordinatorTopic& one : kCoordinatorTopics) {
         const metadata::TopicPtr topic = view.image.topic(one.name);
         const auto configured = static_cast<size_t>(settings.number(one.replication_factor));
@@ -119,8 +122,8 @@ Records grow_internal_topics(const ElectionView& view, const Settings& settings)
     return records;
 }
 
-Records balance_leaders(const ElectionView& view, bool moves_leaders) {
-    Records records;
+MetadataRecords balance_leaders(const ElectionView& view, bool moves_leaders) {
+    MetadataRecords records;
     for (const auto& [name, topic] : view.image.topics) {
         for (const auto& [index, partition] : topic->partitions) {
             if (records.size() >= kMaxRecordsPerRequest) return records;
@@ -157,10 +160,10 @@ void Upkeep::note_returns(const Controller& controller, Instant now) {
     }
 }
 
-Records Upkeep::return_leaderships(const Controller& controller, Instant now) {
+MetadataRecords Upkeep::return_leaderships(const Controller& controller, Instant now) {
     if (now < next_return_check_) return {};
     const ElectionView view = controller.view();
-    Records records;
+    MetadataRecords records;
     std::set<BrokerId> waiting;
     for (const auto& [name, topic] : view.image.topics) {
         for (const auto& [index, partition] : topic->partitions) {
@@ -187,18 +190,20 @@ Records Upkeep::return_leaderships(const Controller& controller, Instant now) {
     return records;
 }
 
-Records Upkeep::next(const Controller& controller, Instant now) {
+MetadataRecords Upkeep::next(const Controller& controller, Instant now) {
     note_returns(controller, now);
-    if (Records records = controller.fence_silent(); !records.empty()) return records;
+    if (MetadataRecords records = controller.fence_silent(); !records.empty()) return records;
     const ElectionView view = controller.view();
-    if (Records records = grow_internal_topics(view, controller.settings()); !records.empty()) {
+    if (MetadataRecords records = grow_internal_topics(view, controller.settings());
+        !records.empty()) {
         return records;
     }
-    if (Records records = return_leaderships(controller, now); !records.empty()) return records;
+    if (MetadataRecords records = return_leaderships(controller, now); !records.empty())
+        return records;
     if (!has_choice(controller) || now < balanced_ + balance_interval(controller.settings())) {
         return {};
     }
-    Records records =
+    MetadataRecords records =
         balance_leaders(view, controller.settings().flag(setting::kAutoLeaderRebalanceEnable));
     // A full batch may have left some.
     if (records.size() < kMaxRecordsPerRequest) balanced_ = now;

@@ -29,7 +29,7 @@ constexpr BlockPool::Shape kHugeReadBlocks{
 /// The journal keeps its own spare blocks.
 constexpr BlockPool::Shape kWriteBlocks{.block_bytes = kHugePageBytes, .kept = 0, .is_huge = true};
 
-Status failure(std::string_view doing, std::string_view path) {
+Status path_failure(std::string_view doing, std::string_view path) {
     return std::unexpected(file_error(doing, path, errno));
 }
 
@@ -71,7 +71,7 @@ IoQueue& queue_for(IoThreads& threads, const std::string& path) {
 
 Status status_of(FileSystemOp& op) {
     struct stat about{};
-    if (::stat(op.path.c_str(), &about) != 0) return failure("status", op.path);
+    if (::stat(op.path.c_str(), &about) != 0) return path_failure("status", op.path);
     op.file_status.size = static_cast<uint64_t>(about.st_size);
     op.file_status.is_directory = S_ISDIR(about.st_mode);
     op.file_status.modified =
@@ -87,7 +87,7 @@ bool is_directory(DIR* directory, const dirent& entry) {
 
 Status list_names(FileSystemOp& op) {
     const std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(op.path.c_str()), &::closedir);
-    if (!directory) return failure("list", op.path);
+    if (!directory) return path_failure("list", op.path);
     while (true) {
         errno = 0;
         const dirent* entry = ::readdir(directory.get());
@@ -96,29 +96,29 @@ Status list_names(FileSystemOp& op) {
         if (name == "." || name == "..") continue;
         op.entries.push_back({std::move(name), is_directory(directory.get(), *entry)});
     }
-    if (errno != 0) return failure("list", op.path);
+    if (errno != 0) return path_failure("list", op.path);
     std::ranges::sort(op.entries);
     return {};
 }
 
 Status sync_names(const std::string& path) {
     const Descriptor directory(path, O_RDONLY | O_DIRECTORY);
-    if (!directory.is_open()) return failure("open", path);
-    if (::fsync(directory.get()) != 0) return failure("sync", path);
+    if (!directory.is_open()) return path_failure("open", path);
+    if (::fsync(directory.get()) != 0) return path_failure("sync", path);
     return {};
 }
 
 Status sync_file_system(const std::string& path) {
     const Descriptor any(path, O_RDONLY);
-    if (!any.is_open()) return failure("open", path);
-    if (::syncfs(any.get()) != 0) return failure("sync the file system of", path);
+    if (!any.is_open()) return path_failure("open", path);
+    if (::syncfs(any.get()) != 0) return path_failure("sync the file system of", path);
     return {};
 }
 
 Status space_of(FileSystemOp& op) {
     struct statvfs about{};
     if (::statvfs(op.path.c_str(), &about) != 0 && errno != ENOSYS) {
-        return failure("get the free space of", op.path);
+        return path_failure("get the free space of", op.path);
     }
     op.space.size = uint64_t{about.f_blocks} * about.f_frsize;
     // ramfs and some FUSE mounts report no size. They are full only when a write says so.
@@ -129,14 +129,14 @@ Status space_of(FileSystemOp& op) {
 
 Status put_file(const FileSystemOp& op) {
     const Descriptor file(op.path, O_WRONLY | O_CREAT | O_TRUNC | kWithoutWaiting);
-    if (!file.is_open()) return failure("open", op.path);
+    if (!file.is_open()) return path_failure("open", op.path);
     for (size_t done = 0; done < op.content.size();) {
         const ssize_t written =
             ::write(file.get(), op.content.data() + done, op.content.size() - done);
         if (written < 0 && errno == EINTR) continue;
-        if (written < 0) return failure("write", op.path);
+        if (written < 0) return path_failure("write", op.path);
         if (written == 0) errno = ENOSPC;
-        if (written == 0) return failure("write", op.path);
+        if (written == 0) return path_failure("write", op.path);
         done += static_cast<size_t>(written);
     }
     return {};
@@ -145,11 +145,11 @@ Status put_file(const FileSystemOp& op) {
 /// What its descriptors were not told before they were closed is told to the next one that is opened.
 Status check_file(const std::string& path) {
     const Descriptor file(path, O_RDONLY);
-    if (!file.is_open()) return failure("open", path);
+    if (!file.is_open()) return path_failure("open", path);
     errno = write_back_error(file.get());
     if (errno == 0) return {};
     // As final as a sync that failed, whatever its reason.
-    const Status why = failure("write back", path);
+    const Status why = path_failure("write back", path);
     return fail(ErrorCode::io_error, why.error().detail);
 }
 
@@ -213,15 +213,15 @@ Status PosixFileSystem::perform(FileSystemOp& op, IoScratch&) {
         case FileSystemOp::Kind::list: return list_names(op);
         case FileSystemOp::Kind::make_directory:
             if (::mkdir(path, kDirectoryMode) == 0) return {};
-            return failure("create directory", op.path);
+            return path_failure("create directory", op.path);
         case FileSystemOp::Kind::remove_directory:
             if (::rmdir(path) == 0) return {};
             if (errno != ENOENT) errno = ENOTEMPTY;  // EEXIST and ENOTDIR say the same here.
-            return failure("remove directory", op.path);
+            return path_failure("remove directory", op.path);
         case FileSystemOp::Kind::rename:
-            return ::rename(path, op.to.c_str()) == 0 ? Status() : failure("rename", op.path);
+            return ::rename(path, op.to.c_str()) == 0 ? Status() : path_failure("rename", op.path);
         case FileSystemOp::Kind::unlink:
-            return ::unlink(path) == 0 ? Status() : failure("unlink", op.path);
+            return ::unlink(path) == 0 ? Status() : path_failure("unlink", op.path);
         case FileSystemOp::Kind::sync_directory: return sync_names(op.path);
         case FileSystemOp::Kind::sync_all: return sync_file_system(op.path);
         case FileSystemOp::Kind::space: return space_of(op);
@@ -230,7 +230,7 @@ Status PosixFileSystem::perform(FileSystemOp& op, IoScratch&) {
         case FileSystemOp::Kind::check: return check_file(op.path);
     }
     errno = EINVAL;
-    return failure("unknown operation on", op.path);
+    return path_failure("unknown operation on", op.path);
 }
 
 Status PosixFileSystem::open(FileSystemOp& op) {
@@ -240,9 +240,9 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     if (options.create && options.exclusive) flags |= O_EXCL;
     if (options.truncate) flags |= O_TRUNC;
     Descriptor opened(op.path, flags | kWithoutWaiting);
-    if (!opened.is_open()) return failure("open", op.path);
+    if (!opened.is_open()) return path_failure("open", op.path);
     struct stat about{};
-    if (::fstat(opened.get(), &about) != 0) return failure("status", op.path);
+    if (::fstat(opened.get(), &about) != 0) return path_failure("status", op.path);
     if (S_ISDIR(about.st_mode)) return std::unexpected(file_error("open", op.path, EISDIR));
     if (!S_ISREG(about.st_mode)) {
         return fail(ErrorCode::io_error, fmt::format("open {}: not a regular file", op.path));
@@ -269,17 +269,17 @@ Status PosixFileSystem::lock(FileSystemOp& op) {
         return held("this process");
     }
     Descriptor file(op.path, O_RDWR | O_CREAT);
-    if (!file.is_open()) return failure("open", op.path);
-    if (::fstat(file.get(), &about) != 0) return failure("status", op.path);
+    if (!file.is_open()) return path_failure("open", op.path);
+    if (::fstat(file.get(), &about) != 0) return path_failure("status", op.path);
     struct flock whole{};
     whole.l_type = F_WRLCK;
     whole.l_whence = SEEK_SET;
     if (::fcntl(file.get(), F_SETLK, &whole) != 0) {
         return errno == EAGAIN || errno == EACCES ? held("another process")
-                                                  : failure("lock", op.path);
+                                                  : path_failure("lock", op.path);
     }
     // Its last holder may have removed it since it was opened: the lock of a name that is gone keeps nobody out.
-    if (::fstat(file.get(), &about) != 0) return failure("status", op.path);
+    if (::fstat(file.get(), &about) != 0) return path_failure("status", op.path);
     if (about.st_nlink == 0) return held("another process, which is exiting,");
     const LockTable::Identity identity{about.st_dev, about.st_ino};
     CHECK(locks_->add(identity), "the table knows every lock of this process");

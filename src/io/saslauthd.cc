@@ -30,7 +30,7 @@ std::unexpected<Error> unreachable(const PasswordCheck& check, int error) {
         socket_error("saslauthd at " + check.socket, error == EAGAIN ? ETIMEDOUT : error));
 }
 
-Result<std::string> receive(int descriptor, const PasswordCheck& check, size_t size) {
+Result<std::string> receive_reply(int descriptor, const PasswordCheck& check, size_t size) {
     std::string bytes(size, '\0');
     const ssize_t count = ::recv(descriptor, bytes.data(), size, MSG_WAITALL);
     if (count != std::ssize(bytes)) return unreachable(check, count < 0 ? errno : ECONNRESET);
@@ -46,9 +46,9 @@ Status converse(int descriptor, const PasswordCheck& check) {
         ::send(descriptor, request.data(), request.size(), MSG_NOSIGNAL) != std::ssize(request)) {
         return unreachable(check, errno);
     }
-    TRY(const std::string length, receive(descriptor, check, 2));
+    TRY(const std::string length, receive_reply(descriptor, check, 2));
     const size_t size = static_cast<uint8_t>(length[0]) * 256UZ + static_cast<uint8_t>(length[1]);
-    TRY(const std::string response, receive(descriptor, check, size));
+    TRY(const std::string response, receive_reply(descriptor, check, size));
     if (response.starts_with("OK")) return {};
     return fail(ErrorCode::sasl_authentication_failed,
                 "saslauthd rejected the user name or password");

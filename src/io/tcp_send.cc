@@ -13,7 +13,7 @@ namespace ottla::io {
 
 namespace {
 
-constexpr size_t kPiecesPerCall = 1024;  // IOV_MAX on Linux.
+constexpr size_t kPiecesPerSend = 1024;  // IOV_MAX on Linux.
 /// A thread that copies inside the kernel is in the way of whoever wakes up on its core: a mebibyte would be
 /// for 100 to 300 us.
 constexpr size_t kBytesPerCall = 256UZ * 1024;
@@ -48,7 +48,7 @@ ssize_t send_once(int descriptor, const Pieces& pieces, const SendPlace& place, 
         return send_from_file(descriptor, pieces[place.piece], place.of_piece, at_most);
     }
     int flags = MSG_DONTWAIT | MSG_NOSIGNAL;
-    std::array<iovec, kPiecesPerCall> vectors;
+    std::array<iovec, kPiecesPerSend> vectors;
     size_t count = 0;
     size_t bytes = 0;
     for (size_t i = place.piece; i < pieces.size() && count < vectors.size() && bytes < at_most;

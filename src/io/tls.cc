@@ -181,7 +181,7 @@ std::span<const std::byte> next_record(const Chain& chain,
     return scratch.first(size);
 }
 
-void advance(const Chain& chain, SendPlace& place, size_t sent) {
+void advance_in_chain(const Chain& chain, SendPlace& place, size_t sent) {
     const auto& pieces = chain.pieces();
     sent += place.of_piece;
     while (place.piece < pieces.size() && sent >= pieces[place.piece].size()) {
@@ -354,7 +354,7 @@ Sent TlsSession::send(const Chain& chain, SendPlace& place, size_t at_most) {
         }
         const std::span<const std::byte> record = next_record(chain, place, scratch);
         if (record.empty()) {
-            advance(chain, place, 0);
+            advance_in_chain(chain, place, 0);
             continue;
         }
         ERR_clear_error();
@@ -364,7 +364,7 @@ Sent TlsSession::send(const Chain& chain, SendPlace& place, size_t at_most) {
         amid_record_ = result != 1;
         if (result == 1) {
             outcome.bytes += count;
-            advance(chain, place, count);
+            advance_in_chain(chain, place, count);
             continue;
         }
         const TlsOutcome why = outcome_of(result);

@@ -22,11 +22,11 @@ using broker::ListenerConfig;
 using broker::ListenerProtection;
 using Listeners = std::vector<ListenerConfig>;
 
-std::unexpected<Error> refuse(std::string why) {
+std::unexpected<Error> bad_listeners(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
 }
 
-const ListenerConfig* find(const Listeners& listeners, std::string_view name) {
+const ListenerConfig* listener_named(const Listeners& listeners, std::string_view name) {
     const auto found = std::ranges::find(listeners, name, &ListenerConfig::name);
     return found == listeners.end() ? nullptr : &*found;
 }
@@ -55,7 +55,8 @@ public:
             TRY_STATUS(check_inter_broker_listener());
             TRY_STATUS(check_inter_broker_protocol());
         }
-        if (has_peers_ && find(node_.controller_listeners, peers_.controller) != nullptr) {
+        if (has_peers_ &&
+            listener_named(node_.controller_listeners, peers_.controller) != nullptr) {
             TRY_STATUS(check_mechanism(peers_.controller, "sasl.mechanism.controller.protocol"));
             warn_of_loopback_controller();
         }
@@ -72,8 +73,8 @@ private:
 
     /// A single node needs no inter-broker listener.
     Status check_inter_broker_listener() {
-        const bool is_bound = find(node_.listeners, peers_.broker) != nullptr;
-        if (is_bound && (node_.auto_advertise || find(node_.advertised, peers_.broker))) {
+        const bool is_bound = listener_named(node_.listeners, peers_.broker) != nullptr;
+        if (is_bound && (node_.auto_advertise || listener_named(node_.advertised, peers_.broker))) {
             if (!has_peers_) return {};
             return check_mechanism(peers_.broker, "sasl.mechanism.inter.broker.protocol");
         }
@@ -85,7 +86,7 @@ private:
             "the inter-broker listener {} is not among this broker's {}, so other brokers cannot "
             "replicate from it; set inter.broker.listener.name to one of: {}",
             peers_.broker, is_bound ? "advertised.listeners" : "listeners", fmt::join(names, ", "));
-        if (has_peers_) return refuse(std::move(problem));
+        if (has_peers_) return bad_listeners(std::move(problem));
         const bool can_be_joined =
             std::ranges::any_of(node_.controller_listeners,
                                 [](const auto& one) { return !is_loopback_host(one.host); });
@@ -109,7 +110,7 @@ private:
             "set, whose protocol is {}; set only one of them",
             wanted, peers_.broker, actual);
         if (wanted != actual && wanted != "PLAINTEXT" && actual != "SASL_SSL") {
-            return refuse(std::move(problem));
+            return bad_listeners(std::move(problem));
         }
         warnings_.push_back(std::move(problem));
         return {};
@@ -122,7 +123,7 @@ private:
         if (!protection(listener).has_sasl() || std::ranges::count(enabled, mechanism) != 0) {
             return {};
         }
-        return refuse(fmt::format(
+        return bad_listeners(fmt::format(
             "{}={} is not in sasl.enabled.mechanisms of listener {} ({}), so other nodes cannot "
             "authenticate",
             setting, mechanism, listener, fmt::join(enabled, ",")));
@@ -130,7 +131,8 @@ private:
 
     /// Only a warning: a proxy on this machine may forward to it.
     void warn_of_loopback_controller() {
-        const ListenerConfig& bound = *find(node_.controller_listeners, peers_.controller);
+        const ListenerConfig& bound =
+            *listener_named(node_.controller_listeners, peers_.controller);
         if (!is_loopback_host(bound.host)) return;
         const std::optional<ListenerConfig> entry = own_voter_entry();
         if (!entry || is_loopback_host(entry->host)) return;
@@ -141,8 +143,10 @@ private:
 
     /// Whoever maps one port to another says so in advertised.listeners.
     void warn_of_voter_port() {
-        const ListenerConfig* const bound = find(node_.controller_listeners, peers_.controller);
-        const ListenerConfig* const told = find(node_.controller_endpoints, peers_.controller);
+        const ListenerConfig* const bound =
+            listener_named(node_.controller_listeners, peers_.controller);
+        const ListenerConfig* const told =
+            listener_named(node_.controller_endpoints, peers_.controller);
         const std::optional<ListenerConfig> entry = own_voter_entry();
         if (bound == nullptr || told == nullptr || !entry) return;
         if (entry->port == bound->port || entry->port == told->port) return;
@@ -168,7 +172,8 @@ private:
         TRY(const auto mapped,
             parse_protocol_map(settings_.text(setting::kListenerSecurityProtocolMap)));
         for (const ListenerConfig& one : configured) {
-            if (!find(node_.listeners, one.name) && !find(node_.controller_listeners, one.name)) {
+            if (!listener_named(node_.listeners, one.name) &&
+                !listener_named(node_.controller_listeners, one.name)) {
                 if (!settings_.is_set(setting::kListeners)) continue;
                 warnings_.push_back(
                     fmt::format("listener {} is not opened, because process.roles does not include "
@@ -206,7 +211,7 @@ private:
         if (!node_.is_controller && !peers_.controller.empty()) {
             warn("controller", peers_.controller);
         }
-        if (find(node_.listeners, peers_.broker)) warn("inter-broker", peers_.broker);
+        if (listener_named(node_.listeners, peers_.broker)) warn("inter-broker", peers_.broker);
     }
 
     const broker::NodeFacts& node_;
@@ -238,7 +243,7 @@ std::string missing_super_users(const broker::NodeFacts& node, const ListenerPro
 Status check_controllers_are_admitted(const broker::NodeFacts& node, bool has_acl, Logger& log) {
     const std::string listener = broker::peer_listeners(node.settings).controller;
     if (node.settings.text(setting::kAuthorizerClassName).empty() ||
-        find(node.controller_listeners, listener) == nullptr) {
+        listener_named(node.controller_listeners, listener) == nullptr) {
         return {};
     }
     const std::string remedy = missing_super_users(node, *node.protections.at(listener));
@@ -248,7 +253,7 @@ Status check_controllers_are_admitted(const broker::NodeFacts& node, bool has_ac
         "listener {}, so controllers that start together cannot elect one: {} (docs/SECURITY.md, "
         "\"Secure a cluster\")",
         listener, remedy);
-    if (!has_acl) return refuse(std::move(problem));
+    if (!has_acl) return bad_listeners(std::move(problem));
     log.write(LogLevel::warning, problem);
     return {};
 }

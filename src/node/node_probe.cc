@@ -13,12 +13,12 @@ using namespace std::chrono_literals;
 constexpr Duration kLongestProbe = 200ms;
 /// Of one attempt, which needs a round trip and perhaps a DNS lookup.
 constexpr Duration kConnectTimeout = 1s;
-constexpr Duration kBetweenAttempts = 2ms;
+constexpr Duration kProbeBackoff = 2ms;
 
 /// A process that ends closes its listeners last: a connection that is taken says nothing until it stays open.
 Task<bool> refuses_connections(Ports ports, Endpoint listener, Event& stop) {
     const Instant deadline = ports.runtime.now() + kLongestProbe;
-    for (Duration pause = kBetweenAttempts; ports.runtime.now() < deadline; pause *= 2) {
+    for (Duration pause = kProbeBackoff; ports.runtime.now() < deadline; pause *= 2) {
         const Instant limit = ports.runtime.now() + kConnectTimeout;
         auto stream = co_await client::connect_unless(ports, listener, limit, nullptr, stop);
         if (!stream && stream.error().code == ErrorCode::connection_refused) co_return true;

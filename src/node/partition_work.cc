@@ -105,7 +105,7 @@ Task<> remove(broker::Shard& shard, FileWork& work) {
             deleted.error());
 }
 
-Task<Status> work_on(broker::Shard& shard, FileWork& work) {
+Task<Status> do_file_work(broker::Shard& shard, FileWork& work) {
     switch (work.kind) {
         case FileWork::Kind::open: co_await open(shard, work); break;
         case FileWork::Kind::remove: co_await remove(shard, work); break;
@@ -136,7 +136,7 @@ Task<std::vector<FileWork>> work_on_files(broker::Shard& shard, std::vector<File
     for (size_t done = 0; done < works.size(); done += kWorksInTurn) {
         const std::span<FileWork> turn =
             std::span(works).subspan(done, std::min(kWorksInTurn, works.size() - done));
-        auto each = [&shard, turn](size_t i) { return work_on(shard, turn[i]); };
+        auto each = [&shard, turn](size_t i) { return do_file_work(shard, turn[i]); };
         auto all = fan_out(shard.runtime(), turn.size(), kLogsAtOnce, each);
         (void)co_await std::move(all);
         co_await shard.runtime().yield();

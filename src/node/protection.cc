@@ -201,7 +201,7 @@ namespace {
 constexpr std::string_view kToBrokers = "sasl.mechanism.inter.broker.protocol";
 constexpr std::string_view kToControllers = "sasl.mechanism.controller.protocol";
 
-bool is_alone(const Settings& settings) {
+bool is_single_node(const Settings& settings) {
     return settings.list(setting::kControllerQuorumVoters).size() < 2 &&
            settings.list(setting::kControllerQuorumBootstrapServers).size() < 2;
 }
@@ -226,14 +226,14 @@ Result<broker::PeerIdentity> identity_at(const broker::NodeFacts& facts,
         return identity;
     }
     const bool needs_it = !facts.is_controller && mechanism_setting == kToControllers;
-    if (is_alone(facts.settings) && !needs_it) return identity;
+    if (is_single_node(facts.settings) && !needs_it) return identity;
     return std::unexpected(own.error());
 }
 
 /// Users of SCRAM stand in the metadata log, which needs a leader first.
 Status check_electors(const broker::NodeFacts& facts) {
     const std::string& mechanism = facts.to_controllers.sasl.mechanism;
-    const bool elects = facts.is_controller && !is_alone(facts.settings);
+    const bool elects = facts.is_controller && !is_single_node(facts.settings);
     if (!elects || !security::scram_mechanism_named(mechanism)) return {};
     return fail(
         ErrorCode::invalid_config,

@@ -19,7 +19,7 @@ int16_t protocol_of(const broker::NodeFacts& facts, const std::string& listener)
 }
 
 template <class Request>
-void add_features(Request& request, const metadata::MetadataImage& image) {
+void add_feature_ranges(Request& request, const metadata::MetadataImage& image) {
     for (const auto& [name, range] : metadata::supported_features()) {
         // So that no controller finalizes a level that is not served here.
         const int16_t most = std::max(metadata::find_feature(name)->serves, image.feature(name));
@@ -55,7 +55,7 @@ protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts&
         request.listeners.push_back({std::move(listener.name), std::move(listener.endpoint.host),
                                      listener.endpoint.port, protocol});
     }
-    add_features(request, image);
+    add_feature_ranges(request, image);
     request.rack = facts.settings.find(setting::kBrokerRack);
     return request;
 }
@@ -70,7 +70,7 @@ protocol::ControllerRegistrationRequest controller_registration(
         request.listeners.push_back(
             {std::move(endpoint.listener), std::move(endpoint.host), endpoint.port, protocol});
     }
-    add_features(request, image);
+    add_feature_ranges(request, image);
     return request;
 }
 

@@ -9,13 +9,13 @@ namespace ottla::protocol {
 
 namespace {
 
-constexpr size_t kMaxStringBytes = 32767;
+constexpr size_t kMaxTextBytes = 32767;
 
 template <class T>
 bool set_value(const Json& value, T& out) {
     if constexpr (std::is_same_v<T, std::string>) {
         out = value.value();
-        return value.kind() == Json::Kind::text && out.size() <= kMaxStringBytes;
+        return value.kind() == Json::Kind::text && out.size() <= kMaxTextBytes;
     } else if constexpr (std::is_same_v<T, bool>) {
         out = value.is_true();
         return value.kind() == Json::Kind::boolean;

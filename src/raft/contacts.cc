@@ -7,7 +7,7 @@ namespace ottla::raft {
 namespace {
 
 /// The longest pause is the shortest one doubled so often.
-constexpr int kMostDoublings = 4;
+constexpr int kMaxRetryDoublings = 4;
 
 }  // namespace
 
@@ -30,7 +30,7 @@ bool Contacts::answered(BrokerId id, uint64_t serial, bool reached, Instant now)
         node.failures = 0;
         node.free_at = now;
     } else {
-        node.free_at = now + backoff_ * (1 << std::min(node.failures, kMostDoublings));
+        node.free_at = now + backoff_ * (1 << std::min(node.failures, kMaxRetryDoublings));
         ++node.failures;
     }
     return true;

@@ -14,7 +14,7 @@
 namespace ottla::raft {
 namespace {
 
-constexpr Duration kLongestWait = std::chrono::seconds(30);
+constexpr Duration kMaxLinkWait = std::chrono::seconds(30);
 constexpr size_t kMostWaiting = 10'000;
 constexpr int32_t kLargestPiece = 8 * 1024 * 1024;
 constexpr std::string_view kFoundedAgain =
@@ -189,7 +189,7 @@ Task<Result<Reply>> RaftDriver::serve_fetch(FetchRequest request) {
         return answer.error == ErrorCode::none && !answer.diverging && !answer.snapshot &&
                request.log.end >= end() && answer.high_watermark <= request.high_watermark;
     };
-    const Instant deadline = now + std::min(request.max_wait, kLongestWait);
+    const Instant deadline = now + std::min(request.max_wait, kMaxLinkWait);
     while (has_nothing_new() && ports_.runtime.now() < deadline && !stopped()) {
         if (waiting_fetches_ == kMostWaiting) break;
         ++waiting_fetches_;

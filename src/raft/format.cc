@@ -16,10 +16,10 @@ using storage::LogDirectory;
 
 constexpr std::string_view kBootstrapFile = "bootstrap.checkpoint";
 constexpr std::string_view kMetadataFolder = "__cluster_metadata-0";
-constexpr std::string_view kQuorumStateFile = "quorum-state";
+constexpr std::string_view kStateFileName = "quorum-state";
 constexpr uint64_t kLargestBootstrap = 1024ULL * 1024;
 
-std::unexpected<Error> refuse(std::string why) {
+std::unexpected<Error> format_error(std::string why) {
     return fail(ErrorCode::invalid_argument, std::move(why));
 }
 
@@ -38,9 +38,9 @@ Result<std::string> agreed_cluster(const std::vector<LogDirectory*>& directories
         const auto& meta = directory->meta();
         if (!meta) continue;
         if (meta->node_id != options.node) {
-            return refuse(fmt::format("{} belongs to node {} (meta.properties), but node.id is {}",
-                                      directory->path(), meta->node_id.value(),
-                                      options.node.value()));
+            return format_error(
+                fmt::format("{} belongs to node {} (meta.properties), but node.id is {}",
+                            directory->path(), meta->node_id.value(), options.node.value()));
         }
         if (!cluster.empty() && cluster != meta->cluster_id) {
             return fail(ErrorCode::inconsistent_cluster_id,
@@ -55,7 +55,7 @@ Result<std::string> agreed_cluster(const std::vector<LogDirectory*>& directories
 
 /// Whose the logs are is only known from this file.
 std::unexpected<Error> refuse_nameless(const LogDirectory& directory) {
-    return refuse(fmt::format(
+    return format_error(fmt::format(
         "{0} contains logs but no meta.properties, so their cluster is unknown; restore the file "
         "(version=1, with the original cluster.id, node.id and directory.id), or use another "
         "directory in log.dirs",
@@ -64,7 +64,7 @@ std::unexpected<Error> refuse_nameless(const LogDirectory& directory) {
 
 /// Each founder would make up its own.
 std::unexpected<Error> refuse_without_id(const FormatOptions& options) {
-    return refuse(fmt::format(
+    return format_error(fmt::format(
         "{} is not formatted, and controller.quorum.voters lists several controllers: to create a "
         "new cluster, set the same cluster.id (CLUSTER_ID) on each; generate one with "
         "`ottla cluster new-id`",
@@ -86,7 +86,7 @@ Task<Result<bool>> holds_metadata(FileSystem& files, std::string folder) {
     if (!entries && entries.error().code == ErrorCode::not_found) co_return false;
     if (!entries) co_return std::unexpected(entries.error());
     for (const DirectoryEntry& entry : *entries) {
-        const bool known = parse_snapshot_file(entry.name) || entry.name == kQuorumStateFile ||
+        const bool known = parse_snapshot_file(entry.name) || entry.name == kStateFileName ||
                            storage::parse_offset_file(entry.name, storage::kLogSuffix);
         if (known) co_return true;
     }
@@ -172,7 +172,7 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
         const std::string folder = storage::join_path(directory->path(), kMetadataFolder);
         CO_TRY(const bool there, co_await holds_metadata(ports.files, folder));
         if (!there) continue;
-        co_return refuse(
+        co_return format_error(
             fmt::format("the metadata log is not in {} but in {}: list that directory first in "
                         "log.dirs, or set metadata.log.dir to it",
                         home, directory->path()));
@@ -180,7 +180,7 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
     for (const LogDirectory* directory : directories) {
         CO_TRY(const bool data, co_await holds_logs(ports.files, directory->path()));
         if (!data) continue;
-        co_return refuse(
+        co_return format_error(
             fmt::format("{} contains no metadata log, but {} contains topics: restore the metadata "
                         "log, or those topics would be lost",
                         metadata_log, directory->path()));
@@ -189,7 +189,7 @@ Task<Result<bool>> must_write_checkpoints(Ports ports,
     if (awaits) co_return false;
     CO_TRY(const bool served, co_await was_served(ports.files, home));
     if (!served) co_return true;
-    co_return refuse(
+    co_return format_error(
         fmt::format("{} belongs to a node whose metadata log is in another log directory: check "
                     "that all directories are mounted and listed in log.dirs",
                     home));
@@ -202,8 +202,8 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
                                            FormatOptions options) {
     const auto metadata = std::ranges::find(directories, options.metadata_dir, &LogDirectory::path);
     if (metadata == directories.end()) {
-        co_return refuse(fmt::format("metadata.log.dir {} is not among the open log directories",
-                                     options.metadata_dir));
+        co_return format_error(fmt::format(
+            "metadata.log.dir {} is not among the open log directories", options.metadata_dir));
     }
     LogDirectory& home = **metadata;
     CO_TRY(const std::string cluster, agreed_cluster(directories, options));
@@ -221,7 +221,7 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
     if (!any) {
         CO_TRY_STATUS(co_await claim(ports, home, *options.cluster_id, options.node));
     } else if (!home.meta()) {
-        co_return refuse(
+        co_return format_error(
             fmt::format("{} should contain the metadata log but is empty, while other log "
                         "directories are in use: check that its disk is mounted, restore it, or "
                         "correct metadata.log.dir",
@@ -251,7 +251,7 @@ Task<Result<std::vector<std::string>>> format_added(Ports ports,
     for (LogDirectory* directory : directories) {
         if (directory->meta()) continue;
         if (!registered.empty()) {
-            co_return refuse(
+            co_return format_error(
                 fmt::format("{} is empty, and a log directory that node {} had (directory.id={}) "
                             "is missing: check that its disk is mounted and its path in log.dirs "
                             "is correct. If it is permanently lost, start with --override "

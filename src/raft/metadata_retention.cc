@@ -10,7 +10,7 @@
 namespace ottla::raft {
 namespace {
 
-constexpr std::string_view kUnfinished = ".checkpoint.part";
+constexpr std::string_view kPartialSnapshot = ".checkpoint.part";
 
 struct Found {
     std::map<SnapshotId, const StoredFile*> snapshots;
@@ -22,14 +22,14 @@ struct Found {
 };
 
 /// The base of the segment that a file belongs to, by its name.
-std::optional<Offset> segment_of(std::string_view name) {
+std::optional<Offset> segment_base(std::string_view name) {
     const size_t dot = name.find('.');
     return dot == std::string_view::npos ? std::nullopt
                                          : storage::parse_offset_file(name, name.substr(dot));
 }
 
 /// The segment that holds `log_start` stays, and the newest one, which is being written.
-void remove_segments(Found& found, Offset log_start, MetadataCleaning& plan) {
+void plan_segment_removal(Found& found, Offset log_start, MetadataCleaning& plan) {
     const auto behind = found.bases.upper_bound(log_start);
     if (behind == found.bases.begin()) return;
     const auto end = found.segments.lower_bound(*std::prev(behind));
@@ -48,12 +48,12 @@ MetadataCleaning plan_cleaning(std::span<const StoredFile> files,
     MetadataCleaning plan;
     Found found;
     for (const StoredFile& file : files) {
-        if (file.name.ends_with(kUnfinished)) {
+        if (file.name.ends_with(kPartialSnapshot)) {
             plan.remove.push_back(file.name);
         } else if (const auto id = parse_snapshot_file(file.name)) {
             found.snapshots.emplace(*id, &file);
             found.bytes += static_cast<int64_t>(file.size);
-        } else if (const auto base = segment_of(file.name)) {
+        } else if (const auto base = segment_base(file.name)) {
             found.segments.emplace(*base, &file);
             if (file.name.ends_with(storage::kLogSuffix)) found.bases.insert(*base);
             found.bytes += static_cast<int64_t>(file.size);
@@ -69,7 +69,7 @@ MetadataCleaning plan_cleaning(std::span<const StoredFile> files,
         found.bytes -= static_cast<int64_t>(oldest.size);
         found.snapshots.erase(found.snapshots.begin());
         plan.log_start = found.snapshots.begin()->first.end;
-        remove_segments(found, plan.log_start, plan);
+        plan_segment_removal(found, plan.log_start, plan);
     }
     return plan;
 }

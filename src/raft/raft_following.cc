@@ -12,7 +12,7 @@ namespace {
 
 /// A parked fetch comes back so often at least.
 constexpr Duration kLongestWait = std::chrono::milliseconds(500);
-constexpr int64_t kLargestSnapshot = 1LL << 30U;
+constexpr int64_t kMaxFetchedSnapshot = 1LL << 30U;
 /// Of chance, before a node stands whose leader hung up: others notice at the same moment.
 constexpr Duration kScatter = std::chrono::milliseconds(10);
 
@@ -367,7 +367,7 @@ void Raft::take_piece(const SnapshotRequest& asked, const SnapshotAnswer& answer
                              asked.position == static_cast<int64_t>(pieces_.size());
     if (!is_expected) return;
     const bool is_piece = answer.error == ErrorCode::none && answer.id == asked.id &&
-                          answer.position == asked.position && answer.size <= kLargestSnapshot &&
+                          answer.position == asked.position && answer.size <= kMaxFetchedSnapshot &&
                           !answer.bytes.empty();
     if (!is_piece) {
         // Gone at the leader, which has a newer one: the next fetch says which.

@@ -176,7 +176,7 @@ Result<Wire> read_any(int16_t version, Buffer body, const std::string& cluster_i
 }
 
 template <class Wire>
-Result<Wire> read(int16_t version, Buffer body, const std::string& cluster_id) {
+Result<Wire> read_wire(int16_t version, Buffer body, const std::string& cluster_id) {
     TRY(auto request, read_any<Wire>(version, std::move(body), cluster_id));
     if (request.topics.size() != 1 || request.topics.front().partitions.size() != 1) {
         return fail(ErrorCode::invalid_request,
@@ -198,7 +198,7 @@ Status check_partition(const Wire& request) {
 }
 
 Result<Request> read_vote(int16_t version, Buffer body, const std::string& cluster_id) {
-    TRY(const auto wire, read<protocol::VoteRequest>(version, std::move(body), cluster_id));
+    TRY(const auto wire, read_wire<protocol::VoteRequest>(version, std::move(body), cluster_id));
     TRY_STATUS(check_partition(wire));
     const auto& partition = wire.topics.front().partitions.front();
     VoteRequest vote;
@@ -213,7 +213,7 @@ Result<Request> read_vote(int16_t version, Buffer body, const std::string& clust
 
 Result<Request> read_begin(int16_t version, Buffer body, const std::string& cluster_id) {
     TRY(const auto wire,
-        read<protocol::BeginQuorumEpochRequest>(version, std::move(body), cluster_id));
+        read_wire<protocol::BeginQuorumEpochRequest>(version, std::move(body), cluster_id));
     TRY_STATUS(check_partition(wire));
     const auto& partition = wire.topics.front().partitions.front();
     BeginEpochRequest begin;
@@ -226,7 +226,7 @@ Result<Request> read_begin(int16_t version, Buffer body, const std::string& clus
 
 Result<Request> read_end(int16_t version, Buffer body, const std::string& cluster_id) {
     TRY(const auto wire,
-        read<protocol::EndQuorumEpochRequest>(version, std::move(body), cluster_id));
+        read_wire<protocol::EndQuorumEpochRequest>(version, std::move(body), cluster_id));
     TRY_STATUS(check_partition(wire));
     const auto& partition = wire.topics.front().partitions.front();
     EndEpochRequest end;
@@ -243,7 +243,7 @@ Result<Request> read_end(int16_t version, Buffer body, const std::string& cluste
 }
 
 Result<Request> read_fetch(int16_t version, Buffer body, const std::string& cluster_id) {
-    TRY(const auto wire, read<protocol::FetchRequest>(version, std::move(body), cluster_id));
+    TRY(const auto wire, read_wire<protocol::FetchRequest>(version, std::move(body), cluster_id));
     const auto& topic = wire.topics.front();
     const auto& partition = topic.partitions.front();
     const bool named = version < kFirstFetchWithIds ? topic.topic == kQuorumTopic
@@ -263,7 +263,7 @@ Result<Request> read_fetch(int16_t version, Buffer body, const std::string& clus
 
 Result<Request> read_snapshot(int16_t version, Buffer body, const std::string& cluster_id) {
     TRY(const auto wire,
-        read<protocol::FetchSnapshotRequest>(version, std::move(body), cluster_id));
+        read_wire<protocol::FetchSnapshotRequest>(version, std::move(body), cluster_id));
     const auto& topic = wire.topics.front();
     const auto& partition = topic.partitions.front();
     TRY_STATUS(require_metadata(topic.name == kQuorumTopic && partition.partition == 0));

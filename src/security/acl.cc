@@ -76,7 +76,7 @@ std::optional<Value> find_value(const Named<Value> (&names)[N], std::string_view
     return std::nullopt;
 }
 
-std::unexpected<Error> bad(std::string detail) {
+std::unexpected<Error> bad_acl(std::string detail) {
     return fail(ErrorCode::invalid_request, std::move(detail));
 }
 
@@ -122,20 +122,20 @@ bool AclFilter::matches(const Acl& acl) const {
 
 Status check_new(const Acl& acl) {
     if (acl.resource == ResourceType::any || !is_known(name_of(acl.resource))) {
-        return bad(fmt::format("Invalid resourceType {}", name_of(acl.resource)));
+        return bad_acl(fmt::format("Invalid resourceType {}", name_of(acl.resource)));
     }
     if (acl.pattern != PatternType::literal && acl.pattern != PatternType::prefixed) {
-        return bad(fmt::format("Invalid patternType {}", name_of(acl.pattern)));
+        return bad_acl(fmt::format("Invalid patternType {}", name_of(acl.pattern)));
     }
     if (acl.operation == Operation::any || !is_known(name_of(acl.operation))) {
-        return bad(fmt::format("Invalid operation {}", name_of(acl.operation)));
+        return bad_acl(fmt::format("Invalid operation {}", name_of(acl.operation)));
     }
     if (acl.effect != Effect::allow && acl.effect != Effect::deny) {
-        return bad(fmt::format("Invalid permissionType {}", name_of(acl.effect)));
+        return bad_acl(fmt::format("Invalid permissionType {}", name_of(acl.effect)));
     }
-    if (acl.name.empty()) return bad("Resource name should not be empty");
+    if (acl.name.empty()) return bad_acl("Resource name should not be empty");
     if (!split_principal(acl.principal)) {
-        return bad(
+        return bad_acl(
             fmt::format("Could not parse principal from `{}` (no colon is present "
                         "separating the principal type from the principal name)",
                         acl.principal));
@@ -145,10 +145,10 @@ Status check_new(const Acl& acl) {
 
 Status check(const AclFilter& filter) {
     if (!is_known(name_of(filter.resource)) || !is_known(name_of(filter.pattern))) {
-        return bad("Unknown patternFilter.");
+        return bad_acl("Unknown patternFilter.");
     }
     if (!is_known(name_of(filter.operation)) || !is_known(name_of(filter.effect))) {
-        return bad("Unknown entryFilter.");
+        return bad_acl("Unknown entryFilter.");
     }
     return {};
 }

@@ -15,7 +15,7 @@ namespace {
 
 constexpr char kBreak = '\x01';
 
-std::unexpected<Error> refuse(std::string_view why) {
+std::unexpected<Error> bad_token(std::string_view why) {
     return fail(ErrorCode::sasl_authentication_failed,
                 fmt::format("the token was rejected: {}", why));
 }
@@ -84,48 +84,48 @@ Result<TokenUser> check_token(std::string_view token,
                               WallTime now) {
     const size_t first = token.find('.');
     const size_t second = first == std::string_view::npos ? first : token.find('.', first + 1);
-    if (second == std::string_view::npos) return refuse("it is not a JWT with three parts");
+    if (second == std::string_view::npos) return bad_token("it is not a JWT with three parts");
     // The header is parsed before anything is verified. This leaves room for a certificate chain.
     constexpr size_t kMostHeaderBytes = 16UZ * 1024;
-    if (first > kMostHeaderBytes) return refuse("its header is too long");
+    if (first > kMostHeaderBytes) return bad_token("its header is too long");
     const auto head = from_any_base64(token.substr(0, first));
     const auto body = from_any_base64(token.substr(first + 1, second - first - 1));
     const auto signature = from_any_base64(token.substr(second + 1));
     const auto header = Json::parse(head.value_or(""));
-    if (!header || !body || !signature) return refuse("it is malformed");
+    if (!header || !body || !signature) return bad_token("it is malformed");
     // What has to be understood and is not (RFC 7515, section 4.1.11).
     if (header->find("crit") != nullptr)
-        return refuse(
+        return bad_token(
             "it has a `crit` header, which is not "
             "supported");
     const std::string algorithm = header->text("alg").value_or("");
     if (rules.is_unsecured) {
         if (algorithm != "none" || !signature->empty())
-            return refuse("this listener has no keys to verify it with");
+            return bad_token("this listener has no keys to verify it with");
     } else if (!keys.verify(header->text("kid").value_or(""), algorithm, token.substr(0, second),
                             *signature)) {
-        return refuse("its signature does not match any key of the issuer");
+        return bad_token("its signature does not match any key of the issuer");
     }
     const auto claims = Json::parse(*body);
-    if (!claims) return refuse("it is malformed");
+    if (!claims) return bad_token("it is malformed");
     const int64_t skew =
         std::chrono::duration_cast<std::chrono::milliseconds>(rules.clock_skew).count();
     const auto until = time_at(*claims, "exp");
     auto made = time_at(*claims, "iat");
     if (!made && rules.is_unsecured) made = now;
-    if (!until || !made) return refuse("its `iat` or `exp` claim is missing or invalid");
-    if (until->value() + skew <= now.value()) return refuse("it has expired");
+    if (!until || !made) return bad_token("its `iat` or `exp` claim is missing or invalid");
+    if (until->value() + skew <= now.value()) return bad_token("it has expired");
     // As in Kafka, a signed token may come from an issuer whose clock is ahead.
     const WallTime from = time_at(*claims, "nbf").value_or(rules.is_unsecured ? *made : now);
-    if (from.value() - skew > now.value()) return refuse("it is not valid yet");
+    if (from.value() - skew > now.value()) return bad_token("it is not valid yet");
     if (!rules.issuer.empty() && claims->text("iss") != rules.issuer)
-        return refuse("its `iss` claim does not match sasl.oauthbearer.expected.issuer");
+        return bad_token("its `iss` claim does not match sasl.oauthbearer.expected.issuer");
     if (!is_for(*claims, rules.audiences))
-        return refuse("its `aud` claim does not match sasl.oauthbearer.expected.audience");
+        return bad_token("its `aud` claim does not match sasl.oauthbearer.expected.audience");
     std::string name = claims->text(rules.user_claim).value_or("");
     if (!rules.is_unsecured) name = std::string(java_trim(name));
     if (name.empty())
-        return refuse(
+        return bad_token(
             "its subject claim (sasl.oauthbearer.sub.claim.name) is "
             "missing or empty");
     return TokenUser{name, *until};
@@ -145,9 +145,9 @@ Result<std::string> BearerServer::step(std::string_view token) {
     const WebKeys no_keys;
     auto user = keys_ || rules_.is_unsecured
                     ? check_token(greeting->token, keys_ ? *keys_ : no_keys, rules_, now_)
-                    : refuse("the issuer's keys could not be fetched yet");
+                    : bad_token("the issuer's keys could not be fetched yet");
     if (user && !greeting->acts_for.empty() && greeting->acts_for != user->name) {
-        user = refuse("its subject differs from the authorization id that the client sent");
+        user = bad_token("its subject differs from the authorization id that the client sent");
     }
     if (!user) {
         refusal_ = user.error();

@@ -13,10 +13,12 @@ namespace {
 
 const EVP_MD* algorithm(Hash hash) { return hash == Hash::sha256 ? EVP_sha256() : EVP_sha512(); }
 
-const unsigned char* bytes_of(std::string_view text) {
+const unsigned char* unsigned_of(std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
 }
-unsigned char* bytes_of(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
+unsigned char* unsigned_of(std::string& text) {
+    return reinterpret_cast<unsigned char*>(text.data());
+}
 
 std::string room_for(Hash hash) { return std::string(hash == Hash::sha256 ? 32 : 64, '\0'); }
 
@@ -24,8 +26,8 @@ std::string room_for(Hash hash) { return std::string(hash == Hash::sha256 ? 32 :
 
 std::string digest(Hash hash, std::string_view data) {
     std::string result = room_for(hash);
-    const int done =
-        EVP_Digest(data.data(), data.size(), bytes_of(result), nullptr, algorithm(hash), nullptr);
+    const int done = EVP_Digest(data.data(), data.size(), unsigned_of(result), nullptr,
+                                algorithm(hash), nullptr);
     CHECK(done == 1, "hashing needs nothing that could fail");
     return result;
 }
@@ -33,8 +35,8 @@ std::string digest(Hash hash, std::string_view data) {
 std::string hmac(Hash hash, std::string_view key, std::string_view data) {
     std::string result = room_for(hash);
     const unsigned char* const done =
-        HMAC(algorithm(hash), key.data(), static_cast<int>(key.size()), bytes_of(data), data.size(),
-             bytes_of(result), nullptr);
+        HMAC(algorithm(hash), key.data(), static_cast<int>(key.size()), unsigned_of(data),
+             data.size(), unsigned_of(result), nullptr);
     CHECK(done != nullptr, "hashing needs nothing that could fail");
     return result;
 }
@@ -45,9 +47,9 @@ std::string stretch(Hash hash,
                     int32_t iterations) {
     std::string result = room_for(hash);
     const int done =
-        PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), bytes_of(salt),
+        PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), unsigned_of(salt),
                           static_cast<int>(salt.size()), iterations, algorithm(hash),
-                          static_cast<int>(result.size()), bytes_of(result));
+                          static_cast<int>(result.size()), unsigned_of(result));
     CHECK(done == 1, "hashing needs nothing that could fail");
     return result;
 }

@@ -22,11 +22,11 @@ namespace {
 constexpr uint32_t kMaxSteps = 2'000'000;
 constexpr uint32_t kMaxHeapKib = 16 * 1024;
 
-std::unexpected<Error> bad(std::string why) {
+std::unexpected<Error> bad_regex(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
 }
 
-const uint8_t* bytes_of(std::string_view text) {
+const uint8_t* utf8_of(std::string_view text) {
     return reinterpret_cast<const uint8_t*>(text.empty() ? "" : text.data());
 }
 
@@ -50,7 +50,7 @@ public:
     }
 
     Result<bool> find(size_t from, uint32_t options = 0) {
-        const int outcome = pcre2_match(&code_, bytes_of(text_), text_.size(), from, options,
+        const int outcome = pcre2_match(&code_, utf8_of(text_), text_.size(), from, options,
                                         data_.get(), context_.get());
         if (outcome > 0 || outcome == PCRE2_ERROR_NOMATCH) return outcome > 0;
         return fail(ErrorCode::invalid_argument, message_of(outcome));
@@ -78,7 +78,7 @@ Result<size_t> take_group(std::string_view& text, const TranslatedRegex& regex) 
         text.remove_prefix(name.size() + 2);
         const auto group = regex.group_names.find(name);
         if (group != regex.group_names.end()) return group->second;
-        return bad(fmt::format("the pattern has no group named '{}'", name));
+        return bad_regex(fmt::format("the pattern has no group named '{}'", name));
     }
     std::optional<size_t> group;
     for (; !text.empty() && text.front() >= '0' && text.front() <= '9'; text.remove_prefix(1)) {
@@ -87,17 +87,18 @@ Result<size_t> take_group(std::string_view& text, const TranslatedRegex& regex) 
         group = longer;
     }
     if (!group)
-        return bad(
+        return bad_regex(
             "a '$' in the replacement is not followed by a group; write \\$ for a "
             "dollar sign");
-    if (*group > regex.group_count) return bad(fmt::format("the pattern has no group {}", *group));
+    if (*group > regex.group_count)
+        return bad_regex(fmt::format("the pattern has no group {}", *group));
     return *group;
 }
 
 std::string mapped(std::string_view text, decltype(&u8_tolower) mapping) {
     size_t size = 0;
     const std::unique_ptr<uint8_t, decltype(&std::free)> result(
-        mapping(bytes_of(text), text.size(), nullptr, nullptr, nullptr, &size), std::free);
+        mapping(utf8_of(text), text.size(), nullptr, nullptr, nullptr, &size), std::free);
     CHECK(result != nullptr, "there is memory for a name");
     return {reinterpret_cast<const char*>(result.get()), size};
 }
@@ -116,8 +117,8 @@ Result<JavaRegex> JavaRegex::compile(std::string_view pattern) {
     int error = 0;
     size_t offset = 0;
     compiled->code.reset(
-        pcre2_compile(bytes_of(text), text.size(), PCRE2_UTF, &error, &offset, nullptr));
-    if (!compiled->code) return bad(message_of(error));
+        pcre2_compile(utf8_of(text), text.size(), PCRE2_UTF, &error, &offset, nullptr));
+    if (!compiled->code) return bad_regex(message_of(error));
     return JavaRegex(std::move(compiled));
 }
 
@@ -134,7 +135,7 @@ Result<JavaRegex::Replacement> JavaRegex::parse_replacement(std::string_view tex
         } else if (c != '\\') {
             pieces.back().text += c;
         } else if (text.empty()) {
-            return bad("the replacement ends with a backslash");
+            return bad_regex("the replacement ends with a backslash");
         } else {
             pieces.back().text += text.front();
             text.remove_prefix(1);

@@ -17,7 +17,7 @@ namespace {
 
 constexpr size_t kMaxNesting = 50;
 
-std::unexpected<Error> bad(std::string why) {
+std::unexpected<Error> bad_syntax(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
 }
 
@@ -61,7 +61,7 @@ public:
 
     Result<TranslatedRegex> run() {
         for (skip_comments(); !rest_.empty(); skip_comments()) TRY_STATUS(next_item());
-        if (!outer_flags_.empty()) return bad("a '(' is not closed");
+        if (!outer_flags_.empty()) return bad_syntax("a '(' is not closed");
         return std::move(result_);
     }
 
@@ -75,7 +75,8 @@ private:
     /// The text before `end`, which is taken too.
     Result<std::string_view> take_until(char end) {
         const size_t size = rest_.find(end);
-        if (size == std::string_view::npos) return bad(fmt::format("a '{}' is missing", end));
+        if (size == std::string_view::npos)
+            return bad_syntax(fmt::format("a '{}' is missing", end));
         const std::string_view text = rest_.substr(0, size);
         rest_.remove_prefix(size + 1);
         return text;
@@ -109,7 +110,7 @@ private:
 
     Result<std::string> atom() {
         if (take(")")) {
-            if (outer_flags_.empty()) return bad("unmatched ')'");
+            if (outer_flags_.empty()) return bad_syntax("unmatched ')'");
             flags_ = outer_flags_.back();
             outer_flags_.pop_back();
             return ")";
@@ -148,7 +149,7 @@ private:
         const char sign = rest_.front();
         rest_.remove_prefix(1);
         if (!std::exchange(can_repeat_, false)) {
-            return bad(fmt::format("'{}' has nothing to repeat", sign));
+            return bad_syntax(fmt::format("'{}' has nothing to repeat", sign));
         }
         result_.pattern += sign;
         if (sign == '{') {
@@ -157,7 +158,7 @@ private:
             const std::string_view max = counts.substr(std::min(comma + 1, counts.size()));
             if (!whole_number<uint32_t>(counts.substr(0, comma)) ||
                 !(max.empty() || whole_number<uint32_t>(max))) {
-                return bad("a repetition must be {n}, {n,} or {n,m}");
+                return bad_syntax("a repetition must be {n}, {n,} or {n,m}");
             }
             result_.pattern += fmt::format("{}}}", counts);
         }
@@ -184,7 +185,7 @@ private:
             TRY(const std::string_view name, take_until('>'));
             if (name.empty() ||
                 !result_.group_names.emplace(name, result_.group_count + 1).second) {
-                return bad(fmt::format("the group name '{}' is empty or used twice", name));
+                return bad_syntax(fmt::format("the group name '{}' is empty or used twice", name));
             }
         } else if (take("?")) {
             return embedded_flags();
@@ -208,17 +209,17 @@ private:
                 case ':': result_.pattern += "(?:"; return {};
                 case ')': outer_flags_.pop_back(); return {};
                 default:
-                    return bad(
+                    return bad_syntax(
                         "'(?' must be followed by a group type or by flags from "
                         "idmsuxU");
             }
         }
-        return bad("a '(' is not closed");
+        return bad_syntax("a '(' is not closed");
     }
 
     /// Behind a backslash, outside of a class.
     Result<std::string> escape() {
-        if (rest_.starts_with("b{g}")) return bad(R"(\b{g} is not supported)");
+        if (rest_.starts_with("b{g}")) return bad_syntax(R"(\b{g} is not supported)");
         if (take("b")) return word_boundary();
         if (take("B")) return fmt::format("(?:(?!{}))", word_boundary());
         if (take("Z")) return end_of_line(false);
@@ -230,7 +231,7 @@ private:
             TRY(const std::string_view name, take_until('>'));
             const auto group = result_.group_names.find(name);
             if (group == result_.group_names.end()) {
-                return bad(fmt::format("no earlier group has the name '{}'", name));
+                return bad_syntax(fmt::format("no earlier group has the name '{}'", name));
             }
             return back_reference(group->second);
         }
@@ -254,7 +255,7 @@ private:
 
     /// Behind a backslash. Takes nothing unless a class follows.
     Result<std::optional<std::string>> escaped_class() {
-        if (rest_.empty()) return bad("the pattern ends with a backslash");
+        if (rest_.empty()) return bad_syntax("the pattern ends with a backslash");
         const char letter = rest_.front();
         if (auto set = predefined_class(static_cast<uint8_t>(letter), flags_)) {
             rest_.remove_prefix(1);
@@ -265,7 +266,7 @@ private:
         if (take("{")) {
             TRY(name, take_until('}'));
         } else if (name.empty() || !is_letter(take_character(rest_))) {
-            return bad(R"(\p needs the name of a property)");
+            return bad_syntax(R"(\p needs the name of a property)");
         }
         TRY(const std::string set, property_class(name, flags_));
         return letter == 'P' ? complement(set) : set;
@@ -273,7 +274,8 @@ private:
 
     Result<char32_t> hexadecimal(std::string_view digits, size_t count) {
         const auto value = whole_number<uint32_t>(digits, 16);
-        if (!value || digits.size() != count) return bad("a hexadecimal escape is malformed");
+        if (!value || digits.size() != count)
+            return bad_syntax("a hexadecimal escape is malformed");
         return char32_t{*value};
     }
 
@@ -287,7 +289,7 @@ private:
         const size_t max_digits = !rest_.empty() && rest_.front() <= '3' ? 3 : 2;
         const std::string_view digits =
             rest_.substr(0, std::min(rest_.find_first_not_of("01234567"), max_digits));
-        if (digits.empty()) return bad("an octal escape is malformed");
+        if (digits.empty()) return bad_syntax("an octal escape is malformed");
         rest_.remove_prefix(digits.size());
         return char32_t{*whole_number<uint32_t>(digits, 8)};
     }
@@ -296,7 +298,7 @@ private:
     Result<char32_t> escaped_character() {
         constexpr std::u32string_view kLetters = U"aefnrt";
         constexpr std::u32string_view kControls = U"\a\x1b\f\n\r\t";
-        if (rest_.empty()) return bad("the pattern ends with a backslash");
+        if (rest_.empty()) return bad_syntax("the pattern ends with a backslash");
         if (take("x{")) {
             TRY(const std::string_view digits, take_until('}'));
             return hexadecimal(digits, digits.size());
@@ -310,26 +312,27 @@ private:
             TRY(const char32_t unit, take_hexadecimal(4));
             if (unit < 0xD800 || unit > 0xDBFF || !take("\\u")) return unit;
             TRY(const char32_t low, take_hexadecimal(4));
-            if (low < 0xDC00 || low > 0xDFFF) return bad("unpaired surrogate");
+            if (low < 0xDC00 || low > 0xDFFF) return bad_syntax("unpaired surrogate");
             return 0x10000 + ((unit - 0xD800) << 10) + (low - 0xDC00);
         }
         if (!is_letter(letter) && !is_digit(letter)) return letter;
-        return bad(fmt::format("the escape \\{} is not supported here", static_cast<char>(letter)));
+        return bad_syntax(
+            fmt::format("the escape \\{} is not supported here", static_cast<char>(letter)));
     }
 
     /// Behind the '['.
     Result<std::string> character_class(size_t nesting) {
-        if (nesting == kMaxNesting) return bad("character classes are nested too deeply");
+        if (nesting == kMaxNesting) return bad_syntax("character classes are nested too deeply");
         const bool is_negated = take("^");
         std::vector<std::string> operands;  // of &&
         std::vector<std::string> members;
         while (true) {
             skip_comments();
-            if (rest_.empty()) return bad("a '[' is not closed");
+            if (rest_.empty()) return bad_syntax("a '[' is not closed");
             const bool is_first = operands.empty() && members.empty();
             const bool is_end = !is_first && take("]");
             if (is_end || take("&&")) {
-                if (members.empty()) return bad("'&&' needs a class on both sides");
+                if (members.empty()) return bad_syntax("'&&' needs a class on both sides");
                 operands.push_back(any_of(std::exchange(members, {})));
                 if (is_end) return is_negated ? complement(all_of(operands)) : all_of(operands);
                 continue;
@@ -352,9 +355,9 @@ private:
             return character_range(first, first, flags_);
         }
         skip_comments();
-        if (rest_.empty()) return bad("a '[' is not closed");
+        if (rest_.empty()) return bad_syntax("a '[' is not closed");
         TRY(const char32_t last, take("\\") ? escaped_character() : take_character(rest_));
-        if (last < first) return bad("a range of characters ends before it begins");
+        if (last < first) return bad_syntax("a range of characters ends before it begins");
         return character_range(first, last, flags_);
     }
 
@@ -368,7 +371,7 @@ private:
 }  // namespace
 
 Result<TranslatedRegex> translate_java_regex(std::string_view pattern) {
-    if (!is_utf8(pattern)) return bad("the pattern is not UTF-8");
+    if (!is_utf8(pattern)) return bad_syntax("the pattern is not UTF-8");
     const std::string unquoted = without_quotations(pattern);
     return Translator(unquoted).run();
 }

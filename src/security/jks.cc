@@ -18,11 +18,11 @@ constexpr std::string_view kMagic("\xfe\xed\xfe\xed", 4);
 constexpr std::string_view kJceksMagic("\xce\xce\xce\xce", 4);
 constexpr size_t kDigest = 20;
 
-std::unexpected<Error> bad(std::string_view why) {
+std::unexpected<Error> bad_jks(std::string_view why) {
     return fail(ErrorCode::invalid_config, std::string(why));
 }
 
-std::string hash_of(const EVP_MD* hash, std::string_view data) {
+std::string digest_with(const EVP_MD* hash, std::string_view data) {
     std::string result(static_cast<size_t>(EVP_MD_get_size(hash)), '\0');
     const int done =
         EVP_Digest(data.data(), data.size(), reinterpret_cast<unsigned char*>(result.data()),
@@ -31,7 +31,7 @@ std::string hash_of(const EVP_MD* hash, std::string_view data) {
     return result;
 }
 
-std::string sha1(std::string_view data) { return hash_of(EVP_sha1(), data); }
+std::string sha1(std::string_view data) { return digest_with(EVP_sha1(), data); }
 
 /// As Java hashes it: UTF-16, big-endian.
 std::string wide(std::string_view password) {
@@ -71,7 +71,7 @@ private:
     bool is_torn_ = false;
 };
 
-std::string certificate(Fields& fields, bool is_typed) {
+std::string read_certificate(Fields& fields, bool is_typed) {
     if (is_typed) fields.text();
     return std::string(fields.take(fields.number(4)));
 }
@@ -83,37 +83,37 @@ bool is_jks(std::string_view bytes) {
 }
 
 Result<StoreEntries> parse_jks(std::string_view bytes, std::string_view password) {
-    if (!is_jks(bytes) || bytes.size() < kMagic.size() + kDigest) return bad("not a JKS store");
+    if (!is_jks(bytes) || bytes.size() < kMagic.size() + kDigest) return bad_jks("not a JKS store");
     const std::string_view content = bytes.substr(0, bytes.size() - kDigest);
     const std::string expected = sha1(wide(password) + "Mighty Aphrodite" + std::string(content));
     const bool is_whole = equal_in_constant_time(expected, bytes.substr(content.size()));
     if (!password.empty() && !is_whole) {
-        return bad("the store password is incorrect, or the store is corrupt");
+        return bad_jks("the store password is incorrect, or the store is corrupt");
     }
     Fields fields(content.substr(kMagic.size()));
     const uint64_t version = fields.number(4);
-    if (version != 1 && version != 2) return bad("unsupported JKS version");
+    if (version != 1 && version != 2) return bad_jks("unsupported JKS version");
     StoreEntries store;
     for (uint64_t left = fields.number(4); left > 0 && !fields.is_torn(); --left) {
         const uint64_t tag = fields.number(4);
         const std::string alias(fields.text());
         fields.number(8);
         if (tag == 2) {
-            store.trusted.push_back(certificate(fields, version == 2));
+            store.trusted.push_back(read_certificate(fields, version == 2));
             continue;
         }
         if (tag == 3)
-            return bad(
+            return bad_jks(
                 "the store has a secret key entry, which is not supported: delete "
                 "that entry");
-        if (tag != 1) return bad("the JKS store has an entry of an unknown type");
+        if (tag != 1) return bad_jks("the JKS store has an entry of an unknown type");
         StoreEntries::Key key{alias, std::string(fields.take(fields.number(4))), {}};
         for (uint64_t more = fields.number(4); more > 0 && !fields.is_torn(); --more) {
-            key.certificates.push_back(certificate(fields, version == 2));
+            key.certificates.push_back(read_certificate(fields, version == 2));
         }
         store.keys.push_back(std::move(key));
     }
-    if (fields.is_torn()) return bad("the JKS store is truncated");
+    if (fields.is_torn()) return bad_jks("the JKS store is truncated");
     return store;
 }
 
@@ -142,7 +142,8 @@ std::optional<std::string> unseal_jceks_key(std::string_view sealed,
     if (salt.starts_with(salt.substr(kHalf))) std::reverse(salt.begin(), salt.begin() + kHalf);
     std::string secret;  // the key, then the IV
     for (std::string half : {salt.substr(0, kHalf), salt.substr(kHalf)}) {
-        for (int64_t i = 0; i < iterations; ++i) half = hash_of(EVP_md5(), half.append(password));
+        for (int64_t i = 0; i < iterations; ++i)
+            half = digest_with(EVP_md5(), half.append(password));
         secret += half;
     }
     const std::unique_ptr<EVP_CIPHER_CTX, Freed<EVP_CIPHER_CTX_free>> cipher(EVP_CIPHER_CTX_new());

@@ -13,11 +13,11 @@ namespace ottla::security {
 
 namespace {
 
-std::unexpected<Error> bad(std::string why) {
+std::unexpected<Error> bad_login(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
 }
 
-bool is_true(const JaasModule& module, std::string_view option) {
+bool option_is_true(const JaasModule& module, std::string_view option) {
     const auto lower = [](char c) { return static_cast<char>(c | 0x20); };
     return std::ranges::equal(module.option(option), std::string_view("true"), {}, lower);
 }
@@ -39,21 +39,22 @@ Result<KerberosLogin> read_kerberos(const JaasModule& module,
         .service = mechanism_text(settings, listener, kGssapi, setting::kSaslKerberosServiceName)
                        .value_or(named),
         .principal = module.option("principal"),
-        .uses_keytab = is_true(module, "useKeyTab"),
+        .uses_keytab = option_is_true(module, "useKeyTab"),
         .keytab = module.option("keyTab"),
-        .uses_ticket_cache = is_true(module, "useTicketCache"),
+        .uses_ticket_cache = option_is_true(module, "useTicketCache"),
         .ticket_cache = module.option("ticketCache")};
     if (login.keytab.starts_with("file:")) login.keytab.replace(0, 4, "FILE");
-    if (login.service.empty()) return bad("GSSAPI needs sasl.kerberos.service.name, usually kafka");
+    if (login.service.empty())
+        return bad_login("GSSAPI needs sasl.kerberos.service.name, usually kafka");
     if (!named.empty() && named != login.service) {
-        return bad(fmt::format(
+        return bad_login(fmt::format(
             "sasl.kerberos.service.name={} contradicts serviceName={} of the login module",
             login.service, named));
     }
     if (!login.uses_keytab && !login.uses_ticket_cache)
-        return bad("Krb5LoginModule needs useKeyTab=true or useTicketCache=true");
+        return bad_login("Krb5LoginModule needs useKeyTab=true or useTicketCache=true");
     if (login.uses_keytab && login.principal.empty())
-        return bad("Krb5LoginModule needs a principal for its keytab");
+        return bad_login("Krb5LoginModule needs a principal for its keytab");
     return login;
 }
 
@@ -77,12 +78,12 @@ Result<std::shared_ptr<BearerLogin>> read_bearer(const JaasModule& module,
     if (scheme == UrlScheme::file || (login->url.empty() && !login->unsecured_claims.empty()))
         return login;
     if (scheme == UrlScheme::other) {
-        return bad(
+        return bad_login(
             "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url with a file, http or "
             "https URL");
     }
     if (login->client_id.empty() || login->client_secret.empty()) {
-        return bad(
+        return bad_login(
             "OAUTHBEARER needs sasl.oauthbearer.client.credentials.client.id and .secret, or "
             "clientId and clientSecret in its login module");
     }
@@ -109,7 +110,7 @@ Result<SaslIdentity> read_login(const JaasModule& module,
                                 std::string_view listener,
                                 std::string_view mechanism) {
     if (login_module_of(mechanism).empty())
-        return bad(fmt::format("the SASL mechanism {} is not supported", mechanism));
+        return bad_login(fmt::format("the SASL mechanism {} is not supported", mechanism));
     SaslIdentity identity{.mechanism = std::string(mechanism)};
     if (mechanism == kGssapi) {
         TRY(identity.kerberos, read_kerberos(module, settings, listener));
@@ -118,9 +119,9 @@ Result<SaslIdentity> read_login(const JaasModule& module,
     } else {
         identity.user = module.option("username");
         identity.password = module.option("password");
-        identity.by_token = is_true(module, "tokenauth");
+        identity.by_token = option_is_true(module, "tokenauth");
         if (identity.user.empty()) {
-            return bad(fmt::format(
+            return bad_login(fmt::format(
                 R"({} needs username="NAME" password="PASSWORD" in its login module)", mechanism));
         }
     }

@@ -14,16 +14,16 @@ namespace {
 
 constexpr std::string_view kBegin = "-BEGIN";
 constexpr std::string_view kEnd = "-END";
-constexpr std::string_view kBlanks = " \t\r\n\f\v";
+constexpr std::string_view kPemBlanks = " \t\r\n\f\v";
 constexpr size_t kNotFound = std::string_view::npos;
 
-void skip(std::string_view& text, std::string_view characters) {
+void skip_any(std::string_view& text, std::string_view characters) {
     text.remove_prefix(std::min(text.find_first_not_of(characters), text.size()));
 }
 
 std::string_view take_word(std::string_view& text) {
-    skip(text, kBlanks);
-    const std::string_view word = text.substr(0, text.find_first_of(kBlanks));
+    skip_any(text, kPemBlanks);
+    const std::string_view word = text.substr(0, text.find_first_of(kPemBlanks));
     text.remove_prefix(word.size());
     return word;
 }
@@ -48,7 +48,7 @@ bool is_commented_out(std::string_view text, size_t at) {
 std::string take_label(std::string_view& text) {
     std::string_view words = text.substr(0, text.find('-'));
     text.remove_prefix(words.size());
-    skip(text, "-");
+    skip_any(text, "-");
     std::string label(take_word(words));
     for (std::string_view word; !(word = take_word(words)).empty();)
         label += fmt::format(" {}", word);
@@ -66,7 +66,7 @@ std::string take_headers(std::string_view& body) {
     }
     body.remove_prefix(colon + 1);
     const size_t line_end = body.find_first_of("\r\n");
-    if (line_end != kNotFound && body.find_first_not_of(kBlanks, line_end) != kNotFound) {
+    if (line_end != kNotFound && body.find_first_not_of(kPemBlanks, line_end) != kNotFound) {
         body.remove_prefix(line_end);
     } else {
         take_word(body);
@@ -98,7 +98,7 @@ Result<std::vector<PemBlock>> pem_blocks(std::string_view text, std::string_view
         body = body.substr(0, body.find_last_not_of('-') + 1);
         block.cipher = take_headers(body);
         std::string digits(body);
-        std::erase_if(digits, [](char c) { return kBlanks.contains(c); });
+        std::erase_if(digits, [](char c) { return kPemBlanks.contains(c); });
         std::optional<std::string> der = from_any_base64(digits);
         if (!der || der->empty()) return damaged("is not valid base64");
         block.der = *std::move(der);

@@ -20,14 +20,14 @@ using Bags = std::unique_ptr<BagStack, Freed<free_bags>>;
 using Safes = std::unique_ptr<STACK_OF(PKCS7), Freed<free_safes>>;
 
 /// A key and its certificate have the same id, or else the same name.
-struct Attributes {
+struct BagAttributes {
     std::string id;
     std::string name;
 };
-struct KeyBag : Attributes {
+struct KeyBag : BagAttributes {
     std::string key;
 };
-struct CertificateBag : Attributes {
+struct CertificateBag : BagAttributes {
     Certificate certificate;
     bool is_trusted = false;
 };
@@ -36,8 +36,8 @@ struct Content {
     std::vector<CertificateBag> certificates;
 };
 
-Attributes attributes_of(const PKCS12_SAFEBAG& bag) {
-    Attributes attributes;
+BagAttributes attributes_of(const PKCS12_SAFEBAG& bag) {
+    BagAttributes attributes;
     const ASN1_TYPE* const id = PKCS12_SAFEBAG_get0_attr(&bag, NID_localKeyID);
     if (id != nullptr && id->type == V_ASN1_OCTET_STRING) {
         attributes.id = view_of(id->value.octet_string);
@@ -123,7 +123,7 @@ std::vector<X509*> with_issuers(std::vector<X509*> chain, const Content& content
 }
 
 std::vector<X509*> chain_of(const KeyBag& key, const Content& content) {
-    for (const auto attribute : {&Attributes::id, &Attributes::name}) {
+    for (const auto attribute : {&BagAttributes::id, &BagAttributes::name}) {
         const auto own = std::ranges::find(content.certificates, key.*attribute, attribute);
         if ((key.*attribute).empty() || own == content.certificates.end()) continue;
         return with_issuers({own->certificate.get()}, content);
@@ -135,7 +135,7 @@ std::vector<X509*> chain_of(const KeyBag& key, const Content& content) {
     return all;
 }
 
-StoreEntries entries_of(const Content& content) {
+StoreEntries store_entries(const Content& content) {
     StoreEntries entries;
     for (const KeyBag& bag : content.keys) {
         StoreEntries::Key& key = entries.keys.emplace_back(bag.name, bag.key);
@@ -177,7 +177,7 @@ Result<StoreEntries> parse_pkcs12(std::string_view bytes, const std::string& pas
         TRY(const Bags bags, unpack(*sk_PKCS7_value(safes.get(), i), password));
         TRY_STATUS(add_bags(bags.get(), content));
     }
-    StoreEntries entries = entries_of(content);
+    StoreEntries entries = store_entries(content);
     ERR_clear_error();
     return entries;
 }

@@ -10,7 +10,7 @@ namespace ottla::security {
 namespace {
 
 /// Nothing for an empty password, which LDAP takes for an anonymous bind, or for who wants to act for another.
-std::optional<PlainCredentials> parse(std::string_view token) {
+std::optional<PlainCredentials> parse_plain(std::string_view token) {
     if (std::ranges::count(token, '\0') != 2) return std::nullopt;
     const size_t first = token.find('\0');
     const size_t second = token.rfind('\0');
@@ -27,7 +27,7 @@ std::optional<PlainCredentials> parse(std::string_view token) {
 std::optional<PlainCredentials> directory_credentials(std::string_view token,
                                                       const PlainUsers& local) {
     constexpr size_t kMostFieldBytes = 255;  // RFC 4616, and what saslauthd reads
-    auto given = parse(token);
+    auto given = parse_plain(token);
     if (!given || local.contains(given->user)) return std::nullopt;
     if (std::max(given->user.size(), given->password.size()) > kMostFieldBytes) return std::nullopt;
     for (char& c : given->user) {
@@ -39,7 +39,7 @@ std::optional<PlainCredentials> directory_credentials(std::string_view token,
 }
 
 Result<std::string> PlainServer::step(std::string_view token) {
-    const auto given = parse(token);
+    const auto given = parse_plain(token);
     if (is_done() || !given) return wrong_credentials(kPlain);
     claim(given->user);
     const auto found = users_.find(given->user);

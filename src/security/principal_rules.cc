@@ -18,7 +18,7 @@ constexpr std::string_view kDefault = "DEFAULT";
 constexpr std::string_view kRule = "RULE:";
 constexpr std::string_view kDigits = "0123456789";
 
-std::unexpected<Error> bad(std::string_view why) {
+std::unexpected<Error> bad_rule(std::string_view why) {
     return fail(ErrorCode::invalid_config, std::string(why));
 }
 
@@ -98,16 +98,16 @@ struct PrincipalRules::Rule {
     static Result<std::shared_ptr<const Rule>> parse(std::string_view text) {
         if (text == kDefault) return nullptr;
         if (!text.starts_with(kRule))
-            return bad("a rule must be RULE:pattern/replacement/[LU] or DEFAULT");
+            return bad_rule("a rule must be RULE:pattern/replacement/[LU] or DEFAULT");
         text.remove_prefix(kRule.size());
         const size_t first = find_slash(text, 0);
         const size_t second = find_slash(text, first + 1);
         if (second == text.size()) {
-            return bad("a rule needs a pattern and a replacement, each followed by '/'");
+            return bad_rule("a rule needs a pattern and a replacement, each followed by '/'");
         }
         const std::string letter(java_trim(text.substr(second + 1)));
         if (!letter.empty() && letter != "L" && letter != "U") {
-            return bad("only L or U may follow the last '/'");
+            return bad_rule("only L or U may follow the last '/'");
         }
         TRY(const JavaRegex regex, JavaRegex::compile(text.substr(0, first)));
         const std::string_view written = text.substr(first + 1, second - first - 1);
@@ -131,7 +131,7 @@ Result<PrincipalRules> PrincipalRules::parse(std::string_view text) {
         if (written.empty()) continue;
         auto rule = Rule::parse(written);
         if (!rule) {
-            return bad(
+            return bad_rule(
                 fmt::format("ssl.principal.mapping.rules: '{}': {}", written, rule.error().detail));
         }
         rules.rules_.push_back(*std::move(rule));
@@ -168,10 +168,10 @@ struct KerberosRules::Rule {
         std::string replacement;
         if (!RE2::FullMatch(text, kSyntax, &components, &format, &pattern, &substitution, &searched,
                             &replacement, &global, &letter)) {
-            return bad("a rule must be RULE:[n:format](pattern)s/from/to/[g][L|U] or DEFAULT");
+            return bad_rule("a rule must be RULE:[n:format](pattern)s/from/to/[g][L|U] or DEFAULT");
         }
         if (!expand(format, std::vector<std::string>(components + 1)))
-            return bad("a '$' in the format does not refer to a valid component");
+            return bad_rule("a '$' in the format does not refer to a valid component");
         if (!pattern.empty()) {
             TRY(filter, JavaRegex::compile(pattern.substr(1, pattern.size() - 2)));
         }
@@ -200,8 +200,8 @@ Result<KerberosRules> KerberosRules::parse(std::span<const std::string> rules) {
     for (const std::string& text : rules) {
         auto rule = text == kDefault ? nullptr : std::make_shared<Rule>();
         if (const Status read = rule ? rule->read(text) : Status(); !read) {
-            return bad(fmt::format("sasl.kerberos.principal.to.local.rules: '{}': {}", text,
-                                   read.error().detail));
+            return bad_rule(fmt::format("sasl.kerberos.principal.to.local.rules: '{}': {}", text,
+                                        read.error().detail));
         }
         parsed.rules_.push_back(std::move(rule));
     }

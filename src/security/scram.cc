@@ -48,7 +48,7 @@ private:
 };
 
 /// Commas and equals signs of names are escaped.
-std::string escaped(std::string_view name) {
+std::string sasl_name(std::string_view name) {
     std::string text;
     for (const char c : name) {
         if (c == ',') {
@@ -235,7 +235,7 @@ ScramClient::ScramClient(ScramMechanism mechanism, SaslIdentity identity, std::s
 
 Result<std::string> ScramClient::step(std::string_view token) {
     if (first_.empty()) {
-        first_ = fmt::format("n={},r={}{}", escaped(identity_.user), nonce_,
+        first_ = fmt::format("n={},r={}{}", sasl_name(identity_.user), nonce_,
                              identity_.by_token ? ",tokenauth=true" : "");
         return "n,," + first_;
     }

@@ -32,13 +32,13 @@ constexpr size_t kMostKerberosBytes = 64UZ * 1024;
 /// A token may name an end that no Duration holds.
 constexpr std::chrono::milliseconds kLongestSession = 24h * 365 * 100;
 
-std::string text_of(const Buffer& bytes) {
+std::string copy_as_text(const Buffer& bytes) {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
 security::ScramCredential credential_of(const protocol::UserScramCredentialRecord& record) {
-    return {text_of(record.salt), text_of(record.stored_key), text_of(record.server_key),
-            record.iterations};
+    return {copy_as_text(record.salt), copy_as_text(record.stored_key),
+            copy_as_text(record.server_key), record.iterations};
 }
 
 }  // namespace

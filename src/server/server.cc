@@ -52,7 +52,7 @@ Task<Result<Duration>> place_for(const broker::MetadataView& view,
     co_return Duration();
 }
 
-ConnectionLimits limits_of(const broker::NodeFacts& facts) {
+ConnectionLimits node_limits(const broker::NodeFacts& facts) {
     const Settings& settings = facts.settings;
     ConnectionLimits limits;
     limits.fill_bytes = facts.memory.receive_bytes;
@@ -83,7 +83,7 @@ ShardServer::ShardServer(Frontend& frontend,
                 memory,
                 frontend_.services().limits,
                 frontend_.services().log,
-                limits_of(node_),
+                node_limits(node_),
                 frontend_.audit()},
       quota_(quota),
       is_for_controllers_(office != nullptr),

@@ -11,7 +11,7 @@ import re
 from source import rule
 
 _KEYWORDS = {"const", "constexpr", "operator", "decltype", "requires", "noexcept", "final"}
-_DECLARATION = re.compile(r"(?:struct|class|enum class|enum) (\w+)|[^(=\[]*?[ &*](\w+) ?(?:[(=\[]|$)")
+_DECLARATION = re.compile(r"(?:struct|class|enum class|enum) (\w+)|[^(=\[]*?[ &*]([A-Za-z_]\w*) ?(?:[(=\[]|$)")
 _TYPE_OR_CONSTANT = r"(?<![\w.:])(?<!->)k?[A-Z]\w*"
 _CALL = r"(?<![\w.:])(?<!->)\w+(?=\()"
 

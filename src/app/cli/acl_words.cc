@@ -11,30 +11,26 @@
 
 namespace ottla::app {
 
-using security::Acl;
-using security::PatternType;
-using security::ResourceType;
-
 namespace {
 
-std::unexpected<Error> bad(std::string why) {
+std::unexpected<Error> bad_acl(std::string why) {
     return fail(ErrorCode::invalid_argument, std::move(why));
 }
 
 }  // namespace
 
-Result<Acl> parse_resource(std::string_view text) {
-    Acl rule;
+Result<security::Acl> parse_resource(std::string_view text) {
+    security::Acl rule;
     const size_t colon = std::min(text.find(':'), text.size());
     const auto type = security::resource_type_named(text.substr(0, colon));
-    if (type == ResourceType::cluster && colon == text.size()) {
+    if (type == security::ResourceType::cluster && colon == text.size()) {
         rule.resource = *type;
         rule.name = security::kCluster;
         return rule;
     }
     std::string_view name = text.substr(std::min(colon + 1, text.size()));
-    if (!type || *type == ResourceType::any || name.empty()) {
-        return bad(
+    if (!type || *type == security::ResourceType::any || name.empty()) {
+        return bad_acl(
             fmt::format("invalid resource {}: must be topic:NAME, group:NAME, "
                         "transactional-id:NAME or cluster; NAME* matches a prefix",
                         text));
@@ -42,17 +38,18 @@ Result<Acl> parse_resource(std::string_view text) {
     rule.resource = *type;
     if (name.size() > 1 && name.ends_with('*')) {
         name.remove_suffix(1);
-        rule.pattern = PatternType::prefixed;
+        rule.pattern = security::PatternType::prefixed;
     }
     rule.name = name;
     return rule;
 }
 
-std::string resource_text(const Acl& rule) {
+std::string resource_text(const security::Acl& rule) {
     std::string type(security::name_of(rule.resource));
     for (char& c : type) c = c == '_' ? '-' : static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-    if (rule.resource == ResourceType::cluster) return type;
-    return fmt::format("{}:{}{}", type, rule.name, rule.pattern == PatternType::prefixed ? "*" : "");
+    if (rule.resource == security::ResourceType::cluster) return type;
+    return fmt::format("{}:{}{}", type, rule.name,
+                       rule.pattern == security::PatternType::prefixed ? "*" : "");
 }
 
 Result<std::vector<security::Operation>> parse_operations(std::string_view text) {
@@ -60,7 +57,7 @@ Result<std::vector<security::Operation>> parse_operations(std::string_view text)
     for (const std::string& word : split_list(text)) {
         const auto operation = security::operation_named(word);
         if (!operation || *operation == security::Operation::any) {
-            return bad(
+            return bad_acl(
                 fmt::format("invalid operation {}: must be one of all, read, write, create, "
                             "delete, alter, describe, cluster-action, describe-configs, "
                             "alter-configs, idempotent-write",
@@ -68,7 +65,7 @@ Result<std::vector<security::Operation>> parse_operations(std::string_view text)
         }
         operations.push_back(*operation);
     }
-    if (operations.empty()) return bad("no operation was specified");
+    if (operations.empty()) return bad_acl("no operation was specified");
     return operations;
 }
 
@@ -76,7 +73,7 @@ std::string principal_named(std::string_view text) {
     return text.contains(':') ? std::string(text) : fmt::format("User:{}", text);
 }
 
-Status check_can_match(const Acl& rule) {
+Status check_can_match(const security::Acl& rule) {
     const auto never = [](std::string_view what, std::string_view why) {
         return fail(ErrorCode::invalid_argument,
                     fmt::format("an ACL for {} would never match: {}", what, why));
@@ -94,12 +91,12 @@ Status check_can_match(const Acl& rule) {
     return {};
 }
 
-std::string kafka_pattern(const Acl& rule) {
+std::string kafka_pattern(const security::Acl& rule) {
     return fmt::format("ResourcePattern(resourceType={}, name={}, patternType={})",
                        security::name_of(rule.resource), rule.name, security::name_of(rule.pattern));
 }
 
-std::string kafka_entry(const Acl& rule) {
+std::string kafka_entry(const security::Acl& rule) {
     return fmt::format("(principal={}, host={}, operation={}, permissionType={})", rule.principal,
                        rule.host, security::name_of(rule.operation), security::name_of(rule.effect));
 }

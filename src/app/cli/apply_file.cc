@@ -16,7 +16,7 @@
 namespace ottla::app {
 namespace {
 
-using Kind = YamlNode::Kind;
+using NodeKind = YamlNode::Kind;
 using Fields = std::map<std::string, const YamlNode*>;
 
 constexpr size_t kMaxAcls = 1'000'000;
@@ -28,7 +28,7 @@ std::unexpected<Error> invalid_at(const YamlNode& node, std::string_view why) {
 /// Null for the keys that are missing. A dash in a key counts as an underscore.
 Result<Fields> fields_of(const YamlNode& node, const std::vector<std::string>& known) {
     const std::string names = fmt::format("{}", fmt::join(known, ", "));
-    if (node.kind != Kind::map && node.kind != Kind::null)
+    if (node.kind != NodeKind::map && node.kind != NodeKind::null)
         return invalid_at(node, "expected a map with the keys " + names);
     Fields fields;
     for (const YamlNode& item : node.items) {
@@ -45,7 +45,7 @@ Result<Fields> fields_of(const YamlNode& node, const std::vector<std::string>& k
 }
 
 Result<std::string> scalar_of(const YamlNode& node) {
-    if (node.kind == Kind::scalar) return node.text;
+    if (node.kind == NodeKind::scalar) return node.text;
     return invalid_at(
         node, fmt::format("{} must be a single value", node.key.empty() ? "an item" : node.key));
 }
@@ -53,7 +53,7 @@ Result<std::string> scalar_of(const YamlNode& node) {
 /// A list, or a single value.
 Result<std::vector<std::string>> scalars_of(const YamlNode& node) {
     std::vector<std::string> values;
-    if (node.kind != Kind::list) {
+    if (node.kind != NodeKind::list) {
         TRY(values.emplace_back(), scalar_of(node));
     }
     for (const YamlNode& item : node.items) {
@@ -82,11 +82,11 @@ Status read_topic(const YamlNode& node, DesiredState& state) {
     TRY(topic.partitions, count_of(fields["partitions"], 1'000'000));
     TRY(topic.replication_factor, count_of(fields["replication_factor"], INT16_MAX));
     const YamlNode* const configs = fields["configs"];
-    if (configs == nullptr || configs->kind == Kind::null) return {};
-    if (configs->kind != Kind::map) return invalid_at(*configs, "configs must be a map");
+    if (configs == nullptr || configs->kind == NodeKind::null) return {};
+    if (configs->kind != NodeKind::map) return invalid_at(*configs, "configs must be a map");
     for (const YamlNode& config : configs->items) {
         std::optional<std::string>& value = topic.configs[config.key];
-        if (config.kind == Kind::null) continue;
+        if (config.kind == NodeKind::null) continue;
         TRY(const auto items, scalars_of(config));
         value = fmt::format("{}", fmt::join(items, ","));
     }
@@ -142,7 +142,7 @@ Status read_acl(const YamlNode& node, DesiredState& state) {
 }
 
 Result<std::optional<double>> quota_value(const YamlNode& node) {
-    if (node.kind == Kind::null) return std::nullopt;
+    if (node.kind == NodeKind::null) return std::nullopt;
     double value = 0;
     const char* const end = node.text.data() + node.text.size();
     const auto [stop, error] = std::from_chars(node.text.data(), end, value);
@@ -181,12 +181,12 @@ Status read_quota(const YamlNode& node, DesiredState& state) {
 
 Result<DesiredState> parse_apply_file(const std::string& text) {
     TRY(const YamlNode root, parse_yaml_tree(text));
-    if (root.kind == Kind::null) return fail(ErrorCode::invalid_config, "the file is empty");
+    if (root.kind == NodeKind::null) return fail(ErrorCode::invalid_config, "the file is empty");
     TRY(const Fields sections, fields_of(root, {"topics", "acls", "quotas"}));
     DesiredState state;
     for (const auto& [name, section] : sections) {
-        const bool is_topic_map = name == "topics" && section->kind == Kind::map;
-        if (section->kind != Kind::list && section->kind != Kind::null && !is_topic_map) {
+        const bool is_topic_map = name == "topics" && section->kind == NodeKind::map;
+        if (section->kind != NodeKind::list && section->kind != NodeKind::null && !is_topic_map) {
             return invalid_at(*section, name + " must be a list");
         }
         const auto read = name == "topics" ? read_topic : name == "acls" ? read_acl : read_quota;

@@ -57,7 +57,7 @@ private:
     uint64_t faults_ = 0;
 };
 
-Result<audit::VerifyOptions> take_options(Arguments& arguments) {
+Result<audit::VerifyOptions> take_verify_options(Arguments& arguments) {
     audit::VerifyOptions options{.partial = arguments.flag("--partial")};
     TRY(const auto expected, arguments.options("--expect"));
     options.expected.insert(expected.begin(), expected.end());
@@ -83,7 +83,7 @@ Task<int> verify_files(Ports ports, std::string path, Verification& verification
 }  // namespace
 
 int audit_command(Arguments arguments) {
-    auto options = take_options(arguments);
+    auto options = take_verify_options(arguments);
     if (!options) return complain(options.error());
     const std::optional<std::string> verb = arguments.word();
     const std::optional<std::string> path = arguments.word();

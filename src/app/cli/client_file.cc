@@ -15,7 +15,7 @@ namespace ottla::app {
 
 namespace {
 
-std::unexpected<Error> bad(const std::string& file, std::string_view why) {
+std::unexpected<Error> bad_client_file(const std::string& file, std::string_view why) {
     return fail(ErrorCode::invalid_config, fmt::format("{}: {}", file, why));
 }
 
@@ -48,7 +48,7 @@ Result<TlsProfilePtr> read_tls(const std::string& file, const KeyValues& values)
     for (const auto& [name, value] : values) {
         if (!name.starts_with("ssl.")) continue;
         const Status set = settings.set(name, value, Settings::Source::file);
-        if (!set) return bad(file, set.error().detail);
+        if (!set) return bad_client_file(file, set.error().detail);
     }
     broker::KeyFiles files;
     for (const std::string_view name : {"ssl.keystore.location", "ssl.truststore.location"}) {
@@ -79,18 +79,18 @@ Result<security::SaslIdentity> read_identity(const std::string& file, const KeyV
     for (const auto& [name, value] : values) {
         if (!name.starts_with("sasl.") || find_broker_setting(name) == nullptr) continue;
         const Status set = settings.set(name, value, Settings::Source::file);
-        if (!set) return bad(file, set.error().detail);
+        if (!set) return bad_client_file(file, set.error().detail);
     }
     std::string mechanism = trimmed_property(values, "sasl.mechanism");
     const bool is_default = mechanism.empty();
     if (is_default) mechanism = security::kGssapi;
     const auto module = find_login(values, mechanism);
-    if (!module) return bad(file, module.error().detail);
+    if (!module) return bad_client_file(file, module.error().detail);
     if (is_default && !module->is(security::login_module_of(mechanism))) {
-        return bad(file, "SASL needs sasl.mechanism, unless it is GSSAPI");
+        return bad_client_file(file, "SASL needs sasl.mechanism, unless it is GSSAPI");
     }
     auto identity = security::read_login(*module, settings, "", mechanism);
-    if (!identity) return bad(file, identity.error().detail);
+    if (!identity) return bad_client_file(file, identity.error().detail);
     return identity;
 }
 
@@ -99,7 +99,7 @@ Result<security::SaslIdentity> read_identity(const std::string& file, const KeyV
 Result<KeyValues> read_properties_file(const std::string& name) {
     TRY(const std::string text, read_text_file(name));
     auto values = parse_properties(text);
-    if (!values) return bad(name, values.error().detail);
+    if (!values) return bad_client_file(name, values.error().detail);
     return values;
 }
 
@@ -111,16 +111,17 @@ Result<client::ConnectionOptions> read_client_file(const std::string& name) {
 Result<client::ConnectionOptions> connection_options(const std::string& name,
                                                      KeyValues properties) {
     const Result<KeyValues> parsed = client_settings(std::move(properties));
-    if (!parsed) return bad(name, parsed.error().detail);
+    if (!parsed) return bad_client_file(name, parsed.error().detail);
     const KeyValues& values = *parsed;
     const std::string written = trimmed_property(values, "security.protocol");
     const std::string protocol = written.empty() ? "PLAINTEXT" : broker::listener_name(written);
     const bool has_tls = protocol == "SSL" || protocol == "SASL_SSL";
     const bool has_sasl = protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL";
     if (!has_tls && !has_sasl && protocol != "PLAINTEXT") {
-        return bad(name, fmt::format("security.protocol={}: must be PLAINTEXT, SSL, SASL_PLAINTEXT "
-                                     "or SASL_SSL",
-                                     written));
+        return bad_client_file(
+            name, fmt::format("security.protocol={}: must be PLAINTEXT, SSL, SASL_PLAINTEXT "
+                              "or SASL_SSL",
+                              written));
     }
     client::ConnectionOptions options;
     if (std::string id = trimmed_property(values, "client.id"); !id.empty()) {

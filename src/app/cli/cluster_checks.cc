@@ -11,7 +11,7 @@ namespace ottla::app {
 namespace {
 
 using Quorum = protocol::DescribeQuorumResponse::PartitionData;
-using TopicPartition = protocol::MetadataResponse::MetadataResponsePartition;
+using PartitionMetadata = protocol::MetadataResponse::MetadataResponsePartition;
 
 constexpr int64_t kSilentMs = 10'000;
 /// Ottla's voters fetch three times a second, Apache Kafka's twice.
@@ -31,7 +31,7 @@ std::vector<std::string> partitions_where(const protocol::MetadataResponse& meta
                                           Matches matches) {
     std::vector<std::string> found;
     for (const auto& topic : metadata.topics) {
-        for (const TopicPartition& partition : topic.partitions) {
+        for (const PartitionMetadata& partition : topic.partitions) {
             if (matches(partition)) {
                 found.push_back(
                     fmt::format("{}-{}", topic.name.value_or("?"), partition.partition_index));
@@ -106,14 +106,14 @@ Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
 
 Check check_leaders(const protocol::MetadataResponse& metadata) {
     const auto orphans =
-        partitions_where(metadata, [](const TopicPartition& one) { return one.leader_id < 0; });
+        partitions_where(metadata, [](const PartitionMetadata& one) { return one.leader_id < 0; });
     if (orphans.empty()) return {"leaders", Verdict::good, "every partition has a leader"};
     return {"leaders", Verdict::broken,
             fmt::format("{} partitions have no leader: {}", orphans.size(), named(orphans))};
 }
 
 Check check_replicas(const protocol::MetadataResponse& metadata) {
-    const auto weak = partitions_where(metadata, [](const TopicPartition& one) {
+    const auto weak = partitions_where(metadata, [](const PartitionMetadata& one) {
         return one.isr_nodes.size() < one.replica_nodes.size();
     });
     if (weak.empty()) return {"replicas", Verdict::good, "all replicas are in sync"};
@@ -188,7 +188,7 @@ std::vector<Check> checks_without_controller(const Survey& survey,
                      fmt::format("{} of {} do not respond: {}", down.size(), survey.brokers.size(),
                                  named(down))};
     }
-    const auto leaderless = partitions_where(metadata, [&](const TopicPartition& one) {
+    const auto leaderless = partitions_where(metadata, [&](const PartitionMetadata& one) {
         return one.leader_id < 0 || is_unreachable(one.leader_id);
     });
     if (!leaderless.empty()) {
@@ -196,7 +196,7 @@ std::vector<Check> checks_without_controller(const Survey& survey,
                      fmt::format("{} partitions have no leader that responds: {}",
                                  leaderless.size(), named(leaderless))};
     }
-    const auto stalled = partitions_where(metadata, [&](const TopicPartition& one) {
+    const auto stalled = partitions_where(metadata, [&](const PartitionMetadata& one) {
         return std::ranges::any_of(one.isr_nodes, is_unreachable);
     });
     if (!stalled.empty()) {

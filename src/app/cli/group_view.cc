@@ -31,15 +31,15 @@ Task<Result<GroupOffsets>> log_ends(client::Client& client,
     co_return co_await client::offsets_at(client, std::move(there), client::kLogEnd, deadline);
 }
 
-std::optional<Offset> find(const GroupOffsets& offsets, const TopicPartition& partition) {
+std::optional<Offset> find_offset(const GroupOffsets& offsets, const TopicPartition& partition) {
     const auto found = offsets.find(partition);
     if (found == offsets.end()) return std::nullopt;
     return found->second;
 }
 
-std::vector<GroupRow> rows_of(const client::DescribedGroup& group,
-                              const GroupOffsets& committed,
-                              const GroupOffsets& ends) {
+std::vector<GroupRow> group_rows(const client::DescribedGroup& group,
+                                 const GroupOffsets& committed,
+                                 const GroupOffsets& ends) {
     std::vector<GroupRow> rows;
     GroupOffsets nobody_reads = committed;
     for (const auto& member : group.members) {
@@ -53,8 +53,8 @@ std::vector<GroupRow> rows_of(const client::DescribedGroup& group,
         for (const TopicPartition& partition : member.assigned) {
             GroupRow& row = rows.emplace_back(own);
             row.partition = partition;
-            row.committed = find(committed, partition);
-            row.log_end = find(ends, partition);
+            row.committed = find_offset(committed, partition);
+            row.log_end = find_offset(ends, partition);
             nobody_reads.erase(partition);
         }
     }
@@ -62,7 +62,7 @@ std::vector<GroupRow> rows_of(const client::DescribedGroup& group,
         GroupRow& row = rows.emplace_back();
         row.partition = partition;
         row.committed = offset;
-        row.log_end = find(ends, partition);
+        row.log_end = find_offset(ends, partition);
     }
     return rows;
 }
@@ -86,7 +86,7 @@ Task<Result<GroupView>> add_share_rows(client::Client& client, GroupView view, I
         GroupRow& row = view.rows.emplace_back(rows[partition]);
         row.partition = partition;
         if (progress.start_offset >= 0) row.committed = Offset{progress.start_offset};
-        row.log_end = find(ends, partition);
+        row.log_end = find_offset(ends, partition);
         row.share = progress;
     }
     co_return view;
@@ -134,7 +134,7 @@ Task<Result<GroupView>> view_group(client::Client& client,
         partitions.insert(member.assigned.begin(), member.assigned.end());
     }
     CO_TRY(const GroupOffsets ends, co_await log_ends(client, std::move(partitions), deadline));
-    view.rows = rows_of(view.group, committed, ends);
+    view.rows = group_rows(view.group, committed, ends);
     if (view.group.kind == client::GroupKind::streams) {
         // The inputs of one subtopology may differ in width, so not all have a task's partition.
         std::erase_if(view.rows, [](const GroupRow& row) {
@@ -240,9 +240,9 @@ Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
     for (const TopicPartition& partition : partitions) {
         const KnownOffsets known{.start = starts.at(partition),
                                  .end = std::max(starts.at(partition), ends.at(partition)),
-                                 .committed = find(committed, partition),
-                                 .at_time = find(at_time, partition)};
-        const auto listed = find(wish.listed, partition);
+                                 .committed = find_offset(committed, partition),
+                                 .at_time = find_offset(at_time, partition)};
+        const auto listed = find_offset(wish.listed, partition);
         auto offset =
             new_offset(listed ? ResetTo{ResetTo::Kind::offset, listed->value()} : to, known);
         if (!offset) {

@@ -13,8 +13,6 @@
 namespace ottla::app {
 namespace {
 
-using client::ConfigOf;
-
 constexpr const char* kLeaderReplicas = "leader.replication.throttled.replicas";
 constexpr const char* kFollowerReplicas = "follower.replication.throttled.replicas";
 constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
@@ -30,7 +28,7 @@ Task<Result<ConfigEdits>> without_dead_brokers(Session session, ConfigEdits edit
     for (const BrokerId broker : brokers) live.insert(std::to_string(broker.value()));
     for (auto at = edits.begin(); at != edits.end();) {
         const bool is_dead =
-            at->first.first == ConfigOf::broker && !live.contains(at->first.second);
+            at->first.first == client::ConfigOf::broker && !live.contains(at->first.second);
         at = is_dead ? edits.erase(at) : std::next(at);
     }
     co_return edits;
@@ -123,13 +121,13 @@ Result<int64_t> parse_rate(std::string_view text) {
 ConfigEdits throttle_edits(const Reassignments& moves, int64_t rate) {
     ConfigEdits edits;
     for (const auto& [partition, move] : moves) {
-        auto& lists = edits[{ConfigOf::topic, partition.topic}];
+        auto& lists = edits[{client::ConfigOf::topic, partition.topic}];
         if (lists.empty()) lists = {{kLeaderReplicas, ""}, {kFollowerReplicas, ""}};
         for (const int32_t broker : move.replicas) {
             std::string& list = *lists[has_broker(move.adding, broker) ? 1 : 0].value;
             list += fmt::format("{}{}:{}", list.empty() ? "" : ",", partition.partition.value(),
                                 broker);
-            edits[{ConfigOf::broker, std::to_string(broker)}] = {
+            edits[{client::ConfigOf::broker, std::to_string(broker)}] = {
                 {kLeaderRate, std::to_string(rate)}, {kFollowerRate, std::to_string(rate)}};
         }
     }
@@ -140,9 +138,9 @@ ConfigEdits unthrottle_edits(const std::set<std::string>& topics,
                              const std::set<int32_t>& brokers) {
     ConfigEdits edits;
     for (const std::string& topic : topics)
-        edits[{ConfigOf::topic, topic}] = {{kLeaderReplicas, {}}, {kFollowerReplicas, {}}};
+        edits[{client::ConfigOf::topic, topic}] = {{kLeaderReplicas, {}}, {kFollowerReplicas, {}}};
     for (const int32_t broker : brokers) {
-        edits[{ConfigOf::broker, std::to_string(broker)}] = {
+        edits[{client::ConfigOf::broker, std::to_string(broker)}] = {
             {kLeaderRate, {}}, {kFollowerRate, {}}, {std::string(kLogDirThrottle), {}}};
     }
     return edits;
@@ -154,7 +152,7 @@ Task<Result<ConfigEdits>> undo_edits(Session session, ConfigEdits edits) {
         CO_TRY(const auto entries,
                co_await client::describe_configs(session.client, resource.first, resource.second,
                                                  session.deadline()));
-        const auto own = client::values_from(entries, resource.first == ConfigOf::topic
+        const auto own = client::values_from(entries, resource.first == client::ConfigOf::topic
                                                           ? client::ConfigSource::topic
                                                           : client::ConfigSource::this_broker);
         for (client::ConfigChange& change : changes) {

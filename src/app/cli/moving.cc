@@ -21,20 +21,20 @@ constexpr Duration kBetweenLooks = std::chrono::milliseconds(500);
 /// Looks that fail one after the other while brokers come and go.
 constexpr int kMostFailedLooks = 10;
 
-std::string joined(const std::vector<int32_t>& brokers) {
+std::string broker_list(const std::vector<int32_t>& brokers) {
     return fmt::format("{}", fmt::join(brokers, ","));
 }
 
 std::string brokers_of(const PlacedPartition& partition) {
-    if (partition.leaving.empty()) return joined(partition.replicas);
-    return joined(partition.replicas) + "," + joined(partition.leaving);
+    if (partition.leaving.empty()) return broker_list(partition.replicas);
+    return broker_list(partition.replicas) + "," + broker_list(partition.leaving);
 }
 
-Rows rows_of(const std::vector<Move>& moves) {
+Rows move_rows(const std::vector<Move>& moves) {
     Rows rows{.columns = {"topic", "partition", "replicas", "new_replicas", "copies"}, .rows = {}};
     for (const Move& move : moves) {
         rows.rows.push_back({move.from.topic, int64_t{move.from.index}, brokers_of(move.from),
-                             joined(move.to), static_cast<int64_t>(move.copies())});
+                             broker_list(move.to), static_cast<int64_t>(move.copies())});
     }
     return rows;
 }
@@ -206,7 +206,7 @@ Task<Status> show_and_move(Session session,
                            std::vector<Left> left,
                            MoveWish wish) {
     if (!moves.empty() || session.format == OutputFormat::json) {
-        print(render(rows_of(moves), session.format));
+        print(render(move_rows(moves), session.format));
     }
     for (const auto& [partition, why] : left) {
         print_error(fmt::format("ottla: {}-{} stays on {}: {}\n", partition.topic, partition.index,

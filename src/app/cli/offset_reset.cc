@@ -13,7 +13,7 @@ namespace ottla::app {
 
 namespace {
 
-using Kind = ResetTo::Kind;
+using ResetKind = ResetTo::Kind;
 
 /// The sum, or the nearest offset there is.
 Offset shifted(Offset from, int64_t by) {
@@ -37,22 +37,22 @@ NewOffset in_range(Offset wanted, const KnownOffsets& known) {
 
 Result<ResetTo> take_reset_to(Arguments& arguments) {
     std::vector<ResetTo> chosen;
-    if (arguments.flag("--to-earliest")) chosen.push_back({Kind::earliest});
-    if (arguments.flag("--to-latest")) chosen.push_back({Kind::latest});
-    if (arguments.flag("--to-current")) chosen.push_back({Kind::current});
+    if (arguments.flag("--to-earliest")) chosen.push_back({ResetKind::earliest});
+    if (arguments.flag("--to-latest")) chosen.push_back({ResetKind::latest});
+    if (arguments.flag("--to-current")) chosen.push_back({ResetKind::current});
     TRY(const auto offset, arguments.number("--to-offset", 0, INT64_MAX));
-    if (offset) chosen.push_back({Kind::offset, *offset});
+    if (offset) chosen.push_back({ResetKind::offset, *offset});
     TRY(const auto shift, arguments.number("--shift-by", INT64_MIN, INT64_MAX));
-    if (shift) chosen.push_back({Kind::shift, *shift});
+    if (shift) chosen.push_back({ResetKind::shift, *shift});
     TRY(const auto date, arguments.option("--to-datetime"));
     if (date) {
         TRY(const WallTime time, parse_date_time(*date));
-        chosen.push_back({Kind::time, time.value()});
+        chosen.push_back({ResetKind::time, time.value()});
     }
     TRY(const auto span, arguments.option("--by-duration"));
     if (span) {
         TRY(const auto back, parse_duration(*span));
-        chosen.push_back({Kind::back, back.count()});
+        chosen.push_back({ResetKind::back, back.count()});
     }
     if (chosen.size() == 1) return chosen.front();
     return fail(ErrorCode::invalid_argument,
@@ -110,17 +110,17 @@ Result<ResetWish> take_reset_wish(Arguments& arguments) {
 
 Result<NewOffset> new_offset(const ResetTo& to, const KnownOffsets& known) {
     switch (to.kind) {
-        case Kind::earliest: return NewOffset{known.start, ""};
-        case Kind::latest: return NewOffset{known.end, ""};
-        case Kind::current:
+        case ResetKind::earliest: return NewOffset{known.start, ""};
+        case ResetKind::latest: return NewOffset{known.end, ""};
+        case ResetKind::current:
             if (known.committed) return NewOffset{*known.committed, ""};
             return NewOffset{known.end, "no committed offset; using the log end offset"};
-        case Kind::offset: return in_range(Offset{to.value}, known);
-        case Kind::shift:
+        case ResetKind::offset: return in_range(Offset{to.value}, known);
+        case ResetKind::shift:
             if (known.committed) return in_range(shifted(*known.committed, to.value), known);
             return fail(ErrorCode::invalid_argument, "there is no committed offset to shift");
-        case Kind::time:
-        case Kind::back: {
+        case ResetKind::time:
+        case ResetKind::back: {
             const Offset found = known.at_time.value_or(kNoOffset);
             if (found != kNoOffset) return NewOffset{found, ""};
             return NewOffset{known.end,

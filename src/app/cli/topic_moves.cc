@@ -15,11 +15,12 @@ namespace ottla::app {
 
 namespace {
 
-using Names = std::set<std::string>;
+using TopicNames = std::set<std::string>;
 
 /// Every name has to be that of a topic; without names all topics are meant.
-Result<Names> topics_among(const std::vector<PlacedPartition>& partitions, const Names& wanted) {
-    Names all;
+Result<TopicNames> topics_among(const std::vector<PlacedPartition>& partitions,
+                                const TopicNames& wanted) {
+    TopicNames all;
     for (const PlacedPartition& partition : partitions) all.insert(partition.topic);
     if (wanted.empty()) return all;
     for (const std::string& name : wanted) {
@@ -30,16 +31,16 @@ Result<Names> topics_among(const std::vector<PlacedPartition>& partitions, const
     return wanted;
 }
 
-class Reassign final : public Command {
+class ReassignTopic final : public Command {
 public:
-    Names names;
+    TopicNames names;
     std::set<int32_t> brokers;
     std::optional<size_t> factor;
     MoveWish wish;
 
     Task<Status> run(Session session) override {
         CO_TRY(Placed placed, co_await ask_destinations(session));
-        CO_TRY(const Names topics, topics_among(placed.partitions, names));
+        CO_TRY(const TopicNames topics, topics_among(placed.partitions, names));
         Placement placement(placed.places, std::move(placed.partitions));
         CO_TRY(auto moves, placement.put(topics, brokers, factor));
         co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
@@ -49,7 +50,7 @@ public:
 /// Partitions that are on their way stay where they were.
 class Cancel final : public Command {
 public:
-    Names names;
+    TopicNames names;
 
     Task<Status> run(Session session) override {
         client::Administration administration(session.client);
@@ -73,12 +74,12 @@ public:
 
 class Balance final : public Command {
 public:
-    Names names;
+    TopicNames names;
     MoveWish wish;
 
     Task<Status> run(Session session) override {
         CO_TRY(Placed placed, co_await ask_destinations(session));
-        CO_TRY(const Names topics, topics_among(placed.partitions, names));
+        CO_TRY(const TopicNames topics, topics_among(placed.partitions, names));
         Placement placement(placed.places, std::move(placed.partitions));
         auto moves = placement.level(topics);
         co_return co_await show_and_move(session, std::move(moves), placement.left(), wish);
@@ -122,7 +123,7 @@ private:
                 std::optional<std::string>& list = edits[resource][i].value;
                 const std::vector<std::string> items =
                     split_list(*list + "," + old_values[i].value.value_or(""));
-                const Names merged(items.begin(), items.end());
+                const TopicNames merged(items.begin(), items.end());
                 list = merged.contains("*") ? "*" : fmt::format("{}", fmt::join(merged, ","));
             }
         }
@@ -131,11 +132,11 @@ private:
 
     static Task<Status> remove_throttles(Session session) {
         CO_TRY(const Placed placed, co_await ask_placement(session));
-        CO_TRY(const Names all, topics_among(placed.partitions, {}));
+        CO_TRY(const TopicNames all, topics_among(placed.partitions, {}));
         CO_TRY(const auto configs,
                co_await client::describe_topic_configs(
                    session.client, std::vector(all.begin(), all.end()), session.deadline()));
-        Names topics;
+        TopicNames topics;
         for (const auto& [topic, entries] : configs) {
             for (const auto& [name, value] :
                  client::values_from(entries, client::ConfigSource::topic)) {
@@ -150,12 +151,12 @@ private:
 
 class Elect final : public Command {
 public:
-    Names names;
+    TopicNames names;
     client::ElectionType type = client::ElectionType::preferred;
 
     Task<Status> run(Session session) override {
         CO_TRY(const Placed placed, co_await ask_placement(session));
-        CO_TRY(const Names topics, topics_among(placed.partitions, names));
+        CO_TRY(const TopicNames topics, topics_among(placed.partitions, names));
         std::vector<client::PartitionReplicas> partitions;
         for (const PlacedPartition& one : placed.partitions) {
             if (topics.contains(one.topic)) partitions.push_back({one.topic, one.index, {}});
@@ -193,19 +194,19 @@ Result<std::set<int32_t>> read_brokers(const std::string& text) {
 }
 
 /// What is left when the options are taken.
-Names take_names(Arguments& arguments) {
-    Names names;
+TopicNames take_topic_names(Arguments& arguments) {
+    TopicNames names;
     while (auto word = arguments.word()) names.insert(*std::move(word));
     return names;
 }
 
-Result<std::unique_ptr<Command>> read_reassign(Arguments& arguments) {
+Result<std::unique_ptr<Command>> read_reassign_topic(Arguments& arguments) {
     if (arguments.flag("--cancel")) {
         auto cancel = std::make_unique<Cancel>();
-        cancel->names = take_names(arguments);
+        cancel->names = take_topic_names(arguments);
         return cancel;
     }
-    auto reassign = std::make_unique<Reassign>();
+    auto reassign = std::make_unique<ReassignTopic>();
     TRY(const auto brokers, arguments.option("--brokers"));
     if (brokers) {
         TRY(reassign->brokers, read_brokers(*brokers));
@@ -213,7 +214,7 @@ Result<std::unique_ptr<Command>> read_reassign(Arguments& arguments) {
     TRY(const auto factor, arguments.number("--replication-factor", 1, 1000));
     if (factor) reassign->factor = static_cast<size_t>(*factor);
     TRY(reassign->wish, take_move_wish(arguments));
-    reassign->names = take_names(arguments);
+    reassign->names = take_topic_names(arguments);
     if (reassign->names.empty()) {
         return fail(ErrorCode::invalid_argument, "topic reassign requires a topic name");
     }
@@ -227,7 +228,7 @@ Result<std::unique_ptr<Command>> read_reassign(Arguments& arguments) {
 Result<std::unique_ptr<Command>> read_balance(Arguments& arguments) {
     auto balance = std::make_unique<Balance>();
     TRY(balance->wish, take_move_wish(arguments));
-    balance->names = take_names(arguments);
+    balance->names = take_topic_names(arguments);
     return balance;
 }
 
@@ -244,7 +245,7 @@ Result<std::unique_ptr<Command>> read_moves(Arguments& arguments) {
 Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
     auto elect = std::make_unique<Elect>();
     if (arguments.flag("--unclean")) elect->type = client::ElectionType::unclean;
-    elect->names = take_names(arguments);
+    elect->names = take_topic_names(arguments);
     // Records are lost by it: nobody does that to all topics by a word too few.
     if (elect->type == client::ElectionType::unclean && elect->names.empty()) {
         return fail(ErrorCode::invalid_argument, "--unclean requires explicit topic names");
@@ -255,7 +256,7 @@ Result<std::unique_ptr<Command>> read_elect(Arguments& arguments) {
 }  // namespace
 
 Result<std::unique_ptr<Command>> read_moving(std::string_view verb, Arguments& arguments) {
-    if (verb == "reassign") return read_reassign(arguments);
+    if (verb == "reassign") return read_reassign_topic(arguments);
     if (verb == "balance") return read_balance(arguments);
     if (verb == "moves") return read_moves(arguments);
     if (verb == "elect-leaders") return read_elect(arguments);

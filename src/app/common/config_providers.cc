@@ -11,9 +11,9 @@ namespace ottla::app {
 
 namespace {
 
-constexpr std::string_view kNames = "config.providers";
+constexpr std::string_view kProviderNames = "config.providers";
 
-std::unexpected<Error> bad(std::string why) {
+std::unexpected<Error> bad_provider(std::string why) {
     return fail(ErrorCode::invalid_config, std::move(why));
 }
 
@@ -34,8 +34,8 @@ Result<ConfigProviders> ConfigProviders::make(const KeyValues& values,
     ConfigProviders made;
     made.environment_ = std::move(environment);
     made.read_ = read;
-    for (const std::string& name : split_list(trimmed_property(values, kNames))) {
-        const std::string prefix = fmt::format("{}.{}.", kNames, name);
+    for (const std::string& name : split_list(trimmed_property(values, kProviderNames))) {
+        const std::string prefix = fmt::format("{}.{}.", kProviderNames, name);
         const std::string java = trimmed_property(values, prefix + "class");
         Provider provider{
             .allowed_paths = split_list(trimmed_property(values, prefix + "param.allowed.paths")),
@@ -47,7 +47,7 @@ Result<ConfigProviders> ConfigProviders::make(const KeyValues& values,
         } else if (java.ends_with(".EnvVarConfigProvider")) {
             provider.kind = Kind::environment;
         } else {
-            return bad(fmt::format(
+            return bad_provider(fmt::format(
                 "{}class={}: must be Kafka's FileConfigProvider, DirectoryConfigProvider "
                 "or EnvVarConfigProvider",
                 prefix, java));
@@ -71,7 +71,8 @@ Result<std::string> ConfigProviders::resolve(std::string_view value) const {
         } else {
             whole += value.substr(0, begin);
             auto found = look_up(provider->second, reference.substr(colon + 1));
-            if (!found) return bad(fmt::format("${{{}}}: {}", reference, found.error().detail));
+            if (!found)
+                return bad_provider(fmt::format("${{{}}}: {}", reference, found.error().detail));
             whole += *found;
         }
         value.remove_prefix(end + 1);
@@ -86,11 +87,12 @@ Result<std::string> ConfigProviders::look_up(const Provider& provider,
             provider.allowed_names.empty() || RE2::FullMatch(name, provider.allowed_names);
         const auto found = environment_.find(name);
         if (is_allowed && found != environment_.end()) return found->second;
-        return bad(is_allowed ? "the environment variable is not set"
-                              : "allowlist.pattern does not allow this variable");
+        return bad_provider(is_allowed ? "the environment variable is not set"
+                                       : "allowlist.pattern does not allow this variable");
     }
     const size_t first = reference.find(':');
-    if (first == std::string_view::npos) return bad("the reference must have the form PATH:KEY");
+    if (first == std::string_view::npos)
+        return bad_provider("the reference must have the form PATH:KEY");
     // In Kafka the path ends at the first colon, so a key may have colons. A path may have them too.
     auto value = read_value(provider, reference.substr(0, first), reference.substr(first + 1));
     const size_t last = reference.rfind(':');
@@ -108,12 +110,12 @@ Result<std::string> ConfigProviders::read_value(const Provider& provider,
         provider.allowed_paths.empty() ||
         std::ranges::any_of(provider.allowed_paths,
                             [&file](const std::string& folder) { return lies_in(file, folder); });
-    if (!is_allowed) return bad("the path is not in allowed.paths");
+    if (!is_allowed) return bad_provider("the path is not in allowed.paths");
     TRY(std::string text, read_(file));
     if (is_folder) return text;
     TRY(const KeyValues values, parse_properties(text));
     const std::string* const found = find_property(values, key);
-    if (found == nullptr) return bad("the key is not in the file");
+    if (found == nullptr) return bad_provider("the key is not in the file");
     return *found;
 }
 

@@ -15,12 +15,12 @@ namespace {
 
 constexpr std::string_view kFolder = "/etc/kafka/secrets/";
 
-struct Variable {
+struct SecretVariable {
     std::string_view name;
     std::string_view setting;
     bool is_password;
 };
-constexpr Variable kVariables[] = {
+constexpr SecretVariable kVariables[] = {
     {"KAFKA_SSL_KEYSTORE_FILENAME", "ssl.keystore.location", false},
     {"KAFKA_SSL_TRUSTSTORE_FILENAME", "ssl.truststore.location", false},
     {"KAFKA_SSL_KEYSTORE_CREDENTIALS", "ssl.keystore.password", true},
@@ -32,15 +32,15 @@ std::string without_line_end(std::string text) {
     return text;
 }
 
-using Environment = std::map<std::string, std::string>;
+using VariableMap = std::map<std::string, std::string>;
 
-std::string variable_value(const Environment& environment, std::string_view name) {
+std::string variable_value(const VariableMap& environment, std::string_view name) {
     const auto found = environment.find(std::string(name));
     return found == environment.end() ? std::string() : found->second;
 }
 
 /// Empty if Java would not know it either.
-std::string system_property(const Environment& environment, std::string_view name) {
+std::string system_property(const VariableMap& environment, std::string_view name) {
     std::string value = java_property(variable_value(environment, "KAFKA_OPTS"), name);
     if (!value.empty()) return value;
     if (name == "/" || name == "file.separator") return "/";
@@ -50,7 +50,7 @@ std::string system_property(const Environment& environment, std::string_view nam
 }
 
 /// Nothing if a property is not defined. `${{...}}` is no reference.
-std::optional<std::string> expand_properties(const Environment& environment,
+std::optional<std::string> expand_properties(const VariableMap& environment,
                                              std::string_view text) {
     std::string expanded;
     while (true) {
@@ -69,7 +69,7 @@ std::optional<std::string> expand_properties(const Environment& environment,
     }
 }
 
-Status expand_options(const Environment& environment, security::JaasModule& module) {
+Status expand_options(const VariableMap& environment, security::JaasModule& module) {
     for (auto& [option, value] : module.options) {
         auto expanded = expand_properties(environment, value);
         if (!expanded) {
@@ -85,7 +85,7 @@ Status expand_options(const Environment& environment, security::JaasModule& modu
 
 }  // namespace
 
-Result<std::string> read_jaas_file(const Environment& environment, ReadFile read) {
+Result<std::string> read_jaas_file(const VariableMap& environment, ReadFile read) {
     std::string name = system_property(environment, "java.security.auth.login.config");
     // Java takes a second '=' (this file and no other), and a URL.
     if (name.starts_with('=')) name.erase(0, 1);
@@ -120,13 +120,13 @@ void adopt_krb5_conf() {
 }
 
 bool names_mounted_secret(std::string_view variable) {
-    return std::ranges::find(kVariables, variable, &Variable::name) != std::end(kVariables);
+    return std::ranges::find(kVariables, variable, &SecretVariable::name) != std::end(kVariables);
 }
 
 Result<KeyValues> mounted_secrets(const std::map<std::string, std::string>& environment,
                                   ReadFile read) {
     KeyValues values;
-    for (const Variable& variable : kVariables) {
+    for (const SecretVariable& variable : kVariables) {
         const std::string name = variable_value(environment, variable.name);
         if (name.empty()) continue;
         std::string value = std::string(kFolder) + name;

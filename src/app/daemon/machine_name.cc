@@ -35,7 +35,7 @@ std::string host_of(std::string_view entry) {
 }
 
 /// Its bytes, whatever the family; empty for other families.
-std::string bytes_of(const sockaddr* address) {
+std::string address_bytes(const sockaddr* address) {
     if (address == nullptr) return {};
     const auto text = [](const auto& field) {
         return std::string(reinterpret_cast<const char*>(&field), sizeof field);
@@ -56,7 +56,7 @@ std::set<std::string> own_addresses() {
     if (getifaddrs(&found) != 0) return own;
     const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> all(found, &freeifaddrs);
     for (const ifaddrs* one = found; one != nullptr; one = one->ifa_next) {
-        if ((one->ifa_flags & IFF_LOOPBACK) == 0) own.insert(bytes_of(one->ifa_addr));
+        if ((one->ifa_flags & IFF_LOOPBACK) == 0) own.insert(address_bytes(one->ifa_addr));
     }
     own.erase("");
     return own;
@@ -71,7 +71,7 @@ bool leads_here_alone(const std::string& host) {
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> all(found, &freeaddrinfo);
     const std::set<std::string> own = own_addresses();
     for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-        if (!own.contains(bytes_of(one->ai_addr))) return false;
+        if (!own.contains(address_bytes(one->ai_addr))) return false;
     }
     return found != nullptr;
 }

@@ -92,7 +92,7 @@ struct Ending {
     std::optional<Error> failure;
 };
 
-Task<> watch_signals(io::Backend& backend, Broker& broker, Ending& ending) {
+Task<> watch_node_signals(io::Backend& backend, Broker& broker, Ending& ending) {
     const size_t first = co_await when_any(backend.wait_for_signal(), ending.over.wait());
     if (first != 0) co_return;
     ending.asked = true;
@@ -114,7 +114,7 @@ Task<int> run_broker(io::Backend& backend,
                      std::optional<std::string> when_ready) {
     Runtime& runtime = backend.ports(ShardIndex{0}).runtime;
     Ending ending(runtime);
-    runtime.spawn(watch_signals(backend, broker, ending));
+    runtime.spawn(watch_node_signals(backend, broker, ending));
     notify_service_manager("STATUS=Opening the logs and waiting for the controller quorum", log);
     const Status started = co_await broker.start();
     if (started) {

@@ -160,7 +160,7 @@ void JournalWalk::check_unused() {
 
 std::string id_text(uint64_t id) { return fmt::format("{:016x}", id); }
 
-std::string_view name_of(EntryKind kind) {
+std::string_view entry_kind_name(EntryKind kind) {
     switch (kind) {
         case EntryKind::declare: return "declare";
         case EntryKind::create: return "create";
@@ -227,8 +227,8 @@ private:
                                                         batch.error().detail));
         }
         report_.row({number_cell(group_.header.sequence), number_cell(group_.position), state_,
-                     std::string(name_of(entry.kind)), id_text(entry.instance), offset, last_offset,
-                     placed ? Cell{entry.segment_base.value()} : nothing(),
+                     std::string(entry_kind_name(entry.kind)), id_text(entry.instance), offset,
+                     last_offset, placed ? Cell{entry.segment_base.value()} : nothing(),
                      placed ? Cell{int64_t{entry.position}} : nothing(),
                      batch_bytes == 0 ? nothing() : number_cell(batch_bytes),
                      declares ? Cell{to_string(entry.topic_id)} : nothing(),

@@ -14,7 +14,7 @@
 namespace ottla::app {
 namespace {
 
-constexpr std::array kColumns = {
+constexpr std::array kMetadataColumns = {
     Column{"offset", 8}, Column{"leader_epoch"}, Column{"timestamp", 24}, Column{"position"},
     Column{"type", 26},  Column{"version"},      Column{"data"},
 };
@@ -69,7 +69,7 @@ Result<Decoded> decode_data(const Record& record) {
         framed.record);
 }
 
-void print_record(const BatchWalk& walk, const Record& record, Report& report) {
+void print_metadata_record(const BatchWalk& walk, const Record& record, Report& report) {
     const BatchView& batch = walk.header();
     const int64_t offset = wrapping_sum(batch.base_offset().value(), record.offset_delta);
     const auto decoded = batch.is_control() ? decode_control(record) : decode_data(record);
@@ -93,7 +93,7 @@ void print_metadata(Source& source, Report& report) {
     const bool snapshot = stable_name(report.file()).ends_with(".checkpoint");
     BatchWalk walk(source, snapshot ? 0 : base_offset_of(report.file()), report);
     Codecs codecs;
-    report.begin(kColumns);
+    report.begin(kMetadataColumns);
     while (walk.next()) {
         if (!walk.crc_matches()) continue;
         const auto batch = walk.whole();
@@ -105,7 +105,7 @@ void print_metadata(Source& source, Report& report) {
         }
         RecordIterator records(*batch, *plain);
         Record record;
-        while (records.next(record)) print_record(walk, record, report);
+        while (records.next(record)) print_metadata_record(walk, record, report);
         const Status finished = records.finish();
         if (!finished) report.damage(walk.position(), finished.error().detail);
     }

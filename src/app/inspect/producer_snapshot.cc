@@ -10,7 +10,7 @@
 namespace ottla::app {
 namespace {
 
-constexpr std::array kColumns = {
+constexpr std::array kProducerColumns = {
     Column{"producer_id", 12},   Column{"producer_epoch"},
     Column{"last_sequence"},     Column{"last_offset", 12},
     Column{"offset_delta"},      Column{"timestamp", 24},
@@ -21,7 +21,7 @@ constexpr size_t kHeaderBytes = 10;
 constexpr size_t kEntryBytes = 46;
 constexpr size_t kCrcCoversFrom = 6;
 
-void print_entry(const std::byte* at, Report& report) {
+void print_producer(const std::byte* at, Report& report) {
     report.row({load_be<int64_t>(at), int64_t{load_be<int16_t>(at + 8)},
                 number_or(load_be<int32_t>(at + 10), -1), number_or(load_be<int64_t>(at + 14), -1),
                 int64_t{load_be<int32_t>(at + 22)}, time_cell(load_be<int64_t>(at + 26)),
@@ -44,7 +44,7 @@ Result<uint32_t> crc_of(Window& window) {
 }  // namespace
 
 void print_producer_snapshot(Source& source, Report& report) {
-    report.begin(kColumns);
+    report.begin(kProducerColumns);
     Window window(source);
     const auto head = window.view(0, kHeaderBytes);
     if (!head || head->size() < kHeaderBytes) {
@@ -72,7 +72,7 @@ void print_producer_snapshot(Source& source, Report& report) {
                                                          i, count)
                                            : entry.error().detail);
         }
-        print_entry(entry->data(), report);
+        print_producer(entry->data(), report);
     }
     if (at < window.size()) {
         report.damage(at, fmt::format("{} unexpected bytes after the last of {} producers",

@@ -24,7 +24,8 @@ namespace {
 /// A checkpoint of 100,000 partitions has 5 MB.
 constexpr uint64_t kMostTextBytes = uint64_t{256} << 20;
 
-constexpr std::array kOffsetColumns = {Column{"topic", 30}, Column{"partition"}, Column{"offset"}};
+constexpr std::array kCheckpointColumns = {Column{"topic", 30}, Column{"partition"},
+                                           Column{"offset"}};
 constexpr std::array kEpochColumns = {Column{"leader_epoch"}, Column{"start_offset"}};
 constexpr std::array kPropertyColumns = {Column{"key", 14}, Column{"value"}};
 constexpr std::array kShutdownColumns = {Column{"version"}, Column{"broker_epoch"}};
@@ -58,7 +59,7 @@ private:
     size_t next_ = 0;
 };
 
-std::optional<int64_t> number(std::string_view text) {
+std::optional<int64_t> parse_int64(std::string_view text) {
     int64_t value = 0;
     const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), value);
     if (error != std::errc{} || stop != text.data() + text.size()) return std::nullopt;
@@ -99,10 +100,10 @@ void print_counted_lines(std::string_view text, Report& report, PrintRow print_r
                            "the file is empty, which is normal before Kafka writes "
                            "the first entry");
     LineWalk lines(text);
-    if (!lines.next() || number(lines.line()) != 0) {
+    if (!lines.next() || parse_int64(lines.line()) != 0) {
         return report.damage(lines.position(), "the first line must be the version, 0");
     }
-    const auto count = lines.next() ? number(lines.line()) : std::nullopt;
+    const auto count = lines.next() ? parse_int64(lines.line()) : std::nullopt;
     if (!count)
         return report.damage(lines.position(), "the second line must be the number of entries");
     while (lines.next()) {
@@ -117,10 +118,10 @@ void print_counted_lines(std::string_view text, Report& report, PrintRow print_r
 }
 
 void print_offsets(std::string_view text, Report& report) {
-    report.begin(kOffsetColumns);
+    report.begin(kCheckpointColumns);
     print_counted_lines<3>(text, report, [&report](const auto& words) {
-        const auto partition = number(words[1]);
-        const auto offset = number(words[2]);
+        const auto partition = parse_int64(words[1]);
+        const auto offset = parse_int64(words[2]);
         if (!partition || !offset) return false;
         report.row({std::string(words[0]), *partition, *offset});
         return true;
@@ -131,8 +132,8 @@ void print_offsets(std::string_view text, Report& report) {
 void print_leader_epochs(std::string_view text, Report& report) {
     report.begin(kEpochColumns);
     print_counted_lines<2>(text, report, [&report](const auto& words) {
-        const auto epoch = number(words[0]);
-        const auto start = number(words[1]);
+        const auto epoch = parse_int64(words[0]);
+        const auto start = parse_int64(words[1]);
         if (!epoch || !start) return false;
         report.row({*epoch, *start});
         return true;
@@ -202,7 +203,8 @@ void print_incarnation(std::string_view text, Report& report) {
         return report.damage(0, "expected four fields and a matching checksum");
     }
     const auto& [version, incarnation, previous, boot_id] = *words;
-    report.row({std::string(incarnation), number(previous).value_or(-1), std::string(boot_id)});
+    report.row(
+        {std::string(incarnation), parse_int64(previous).value_or(-1), std::string(boot_id)});
 }
 
 /// For a file under another name: what its first lines look like.

@@ -82,9 +82,9 @@ struct FormatParams {
     std::vector<raft::VersionedRecord> records;
 };
 
-Result<std::vector<std::string>> values_of(Arguments& arguments,
-                                           std::string_view short_name,
-                                           std::string_view name) {
+Result<std::vector<std::string>> flag_values(Arguments& arguments,
+                                             std::string_view short_name,
+                                             std::string_view name) {
     TRY(auto values, arguments.options(short_name));
     TRY(auto more, arguments.options(name));
     std::ranges::move(more, std::back_inserter(values));
@@ -93,9 +93,9 @@ Result<std::vector<std::string>> values_of(Arguments& arguments,
 
 /// The levels of the release, as far as Ottla serves them, and those of --feature.
 Status take_levels(Arguments& arguments, FormatParams& params) {
-    TRY(const auto texts, values_of(arguments, "-f", "--feature"));
+    TRY(const auto texts, flag_values(arguments, "-f", "--feature"));
     TRY(LevelMap levels, parse_levels(texts, false));
-    TRY(const auto releases, values_of(arguments, "-r", "--release-version"));
+    TRY(const auto releases, flag_values(arguments, "-r", "--release-version"));
     int16_t& version = params.metadata_version;
     if (const auto given = levels.extract(std::string(metadata::kMetadataVersion)))
         version = given.mapped();
@@ -136,8 +136,8 @@ Result<FormatParams> read_format(Arguments& arguments) {
         const bool is_short = arguments.flag(short_name);
         return arguments.flag(name) || is_short;
     };
-    TRY(const auto ids, values_of(arguments, "-t", "--cluster-id"));
-    TRY(const auto files, values_of(arguments, "-c", "--config"));
+    TRY(const auto ids, flag_values(arguments, "-t", "--cluster-id"));
+    TRY(const auto files, flag_values(arguments, "-c", "--config"));
     if (ids.empty() || ids.back().empty() || files.empty()) {
         return usage_error("format requires --cluster-id ID and --config FILE");
     }
@@ -146,7 +146,7 @@ Result<FormatParams> read_format(Arguments& arguments) {
     params.cluster_id = ids.back();
     params.ignores_formatted = flag("-g", "--ignore-formatted");
     if (flag("-N", "--no-initial-controllers")) params.beginning = raft::Beginning::joins;
-    TRY(const auto controllers, values_of(arguments, "-I", "--initial-controllers"));
+    TRY(const auto controllers, flag_values(arguments, "-I", "--initial-controllers"));
     if (!controllers.empty() && split_list(controllers.back()).size() > 1) {
         return usage_error(
             "--initial-controllers with several controllers is not supported: list them in "
@@ -155,7 +155,7 @@ Result<FormatParams> read_format(Arguments& arguments) {
     if (flag("-s", "--standalone") || !controllers.empty())
         params.beginning = raft::Beginning::alone;
     TRY_STATUS(take_levels(arguments, params));
-    TRY(const auto users, values_of(arguments, "-S", "--add-scram"));
+    TRY(const auto users, flag_values(arguments, "-S", "--add-scram"));
     for (const std::string& user : users) {
         TRY(params.records.emplace_back(), parse_scram_user(user));
     }

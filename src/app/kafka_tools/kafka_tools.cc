@@ -103,7 +103,7 @@ Result<SessionOptions> take_options(Arguments& arguments,
 
 namespace {
 
-std::string_view name_of(std::string_view program) {
+std::string_view tool_name(std::string_view program) {
     program.remove_prefix(program.rfind('/') + 1);
     if (program.ends_with(".sh")) program.remove_suffix(3);
     return program;
@@ -112,7 +112,7 @@ std::string_view name_of(std::string_view program) {
 }  // namespace
 
 std::string unknown_kafka_tool(std::string_view program) {
-    const std::string_view name = name_of(program);
+    const std::string_view name = tool_name(program);
     if (!name.starts_with("kafka-") || find_kafka_tool(program) != nullptr) return {};
     std::vector<std::string_view> known;
     for (const KafkaTool& tool : kTools) known.push_back(tool.name);
@@ -125,7 +125,7 @@ std::string unknown_kafka_tool(std::string_view program) {
 std::span<const KafkaTool> kafka_tools() { return kTools; }
 
 const KafkaTool* find_kafka_tool(std::string_view program) {
-    program = name_of(program);
+    program = tool_name(program);
     const auto* found = std::ranges::find(kTools, program, &KafkaTool::name);
     return found == kTools.end() ? nullptr : found;
 }

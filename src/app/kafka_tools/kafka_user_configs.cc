@@ -14,19 +14,17 @@ namespace ottla::app {
 
 namespace {
 
-using client::QuotaEntity;
-
-struct EntityType {
+struct QuotaEntityType {
     std::string_view plural;  ///< --entity-type
     std::string_view flag;
     std::string type;   ///< of the quota
     std::string shown;  ///< by Kafka's tool
 };
-const EntityType kTypes[] = {{"users", "--user", "user", "user-principal"},
-                             {"clients", "--client", "client-id", "client-id"},
-                             {"ips", "--ip", "ip", "ip"}};
+const QuotaEntityType kQuotaEntityTypes[] = {{"users", "--user", "user", "user-principal"},
+                                             {"clients", "--client", "client-id", "client-id"},
+                                             {"ips", "--ip", "ip", "ip"}};
 
-std::unexpected<Error> bad(std::string why) {
+std::unexpected<Error> bad_entity(std::string why) {
     return fail(ErrorCode::invalid_argument, std::move(why));
 }
 
@@ -37,9 +35,9 @@ std::optional<double> number_in(std::string_view text) {
     return error == std::errc{} && stop == end ? std::optional(value) : std::nullopt;
 }
 
-std::string text_of(const QuotaEntity& entity) {
+std::string entity_text(const client::QuotaEntity& entity) {
     std::vector<std::string> parts;
-    for (const EntityType& type : kTypes) {
+    for (const QuotaEntityType& type : kQuotaEntityTypes) {
         const auto found = entity.find(type.type);
         if (found == entity.end()) continue;
         parts.push_back(found->second ? fmt::format("{} '{}'", type.shown, *found->second)
@@ -48,14 +46,15 @@ std::string text_of(const QuotaEntity& entity) {
     return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-class Describe final : public Command {
+class DescribeEntities final : public Command {
 public:
-    explicit Describe(QuotaEntities whose)
+    explicit DescribeEntities(QuotaEntities whose)
         : entity_(std::move(whose.entity)), is_all_(whose.is_all) {}
 
     Task<Status> run(Session session) override {
         client::Quotas quotas(session.client);
-        const std::optional<QuotaEntity> exactly = is_all_ ? std::nullopt : std::optional(entity_);
+        const std::optional<client::QuotaEntity> exactly =
+            is_all_ ? std::nullopt : std::optional(entity_);
         CO_TRY(const auto listed, co_await quotas.list(exactly, session.deadline()));
         for (const client::QuotaOf& one : listed) {
             if (!is_of_types(one.entity)) continue;
@@ -63,7 +62,7 @@ public:
             for (const auto& [key, value] : one.values) {
                 values.push_back(fmt::format("{}={:.1f}", key, value));
             }
-            print(fmt::format("Quota configs for {} are {}\n", text_of(one.entity),
+            print(fmt::format("Quota configs for {} are {}\n", entity_text(one.entity),
                               fmt::join(values, ", ")));
         }
         const auto user = entity_.find("user");
@@ -76,7 +75,7 @@ public:
     }
 
 private:
-    [[nodiscard]] bool is_of_types(const QuotaEntity& other) const {
+    [[nodiscard]] bool is_of_types(const client::QuotaEntity& other) const {
         return other.size() == entity_.size() &&
                std::ranges::all_of(entity_, [&other](const auto& part) {
                    const auto same = other.find(part.first);
@@ -102,7 +101,7 @@ private:
         co_return Status{};
     }
 
-    QuotaEntity entity_;
+    client::QuotaEntity entity_;
     bool is_all_;
 };
 
@@ -124,21 +123,21 @@ Result<Credential> parse_credential(security::ScramMechanism mechanism,
         const size_t comma = std::min(rest.find(','), rest.size());
         const auto count =
             whole_number<int32_t>(rest.substr(kIterations.size(), comma - kIterations.size()));
-        if (!count) return bad("iterations must be a number");
+        if (!count) return bad_entity("iterations must be a number");
         if (*count != -1) credential.iterations = *count;
         rest.remove_prefix(std::min(comma + 1, rest.size()));
     }
     if (!rest.starts_with(kPassword) || rest.size() == kPassword.size()) {
-        return bad(fmt::format("{} must look like [iterations=4096,password=secret]",
-                               security::name_of(mechanism)));
+        return bad_entity(fmt::format("{} must look like [iterations=4096,password=secret]",
+                                      security::name_of(mechanism)));
     }
     credential.password = rest.substr(kPassword.size());
     return credential;
 }
 
-class Alter final : public Command {
+class AlterEntity final : public Command {
 public:
-    QuotaEntity entity;
+    client::QuotaEntity entity;
     std::map<std::string, std::optional<double>> quotas;
     std::vector<Credential> credentials;
 
@@ -156,7 +155,8 @@ public:
                                          : users.remove(name, one.mechanism, session.deadline());
             CO_TRY_STATUS(co_await std::move(changing));
         }
-        const auto* const type = std::ranges::find(kTypes, named->first, &EntityType::type);
+        const auto* const type =
+            std::ranges::find(kQuotaEntityTypes, named->first, &QuotaEntityType::type);
         const std::string_view plural = type->plural;
         print(name.empty() ? fmt::format("Completed updating default config for {} in the cluster.\n",
                                          plural)
@@ -170,8 +170,8 @@ public:
 
 Result<std::optional<QuotaEntities>> take_quota_entities(Arguments& arguments) {
     QuotaEntities whose;
-    QuotaEntity& entity = whose.entity;
-    for (const EntityType& type : kTypes) {
+    client::QuotaEntity& entity = whose.entity;
+    for (const QuotaEntityType& type : kQuotaEntityTypes) {
         TRY(const auto name, arguments.option(type.flag));
         if (name) entity[type.type] = name;
         if (arguments.flag(fmt::format("{}-defaults", type.flag))) entity[type.type] = std::nullopt;
@@ -180,29 +180,31 @@ Result<std::optional<QuotaEntities>> take_quota_entities(Arguments& arguments) {
     TRY(const auto types, rest.options("--entity-type"));
     TRY(const auto names, rest.options_or_flags("--entity-name", "--entity-default"));
     for (size_t i = 0; i < types.size(); ++i) {
-        const auto* const type = std::ranges::find(kTypes, types[i], &EntityType::plural);
-        if (type == std::end(kTypes)) return std::nullopt;
+        const auto* const type =
+            std::ranges::find(kQuotaEntityTypes, types[i], &QuotaEntityType::plural);
+        if (type == std::end(kQuotaEntityTypes)) return std::nullopt;
         whose.is_all = whose.is_all || i >= names.size();
         entity[type->type] = i < names.size() ? names[i] : std::nullopt;
     }
-    if (names.size() > types.size()) return bad("each --entity-name needs its --entity-type");
+    if (names.size() > types.size())
+        return bad_entity("each --entity-name needs its --entity-type");
     arguments = std::move(rest);
     if (entity.empty()) return std::nullopt;
     return whose;
 }
 
 std::unique_ptr<Command> describe_user_configs(QuotaEntities whose) {
-    return std::make_unique<Describe>(std::move(whose));
+    return std::make_unique<DescribeEntities>(std::move(whose));
 }
 
-Result<std::unique_ptr<Command>> alter_user_configs(QuotaEntity entity,
-                                                    const std::vector<client::ConfigChange>& changes) {
-    auto alter = std::make_unique<Alter>();
+Result<std::unique_ptr<Command>> alter_user_configs(
+    client::QuotaEntity entity, const std::vector<client::ConfigChange>& changes) {
+    auto alter = std::make_unique<AlterEntity>();
     const bool is_user = entity.size() == 1 && entity.contains("user") && entity["user"];
     alter->entity = std::move(entity);
     for (const client::ConfigChange& change : changes) {
         if (const auto mechanism = security::scram_mechanism_named(change.name)) {
-            if (!is_user) return bad("SCRAM credentials require a single user: --user NAME");
+            if (!is_user) return bad_entity("SCRAM credentials require a single user: --user NAME");
             TRY(Credential credential, parse_credential(*mechanism, change.value));
             alter->credentials.push_back(std::move(credential));
             continue;
@@ -210,7 +212,9 @@ Result<std::unique_ptr<Command>> alter_user_configs(QuotaEntity entity,
         std::optional<double> value;
         if (change.value) {
             value = number_in(*change.value);
-            if (!value) return bad(fmt::format("{}={}: must be a number", change.name, *change.value));
+            if (!value)
+                return bad_entity(
+                    fmt::format("{}={}: must be a number", change.name, *change.value));
         }
         alter->quotas[change.name] = value;
     }

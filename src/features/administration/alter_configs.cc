@@ -20,7 +20,6 @@ namespace ottla::server {
 
 namespace {
 
-using metadata::ResourceType;
 using protocol::AlterConfigsRequest;
 using protocol::IncrementalAlterConfigsRequest;
 using protocol::ListConfigResourcesRequest;
@@ -162,11 +161,11 @@ void set_status(Answer& answer, const Status& status) {
 }
 
 std::string_view kind_of(int8_t resource_type) {
-    switch (static_cast<ResourceType>(resource_type)) {
-        case ResourceType::topic: return "topic";
-        case ResourceType::broker: return "broker";
-        case ResourceType::group: return "group";
-        case ResourceType::client_metrics: return "client metrics subscription";
+    switch (static_cast<metadata::ResourceType>(resource_type)) {
+        case metadata::ResourceType::topic: return "topic";
+        case metadata::ResourceType::broker: return "broker";
+        case metadata::ResourceType::group: return "group";
+        case metadata::ResourceType::client_metrics: return "client metrics subscription";
     }
     return "resource";
 }
@@ -199,9 +198,9 @@ Task<typename Request::Response> alter(AdminContext context, Request request) {
         answer.resource_type = resource.resource_type;
         answer.resource_name = resource.resource_name;
         std::optional<Status> here = answer_here(context, request, resource);
-        const bool of_one =
-            static_cast<ResourceType>(resource.resource_type) == ResourceType::broker &&
-            !resource.resource_name.empty();
+        const bool of_one = static_cast<metadata::ResourceType>(resource.resource_type) ==
+                                metadata::ResourceType::broker &&
+                            !resource.resource_name.empty();
         if (!here && of_one) {
             Status own = co_await check_own_change(context, resource);
             if (!own) here = std::move(own);
@@ -240,12 +239,12 @@ void list_resources(const Context& context, int8_t type, ListConfigResourcesResp
     const auto add = [type, &response](std::string name) {
         response.config_resources.push_back({std::move(name), type});
     };
-    switch (static_cast<ResourceType>(type)) {
-        case ResourceType::topic:
+    switch (static_cast<metadata::ResourceType>(type)) {
+        case metadata::ResourceType::topic:
             for (const auto& [name, topic] : context.image().topics) add(name);
             return;
-        case ResourceType::group:
-        case ResourceType::client_metrics:
+        case metadata::ResourceType::group:
+        case metadata::ResourceType::client_metrics:
             for (const auto& [resource, values] : context.image().configs) {
                 if (static_cast<int8_t>(resource.type) == type) add(resource.name);
             }
@@ -271,13 +270,13 @@ Task<protocol::AlterConfigsResponse> handle_alter_configs(AdminContext context,
 
 Task<ListConfigResourcesResponse> handle_list_config_resources(Context context,
                                                                ListConfigResourcesRequest request) {
-    constexpr int8_t kTypes[] = {static_cast<int8_t>(ResourceType::group),
-                                 static_cast<int8_t>(ResourceType::client_metrics), kBrokerLogger,
-                                 static_cast<int8_t>(ResourceType::broker),
-                                 static_cast<int8_t>(ResourceType::topic)};
+    constexpr int8_t kTypes[] = {static_cast<int8_t>(metadata::ResourceType::group),
+                                 static_cast<int8_t>(metadata::ResourceType::client_metrics),
+                                 kBrokerLogger, static_cast<int8_t>(metadata::ResourceType::broker),
+                                 static_cast<int8_t>(metadata::ResourceType::topic)};
     ListConfigResourcesResponse response;
     if (context.version() == 0) {
-        request.resource_types = {static_cast<int8_t>(ResourceType::client_metrics)};
+        request.resource_types = {static_cast<int8_t>(metadata::ResourceType::client_metrics)};
     }
     const auto is_known = [&kTypes](int8_t type) {
         return std::ranges::find(kTypes, type) != std::end(kTypes);

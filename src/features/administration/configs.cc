@@ -39,10 +39,10 @@ constexpr int8_t kFromDefault = metadata::wire_source(Settings::Source::default_
 constexpr size_t kMostOfAnyName = 10'000;
 
 /// All but the value, which is set already.
-void finish(ConfigAnswer& answer,
-            const Setting& setting,
-            const DescribeConfigsRequest& request,
-            std::vector<Synonym> synonyms) {
+void finish_config(ConfigAnswer& answer,
+                   const Setting& setting,
+                   const DescribeConfigsRequest& request,
+                   std::vector<Synonym> synonyms) {
     answer.name = setting.name;
     answer.config_type = static_cast<int8_t>(setting.type);
     if (setting.type == SettingType::password) answer.is_sensitive = true;
@@ -110,7 +110,7 @@ bool is_wanted(const Resource& resource, std::string_view name) {
            resource.configuration_keys->end();
 }
 
-void refuse(ResourceAnswer& answer, ErrorCode code, std::string why) {
+void refuse_resource(ResourceAnswer& answer, ErrorCode code, std::string why) {
     answer.error_code = to_wire(code);
     answer.error_message = std::move(why);
 }
@@ -144,7 +144,7 @@ void describe_topic_setting(const Context& context,
     // The value in force, which no synonym may show: hours are told in the topic's milliseconds, and
     // Kafka leaves out the synonyms that are weaker than an unset one.
     answer.value = own ? own : context.settings().topic_default(setting.name);
-    finish(answer, setting, request, std::move(synonyms));
+    finish_config(answer, setting, request, std::move(synonyms));
 }
 
 void describe_topic(const Context& context,
@@ -152,13 +152,13 @@ void describe_topic(const Context& context,
                     const Resource& resource,
                     ResourceAnswer& answer) {
     if (!is_valid_topic_name(resource.resource_name)) {
-        refuse(answer, ErrorCode::invalid_topic_exception,
-               fmt::format("Topic name {} is invalid.", quoted(resource.resource_name)));
+        refuse_resource(answer, ErrorCode::invalid_topic_exception,
+                        fmt::format("Topic name {} is invalid.", quoted(resource.resource_name)));
         return;
     }
     if (!context.image().topic(resource.resource_name)) {
-        refuse(answer, ErrorCode::unknown_topic_or_partition,
-               fmt::format("Topic {} does not exist.", quoted(resource.resource_name)));
+        refuse_resource(answer, ErrorCode::unknown_topic_or_partition,
+                        fmt::format("Topic {} does not exist.", quoted(resource.resource_name)));
         return;
     }
     const auto& overrides =
@@ -181,7 +181,7 @@ void describe_all_brokers(const Context& context,
         if (!is_wanted(resource, name)) continue;
         ConfigAnswer& config = answer.configs.emplace_back();
         config.value = value;
-        finish(config, *setting, request, {{name, value, kFromAllBrokers}});
+        finish_config(config, *setting, request, {{name, value, kFromAllBrokers}});
     }
 }
 
@@ -195,10 +195,11 @@ void describe_broker(const Context& context,
         return;
     }
     if (resource.resource_name != fmt::to_string(self)) {
-        refuse(answer, ErrorCode::invalid_request,
-               fmt::format("Unexpected broker id, expected {} or an empty name, but received {}. "
-                           "Send the request to that broker.",
-                           self, resource.resource_name));
+        refuse_resource(
+            answer, ErrorCode::invalid_request,
+            fmt::format("Unexpected broker id, expected {} or an empty name, but received {}. "
+                        "Send the request to that broker.",
+                        self, resource.resource_name));
         return;
     }
     for (const Setting& setting : broker_settings()) {
@@ -210,7 +211,7 @@ void describe_broker(const Context& context,
             config.value = synonyms.front().value;
             config.is_sensitive = !config.value;  // Only a hidden synonym has none.
         }
-        finish(config, setting, request, std::move(synonyms));
+        finish_config(config, setting, request, std::move(synonyms));
     }
     for (const auto& [name, value] :
          context.services().metadata.effective().dynamic(metadata::Scope::this_broker)) {
@@ -221,7 +222,7 @@ void describe_broker(const Context& context,
                           std::back_inserter(synonyms));
         ConfigAnswer& config = answer.configs.emplace_back();
         config.value = value;
-        finish(config, *setting, request, std::move(synonyms));
+        finish_config(config, *setting, request, std::move(synonyms));
         config.name = name;
     }
 }
@@ -232,7 +233,7 @@ void describe_group(const Context& context,
                     const Resource& resource,
                     ResourceAnswer& answer) {
     if (resource.resource_name.empty()) {
-        refuse(answer, ErrorCode::invalid_request, "Group name must not be empty");
+        refuse_resource(answer, ErrorCode::invalid_request, "Group name must not be empty");
         return;
     }
     const auto& own = context.image().config(metadata::ResourceType::group, resource.resource_name);
@@ -251,7 +252,7 @@ void describe_group(const Context& context,
         ConfigAnswer& config = answer.configs.emplace_back();
         config.value =
             given != own.end() ? given->second : group_default(context.settings(), setting);
-        finish(config, setting.row, request, std::move(synonyms));
+        finish_config(config, setting.row, request, std::move(synonyms));
     }
 }
 
@@ -260,8 +261,8 @@ void describe_client_metrics(const Context& context,
                              const Resource& resource,
                              ResourceAnswer& answer) {
     if (resource.resource_name.empty()) {
-        refuse(answer, ErrorCode::invalid_request,
-               "Client metrics subscription name must not be empty");
+        refuse_resource(answer, ErrorCode::invalid_request,
+                        "Client metrics subscription name must not be empty");
         return;
     }
     const auto& own =
@@ -274,16 +275,16 @@ void describe_client_metrics(const Context& context,
             synonyms.push_back({given->first, given->second, kFromClientMetrics});
         ConfigAnswer& config = answer.configs.emplace_back();
         config.value = given != own.end() ? given->second : std::string(*setting.default_value);
-        finish(config, setting, request, std::move(synonyms));
+        finish_config(config, setting, request, std::move(synonyms));
     }
 }
 
 void describe_loggers(const Context& context, const Resource& resource, ResourceAnswer& answer) {
     const int32_t self = context.node().id.value();
     if (resource.resource_name != fmt::to_string(self)) {
-        refuse(answer, ErrorCode::invalid_request,
-               fmt::format("Unexpected broker id, expected {} but received {}", self,
-                           resource.resource_name));
+        refuse_resource(answer, ErrorCode::invalid_request,
+                        fmt::format("Unexpected broker id, expected {} but received {}", self,
+                                    resource.resource_name));
         return;
     }
     if (!is_wanted(resource, kRootLogger)) return;
@@ -306,7 +307,7 @@ Task<DescribeConfigsResponse> handle_describe_configs(Context context,
         answer.resource_type = resource.resource_type;
         answer.resource_name = resource.resource_name;
         if (const auto hidden = refusal(context, resource)) {
-            refuse(answer, hidden->code, hidden->detail);
+            refuse_resource(answer, hidden->code, hidden->detail);
             continue;
         }
         if (resource.resource_type == kBrokerLogger) {
@@ -317,8 +318,8 @@ Task<DescribeConfigsResponse> handle_describe_configs(Context context,
         const bool takes_any_name =
             type == metadata::ResourceType::group || type == metadata::ResourceType::client_metrics;
         if (takes_any_name && ++of_any_name > kMostOfAnyName) {
-            refuse(answer, ErrorCode::invalid_request,
-                   "Too many groups or client metrics subscriptions in a single request.");
+            refuse_resource(answer, ErrorCode::invalid_request,
+                            "Too many groups or client metrics subscriptions in a single request.");
             continue;
         }
         switch (type) {
@@ -335,8 +336,9 @@ Task<DescribeConfigsResponse> handle_describe_configs(Context context,
                 describe_client_metrics(context, request, resource, answer);
                 break;
             default:
-                refuse(answer, ErrorCode::invalid_request,
-                       fmt::format("Unsupported resource type: {}", resource.resource_type));
+                refuse_resource(
+                    answer, ErrorCode::invalid_request,
+                    fmt::format("Unsupported resource type: {}", resource.resource_type));
                 break;
         }
     }

@@ -16,25 +16,26 @@ namespace {
 
 using protocol::DescribeTopicPartitionsRequest;
 using protocol::DescribeTopicPartitionsResponse;
-using TopicAnswer = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
-using PartitionAnswer = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition;
+using DescribedTopic = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
+using DescribedPartition =
+    DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition;
 
-std::vector<int32_t> numbers(const std::vector<BrokerId>& brokers) {
+std::vector<int32_t> broker_numbers(const std::vector<BrokerId>& brokers) {
     std::vector<int32_t> ids;
     for (const BrokerId id : brokers) ids.push_back(id.value());
     return ids;
 }
 
-PartitionAnswer describe(const Context& context,
-                         PartitionIndex index,
-                         const metadata::Partition& partition) {
-    PartitionAnswer answer;
+DescribedPartition description(const Context& context,
+                               PartitionIndex index,
+                               const metadata::Partition& partition) {
+    DescribedPartition answer;
     answer.partition_index = index.value();
     answer.leader_epoch = partition.leader_epoch.value();
-    answer.replica_nodes = numbers(partition.replicas);
-    answer.isr_nodes = numbers(partition.isr);
-    answer.eligible_leader_replicas = numbers(partition.eligible);
-    answer.last_known_elr = numbers(partition.last_known_eligible);
+    answer.replica_nodes = broker_numbers(partition.replicas);
+    answer.isr_nodes = broker_numbers(partition.isr);
+    answer.eligible_leader_replicas = broker_numbers(partition.eligible);
+    answer.last_known_elr = broker_numbers(partition.last_known_eligible);
     answer.offline_replicas = controller::offline_replicas(context.image(), partition);
     // One that this client cannot reach is none; unlike Metadata this answer has no error for it.
     const metadata::Broker* const leader = context.image().broker(partition.leader);
@@ -44,8 +45,8 @@ PartitionAnswer describe(const Context& context,
     return answer;
 }
 
-TopicAnswer missing(const std::string& name) {
-    TopicAnswer answer;
+DescribedTopic missing(const std::string& name) {
+    DescribedTopic answer;
     answer.name = name;
     answer.error_code = to_wire(is_valid_topic_name(name) ? ErrorCode::unknown_topic_or_partition
                                                           : ErrorCode::invalid_topic_exception);
@@ -61,7 +62,7 @@ public:
     /// From partition `first` on. False: the page ends here.
     bool add(const metadata::Topic& topic, int32_t first) {
         if (is_full(topic.name)) return false;
-        TopicAnswer& answer = response_.topics.emplace_back();
+        DescribedTopic& answer = response_.topics.emplace_back();
         answer.name = topic.name;
         answer.topic_id = topic.id;
         answer.is_internal = broker::is_internal_topic(topic.name);
@@ -73,7 +74,7 @@ public:
                 end_at(topic.name, at->first.value());
                 return false;
             }
-            answer.partitions.push_back(describe(context_, at->first, *at->second));
+            answer.partitions.push_back(description(context_, at->first, *at->second));
             --room_;
         }
         return true;
@@ -88,7 +89,7 @@ public:
     /// Whether it exists is not told.
     bool add_hidden(const std::string& name) {
         if (is_full(name)) return false;
-        TopicAnswer& answer = response_.topics.emplace_back();
+        DescribedTopic& answer = response_.topics.emplace_back();
         answer.name = name;
         answer.error_code = to_wire(ErrorCode::topic_authorization_failed);
         return true;
@@ -111,10 +112,10 @@ private:
     DescribeTopicPartitionsResponse response_;
 };
 
-DescribeTopicPartitionsResponse refuse_all(const DescribeTopicPartitionsRequest& request) {
+DescribeTopicPartitionsResponse refuse_topics(const DescribeTopicPartitionsRequest& request) {
     DescribeTopicPartitionsResponse response;
     for (const auto& topic : request.topics) {
-        TopicAnswer& answer = response.topics.emplace_back();
+        DescribedTopic& answer = response.topics.emplace_back();
         answer.name = topic.name;
         answer.error_code = to_wire(ErrorCode::invalid_request);
     }
@@ -132,7 +133,7 @@ Task<DescribeTopicPartitionsResponse> handle_describe_topic_partitions(
         if (topic.name >= from) names.insert(topic.name);
     }
     const bool lost_its_place = request.cursor && !request.topics.empty() && !names.contains(from);
-    if (from_partition < 0 || lost_its_place) co_return refuse_all(request);
+    if (from_partition < 0 || lost_its_place) co_return refuse_topics(request);
 
     const int64_t most =
         std::min<int64_t>(context.settings().number(setting::kMaxRequestPartitionSizeLimit),

@@ -11,8 +11,8 @@ namespace {
 
 using Config = protocol::IncrementalAlterConfigsRequest::AlterableConfig;
 
-constexpr int8_t kSet = 0;
-constexpr int8_t kDelete = 1;
+constexpr int8_t kSetLevel = 0;
+constexpr int8_t kDeleteLevel = 1;
 
 struct Level {
     std::string_view name;
@@ -24,8 +24,8 @@ constexpr Level kLevels[] = {{"DEBUG", LogLevel::debug}, {"ERROR", LogLevel::err
                              {"TRACE", LogLevel::debug}, {"WARN", LogLevel::warning}};
 
 Result<LogLevel> level_in(const Config& config) {
-    if (config.config_operation != kSet) {
-        const bool removes = config.config_operation == kDelete;
+    if (config.config_operation != kSetLevel) {
+        const bool removes = config.config_operation == kDeleteLevel;
         return fail(ErrorCode::invalid_request,
                     removes ? fmt::format("Removing the log level of the {} logger is not allowed",
                                           kRootLogger)

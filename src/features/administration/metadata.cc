@@ -52,7 +52,9 @@ PartitionAnswer describe(const Context& context,
     return answer;
 }
 
-bool may_see(const Context& context, std::string_view topic, Audited audited = Audited::always) {
+bool may_see_topic(const Context& context,
+                   std::string_view topic,
+                   Audited audited = Audited::always) {
     return context.may(security::Operation::describe, security::ResourceType::topic, topic,
                        audited);
 }
@@ -120,7 +122,7 @@ TopicAnswer find_topic(const Context& context,
     const bool with_operations = request.include_topic_authorized_operations;
     if (!wanted.topic_id.is_zero()) {
         const metadata::TopicPtr topic = context.image().topic(wanted.topic_id);
-        if (topic && !may_see(context, topic->name)) return hidden({}, wanted.topic_id);
+        if (topic && !may_see_topic(context, topic->name)) return hidden({}, wanted.topic_id);
         if (topic) return describe(context, *topic, with_operations);
         TopicAnswer answer;
         answer.topic_id = wanted.topic_id;
@@ -128,7 +130,7 @@ TopicAnswer find_topic(const Context& context,
         return answer;
     }
     const std::string name = wanted.name.value_or("");
-    if (!may_see(context, name)) return hidden(name, {});
+    if (!may_see_topic(context, name)) return hidden(name, {});
     const metadata::TopicPtr topic = context.image().topic(name);
     if (topic) return describe(context, *topic, with_operations);
     return missing_by_name(context, request, name);
@@ -184,7 +186,7 @@ Task<MetadataResponse> handle_metadata(AdminContext context, MetadataRequest req
     MetadataResponse response;
     if (wants_all_topics(version, request)) {
         for (const auto& [name, topic] : context.image().topics) {
-            if (!may_see(context, name, Audited::never)) continue;
+            if (!may_see_topic(context, name, Audited::never)) continue;
             response.topics.push_back(
                 describe(context, *topic, request.include_topic_authorized_operations));
         }

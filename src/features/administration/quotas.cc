@@ -45,7 +45,7 @@ std::unexpected<Error> bad(std::string detail) {
     return fail(ErrorCode::invalid_request, std::move(detail));
 }
 
-Status add(const DescribeClientQuotasRequest::ComponentData& component, Filter& filter) {
+Status add_component(const DescribeClientQuotasRequest::ComponentData& component, Filter& filter) {
     const std::string& type = component.entity_type;
     if (type.empty()) return bad("Invalid empty entity type.");
     if (filter.names(type)) {
@@ -74,7 +74,7 @@ Status add(const DescribeClientQuotasRequest::ComponentData& component, Filter& 
 
 Result<Filter> filter_of(const DescribeClientQuotasRequest& request) {
     Filter filter;
-    for (const auto& component : request.components) TRY_STATUS(add(component, filter));
+    for (const auto& component : request.components) TRY_STATUS(add_component(component, filter));
     if (filter.names("ip") && (filter.names("user") || filter.names("client-id"))) {
         return bad(
             "Invalid entity filter component combination. IP filter component should not be used "

@@ -36,13 +36,13 @@ Task<typename Request::Response> ask_for_token(Context context, Request request)
     co_return answer ? *answer : controller::refuse(request, answer.error());
 }
 
-bool names(const protocol::DelegationTokenRecord& token, const std::string& who) {
+bool names_principal(const protocol::DelegationTokenRecord& token, const std::string& who) {
     return token.owner == who || token.requester == who ||
            std::ranges::find(token.renewers, who) != token.renewers.end();
 }
 
 bool concerns(const Context& context, const protocol::DelegationTokenRecord& token) {
-    return names(token, context.session.identity) ||
+    return names_principal(token, context.session.identity) ||
            (context.access().authorizer() != nullptr &&
             (context.may(Operation::describe, ResourceType::delegation_token, token.token_id,
                          Audited::if_allowed) ||
@@ -54,7 +54,7 @@ bool concerns(const Context& context, const protocol::DelegationTokenRecord& tok
 bool is_wanted(const DescribeDelegationTokenRequest& request,
                const protocol::DelegationTokenRecord& token) {
     return !request.owners || std::ranges::any_of(*request.owners, [&token](const auto& one) {
-        return names(token, one.principal_type + ":" + one.principal_name);
+        return names_principal(token, one.principal_type + ":" + one.principal_name);
     });
 }
 

@@ -14,7 +14,7 @@ namespace ottla::server {
 namespace {
 
 /// One request may name thousands: a line each for the first, the rest are counted.
-constexpr size_t kMostNamed = 10;
+constexpr size_t kMaxNamedTopics = 10;
 
 std::string_view name_in(const std::string& name) { return name; }
 std::string_view name_in(const std::optional<std::string>& name) {
@@ -25,7 +25,7 @@ template <class Results>
 void log_refusals(const Context& context, std::string_view what, const Results& results) {
     size_t refused = 0;
     for (const auto& result : results) {
-        if (result.error_code == 0 || ++refused > kMostNamed) continue;
+        if (result.error_code == 0 || ++refused > kMaxNamedTopics) continue;
         context.log(
             LogLevel::info,
             fmt::format("{} {} requested by {} failed: {} {}", what,
@@ -33,9 +33,9 @@ void log_refusals(const Context& context, std::string_view what, const Results& 
                         client_of(context), name_of(static_cast<ErrorCode>(result.error_code)),
                         result.error_message.value_or("")));
     }
-    if (refused <= kMostNamed) return;
+    if (refused <= kMaxNamedTopics) return;
     context.log(LogLevel::info, fmt::format("{} requested by {} failed for {} more topics", what,
-                                            client_of(context), refused - kMostNamed));
+                                            client_of(context), refused - kMaxNamedTopics));
 }
 
 /// Records are gone for good with a topic: who asked is kept for those who will look for them.
@@ -43,12 +43,12 @@ void log_deletions(const Context& context, const protocol::DeleteTopicsResponse&
     size_t deleted = 0;
     std::string topics;
     for (const auto& result : response.responses) {
-        if (result.error_code != 0 || ++deleted > kMostNamed) continue;
+        if (result.error_code != 0 || ++deleted > kMaxNamedTopics) continue;
         topics += deleted == 1 ? "" : ", ";
         topics += topic_text(context, name_in(result.name), result.topic_id);
     }
     if (deleted == 0) return;
-    if (deleted > kMostNamed) topics += fmt::format(" and {} more", deleted - kMostNamed);
+    if (deleted > kMaxNamedTopics) topics += fmt::format(" and {} more", deleted - kMaxNamedTopics);
     context.log(LogLevel::info,
                 fmt::format("deleted topic {1}, requested by {0}", client_of(context), topics));
 }

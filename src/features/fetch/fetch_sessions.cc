@@ -23,18 +23,18 @@ constexpr int32_t kOpens = 0;
 constexpr int32_t kCloses = -1;
 
 /// Of a partition in a request or a session; the topic lives there.
-struct Name {
+struct SessionName {
     const FetchTopic* topic;
     PartitionIndex index;
 
-    bool operator<(const Name& other) const {
+    bool operator<(const SessionName& other) const {
         if (topic == other.topic) return index < other.index;
         return std::tie(*topic, index) < std::tie(*other.topic, other.index);
     }
 };
 
 template <class Partition>
-Name name_of(const Partition& partition) {
+SessionName session_name(const Partition& partition) {
     return {partition.topic.get(), partition.index};
 }
 
@@ -49,22 +49,22 @@ void FetchSession::update(std::vector<NamedPartition> named,
 void FetchSession::change(std::vector<NamedPartition> named,
                           const std::vector<ForgottenPartition>& forgotten) {
     if (named.empty() && forgotten.empty()) return;
-    std::map<Name, NamedPartition*> latest;
-    for (NamedPartition& one : named) latest.insert_or_assign(name_of(one), &one);
+    std::map<SessionName, NamedPartition*> latest;
+    for (NamedPartition& one : named) latest.insert_or_assign(session_name(one), &one);
     for (Partition& partition : partitions_) {
-        const auto found = latest.find(name_of(partition));
+        const auto found = latest.find(session_name(partition));
         if (found == latest.end()) continue;
         static_cast<NamedPartition&>(partition) = *found->second;
         latest.erase(found);
     }
     for (NamedPartition& one : named) {
-        const auto found = latest.find(name_of(one));
+        const auto found = latest.find(session_name(one));
         if (found != latest.end() && found->second == &one) partitions_.push_back({one});
     }
-    std::set<Name> gone;
-    for (const ForgottenPartition& one : forgotten) gone.insert(name_of(one));
+    std::set<SessionName> gone;
+    for (const ForgottenPartition& one : forgotten) gone.insert(session_name(one));
     std::erase_if(partitions_,
-                  [&gone](const Partition& one) { return gone.contains(name_of(one)); });
+                  [&gone](const Partition& one) { return gone.contains(session_name(one)); });
     bytes_ = sizeof(FetchSession);
     for (const Partition& one : partitions_) {
         bytes_ += sizeof(Partition) + sizeof(FetchTopic) + one.topic->name.size();

@@ -13,7 +13,7 @@ namespace {
 
 using protocol::ListOffsetsRequest;
 using protocol::ListOffsetsResponse;
-using PartitionAnswer = ListOffsetsResponse::ListOffsetsPartitionResponse;
+using ListedPartition = ListOffsetsResponse::ListOffsetsPartitionResponse;
 struct ListOffsetsItem {
     broker::PartitionKey key;
     replication::ListOffsetsAsk ask;
@@ -39,7 +39,7 @@ Task<std::vector<Result<storage::TimestampedOffset>>> list_offsets_on_owner(
     co_return results;
 }
 
-using Asked = ByOwner<ListOffsetsItem>;
+using OffsetLookups = ByOwner<ListOffsetsItem>;
 
 /// The first version that knows a negative timestamp: latest, earliest, max timestamp (KIP-734),
 /// earliest local (KIP-405), latest tiered (KIP-1005), earliest pending upload (KIP-1023).
@@ -56,7 +56,7 @@ bool knows(int16_t version, int64_t timestamp) {
 
 constexpr int16_t kFirstNotAvailable = 5;
 
-void fill(PartitionAnswer& answer,
+void fill(ListedPartition& answer,
           const Result<storage::TimestampedOffset>& found,
           int16_t version) {
     if (!found) {
@@ -72,10 +72,10 @@ void fill(PartitionAnswer& answer,
 }
 
 /// Every partition has its place in the answer; given back are those that somebody has to be asked about.
-Asked place_answers(const FetchContext& context,
-                    const ListOffsetsRequest& request,
-                    ListOffsetsResponse& response) {
-    Asked asked;
+OffsetLookups place_lookups(const FetchContext& context,
+                            const ListOffsetsRequest& request,
+                            ListOffsetsResponse& response) {
+    OffsetLookups asked;
     std::map<std::pair<std::string, int32_t>, size_t> seen;
     for (const auto& topic : request.topics) {
         for (const auto& partition : topic.partitions)
@@ -89,7 +89,7 @@ Asked place_answers(const FetchContext& context,
         const bool allowed =
             context.may(security::Operation::describe, security::ResourceType::topic, wanted.name);
         for (const auto& partition : wanted.partitions) {
-            PartitionAnswer& answer = answers.partitions.emplace_back();
+            ListedPartition& answer = answers.partitions.emplace_back();
             answer.partition_index = partition.partition_index;
             const PartitionIndex index{partition.partition_index};
             if (!allowed) {
@@ -120,7 +120,7 @@ Asked place_answers(const FetchContext& context,
 Task<ListOffsetsResponse> handle_list_offsets(FetchContext context, ListOffsetsRequest request) {
     ListOffsetsResponse response;
     auto asking = ask<Result<storage::TimestampedOffset>>(
-        context, place_answers(context, request, response), &list_offsets_on_owner);
+        context, place_lookups(context, request, response), &list_offsets_on_owner);
     const auto answers = co_await std::move(asking);
     for (const auto& [place, found] : answers) {
         fill(response.topics[place.topic].partitions[place.partition], found, context.version());

@@ -19,12 +19,12 @@ namespace {
 using protocol::AlterPartitionRequest;
 using replication::IsrProposal;
 using replication::IsrResponse;
-using replication::Partition;
 
 constexpr size_t kMaxPartitionsPerRequest = 2000;
 constexpr Duration kRetryBackoff = std::chrono::milliseconds(50);
 
-AlterPartitionRequest::PartitionData entry_of(PartitionIndex index, const IsrProposal& proposal) {
+AlterPartitionRequest::PartitionData proposal_entry(PartitionIndex index,
+                                                    const IsrProposal& proposal) {
     AlterPartitionRequest::PartitionData entry;
     entry.partition_index = index.value();
     entry.leader_epoch = proposal.leader_epoch.value();
@@ -64,7 +64,7 @@ Task<> IsrProposer::run() {
         std::vector<PartitionKey> unchanged;
         bool retries = false;
         for (const auto& [key, proposal] : proposals) {
-            Partition* const partition = partitions_.find(key);
+            replication::Partition* const partition = partitions_.find(key);
             if (partition == nullptr) continue;
             const auto found = responses.find(key);
             const IsrResponse response = found == responses.end()
@@ -84,7 +84,7 @@ IsrProposer::Proposals IsrProposer::take_queued() {
     Proposals proposals;
     while (!queued_.empty() && proposals.size() < kMaxPartitionsPerRequest) {
         const PartitionKey key = queued_.extract(queued_.begin()).value();
-        const Partition* const partition = partitions_.find(key);
+        const replication::Partition* const partition = partitions_.find(key);
         if (partition == nullptr || !partition->isr_proposal()) continue;
         proposals.emplace(key, *partition->isr_proposal());
     }
@@ -95,7 +95,7 @@ void IsrProposer::log_request(const Proposals& proposals) {
     const auto& [key, first] = *proposals.begin();
     if (logged_.first == key && logged_.second == first) return;
     logged_ = {key, first};
-    const Partition& partition = *partitions_.find(key);
+    const replication::Partition& partition = *partitions_.find(key);
     std::vector<int32_t> current;
     current.reserve(partition.leadership().in_sync_replicas.size());
     for (const BrokerId id : partition.leadership().in_sync_replicas) current.push_back(id.value());
@@ -124,7 +124,7 @@ Task<IsrProposer::Responses> IsrProposer::send(Proposals proposals) {
         const bool same = !request.topics.empty() && request.topics.back().topic_id == key.topic_id;
         auto& topic = same ? request.topics.back() : request.topics.emplace_back();
         topic.topic_id = key.topic_id;
-        topic.partitions.push_back(entry_of(key.index, proposal));
+        topic.partitions.push_back(proposal_entry(key.index, proposal));
     }
     controller::ControllerAsk encoded = controller::make_ask(request, {.is_this_process = true});
     encoded.is_single_attempt = true;

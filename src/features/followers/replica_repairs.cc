@@ -17,7 +17,6 @@ namespace ottla::broker {
 namespace {
 
 using namespace std::chrono_literals;
-using replication::Partition;
 using Step = replication::Repair::Step;
 
 constexpr Duration kTurn = 100ms;
@@ -29,7 +28,7 @@ constexpr uint64_t kBackoffSeconds = 60;
 std::string last_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 /// Where the log has to end so that what its leader sends fits behind it.
-Task<Result<Offset>> truncation_point(Partition& partition, Offset damage) {
+Task<Result<Offset>> truncation_point(replication::Partition& partition, Offset damage) {
     const Offset start = partition.log().log_start();
     // A compacted log goes as a whole: the leader may have cleaned away tombstones and markers that a kept part needs.
     if (damage == start || (damage > start && !partition.log().config().compacts)) co_return damage;
@@ -81,12 +80,12 @@ void ReplicaRepairs::set_full(const std::string& log_dir, bool is_full) {
     for (const auto& [key, partition] : partitions_.all()) look_at(*partition);
 }
 
-void ReplicaRepairs::look_at(Partition& partition) {
+void ReplicaRepairs::look_at(replication::Partition& partition) {
     const bool is_full = full_directories_.contains(partition.log().log_dir());
     if (is_full && partition.leadership().replicas.size() > 1) (void)entry_of(partition.log_name());
 }
 
-bool ReplicaRepairs::is_giving_way(Partition& partition) const {
+bool ReplicaRepairs::is_giving_way(replication::Partition& partition) const {
     const auto entry = entries_.find(partition.log_name());
     if (entry == entries_.end() || !entry->second.repair.damage()) return false;
     const metadata::TopicPtr topic = metadata_.image().topic(partition.topic_id());
@@ -122,7 +121,7 @@ Task<bool> ReplicaRepairs::advance(TopicPartition name, Entry& entry) {
     const metadata::TopicPtr topic = metadata_.image().topic(name.topic);
     if (topic == nullptr) co_return metadata_.image().broker(self) == nullptr;  // Still starting.
     const PartitionKey key{topic->id, name.partition};
-    Partition* const partition = partitions_.find(key);
+    replication::Partition* const partition = partitions_.find(key);
     if (partition == nullptr && entry.is_unusable) co_return co_await give_way(key, name.topic);
     if (partition == nullptr) co_return partitions_.is_opening(key);
     if (partition->log().is_offline()) co_return false;
@@ -184,7 +183,7 @@ Task<> ReplicaRepairs::report_gathered() {
     }
 }
 
-Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
+Task<> ReplicaRepairs::go_offline(replication::Partition& partition, Entry& entry) {
     const PartitionKey key{partition.topic_id(), partition.log_name().partition};
     if (!entry.repair.damage()) {
         entry.repair.going_offline();
@@ -206,7 +205,7 @@ Task<> ReplicaRepairs::go_offline(Partition& partition, Entry& entry) {
 Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
     const Offset damage = *entry.repair.damage();
     const Result<Offset> end = co_await truncation_point(*partitions_.find(key), damage);
-    Partition* partition = partitions_.find(key);
+    replication::Partition* partition = partitions_.find(key);
     if (partition == nullptr || !partition->is_following()) co_return;
     const Offset end_before = partition->log().log_end();
     Status cut = end ? Status() : std::unexpected(end.error());
@@ -226,7 +225,7 @@ Task<> ReplicaRepairs::truncate(PartitionKey key, Entry& entry) {
                                            log.path(), log.log_end().value()));
 }
 
-Task<> ReplicaRepairs::go_online(Partition& partition, Entry& entry) {
+Task<> ReplicaRepairs::go_online(replication::Partition& partition, Entry& entry) {
     // A full replica that was needed holds up writers until it goes again: only long enough not to go with others.
     const Duration spread = std::chrono::milliseconds(1000 + runtime_.random() % 2000);
     const bool is_damaged = entry.repair.damage().has_value();

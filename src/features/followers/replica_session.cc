@@ -10,9 +10,9 @@ namespace {
 
 using protocol::FetchRequest;
 
-FetchRequest::FetchPartition entry_of(PartitionIndex index,
-                                      const ReplicaSession::Position& position,
-                                      int32_t bytes) {
+FetchRequest::FetchPartition fetch_entry(PartitionIndex index,
+                                         const ReplicaSession::Position& position,
+                                         int32_t bytes) {
     FetchRequest::FetchPartition entry;
     entry.partition = index.value();
     entry.current_leader_epoch = position.current_epoch.value();
@@ -82,7 +82,7 @@ void ReplicaSession::ask(FetchRequest& request, int32_t partition_bytes) {
             continue;
         }
         topic_for(request.topics, key.topic_id)
-            .partitions.push_back(entry_of(key.index, wanted->second, partition_bytes));
+            .partitions.push_back(fetch_entry(key.index, wanted->second, partition_bytes));
         told_.insert_or_assign(key, wanted->second);
     }
     changed_ = std::exchange(repeated_, {});

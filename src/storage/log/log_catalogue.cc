@@ -130,9 +130,9 @@ Task<Result<std::optional<Offset>>> take_grown(LogParts& log, GrownSegment grown
 }
 
 /// Segments as the picture shows them and as they have grown since; where the log ends.
-Task<Result<Offset>> load_segments(LogParts& log,
-                                   std::shared_ptr<const CatalogueEntry> entry,
-                                   Offset log_start) {
+Task<Result<Offset>> load_catalogued(LogParts& log,
+                                     std::shared_ptr<const CatalogueEntry> entry,
+                                     Offset log_start) {
     // Where the segment behind each begins: one wholly below the log's start is gone.
     std::vector<Offset> bases;
     for (const SegmentEntry& one : entry->segments) bases.push_back(one.base);
@@ -184,7 +184,7 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     }
     // Nor the batches there: sequences have gone on.
     if (found.log_start > entry.end) log.producers.forget_below(found.log_start);
-    CO_TRY(Offset log_end, co_await load_segments(log, held, found.log_start));
+    CO_TRY(Offset log_end, co_await load_catalogued(log, held, found.log_start));
     Segment& active = log.segments.active();
     if (!active.has_indexes()) CO_TRY_STATUS(co_await active.load_indexes());
     log_end = std::max({log_end, active.base(), found.log_start});

@@ -15,7 +15,7 @@
 namespace ottla::storage {
 namespace {
 
-constexpr size_t kMostDecompressed = 256UZ * 1024 * 1024;
+constexpr size_t kMaxDecompressed = 256UZ * 1024 * 1024;
 /// Truncations under one read_committed; there is one at a time, by a replica that is told to.
 constexpr int kMostLooks = 16;
 constexpr Duration kPlantedDelay = std::chrono::milliseconds(20);
@@ -182,7 +182,7 @@ Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
                                                          WallTime at,
                                                          Offset log_start,
                                                          Codecs& codecs) {
-    TRY(const auto plain, codecs.records_of(batch, kMostDecompressed));
+    TRY(const auto plain, codecs.records_of(batch, kMaxDecompressed));
     RecordIterator records(batch, plain);
     Record record;
     while (records.next(record)) {

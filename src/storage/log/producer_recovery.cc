@@ -19,7 +19,7 @@ namespace {
 
 constexpr uint64_t kMostSnapshot = 256ULL * 1024 * 1024;
 /// How far below a snapshot batches are looked at again, to fill the windows of its producers.
-constexpr uint64_t kWindowBytes = 4ULL * 1024 * 1024;
+constexpr uint64_t kScanWindowBytes = 4ULL * 1024 * 1024;
 
 /// Batches from `from` on change the state, those before it only fill windows.
 class ProducerFeeder final : public BatchVisitor {
@@ -65,7 +65,7 @@ Task<Result<Offset>> window_start(LogParts& log, Offset from) {
     const std::vector<std::shared_ptr<Segment>> held(first, first + behind);
     Offset start = from;
     uint64_t found = 0;
-    for (size_t i = held.size(); i-- > 0 && found < kWindowBytes;) {
+    for (size_t i = held.size(); i-- > 0 && found < kScanWindowBytes;) {
         const Segment& segment = *held[i];
         const auto indexes = co_await log.indexes.ensure(held[i]);
         // What retention took, and all before it, is not looked at again.
@@ -75,7 +75,8 @@ Task<Result<Offset>> window_start(LogParts& log, Offset from) {
         const bool whole = i + 1 < held.size();
         const uint64_t end = whole ? segment.size() : offsets.lookup(from).position;
         size_t entry = offsets.size();
-        while (entry > 0 && offsets.entry(entry - 1).position + kWindowBytes > end + found) --entry;
+        while (entry > 0 && offsets.entry(entry - 1).position + kScanWindowBytes > end + found)
+            --entry;
         start = entry == 0 ? segment.base() : offsets.entry(entry - 1).offset;
         found += end;
     }

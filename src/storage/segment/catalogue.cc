@@ -12,13 +12,13 @@
 namespace ottla::storage {
 namespace {
 
-constexpr uint64_t kMagic = 0x4F54'544C'4143'4154;  // "OTTLACAT"
-constexpr int16_t kVersion = 2;
-constexpr size_t kHeadBytes = 8 + 2 + 16 + 8;
+constexpr uint64_t kCatalogueMagic = 0x4F54'544C'4143'4154;  // "OTTLACAT"
+constexpr int16_t kCatalogueVersion = 2;
+constexpr size_t kCatalogueHeadBytes = 8 + 2 + 16 + 8;
 constexpr size_t kCrcBytes = 4;
 constexpr size_t kLengthBytes = 4;
 constexpr size_t kLongestTopic = 249;
-constexpr int64_t kMost = std::numeric_limits<int64_t>::max();
+constexpr int64_t kMaxInt64 = std::numeric_limits<int64_t>::max();
 constexpr int64_t kMostEntries = std::numeric_limits<int32_t>::max();
 
 /// An entry begins with 1, their row ends with 0: nobody has to know their number beforehand.
@@ -75,13 +75,13 @@ SegmentEntry read_segment(CompactReader& in) {
     segment.has_transactions = (flags & kHasTransactions) != 0;
     segment.inlined = (flags & kInlined) != 0;
     segment.has_tail = (flags & kHasTail) != 0;
-    segment.base = Offset{in.number(0, kMost)};
-    segment.bytes = static_cast<uint64_t>(in.number(0, kMost));
+    segment.base = Offset{in.number(0, kMaxInt64)};
+    segment.bytes = static_cast<uint64_t>(in.number(0, kMaxInt64));
     segment.max_timestamp = in.of<WallTime>();
-    const int64_t most_relative = std::min<int64_t>(kMost - segment.base.value(), kMostEntries);
+    const int64_t most_relative = std::min<int64_t>(kMaxInt64 - segment.base.value(), kMostEntries);
     segment.offset_of_max_timestamp = segment.base + in.number(0, most_relative);
     if ((flags & kHasFirstTimestamp) != 0) segment.first_timestamp = in.of<WallTime>();
-    segment.bytes_since_index_entry = in.number(0, kMost);
+    segment.bytes_since_index_entry = in.number(0, kMaxInt64);
     if (!segment.inlined) {
         if (!segment.finished) in.fail();
         return segment;
@@ -109,7 +109,7 @@ std::vector<EpochStart> read_epochs(CompactReader& in) {
     std::vector<EpochStart> epochs;
     for (size_t left = in.count(); left > 0 && in.is_good(); --left) {
         const auto epoch = in.of<LeaderEpoch>();
-        epochs.push_back({epoch, Offset{in.number(0, kMost)}});
+        epochs.push_back({epoch, Offset{in.number(0, kMaxInt64)}});
     }
     const auto backwards = [](const EpochStart& a, const EpochStart& b) {
         return a.epoch >= b.epoch || a.start >= b.start;
@@ -147,18 +147,18 @@ bool is_in_order(const CatalogueEntry& entry) {
 }
 
 void read_state(CompactReader& in, int64_t flags, CatalogueEntry& entry) {
-    entry.end = Offset{in.number(0, kMost)};
+    entry.end = Offset{in.number(0, kMaxInt64)};
     for (size_t left = in.count(); left > 0 && in.is_good(); --left) {
         entry.segments.push_back(read_segment(in));
     }
     entry.epochs = read_epochs(in);
     for (size_t left = in.count(); left > 0 && in.is_good(); --left) {
-        entry.snapshots.emplace_back(in.number(0, kMost));
+        entry.snapshots.emplace_back(in.number(0, kMaxInt64));
     }
     if ((flags & kProducersKnown) != 0) entry.producers = in.run();
     for (size_t left = in.count(); left > 0 && in.is_good(); --left) {
-        const Offset base{in.number(0, kMost)};
-        entry.grown.push_back({base, static_cast<uint64_t>(in.number(0, kMost))});
+        const Offset base{in.number(0, kMaxInt64)};
+        entry.grown.push_back({base, static_cast<uint64_t>(in.number(0, kMaxInt64))});
     }
     if (!is_in_order(entry)) in.fail();
 }
@@ -175,10 +175,10 @@ CatalogueEntry read_entry(CompactReader& in) {
     if (in.is_good()) std::memcpy(entry.topic_id.bytes.data(), id.data(), id.size());
     for (Offset* offset :
          {&entry.recovery_point, &entry.log_start, &entry.high_watermark, &entry.cleaned}) {
-        *offset = Offset{in.number(kNoOffset.value(), kMost)};
+        *offset = Offset{in.number(kNoOffset.value(), kMaxInt64)};
     }
     entry.instance = static_cast<uint64_t>(in.number());
-    entry.group = static_cast<uint64_t>(in.number(0, kMost));
+    entry.group = static_cast<uint64_t>(in.number(0, kMaxInt64));
     entry.whole = (flags & kWhole) != 0;
     entry.epochs_changed = (flags & kEpochsChanged) != 0;
     entry.complete = (flags & kComplete) != 0;
@@ -188,7 +188,7 @@ CatalogueEntry read_entry(CompactReader& in) {
     if (entry.whole ? entry.epochs_known : (flags & kOfPictures) != 0) in.fail();
     if (entry.whole) read_state(in, flags, entry);
     if (entry.epochs_known) entry.epochs = read_epochs(in);
-    if ((flags & kEndKnown) != 0) entry.log_end = Offset{in.number(0, kMost)};
+    if ((flags & kEndKnown) != 0) entry.log_end = Offset{in.number(0, kMaxInt64)};
     if ((flags & kEpochsUnchecked) == 0) return entry;
     const int64_t unchecked = in.number(1, std::ssize(entry.epochs));
     for (int64_t i = 0; i < unchecked && in.is_good(); ++i) {
@@ -242,32 +242,33 @@ Buffer plain_part(const Buffer& bytes) {
 }
 
 bool is_intact(const Buffer& part) {
-    if (part.size() < kHeadBytes + kCrcBytes) return false;
+    if (part.size() < kCatalogueHeadBytes + kCrcBytes) return false;
     const size_t covered = part.size() - kCrcBytes;
     return load_be<uint32_t>(part.data() + covered) == crc32c(0, part.span().first(covered));
 }
 
 /// Whatever lies behind it is not looked at.
 Result<Catalogue> parse_part(const Buffer& bytes) {
-    if (bytes.size() < kHeadBytes + kCrcBytes || load_be<uint64_t>(bytes.data()) != kMagic) {
+    if (bytes.size() < kCatalogueHeadBytes + kCrcBytes ||
+        load_be<uint64_t>(bytes.data()) != kCatalogueMagic) {
         return fail(ErrorCode::corrupt, "not a catalogue file");
     }
     const auto version = load_be<int16_t>(bytes.data() + 8);
-    if (version != kVersion) {
+    if (version != kCatalogueVersion) {
         return fail(ErrorCode::corrupt, fmt::format("unsupported catalogue version {}", version));
     }
     Catalogue found;
     std::memcpy(found.directory_id.bytes.data(), bytes.data() + 10,
                 found.directory_id.bytes.size());
     found.journal_id = load_be<uint64_t>(bytes.data() + 26);
-    CompactReader in(bytes.slice(kHeadBytes, bytes.size() - kHeadBytes));
+    CompactReader in(bytes.slice(kCatalogueHeadBytes, bytes.size() - kCatalogueHeadBytes));
     for (size_t left = in.count(); left > 0 && in.is_good(); --left) {
         found.replaces.push_back(static_cast<uint64_t>(in.number()));
     }
     while (in.is_good() && in.number(kNoMore, kAnother) == kAnother) {
         found.entries.push_back(read_entry(in));
     }
-    const size_t covered = kHeadBytes + in.position();
+    const size_t covered = kCatalogueHeadBytes + in.position();
     const Buffer crc = in.raw(kCrcBytes);
     if (!in.is_good()) {
         return fail(ErrorCode::corrupt, "invalid catalogue entry");
@@ -287,9 +288,9 @@ std::string catalogue_file_name(ShardIndex shard) {
 CatalogueWriter::CatalogueWriter(const Uuid& directory_id,
                                  uint64_t journal_id,
                                  const std::vector<uint64_t>& replaces) {
-    std::array<std::byte, kHeadBytes> head;
-    store_be(head.data(), kMagic);
-    store_be(head.data() + 8, kVersion);
+    std::array<std::byte, kCatalogueHeadBytes> head;
+    store_be(head.data(), kCatalogueMagic);
+    store_be(head.data() + 8, kCatalogueVersion);
     std::memcpy(head.data() + 10, directory_id.bytes.data(), directory_id.bytes.size());
     store_be(head.data() + 26, journal_id);
     for (CompactWriter* part : {&out_, &plain_}) {

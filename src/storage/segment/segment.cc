@@ -12,7 +12,7 @@
 namespace ottla::storage {
 namespace {
 
-constexpr size_t kWalkPiece = 1024UZ * 1024;
+constexpr size_t kScanPiece = 1024UZ * 1024;
 /// From here on a read takes whole blocks.
 constexpr size_t kLeastBlocks = 64UZ * 1024;
 /// What a shard copies out of the page cache itself; more of it is for the I/O threads.
@@ -402,7 +402,7 @@ Task<Result<SegmentEnd>> Segment::walk(uint64_t from,
                                        BatchVisitor& visitor,
                                        uint64_t limit) {
     SegmentEnd end{from, base_, std::nullopt};
-    size_t piece = kWalkPiece;
+    size_t piece = kScanPiece;
     for (;;) {
         // Nothing is asked for in vain: what is little and cached is read on the spot.
         const size_t wanted = std::min<uint64_t>(piece, limit - std::min(limit, end.position));
@@ -422,7 +422,7 @@ Task<Result<SegmentEnd>> Segment::walk(uint64_t from,
             end.position = start + cursor.position() + cursor.batch().size();
         }
         if (step == BatchStep::end) {
-            piece = kWalkPiece;
+            piece = kScanPiece;
             continue;
         }
         const bool whole_file = bytes.size() < wanted || start + bytes.size() == limit;
@@ -437,7 +437,7 @@ Task<Result<SegmentEnd>> Segment::walk(uint64_t from,
                     continue;
                 }
             } else {
-                piece = kWalkPiece;
+                piece = kScanPiece;
                 continue;
             }
         }
@@ -559,7 +559,7 @@ private:
 
 Task<Result<bool>> Segment::has_zeros_only(uint64_t from) {
     for (;;) {
-        CO_TRY(const Buffer bytes, co_await read(from, kWalkPiece));
+        CO_TRY(const Buffer bytes, co_await read(from, kScanPiece));
         if (bytes.empty()) co_return true;
         const auto is_zero = [](std::byte one) { return one == std::byte{0}; };
         if (!std::ranges::all_of(bytes.span(), is_zero)) co_return false;

@@ -29,7 +29,9 @@ void put(std::byte* at, const FileSum& sum) {
     store_be<uint32_t>(at + 4, sum.crc);
 }
 
-FileSum take(const std::byte* at) { return {load_be<uint32_t>(at), load_be<uint32_t>(at + 4)}; }
+FileSum load_checksum(const std::byte* at) {
+    return {load_be<uint32_t>(at), load_be<uint32_t>(at + 4)};
+}
 
 /// Are these the batches of one chunk, by their heads?
 bool is_chunk(std::span<const std::byte> bytes, uint32_t wanted) {
@@ -101,14 +103,14 @@ Result<SegmentSums> parse_sums(std::span<const std::byte> bytes) {
     std::memcpy(sums.generation_id.bytes.data(), at + 12, sums.generation_id.bytes.size());
     sums.base = Offset{load_be<int64_t>(at + 28)};
     sums.log_bytes = load_be<uint64_t>(at + 36);
-    sums.offsets = take(at + 44);
-    sums.times = take(at + 52);
-    sums.transactions = take(at + 60);
+    sums.offsets = load_checksum(at + 44);
+    sums.times = load_checksum(at + 52);
+    sums.transactions = load_checksum(at + 60);
     sums.first_crc = load_be<uint32_t>(at + 72);
     uint32_t before = 0;
     sums.chunks.reserve(room);
     for (size_t i = 0; i < room; ++i) {
-        const FileSum entry = take(at + kHeaderBytes + i * kChunkEntry);
+        const FileSum entry = load_checksum(at + kHeaderBytes + i * kChunkEntry);
         if (entry.size <= before)
             return fail(ErrorCode::corrupt,
                         "the chunks in the segment checksum file are out of "

@@ -9,9 +9,9 @@
 namespace ottla::storage {
 namespace {
 
-constexpr int16_t kVersion = 0;
+constexpr int16_t kEntryVersion = 0;
 
-bool is_sound(const AbortedTransaction& entry, Offset not_below) {
+bool is_valid_abort(const AbortedTransaction& entry, Offset not_below) {
     return entry.producer >= ProducerId{0} && entry.first >= Offset{0} &&
            entry.first <= entry.last && entry.last >= not_below &&
            entry.last < Offset{std::numeric_limits<int64_t>::max()};
@@ -44,7 +44,7 @@ Buffer TransactionIndex::bytes() const {
     BlockRef block = make_block(size);
     std::byte* at = block->data();
     for (const AbortedTransaction& entry : entries_) {
-        store_be<int16_t>(at, kVersion);
+        store_be<int16_t>(at, kEntryVersion);
         store_be<int64_t>(at + 2, entry.producer.value());
         store_be<int64_t>(at + 10, entry.first.value());
         store_be<int64_t>(at + 18, entry.last.value());
@@ -63,13 +63,13 @@ Status TransactionIndex::load(std::span<const std::byte> bytes, Offset base) {
     Offset not_below = base;
     for (; !bytes.empty(); bytes = bytes.subspan(kEntryBytes)) {
         const std::byte* at = bytes.data();
-        if (load_be<int16_t>(at) != kVersion) {
+        if (load_be<int16_t>(at) != kEntryVersion) {
             return fail(ErrorCode::corrupt, "a transaction index has an unknown version");
         }
         const AbortedTransaction entry{
             ProducerId{load_be<int64_t>(at + 2)}, Offset{load_be<int64_t>(at + 10)},
             Offset{load_be<int64_t>(at + 18)}, Offset{load_be<int64_t>(at + 26)}};
-        if (!is_sound(entry, not_below)) {
+        if (!is_valid_abort(entry, not_below)) {
             return fail(ErrorCode::corrupt, "an entry of a transaction index is not valid");
         }
         not_below = entry.last + 1;
