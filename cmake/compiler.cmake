@@ -27,8 +27,9 @@ endif()
 # In optimized builds: for code that runs once per request or batch, and for code that no record passes through.
 if(CMAKE_CXX_FLAGS MATCHES "-O[23]" AND CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND NOT OTTLA_INLINE_LESS)
     set(OTTLA_WARM_FLAGS -mllvm=-inline-threshold=50 -fno-unroll-loops -fno-vectorize -fno-slp-vectorize)
-    set(OTTLA_COLD_FLAGS -O1 -mllvm=-inline-threshold=20)
+    set(OTTLA_COLD_FLAGS -O1 -mllvm=-inline-threshold=20 -mllvm=-inlinehint-threshold=50)
 endif()
+set(OTTLA_UNOPTIMIZED_FLAGS -O0)
 if(OTTLA_WERROR)
     target_compile_options(ottla_flags INTERFACE
         -Werror -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor
@@ -36,7 +37,7 @@ if(OTTLA_WERROR)
 else()
     # The developers' presets check the code and its format strings. A user's build saves that time.
     target_compile_options(ottla_flags INTERFACE -w)
-    target_compile_definitions(ottla_flags INTERFACE FMT_CONSTEVAL=)
+    target_compile_definitions(ottla_flags INTERFACE FMT_CONSTEVAL= OTTLA_UNCHECKED_FORMAT=1)
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
     target_compile_options(ottla_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp" -fpch-instantiate-templates)

@@ -49,20 +49,23 @@ function(ottla_wait_for_precompiled target built)
     endforeach()
 endfunction()
 
-# The compiler accepts a precompiled header only under the options that it was made with.
+# The one with exceptions is for tests and benchmarks.
 ottla_precompiled(ottla_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
 ottla_precompiled(ottla_exceptions_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
-ottla_precompiled(ottla_unoptimized_pch ${CMAKE_SOURCE_DIR}/cmake/pch.h)
+set_target_properties(ottla_exceptions_pch PROPERTIES EXCLUDE_FROM_ALL ON)
 target_compile_options(ottla_pch PRIVATE -fno-exceptions)
-target_compile_options(ottla_unoptimized_pch PRIVATE -O0 -fno-exceptions)
 
-ottla_precompiled(ottla_server_pch ${CMAKE_SOURCE_DIR}/cmake/server_pch.h)
-target_compile_options(ottla_server_pch PRIVATE -fno-exceptions)
-target_include_directories(ottla_server_pch PRIVATE ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)
-add_dependencies(ottla_server_pch ottla_generated)
-if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-    ottla_use_precompiled(ottla_server_pch ottla_pch)
-endif()
+set(below ottla_pch)
+foreach(layer protocol_pch server_pch)
+    ottla_precompiled(ottla_${layer} ${CMAKE_SOURCE_DIR}/cmake/${layer}.h)
+    target_compile_options(ottla_${layer} PRIVATE -fno-exceptions)
+    target_include_directories(ottla_${layer} PRIVATE ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)
+    add_dependencies(ottla_${layer} ottla_generated)
+    if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+        ottla_use_precompiled(ottla_${layer} ${below})
+    endif()
+    set(below ottla_${layer})
+endforeach()
 
 # ottla_unit_sources(target file...): adds files of the current folder to a target as one translation unit. Most of
 # a file's compile time goes into templates that its neighbors instantiate too, and a unit does that once. The files
@@ -99,14 +102,15 @@ function(ottla_units target)
     endforeach()
 endfunction()
 
-# ottla_module(name [EXCEPTIONS | SERVER] [HOT | COLD | UNOPTIMIZED] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
+# ottla_module(name [EXCEPTIONS] [PROTOCOL | SERVER] [HOT | COLD | UNOPTIMIZED] UNIT a.cc b.cc [UNIT c.cc ...] [LINK libs...])
 #   EXCEPTIONS   it uses a library that throws. Our own code does not, and compiles faster without them
-#   SERVER       it includes the headers of the server and the shard, which are precompiled for it
+#   PROTOCOL     it includes generated messages, which are precompiled for it
+#   SERVER       it also includes the headers of the server and the shard, which are precompiled for it
 #   HOT          it runs for every record or byte: it gets the default inlining, which other modules limit
 #   COLD         no record passes through it: it is optimized less
-#   UNOPTIMIZED  only commands or the start and stop of a node run it
+#   UNOPTIMIZED  only commands, an administrator's requests, or the start and stop of a node run it
 function(ottla_module name)
-    cmake_parse_arguments(ARG "EXCEPTIONS;SERVER;HOT;COLD;UNOPTIMIZED" "" "LINK" ${ARGN})
+    cmake_parse_arguments(ARG "EXCEPTIONS;PROTOCOL;SERVER;HOT;COLD;UNOPTIMIZED" "" "LINK" ${ARGN})
     add_library(ottla_${name} OBJECT)
     ottla_units(ottla_${name} ${ARG_UNPARSED_ARGUMENTS})
     target_include_directories(ottla_${name} PUBLIC ${CMAKE_SOURCE_DIR}/include ${CMAKE_SOURCE_DIR}/src
@@ -120,17 +124,22 @@ function(ottla_module name)
         endif()
     endforeach()
     target_compile_options(ottla_${name} PRIVATE ${OTTLA_${kind}_FLAGS})
-    if(ARG_UNOPTIMIZED)
-        target_compile_options(ottla_${name} PRIVATE -O0 -fno-exceptions)
-        ottla_use_precompiled(ottla_${name} ottla_unoptimized_pch)
-    elseif(ARG_EXCEPTIONS)
-        ottla_use_precompiled(ottla_${name} ottla_exceptions_pch)
-    elseif(ARG_SERVER)
+    if(NOT ARG_EXCEPTIONS)
         target_compile_options(ottla_${name} PRIVATE -fno-exceptions)
-        ottla_use_precompiled(ottla_${name} ottla_server_pch)
-    else()
-        target_compile_options(ottla_${name} PRIVATE -fno-exceptions)
-        ottla_use_precompiled(ottla_${name} ottla_pch)
+    endif()
+    set(precompiled ottla_pch)
+    if(ARG_SERVER)
+        set(precompiled ottla_server_pch)
+    elseif(ARG_PROTOCOL)
+        set(precompiled ottla_protocol_pch)
+    endif()
+    if(NOT ARG_UNOPTIMIZED AND NOT ARG_EXCEPTIONS)
+        ottla_use_precompiled(ottla_${name} ${precompiled})
+    elseif(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+        # The header was parsed with optimization and without exceptions. That is harmless: the linker mixes
+        # the inline functions of all modules anyway.
+        target_compile_options(ottla_${name} PRIVATE "SHELL:-Xclang -fno-validate-pch")
+        ottla_use_precompiled(ottla_${name} ${precompiled})
     endif()
     if(NOT name MATCHES "^app")
         set_property(GLOBAL APPEND PROPERTY OTTLA_${kind}_MODULES ottla_${name})
@@ -156,7 +165,8 @@ function(ottla_application name)
         ${CMAKE_BINARY_DIR}/generated)
     target_link_libraries(${name} PRIVATE ottla_flags fmt::fmt ${ARG_LINK})
     ottla_link_all(${name})
-    ottla_use_precompiled(${name} ottla_exceptions_pch)
+    target_compile_options(${name} PRIVATE -fno-exceptions)
+    ottla_use_precompiled(${name} ottla_pch)
     add_dependencies(${name} ottla_generated)
     set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()

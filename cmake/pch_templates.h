@@ -28,6 +28,8 @@ extern template void fmt::detail::vformat_to<char>(fmt::detail::buffer<char>&,
                                                    fmt::detail::locale_ref);
 #endif
 
+#include "unchecked_format.h"
+
 namespace ottla::precompiled {
 
 template <class T>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Precompiled on top of pch.h: the headers that nearly every handler includes.
+// Precompiled on top of protocol_pch.h: the headers that nearly every handler includes.
 #pragma once
 
 #include "coordinator/coordinators.h"
@@ -8,6 +8,7 @@
 #include "metadata/image.h"
 #include "peers/peers.h"
 #include "replication/partition.h"
+#include "server/api_row.h"
 #include "server/api_table.h"
 #include "server/authentication.h"
 #include "server/context.h"

@@ -3,7 +3,7 @@
 set(generated ${CMAKE_BINARY_DIR}/generated/protocol)
 file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/schema/*.msg)
 file(GLOB generators CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/generator/*.py)
-set(headers ${generated}/api_key.h)
+set(headers ${generated}/api_key.h ${generated}/all_messages.h)
 foreach(schema ${schemas})
     get_filename_component(stem ${schema} NAME_WE)
     if(NOT stem STREQUAL "retired")
@@ -13,7 +13,7 @@ endforeach()
 set(units ${generated}/registry.cc ${generated}/tables.cc)
 
 add_custom_command(
-    OUTPUT ${units}
+    OUTPUT ${units} ${generated}/admin_tables.cc
     BYPRODUCTS ${headers}
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/generate.py --out ${generated}
     DEPENDS ${schemas} ${generators} ${CMAKE_CURRENT_SOURCE_DIR}/generate.py
@@ -22,8 +22,9 @@ add_custom_command(
 add_custom_target(ottla_protocol_generated DEPENDS ${units})
 add_dependencies(ottla_generated ottla_protocol_generated)
 
-ottla_module(protocol HOT
-    UNIT api_table.cc codec.cc frame.cc inspect.cc json.cc message.cc metadata_frame.cc well_formed.cc wire.cc
-    UNIT from_json.cc)
+ottla_module(protocol PROTOCOL HOT
+    UNIT api_table.cc codec.cc frame.cc from_json.cc inspect.cc json.cc message.cc metadata_frame.cc well_formed.cc
+        wire.cc)
 target_sources(ottla_protocol PRIVATE ${units})
 set_source_files_properties(${units} PROPERTIES COMPILE_OPTIONS "${OTTLA_COLD_FLAGS}")
+ottla_module(protocol_admin PROTOCOL UNOPTIMIZED UNIT ${generated}/admin_tables.cc)

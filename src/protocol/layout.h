@@ -12,9 +12,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <new>
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace ottla::protocol {
@@ -92,7 +94,18 @@ struct ArrayOps {
     using Vector = std::vector<S>;
     static std::byte* resize(void* vector, size_t count) {
         auto& all = *static_cast<Vector*>(vector);
-        all.resize(count);
+        if (count != all.size()) {
+            // This compiles in a fraction of the time of vector::resize. Most vectors are sized once.
+            Vector resized(count);
+            S* const from = all.data();
+            S* const to = resized.data();
+            for (size_t i = 0; i < count && i < all.size(); ++i) {
+                to[i].~S();
+                ::new (to + i) S(std::move(from[i]));
+            }
+            all.~Vector();
+            ::new (vector) Vector(std::move(resized));
+        }
         return reinterpret_cast<std::byte*>(all.data());
     }
     static StructureOps::Elements elements(const void* vector) {

@@ -32,9 +32,14 @@ struct MessageRow {
 /// The generated tables instantiate it, beside the other code that constructs and destroys an M.
 template <class M>
 struct MessageOps {
+    static const Layout& layout();
     static void* create();
     static void destroy(void* message);
 };
+template <class M>
+const Layout& MessageOps<M>::layout() {
+    return M::layout();
+}
 template <class M>
 void* MessageOps<M>::create() {
     return new M;
@@ -55,7 +60,7 @@ constexpr MessageRow message_row(std::string_view name,
             key,
             min_version,
             max_version,
-            &M::layout,
+            MessageOps<M>::layout,
             MessageOps<M>::create,
             MessageOps<M>::destroy};
 }

@@ -17,9 +17,10 @@ constexpr uint32_t kFrameVersion = 1;
 /// Makes the variant hold a fresh record of that type; false for an unknown one.
 template <size_t... Index>
 bool choose(uint32_t type, MetadataRecord& record, std::index_sequence<Index...>) {
-    return ((std::cmp_equal(std::variant_alternative_t<Index, MetadataRecord>::kRecordType, type) &&
-             (record.emplace<Index>(), true)) ||
-            ...);
+    return (
+        (std::cmp_equal(std::variant_alternative_t<Index, MetadataVariant>::kRecordType, type) &&
+         (record = std::variant_alternative_t<Index, MetadataVariant>(), true)) ||
+        ...);
 }
 
 /// The newest version of each type; -1 where there is none.
@@ -29,13 +30,13 @@ constexpr std::array<int16_t, kTypes> newest_versions(std::index_sequence<Index.
     std::array<int16_t, kTypes> versions{};
     versions.fill(-1);
     ((versions[static_cast<size_t>(
-          std::variant_alternative_t<Index, MetadataRecord>::kRecordType)] =
-          std::variant_alternative_t<Index, MetadataRecord>::kMaxVersion),
+          std::variant_alternative_t<Index, MetadataVariant>::kRecordType)] =
+          std::variant_alternative_t<Index, MetadataVariant>::kMaxVersion),
      ...);
     return versions;
 }
 constexpr auto kNewestVersions =
-    newest_versions(std::make_index_sequence<std::variant_size_v<MetadataRecord>>{});
+    newest_versions(std::make_index_sequence<std::variant_size_v<MetadataVariant>>{});
 
 }  // namespace
 
@@ -63,7 +64,7 @@ Result<FramedMetadataRecord> decode_metadata_record(Buffer value) {
     }
     FramedMetadataRecord framed;
     if (!choose(type, framed.record,
-                std::make_index_sequence<std::variant_size_v<MetadataRecord>>{})) {
+                std::make_index_sequence<std::variant_size_v<MetadataVariant>>{})) {
         return fail(ErrorCode::unsupported_version,
                     fmt::format("unknown metadata record type {}", type));
     }

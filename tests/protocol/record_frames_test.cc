@@ -25,8 +25,8 @@ TEST(MetadataFrame, EveryTypeComesBack) {
         }
     };
     [&]<size_t... I>(std::index_sequence<I...>) {
-        (comes_back(std::variant_alternative_t<I, MetadataRecord>{}), ...);
-    }(std::make_index_sequence<std::variant_size_v<MetadataRecord>>{});
+        (comes_back(std::variant_alternative_t<I, MetadataVariant>{}), ...);
+    }(std::make_index_sequence<std::variant_size_v<MetadataVariant>>{});
 }
 
 TEST(MetadataFrame, HasKafkasBytes) {

@@ -9,6 +9,11 @@ TYPES = {"bool": ("bool", "boolean"), "int8": ("int8_t", "int8"), "int16": ("int
          "int64": ("int64_t", "int64"), "float64": ("double", "float64"), "uuid": ("Uuid", "uuid"),
          "string": ("std::string", "string"), "bytes": ("Buffer", "bytes"), "records": ("Buffer", "bytes")}
 MAY_BE_NULL = ("string", "bytes", "records")
+# The schemas that only administration uses. Their tables are compiled without optimization.
+ADMIN_PREFIXES = ("alter_client", "alter_configs", "alter_partition_reassignments", "alter_replica", "alter_share",
+                  "alter_user", "create_", "delete_", "describe_", "elect_", "incremental_", "list_config",
+                  "list_partition", "list_transactions", "offset_delete", "share_group_describe",
+                  "streams_group_describe", "streams_group_topology", "update_features")
 
 
 def inner_namespace(message):
@@ -118,6 +123,39 @@ def emit_constants(message, out):
     out.append(f"    static constexpr int16_t kFirstFlexible = {message.flexible};")
 
 
+def metadata_record(messages):
+    names = ",\n    ".join(message.name for message in messages)
+    constructors = "".join(f"    MetadataRecord({message.name} record) noexcept;\n" for message in messages)
+    return f"""using MetadataVariant = std::variant<
+    {names}>;
+
+/// Any of the above, in the order of their types. Its members are out of line, because those of so large a variant
+/// take seconds to compile.
+struct MetadataRecord : MetadataVariant {{
+    MetadataRecord() noexcept;
+{constructors}    MetadataRecord(const MetadataRecord& other);
+    MetadataRecord(MetadataRecord&& other) noexcept;
+    MetadataRecord& operator=(MetadataRecord other) noexcept;
+    ~MetadataRecord();
+}};
+"""
+
+
+def metadata_record_members(messages):
+    constructors = "".join(f"MetadataRecord::MetadataRecord({message.name} record) noexcept\n"
+                           f"    : MetadataVariant(std::in_place_index<{index}>, std::move(record)) {{}}\n"
+                           for index, message in enumerate(messages))
+    return f"""
+MetadataRecord::MetadataRecord() noexcept = default;
+{constructors}MetadataRecord::MetadataRecord(const MetadataRecord& other) = default;
+MetadataRecord::MetadataRecord(MetadataRecord&& other) noexcept = default;
+MetadataRecord& MetadataRecord::operator=(MetadataRecord other) noexcept {{
+    this->~MetadataRecord();
+    return *::new (this) MetadataRecord(std::move(other));
+}}
+MetadataRecord::~MetadataRecord() = default;"""
+
+
 def header(stem, messages, prose):
     out = [BANNER]
     out += [f"// {line}" for line in prose]
@@ -131,9 +169,7 @@ def header(stem, messages, prose):
     for message in messages:
         emit_message(message, out)
     if stem == "metadata_records":
-        names = ",\n    ".join(message.name for message in messages)
-        out.append("/// Any of the above, in the order of their types.")
-        out.append(f"using MetadataRecord = std::variant<\n    {names}>;\n")
+        out.append(metadata_record(messages))
         out.insert(out.index("#include <string_view>") + 1, "#include <variant>")
     out.append("}  // namespace ottla::protocol")
     return "\n".join(out) + "\n"
@@ -192,6 +228,8 @@ def tables(messages, stems):
     out.append("}  // namespace\n")
     out += [f"const Layout& {message.name}::layout() {{ return k{message.name}; }}" for message in messages]
     out += [f"template struct MessageOps<{message.name}>;" for message in messages]
+    if "metadata_records" in stems:
+        out.append(metadata_record_members([message for message in messages if message.file == "metadata_records"]))
     out.append("\n}  // namespace ottla::protocol")
     return "\n".join(out) + "\n"
 
@@ -206,10 +244,10 @@ def api_key(schema):
     return "\n".join(out) + "\n"
 
 
-def registry(schema, stems):
+def registry(schema):
     out = [BANNER, '#include "protocol/api_table.h"', '#include "protocol/message.h"']
-    out += [f'#include "protocol/{stem}.h"' for stem in stems]
     out.append("\nnamespace ottla::protocol {\n")
+    out += [f"struct {message.name};" for message in schema.messages]
     out += [f"extern template struct MessageOps<{message.name}>;" for message in schema.messages]
     out.append("\nnamespace {\n")
     out.append("constexpr ApiRow kApis[] = {")
@@ -230,14 +268,27 @@ def registry(schema, stems):
     return "\n".join(out) + "\n"
 
 
+def all_headers(schema, stems):
+    out = [BANNER, "// Every message, for cmake/protocol_pch.h.\n#pragma once\n"]
+    out += [f'#include "protocol/{stem}.h"' for stem in stems]
+    out.append("\nnamespace ottla::precompiled {\n\ninline void use_messages() {")
+    out += [f"    {{ protocol::{message.name} message; [[maybe_unused]] auto moved = std::move(message); }}"
+            for message in schema.messages]
+    out.append("}\n\n}  // namespace ottla::precompiled")
+    return "\n".join(out) + "\n"
+
+
 def files(schema):
     """Name -> text of everything to write."""
     by_stem = {}
     for message in schema.messages:
         by_stem.setdefault(message.file, []).append(message)
     stems = sorted(by_stem)
-    texts = {"api_key.h": api_key(schema), "registry.cc": registry(schema, stems)}
+    texts = {"api_key.h": api_key(schema), "registry.cc": registry(schema),
+             "all_messages.h": all_headers(schema, stems)}
     for stem in stems:
         texts[f"{stem}.h"] = header(stem, by_stem[stem], schema.file_prose.get(stem, []))
-    texts["tables.cc"] = tables([m for stem in stems for m in by_stem[stem]], stems)
+    for name, is_admin in (("tables.cc", False), ("admin_tables.cc", True)):
+        chosen = [stem for stem in stems if stem.startswith(ADMIN_PREFIXES) == is_admin]
+        texts[name] = tables([m for stem in chosen for m in by_stem[stem]], chosen)
     return texts
