@@ -5,9 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "coordinator/cluster_facts.h"
 #include "coordinator/state_records.h"
 #include "features/groups/group_records.h"
+#include "features/groups/group_settings.h"
 #include "features/groups/groups.h"
+#include "features/groups/offsets/group_offsets.h"
 
 namespace ottla::coordinator {
 namespace {

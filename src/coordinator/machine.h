@@ -40,6 +40,16 @@ struct Moment {
 /// Names a request until it is answered; unique in the process.
 using Ticket = Id<struct TicketTag, uint64_t>;
 
+/// Who asks, as far as a group remembers it.
+struct Asker {
+    std::string client_id;
+    std::string host;  ///< "/192.0.2.1", as Kafka writes addresses down
+    int16_t version = 0;
+    /// Drawn by the shell: what a new member id ends with.
+    Uuid fresh_id;
+    std::string principal{};  ///< "User:alice"
+};
+
 struct Turn;
 
 /// Without a value it is a tombstone.
@@ -141,7 +151,7 @@ std::unique_ptr<FollowUp> follow_up(Action action) {
     private:
         Action what_;
     };
-    return std::make_unique<Runs>(std::move(action));
+    return std::unique_ptr<FollowUp>(new Runs(std::move(action)));
 }
 
 class Machine {

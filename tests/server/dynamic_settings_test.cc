@@ -8,6 +8,7 @@
 #include "config/storage_settings.h"
 #include "features/administration/apis.h"
 #include "features/groups/group_coordinators.h"
+#include "features/groups/group_settings.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "tests/server/served_shard.h"
 

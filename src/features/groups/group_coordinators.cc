@@ -5,8 +5,11 @@
 #include "base/settings/groups.h"
 #include "base/settings/share_groups.h"
 #include "config/internal_topic_names.h"
+#include "coordinator/cluster_facts.h"
 #include "features/groups/feature.h"
+#include "features/groups/group_settings.h"
 #include "features/groups/handlers/apis.h"
+#include "features/groups/offsets/group_offsets.h"
 #include "features/groups/share/share_state_driver.h"
 #include "features/groups/streams/internal_topic_creator.h"
 #include "ottla/check.h"
@@ -98,6 +101,17 @@ coordinator::GroupSettings group_settings(const Settings& settings) {
             .streams = streams_settings(settings)};
 }
 
+/// What the machines of this shard have in common.
+struct GroupCoordinators::Shared final : coordinator::TopicAccess {
+    explicit Shared(const MetadataView& view) : metadata(view) {}
+    [[nodiscard]] bool may_describe(const coordinator::Asker& who,
+                                    std::string_view topic) const override;
+
+    const MetadataView& metadata;
+    coordinator::GroupSettings settings;
+    coordinator::ClusterFacts cluster;
+};
+
 GroupCoordinators::GroupCoordinators(const Services& services,
                                      server::Frontend& frontend,
                                      TransactionAdmission& transactions,
@@ -108,11 +122,12 @@ GroupCoordinators::GroupCoordinators(const Services& services,
       metadata_(services.metadata),
       partitions_(services.partitions),
       transactions_(transactions),
+      shared_(std::make_unique<Shared>(services.metadata)),
       share_reporter_(share_reporter),
       share_state_(std::make_unique<ShareStateDriver>(*this, frontend, share_state)),
       internal_topics_(std::make_unique<InternalTopicCreator>(services)) {
     on_settings(node_.settings);
-    if (metadata_.access().authorizer() != nullptr) cluster_.authorize_by(*this);
+    if (metadata_.access().authorizer() != nullptr) shared_->cluster.authorize_by(*shared_);
     transactions.route_markers(kGroupTopic, *this);
     frontend.add_apis(*this, server::group_apis());
     frontend.add_apis(*this, server::heartbeat_group_apis());
@@ -127,27 +142,30 @@ Task<> GroupCoordinators::stop() {
     co_await Coordinators::stop();
 }
 
-bool GroupCoordinators::may_describe(const coordinator::Asker& who, std::string_view topic) const {
+const coordinator::GroupSettings& GroupCoordinators::settings() const { return shared_->settings; }
+
+bool GroupCoordinators::Shared::may_describe(const coordinator::Asker& who,
+                                             std::string_view topic) const {
     const std::string_view host = std::string_view(who.host).substr(1);  // Behind its slash.
-    return metadata_.access().allow({who.principal, host}, security::Operation::describe,
-                                    security::ResourceType::topic, topic);
+    return metadata.access().allow({who.principal, host}, security::Operation::describe,
+                                   security::ResourceType::topic, topic);
 }
 
 void GroupCoordinators::on_settings(const Settings& settings) {
-    settings_ = group_settings(settings);
-    settings_.faults = node_.faults;
+    shared_->settings = group_settings(settings);
+    shared_->settings.faults = node_.faults;
     for (const auto& [key, one] : all()) {
-        static_cast<coordinator::Groups&>(*one->machine).configure(settings_);
+        static_cast<coordinator::Groups&>(*one->machine).configure(shared_->settings);
     }
 }
 
 void GroupCoordinators::on_metadata(const metadata::MetadataImage& image) {
-    cluster_.see(image);
+    shared_->cluster.see(image);
     Coordinators::on_metadata(image);
 }
 
 std::unique_ptr<coordinator::Machine> GroupCoordinators::make_machine() {
-    return std::make_unique<coordinator::Groups>(settings_, cluster_);
+    return std::make_unique<coordinator::Groups>(shared_->settings, shared_->cluster);
 }
 
 int64_t GroupCoordinators::codec_id() const {

@@ -25,8 +25,7 @@ coordinator::GroupSettings group_settings(const Settings& settings);
 
 class GroupCoordinators final : public Coordinators,
                                 public GroupReporter,
-                                private MarkerWriter,
-                                private coordinator::TopicAccess {
+                                private MarkerWriter {
 public:
     GroupCoordinators(const Services& services,
                       server::Frontend& frontend,
@@ -49,7 +48,7 @@ public:
     [[nodiscard]] ShareStateDriver& share_state() const { return *share_state_; }
     [[nodiscard]] const ShareReporter& share_reporter() const { return share_reporter_; }
     [[nodiscard]] InternalTopicCreator& internal_topics() const { return *internal_topics_; }
-    [[nodiscard]] const coordinator::GroupSettings& settings() const { return settings_; }
+    [[nodiscard]] const coordinator::GroupSettings& settings() const;
 
     /// `decide(Groups&, Ticket, Turn)` on the groups of a partition; see ReplicatedMachine::ask.
     template <class Response, class Decide>
@@ -70,15 +69,13 @@ private:
     std::unique_ptr<coordinator::Machine> make_machine() override;
     [[nodiscard]] int64_t codec_id() const override;
     static Task<> drop_topics(One& one, std::set<std::string> names);
-    [[nodiscard]] bool may_describe(const coordinator::Asker& who,
-                                    std::string_view topic) const override;
 
     const NodeFacts& node_;
     const MetadataView& metadata_;
     const PartitionTable& partitions_;
     TransactionAdmission& transactions_;
-    coordinator::GroupSettings settings_;
-    coordinator::ClusterFacts cluster_;
+    struct Shared;
+    std::unique_ptr<Shared> shared_;
     const ShareReporter& share_reporter_;
     std::unique_ptr<ShareStateDriver> share_state_;
     std::unique_ptr<InternalTopicCreator> internal_topics_;

@@ -5,6 +5,9 @@
 
 #include <algorithm>
 
+#include "coordinator/membership.h"
+#include "features/groups/group_settings.h"
+
 namespace ottla::coordinator {
 
 void normalize(int16_t version, protocol::JoinGroupRequest& request) {

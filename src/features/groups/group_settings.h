@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What groups are told besides requests: the broker's settings for them, and who asks.
+// What groups are told besides requests: the broker's settings for them.
 // pure
 #pragma once
 
@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/cluster_facts.h"
 #include "ottla/test_faults.h"
 #include "ottla/types.h"
 
@@ -17,13 +18,6 @@ struct MigrationPolicy {
     bool upgrade = true;    ///< from classic to consumer
     bool downgrade = true;  ///< from consumer to classic
     [[nodiscard]] bool is_disabled() const { return !upgrade && !downgrade; }
-};
-
-/// A time that is the same for all groups unless a group's own setting says otherwise, within bounds.
-struct GroupTime {
-    int64_t ms = 0;
-    int64_t least = 0;
-    int64_t most = 0;
 };
 
 /// Groups of the consumer protocol (KIP-848): group.consumer.*
@@ -71,16 +65,6 @@ struct GroupSettings {
     ShareGroupSettings share;
     StreamsGroupSettings streams;
     TestFaults faults;
-};
-
-/// Who asks, as far as a group remembers it.
-struct Asker {
-    std::string client_id;
-    std::string host;  ///< "/192.0.2.1", as Kafka writes addresses down
-    int16_t version = 0;
-    /// Drawn by the shell: what a new member id ends with.
-    Uuid fresh_id;
-    std::string principal{};  ///< "User:alice"
 };
 
 }  // namespace ottla::coordinator

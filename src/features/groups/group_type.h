@@ -9,24 +9,16 @@
 // pure
 #pragma once
 
-#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "coordinator/machine.h"
+#include "coordinator/membership.h"
 #include "coordinator/periodic_walk.h"
 
 namespace ottla::coordinator {
-
-/// Partitions by topic; a topic without any is not there.
-using Assignment = std::map<Uuid, std::set<int32_t>>;
-
-/// Members that heartbeats say are leaving; also what a static member has while it is away.
-inline constexpr int32_t kLeaveEpoch = -1;
-inline constexpr int32_t kAwayEpoch = -2;
 
 /// The member that commits offsets, as the request names it.
 struct Committer {

@@ -1,35 +1,99 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/groups/groups.h"
 
+#include "coordinator/leadership_check.h"
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
+#include "features/groups/group_records.h"
+#include "features/groups/offsets/group_offsets.h"
 #include "features/groups/share/share_groups.h"
 #include "features/groups/streams/streams_groups.h"
 
 namespace ottla::coordinator {
 
-struct Groups::Protocols {
-    Protocols(const GroupSettings& settings, ClusterFacts& cluster, Groups& owner)
-        : classic(settings),
-          consumers(settings, cluster, owner),
-          share(settings, cluster, owner),
-          streams(settings, cluster, owner) {}
+/// What groups.h only declares, and the interfaces through which the group types see the machine.
+struct Groups::Parts final : ConsumerGroupsOwner, GroupIds {
+    Parts(GroupSettings initial, ClusterFacts& cluster, Groups& machine)
+        : owner(machine),
+          settings(std::move(initial)),
+          classic(settings),
+          consumers(settings, cluster, *this),
+          share(settings, cluster, *this),
+          streams(settings, cluster, *this) {}
 
+    void begin_as_classic(const std::string& group, std::string why, Turn step) override {
+        owner.begin_as_classic(group, std::move(why), step);
+    }
+    [[nodiscard]] bool exists(const std::string& group) const override {
+        return owner.exists(group);
+    }
+    [[nodiscard]] bool is_empty_classic(const std::string& group) const override {
+        const ClassicGroup* found = owner.find(group);
+        return found != nullptr && found->is(ClassicGroup::State::empty);
+    }
+
+    Groups& owner;
+    GroupSettings settings;
     ClassicGroups classic;
     ConsumerGroups consumers;
     ShareGroups share;
     StreamsGroups streams;
+    GroupOffsets offsets;
 };
 
 Groups::Groups(GroupSettings settings, ClusterFacts& cluster)
-    : settings_(std::move(settings)),
-      cluster_(cluster),
-      protocols_(std::make_unique<Protocols>(settings_, cluster, *this)),
-      classic_(protocols_->classic),
-      consumers_(protocols_->consumers),
-      types_{{{&classic_}, {&consumers_}, {&protocols_->share}, {&protocols_->streams}}} {}
+    : cluster_(cluster),
+      parts_(std::make_unique<Parts>(std::move(settings), cluster, *this)),
+      settings_(parts_->settings),
+      classic_(parts_->classic),
+      consumers_(parts_->consumers),
+      types_{{{&classic_}, {&consumers_}, {&parts_->share}, {&parts_->streams}}},
+      offsets_(parts_->offsets) {}
 
 Groups::~Groups() = default;
+
+void Groups::configure(const GroupSettings& settings) { settings_ = settings; }
+
+void Groups::heartbeat(Ticket ticket,
+                       const Asker& caller,
+                       const protocol::ShareGroupHeartbeatRequest& request,
+                       Turn step) {
+    share().heartbeat(ticket, caller, request, step);
+}
+
+void Groups::heartbeat(Ticket ticket,
+                       const Asker& caller,
+                       const protocol::StreamsGroupHeartbeatRequest& request,
+                       Turn step) {
+    streams().heartbeat(ticket, caller, request, step);
+}
+
+void Groups::describe_share(Ticket ticket, const std::string& group, Turn step) const {
+    share().describe(ticket, group, step);
+}
+
+void Groups::describe_streams(Ticket ticket, const std::string& group, Turn step) const {
+    streams().describe(ticket, group, step);
+}
+
+void Groups::share_partitions(Ticket ticket, const std::string& group, Turn step) const {
+    share().initialized_partitions(ticket, group, step);
+}
+
+void Groups::begin_share_change(Ticket ticket, const ShareStateChange& change, Turn step) const {
+    share().begin_change(ticket, change, step);
+}
+
+void Groups::finish_share_change(Ticket ticket,
+                                 const std::string& group,
+                                 const ShareStatePlan& plan,
+                                 Turn step) {
+    share().finish_change(ticket, group, plan, step);
+}
+
+void Groups::confirm_leadership(Ticket ticket, Turn step) {
+    check_leadership(ticket, offset_tombstone("", "", -1), step.effects);
+}
 
 void Groups::written(uint64_t id, const Status& outcome, Turn step) {
     classic_.written(id, outcome, step);
@@ -41,16 +105,11 @@ const ConsumerGroup* Groups::find_consumer(std::string_view group) const {
     return consumers_.find(group);
 }
 
-ShareGroups& Groups::share() const { return protocols_->share; }
+ShareGroups& Groups::share() const { return parts_->share; }
 
-StreamsGroups& Groups::streams() const { return protocols_->streams; }
+StreamsGroups& Groups::streams() const { return parts_->streams; }
 
 void Groups::forget_deleted_share_topics(Turn step) const { share().forget_deleted_topics(step); }
-
-bool Groups::is_empty_classic(const std::string& group) const {
-    const ClassicGroup* found = find(group);
-    return found != nullptr && found->is(ClassicGroup::State::empty);
-}
 
 size_t Groups::size() const { return classic_.all().size() + consumers_.all().size(); }
 

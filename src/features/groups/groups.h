@@ -23,11 +23,7 @@
 #include <vector>
 
 #include "coordinator/machine.h"
-#include "features/groups/cluster_facts.h"
-#include "features/groups/consumer/owner.h"
-#include "features/groups/group_settings.h"
-#include "features/groups/group_type.h"
-#include "features/groups/offsets/group_offsets.h"
+#include "coordinator/periodic_walk.h"
 #include "protocol/consumer_group_describe.h"
 #include "protocol/consumer_group_heartbeat.h"
 #include "protocol/delete_groups.h"
@@ -39,6 +35,8 @@
 #include "protocol/offset_commit.h"
 #include "protocol/offset_delete.h"
 #include "protocol/offset_fetch.h"
+#include "protocol/share_group_heartbeat.h"
+#include "protocol/streams_group_heartbeat.h"
 #include "protocol/sync_group.h"
 #include "protocol/txn_offset_commit.h"
 
@@ -47,10 +45,18 @@ namespace ottla::coordinator {
 // Declared only, so that a change of a protocol does not rebuild the handlers.
 class ClassicGroup;
 class ClassicGroups;
+class ClusterFacts;
 class ConsumerGroup;
 class ConsumerGroups;
+class GroupOffsets;
+class GroupType;
 class ShareGroups;
 class StreamsGroups;
+struct CommitRule;
+struct Committer;
+struct GroupSettings;
+struct ShareStateChange;
+struct ShareStatePlan;
 
 /// One group of an OffsetFetch; `topics` are names, whatever the version asked by.
 struct OffsetsAsked {
@@ -62,7 +68,7 @@ struct OffsetsAsked {
     int32_t member_epoch = -1;
 };
 
-class Groups final : public Machine, private ConsumerGroupsOwner, private GroupIds {
+class Groups final : public Machine {
 public:
     /// The facts are those of the shard, and outlive this.
     Groups(GroupSettings settings, ClusterFacts& cluster);
@@ -70,7 +76,7 @@ public:
     Groups(const Groups&) = delete;
     Groups& operator=(const Groups&) = delete;
     /// Some settings may change at any time.
-    void configure(const GroupSettings& settings) { settings_ = settings; }
+    void configure(const GroupSettings& settings);
 
     /// JoinGroupResponse
     void join(Ticket ticket,
@@ -119,7 +125,32 @@ public:
     /// Topics are gone: so is how far anybody had read them.
     void topics_deleted(const std::set<std::string>& topics, Turn turn);
 
-    /// These two take the requests of their own APIs directly.
+    /// ShareHeartbeatResult
+    void heartbeat(Ticket ticket,
+                   const Asker& caller,
+                   const protocol::ShareGroupHeartbeatRequest& request,
+                   Turn step);
+    /// StreamsHeartbeatResult
+    void heartbeat(Ticket ticket,
+                   const Asker& caller,
+                   const protocol::StreamsGroupHeartbeatRequest& request,
+                   Turn step);
+    /// ShareGroupDescribeResponse::DescribedGroup
+    void describe_share(Ticket ticket, const std::string& group, Turn step) const;
+    /// StreamsGroupDescribeResponse::DescribedGroup
+    void describe_streams(Ticket ticket, const std::string& group, Turn step) const;
+    /// Assignment: the partitions whose share state is initialized
+    void share_partitions(Ticket ticket, const std::string& group, Turn step) const;
+    /// Result<ShareStatePlan>
+    void begin_share_change(Ticket ticket, const ShareStateChange& change, Turn step) const;
+    /// Result<ShareStatePlan>
+    void finish_share_change(Ticket ticket,
+                             const std::string& group,
+                             const ShareStatePlan& plan,
+                             Turn step);
+    /// StillLeading, once the replicas confirm that this is the coordinator
+    static void confirm_leadership(Ticket ticket, Turn step);
+
     [[nodiscard]] ShareGroups& share() const;
     [[nodiscard]] StreamsGroups& streams() const;
 
@@ -152,7 +183,7 @@ private:
                               Turn turn);
     /// What has to be written before the group can have members of the consumer protocol.
     Result<std::vector<StateRecord>> upgrade(const ClassicGroup& group) const;
-    void begin_as_classic(const std::string& group, std::string why, Turn turn) override;
+    void begin_as_classic(const std::string& group, std::string why, Turn turn);
 
     // groups_offsets.cc
     class Expiry;
@@ -175,16 +206,13 @@ private:
     Status replay_offset(const RecordPlace& place, const StateRecord& record);
     /// The type that contains the group; the classic one if none does.
     [[nodiscard]] GroupType& type_of(const std::string& group) const;
-    [[nodiscard]] bool exists(const std::string& group) const override {
-        return type_of(group).contains(group);
-    }
-    [[nodiscard]] bool is_empty_classic(const std::string& group) const override;
+    [[nodiscard]] bool exists(const std::string& group) const;
     void forget_deleted_share_topics(Turn step) const;
 
-    GroupSettings settings_;
     ClusterFacts& cluster_;
-    struct Protocols;
-    const std::unique_ptr<Protocols> protocols_;
+    struct Parts;
+    const std::unique_ptr<Parts> parts_;
+    GroupSettings& settings_;
     ClassicGroups& classic_;
     ConsumerGroups& consumers_;
     struct Type {
@@ -193,7 +221,7 @@ private:
     };
     /// The classic type is the first.
     std::array<Type, 4> types_;
-    GroupOffsets offsets_;
+    GroupOffsets& offsets_;
     /// Behind the last record that made a group come or go.
     Offset groups_changed_{0};
 };

@@ -7,6 +7,7 @@
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/groups.h"
+#include "features/groups/offsets/group_offsets.h"
 
 namespace ottla::coordinator {
 

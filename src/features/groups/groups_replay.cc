@@ -6,6 +6,7 @@
 #include "base/interval.h"
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/groups.h"
+#include "features/groups/offsets/group_offsets.h"
 #include "protocol/coordinator_record.h"
 
 namespace ottla::coordinator {
@@ -80,5 +81,7 @@ GroupType& Groups::type_of(const std::string& group) const {
     }
     return *types_.front().groups;
 }
+
+bool Groups::exists(const std::string& group) const { return type_of(group).contains(group); }
 
 }  // namespace ottla::coordinator

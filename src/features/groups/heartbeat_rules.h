@@ -9,7 +9,7 @@
 
 #include "coordinator/errors.h"
 #include "coordinator/machine.h"
-#include "features/groups/rebalance_causes.h"
+#include "coordinator/rebalance_causes.h"
 #include "protocol/coordinator_record.h"
 
 namespace ottla::coordinator {
@@ -50,14 +50,6 @@ Error group_not_found(const std::string& group, std::string_view type, bool has_
 Error member_not_found(const std::string& group, const std::string& member);
 Error member_fenced(std::string_view type, int32_t received_epoch, int32_t known_epoch);
 Error group_full(std::string_view type, size_t max_size);
-
-template <class Response>
-Response error_response(const Error& error) {
-    Response response;
-    response.error_code = wire_code(error.code);
-    response.error_message = error.detail;
-    return response;
-}
 
 /// Runs `next(Turn)` once the records are replayed. If the log rejects them, the ticket gets a
 /// `Response` with the error instead.

@@ -9,7 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/cluster_facts.h"
+#include "features/groups/group_settings.h"
 #include "features/groups/groups.h"
+#include "features/groups/heartbeat_requests.h"
+#include "features/groups/offsets/group_offsets.h"
 #include "tests/features/groups/group_words.h"
 
 namespace ottla::coordinator {

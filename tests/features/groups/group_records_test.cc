@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records of `__consumer_offsets`: the versions that every Kafka 4 reads, and what is made of those that
 // other brokers left, served here or not.
+#include "coordinator/cluster_facts.h"
 #include "features/groups/group_records.h"
 
 #include <gtest/gtest.h>
@@ -8,8 +9,10 @@
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/consumer/consumer_records.h"
+#include "features/groups/group_settings.h"
 #include "features/groups/groups.h"
 #include "features/groups/migration.h"
+#include "features/groups/offsets/group_offsets.h"
 #include "protocol/coordinator_record.h"
 
 namespace ottla::coordinator {

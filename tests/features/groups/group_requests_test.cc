@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/groups/group_requests.h"
+#include "features/groups/group_settings.h"
 
 #include <gtest/gtest.h>
 

@@ -11,9 +11,12 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/cluster_facts.h"
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
+#include "features/groups/group_settings.h"
 #include "features/groups/groups.h"
+#include "features/groups/offsets/group_offsets.h"
 
 namespace ottla::coordinator {
 

@@ -42,7 +42,7 @@ public:
             request.rebalance_timeout_ms = 10'000;
             request.process_id = name.substr(0, 1);
         }
-        if (const Status valid = StreamsGroups::validate(request); !valid)
+        if (const Status valid = validate_heartbeat(request); !valid)
             return std::string(name_of(valid.error().code));
         last = call<StreamsHeartbeatResult>([&](Ticket ticket, Turn step) {
             groups->streams().heartbeat(ticket, {.version = version}, request, step);

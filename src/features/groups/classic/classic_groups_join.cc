@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "coordinator/errors.h"
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/group_records.h"
-#include "features/groups/group_requests.h"
 
 namespace ottla::coordinator {
 
@@ -37,7 +37,7 @@ JoinGroupResponse join_error(const std::string& member, ErrorCode code) {
     return response;
 }
 
-std::string reason_of(const JoinGroupRequest& request) {
+std::string join_reason(const JoinGroupRequest& request) {
     return request.reason && !request.reason->empty() ? fmt::format(" ({})", *request.reason) : "";
 }
 
@@ -171,7 +171,7 @@ void ClassicGroups::join_again(Ticket ticket,
         says_the_same ? RebalanceKind::member_rejoined : RebalanceKind::subscription_changed,
         fmt::format("member {} {}{}", member.id,
                     says_the_same ? "rejoined" : "changed its subscription or owned partitions",
-                    reason_of(request))};
+                    join_reason(request))};
     rebalance_or_complete(group, std::move(cause), turn);
 }
 
@@ -194,7 +194,7 @@ void ClassicGroups::add_member(Ticket ticket,
     set_deadline(group, Due::member, added.id, kNewMemberTimeoutMs, turn);
     rebalance_or_complete(group,
                           {RebalanceKind::member_joined,
-                           fmt::format("member {} joined{}", member, reason_of(request))},
+                           fmt::format("member {} joined{}", member, join_reason(request))},
                           turn);
 }
 
@@ -237,7 +237,7 @@ void ClassicGroups::replace_static(Ticket ticket,
         group,
         {RebalanceKind::member_rejoined,
          fmt::format("static member {} rejoined with member id {}{}",
-                     request.group_instance_id.value_or(""), new_id, reason_of(request))},
+                     request.group_instance_id.value_or(""), new_id, join_reason(request))},
         turn);
 }
 

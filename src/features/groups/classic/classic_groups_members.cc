@@ -2,9 +2,9 @@
 // What members do between rebalances: fetch their assignment, say that they live, and go.
 #include <fmt/format.h>
 
+#include "coordinator/errors.h"
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/group_records.h"
-#include "features/groups/group_requests.h"
 
 namespace ottla::coordinator {
 

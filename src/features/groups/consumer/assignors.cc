@@ -10,7 +10,7 @@ namespace {
 /// Uneven subscriptions that overlap may take several rounds to even out; equal ones take one.
 constexpr int kMaxRounds = 16;
 
-struct Topic {
+struct AssignableTopic {
     int32_t partitions = 0;
     /// Indexes of members, in the order of their names.
     std::vector<size_t> subscribers;
@@ -56,7 +56,7 @@ private:
         for (size_t member = 0; member < members_.size(); ++member) {
             for (const auto& [id, partitions] : *members_[member].target) {
                 if (!members_[member].topics->contains(id)) continue;
-                Topic& topic = topics_.at(id);
+                AssignableTopic& topic = topics_.at(id);
                 for (const int32_t partition : partitions) {
                     if (partition < 0 || partition >= topic.partitions) continue;
                     size_t& owner = topic.owners[static_cast<size_t>(partition)];
@@ -67,7 +67,7 @@ private:
     }
     /// The rest goes to whoever has least; topics with few subscribers have no choice and come first.
     void place() {
-        std::multimap<size_t, Topic*> order;
+        std::multimap<size_t, AssignableTopic*> order;
         for (auto& [id, topic] : topics_) order.emplace(topic.subscribers.size(), &topic);
         for (const auto& [subscribers, topic] : order) {
             Heap lightest = heap_of(*topic);
@@ -86,7 +86,7 @@ private:
         for (auto& [id, topic] : topics_) has_moved = even_out(topic) || has_moved;
         return has_moved;
     }
-    bool even_out(Topic& topic) {
+    bool even_out(AssignableTopic& topic) {
         std::map<size_t, std::vector<size_t>> owned;  // by member: its partitions
         for (size_t i = 0; i < topic.owners.size(); ++i) owned[topic.owners[i]].push_back(i);
         Heap all = heap_of(topic);
@@ -116,7 +116,7 @@ private:
     }
 
     using Heap = std::set<std::pair<size_t, size_t>>;  // load and member
-    [[nodiscard]] Heap heap_of(const Topic& topic) const {
+    [[nodiscard]] Heap heap_of(const AssignableTopic& topic) const {
         Heap heap;
         for (const size_t member : topic.subscribers) heap.emplace(loads_[member], member);
         return heap;
@@ -127,7 +127,7 @@ private:
     }
 
     const std::vector<Subscriber>& members_;
-    std::map<Uuid, Topic> topics_;
+    std::map<Uuid, AssignableTopic> topics_;
     std::vector<size_t> loads_;  // partitions by member
 };
 

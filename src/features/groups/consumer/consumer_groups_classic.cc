@@ -35,7 +35,7 @@ bool supports(const ConsumerGroup& group, const JoinGroupRequest& request) {
     return all_know_one_of(group, std::move(offered));
 }
 
-ConsumerMember with_words_of(const JoinGroupRequest& request,
+ConsumerMember after_joining(const JoinGroupRequest& request,
                              const Subscription& subscription,
                              const Asker& who,
                              const ConsumerMember& before) {
@@ -105,7 +105,7 @@ Result<JoinGroupResponse> ConsumerGroups::join_member(const Asker& who,
         return fail(ErrorCode::inconsistent_group_protocol, subscription.error().detail);
     }
     TRY(const ConsumerMember before, classic_member_for(request, id, group, change));
-    const ConsumerMember told = with_words_of(request, *subscription, who, before);
+    const ConsumerMember told = after_joining(request, *subscription, who, before);
     TRY(const ConsumerMember next,
         change.advance(who, before, told, by_id(subscription->value.owned_partitions, cluster_)));
     deadlines_.cancel({group.id(), id, Due::join});

@@ -25,7 +25,7 @@ void move_to_epoch(ConsumerMember& member, int32_t epoch) {
     member.epoch = epoch;
 }
 
-void add(Ownership& to, const Uuid& topic, int32_t partition, int32_t epoch) {
+void add_owned(Ownership& to, const Uuid& topic, int32_t partition, int32_t epoch) {
     to[topic].insert_or_assign(partition, epoch);
 }
 
@@ -35,7 +35,7 @@ ConsumerMember drop_unsubscribed(const ConsumerMember& member, const Reconciliat
     next.assigned.clear();
     for (const auto& [topic, partitions] : member.assigned) {
         Ownership& to = input.subscribed.contains(topic) ? next.assigned : next.revoking;
-        for (const auto& [partition, epoch] : partitions) add(to, topic, partition, epoch);
+        for (const auto& [partition, epoch] : partitions) add_owned(to, topic, partition, epoch);
     }
     if (next.assigned == member.assigned) return member;
     move_to_epoch(next, member.epoch);
@@ -64,7 +64,7 @@ Parts compare(const ConsumerMember& member, const ReconciliationInput& input) {
     for (const auto& [topic, partitions] : member.assigned) {
         for (const auto& [partition, epoch] : partitions) {
             Ownership& to = should_read(topic, partition) ? parts.kept : parts.given_up;
-            add(to, topic, partition, epoch);
+            add_owned(to, topic, partition, epoch);
         }
     }
     for (const auto& [topic, partitions] : input.target.partitions) {
@@ -79,7 +79,7 @@ Parts compare(const ConsumerMember& member, const ReconciliationInput& input) {
             if (!was_its && input.group.owner_of(topic, partition) != nullptr) {
                 parts.some_unreleased = true;
             } else {
-                add(parts.gained, topic, partition, input.target.epoch);
+                add_owned(parts.gained, topic, partition, input.target.epoch);
             }
         }
     }
@@ -98,7 +98,7 @@ ConsumerMember step_towards_target(const ConsumerMember& member, const Reconcili
     }
     for (const auto& [topic, partitions] : parts.gained) {
         for (const auto& [partition, epoch] : partitions) {
-            add(next.assigned, topic, partition, epoch);
+            add_owned(next.assigned, topic, partition, epoch);
         }
     }
     next.revoking.clear();

@@ -35,6 +35,8 @@ std::span<const ApiHandler> share_offset_apis();
 
 /// unsupported_version unless the cluster has finalized that feature.
 Status check_finalized(const Context& context, std::string_view feature);
+/// Has the share coordinators initialize the subscribed partitions. A later heartbeat retries a failure.
+Task<> initialize_share_state(GroupContext context, std::string group);
 /// Deletes all that the share coordinators have of an empty share group.
 Task<Status> delete_share_state(GroupContext context, std::string group);
 

@@ -3,7 +3,6 @@
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
 #include "config/internal_topic_names.h"
 #include "coordinator/leadership_check.h"
-#include "features/groups/group_records.h"
 #include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "features/groups/handlers/offset_topics.h"
@@ -39,8 +38,7 @@ Task<Status> confirm_coordinator(GroupContext context, std::string group) {
     const metadata::Partition* const partition = offsets->partition(place.key.index);
     if (partition == nullptr || partition->replicas.size() == 1) co_return Status();
     auto decide = [](Groups&, Ticket ticket, Turn turn) {
-        coordinator::check_leadership(ticket, coordinator::offset_tombstone("", "", -1),
-                                      turn.effects);
+        Groups::confirm_leadership(ticket, turn);
     };
     auto asking = ask_group<coordinator::StillLeading>(context, std::move(group), decide);
     CO_TRY_STATUS(co_await std::move(asking));

@@ -6,10 +6,10 @@
 #include "base/settings/groups.h"
 #include "config/topic_config.h"
 #include "features/groups/handlers/coordinator_call.h"
-#include "features/groups/handlers/share_offsets.h"
-#include "features/groups/share/share_groups.h"
+#include "features/groups/heartbeat_requests.h"
 #include "features/groups/streams/internal_topic_creator.h"
-#include "features/groups/streams/streams_groups.h"
+#include "protocol/share_group_describe.h"
+#include "protocol/streams_group_describe.h"
 #include "protocol/streams_group_topology_description_update.h"
 #include "server/api_row.h"
 #include "server/common.h"
@@ -21,12 +21,10 @@ namespace {
 
 using coordinator::error_response;
 using coordinator::Groups;
-using coordinator::ShareGroups;
-using coordinator::StreamsGroups;
 using coordinator::Ticket;
 using coordinator::Turn;
-using security::Operation;
-using security::ResourceType;
+using ShareDescription = protocol::ShareGroupDescribeResponse::DescribedGroup;
+using StreamsDescription = protocol::StreamsGroupDescribeResponse::DescribedGroup;
 
 /// The topology_description_status for a group without a stored description (KIP-1331).
 constexpr int8_t kDescriptionNotStored = 1;
@@ -43,22 +41,25 @@ Status check_may_describe(const Context& context,
                           const std::set<std::string>& topics,
                           Audited audited) {
     for (const std::string& topic : topics) {
-        if (!context.may(Operation::describe, ResourceType::topic, topic, audited))
-            return std::unexpected(controller::not_authorized(ResourceType::topic));
+        if (!context.may(security::Operation::describe, security::ResourceType::topic, topic,
+                         audited))
+            return std::unexpected(controller::not_authorized(security::ResourceType::topic));
     }
     return {};
 }
 
-Status check_heartbeat(const Context& context, const ShareGroups::Request& request) {
+Status check_heartbeat(const Context& context,
+                       const protocol::ShareGroupHeartbeatRequest& request) {
     TRY_STATUS(check_finalized(context, "share.version"));
     if (const auto& names = request.subscribed_topic_names) {
         const std::set<std::string> topics(names->begin(), names->end());
         TRY_STATUS(check_may_describe(context, topics, Audited::always));
     }
-    return ShareGroups::validate(request);
+    return coordinator::validate_heartbeat(request);
 }
 
-Status check_heartbeat(const Context& context, const StreamsGroups::Request& request) {
+Status check_heartbeat(const Context& context,
+                       const protocol::StreamsGroupHeartbeatRequest& request) {
     TRY_STATUS(check_streams_enabled(context));
     if (request.topology) {
         const std::set<std::string> topics =
@@ -70,7 +71,7 @@ Status check_heartbeat(const Context& context, const StreamsGroups::Request& req
         }
         TRY_STATUS(check_may_describe(context, topics, Audited::always));
     }
-    return StreamsGroups::validate(request);
+    return coordinator::validate_heartbeat(request);
 }
 
 template <class Outcome, class Request>
@@ -79,29 +80,22 @@ Task<Result<Outcome>> heartbeat(GroupContext context, Request request) {
     std::string group = request.group_id;
     auto decide = [caller = joining_client(context), held = std::move(request)](
                       Groups& groups, Ticket ticket, Turn step) {
-        if constexpr (std::is_same_v<Request, ShareGroups::Request>) {
-            groups.share().heartbeat(ticket, caller, held, step);
-        } else {
-            groups.streams().heartbeat(ticket, caller, held, step);
-        }
+        groups.heartbeat(ticket, caller, held, step);
     };
     co_return co_await ask_group<Outcome>(context, std::move(group), std::move(decide));
 }
 
-Task<protocol::ShareGroupHeartbeatResponse> handle_share_heartbeat(GroupContext context,
-                                                                   ShareGroups::Request request) {
+Task<protocol::ShareGroupHeartbeatResponse> handle_share_heartbeat(
+    GroupContext context, protocol::ShareGroupHeartbeatRequest request) {
     using Response = protocol::ShareGroupHeartbeatResponse;
     auto result = co_await heartbeat<coordinator::ShareHeartbeatResult>(context, request);
     if (!result) co_return error_response<Response>(result.error());
-    if (result->should_initialize) {
-        const coordinator::ShareStateChange change{.group = request.group_id};
-        (void)co_await change_share_state(context, change);
-    }
+    if (result->should_initialize) co_await initialize_share_state(context, request.group_id);
     co_return static_cast<Response&&>(*result);
 }
 
 Task<protocol::StreamsGroupHeartbeatResponse> handle_streams_heartbeat(
-    GroupContext context, StreamsGroups::Request request) {
+    GroupContext context, protocol::StreamsGroupHeartbeatRequest request) {
     using Response = protocol::StreamsGroupHeartbeatResponse;
     auto result = co_await heartbeat<coordinator::StreamsHeartbeatResult>(context, request);
     if (!result) co_return error_response<Response>(result.error());
@@ -118,7 +112,7 @@ Task<protocol::StreamsGroupHeartbeatResponse> handle_streams_heartbeat(
     co_return static_cast<Response&&>(*result);
 }
 
-std::set<std::string> topics_in(const ShareGroups::Description& group) {
+std::set<std::string> topics_in(const ShareDescription& group) {
     std::set<std::string> topics;
     for (const auto& member : group.members) {
         for (const auto& topic : member.assignment.topic_partitions)
@@ -127,7 +121,7 @@ std::set<std::string> topics_in(const ShareGroups::Description& group) {
     return topics;
 }
 
-std::set<std::string> topics_in(const StreamsGroups::Description& group) {
+std::set<std::string> topics_in(const StreamsDescription& group) {
     if (!group.topology || !group.topology->subtopologies) return {};
     return coordinator::all_topics(*group.topology->subtopologies);
 }
@@ -135,8 +129,8 @@ std::set<std::string> topics_in(const StreamsGroups::Description& group) {
 Status check_describe(const Context& context, const std::string& group, bool is_share) {
     TRY_STATUS(is_share ? check_finalized(context, "share.version")
                         : check_streams_enabled(context));
-    if (!context.may(Operation::describe, ResourceType::group, group))
-        return std::unexpected(controller::not_authorized(ResourceType::group));
+    if (!context.may(security::Operation::describe, security::ResourceType::group, group))
+        return std::unexpected(controller::not_authorized(security::ResourceType::group));
     if (group.empty()) return fail(ErrorCode::invalid_group_id, "The group id is empty.");
     return {};
 }
@@ -144,15 +138,15 @@ Status check_describe(const Context& context, const std::string& group, bool is_
 template <class Request>
 Task<typename Request::Response> handle_describe(GroupContext context, Request request) {
     using Description = Request::Response::DescribedGroup;
-    constexpr bool kIsShare = std::is_same_v<Description, ShareGroups::Description>;
+    constexpr bool kIsShare = std::is_same_v<Description, ShareDescription>;
     typename Request::Response response;
     Repeats<std::string>().thin_out(request.group_ids);
     for (const std::string& id : request.group_ids) {
         auto decide = [id](Groups& groups, Ticket ticket, Turn step) {
             if constexpr (kIsShare) {
-                groups.share().describe(ticket, id, step);
+                groups.describe_share(ticket, id, step);
             } else {
-                groups.streams().describe(ticket, id, step);
+                groups.describe_streams(ticket, id, step);
             }
         };
         Description& group = response.groups.emplace_back();
@@ -166,7 +160,7 @@ Task<typename Request::Response> handle_describe(GroupContext context, Request r
         group.group_id = id;
         if (group.error_code != 0) continue;
         if (request.include_authorized_operations)
-            group.authorized_operations = context.operations(ResourceType::group, id);
+            group.authorized_operations = context.operations(security::ResourceType::group, id);
         if constexpr (!kIsShare) {
             if (request.include_topology_description)
                 group.topology_description_status = kDescriptionNotStored;
@@ -193,8 +187,9 @@ Status check_finalized(const Context& context, std::string_view feature) {
 }
 
 std::span<const ApiHandler> heartbeat_group_apis() {
-    constexpr security::Permission kRead{Operation::read, ResourceType::group};
-    constexpr security::Permission kDescribe{Operation::describe, ResourceType::group};
+    constexpr security::Permission kRead{security::Operation::read, security::ResourceType::group};
+    constexpr security::Permission kDescribe{security::Operation::describe,
+                                             security::ResourceType::group};
     static constexpr ApiHandler kRows[] = {
         row<handle_share_heartbeat>(1, 1, Flow::pipelined, kRead),
         row<handle_describe<protocol::ShareGroupDescribeRequest>>(1, 1, Flow::pipelined, kDescribe),

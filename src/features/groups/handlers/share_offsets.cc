@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "config/internal_topic_names.h"
+#include "coordinator/membership.h"
 #include "features/groups/handlers/coordinator_call.h"
-#include "features/groups/share/share_groups.h"
 #include "features/groups/share/share_state_driver.h"
 #include "protocol/alter_share_group_offsets.h"
 #include "protocol/delete_share_group_offsets.h"
@@ -77,7 +77,7 @@ Task<GroupStartOffsets> select_partitions(GroupContext context, RequestedGroup r
     }
     auto decide = [id = request.group_id](coordinator::Groups& groups, coordinator::Ticket ticket,
                                           coordinator::Turn step) {
-        groups.share().initialized_partitions(ticket, id, step);
+        groups.share_partitions(ticket, id, step);
     };
     const auto initialized =
         co_await ask_group<coordinator::Assignment>(context, request.group_id, decide);
@@ -258,6 +258,11 @@ Task<Result<ShareStatePlan>> change_share_state(GroupContext context, ShareState
         return there.share_state().apply(key, change);
     };
     co_return co_await context.on(place.owner, std::move(work));
+}
+
+Task<> initialize_share_state(GroupContext context, std::string group) {
+    const ShareStateChange change{.group = std::move(group)};
+    (void)co_await change_share_state(context, change);
 }
 
 Task<Status> delete_share_state(GroupContext context, std::string group) {

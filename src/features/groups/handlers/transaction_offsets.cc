@@ -12,7 +12,7 @@ using protocol::TxnOffsetCommitResponse;
 
 namespace {
 
-constexpr int16_t kFirstById = 6;
+constexpr int16_t kFirstTxnById = 6;
 /// Older clients could not stand to hear that a coordinator is loading (KAFKA-7296).
 constexpr int16_t kFirstWithLoading = 2;
 
@@ -52,7 +52,7 @@ Task<TxnOffsetCommitResponse> handle_txn_offset_commit(GroupContext context,
         co_return coordinator::error_answer(request, controller::not_authorized(group).code);
     }
     TxnOffsetCommitResponse response;
-    split_unknown(context, context.version() >= kFirstById, request, response);
+    split_unknown(context, context.version() >= kFirstTxnById, request, response);
     if (request.topics.empty()) co_return response;
     auto committing = commit(context, request);
     Result<TxnOffsetCommitResponse> answer = co_await std::move(committing);

@@ -3,10 +3,14 @@
 #include <fmt/format.h>
 
 #include "base/interval.h"
+#include "coordinator/cluster_facts.h"
 #include "coordinator/java_string.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_requests.h"
+#include "features/groups/group_settings.h"
+#include "features/groups/group_type.h"
 #include "features/groups/groups.h"
+#include "features/groups/offsets/group_offsets.h"
 
 namespace ottla::coordinator {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "features/groups/group_type.h"
+#include "coordinator/membership.h"
 #include "features/groups/heartbeat_rules.h"
 #include "protocol/group_records.h"
 

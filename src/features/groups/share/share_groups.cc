@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/settings/resources.h"
+#include "features/groups/heartbeat_requests.h"
 #include "features/groups/share/simple_assignor.h"
 
 namespace ottla::coordinator {
@@ -21,7 +22,7 @@ StateRecord share_target_epoch_record(const std::string& id, int32_t epoch, Wall
 
 }  // namespace
 
-Status ShareGroups::validate(const Request& request) {
+Status validate_heartbeat(const protocol::ShareGroupHeartbeatRequest& request) {
     TRY_STATUS(check_not_blank("MemberId", request.member_id));
     TRY_STATUS(check_not_blank("GroupId", request.group_id));
     TRY_STATUS(check_not_blank("RackId", request.rack_id));

@@ -10,7 +10,8 @@
 // pure
 #pragma once
 
-#include "features/groups/cluster_facts.h"
+#include "coordinator/cluster_facts.h"
+#include "features/groups/group_settings.h"
 #include "features/groups/heartbeat_groups.h"
 #include "features/groups/share/share_group.h"
 #include "features/groups/share/state_change.h"
@@ -18,11 +19,6 @@
 #include "protocol/share_group_heartbeat.h"
 
 namespace ottla::coordinator {
-
-struct ShareHeartbeatResult : protocol::ShareGroupHeartbeatResponse {
-    /// The shell should start the change `initialize_subscribed`.
-    bool should_initialize = false;
-};
 
 class ShareGroups final : public HeartbeatGroups<ShareGroup> {
 public:
@@ -32,8 +28,6 @@ public:
     ShareGroups(const GroupSettings& settings, ClusterFacts& cluster, const GroupIds& ids)
         : HeartbeatGroups(ids), settings_(settings.share), cluster_(cluster) {}
 
-    /// The checks that need no group. `heartbeat` relies on them.
-    static Status validate(const Request& request);
     /// Responds with ShareHeartbeatResult.
     void heartbeat(Ticket ticket, const Asker& caller, const Request& request, Turn step);
     /// Responds with Description.

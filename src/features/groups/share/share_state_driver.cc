@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/groups/share/share_state_driver.h"
 
+#include "coordinator/errors.h"
 #include "features/groups/group_coordinators.h"
-#include "features/groups/share/share_groups.h"
 #include "shard/metadata_view.h"
 
 namespace ottla::broker {
@@ -59,9 +59,9 @@ Task<Result<ShareStateDriver::Plan>> ShareStateDriver::run(PartitionKey key, Cha
     std::optional<Plan> executed;
     auto decide = [&](coordinator::Groups& groups, Ticket ticket, coordinator::Turn step) {
         if (executed) {
-            groups.share().finish_change(ticket, change.group, *executed, step);
+            groups.finish_share_change(ticket, change.group, *executed, step);
         } else {
-            groups.share().begin_change(ticket, change, step);
+            groups.begin_share_change(ticket, change, step);
         }
     };
     const Ticket begin{groups_.router().next_ticket()};

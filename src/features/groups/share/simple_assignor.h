@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "features/groups/group_type.h"
+#include "coordinator/membership.h"
 
 namespace ottla::coordinator {
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "features/groups/group_type.h"
+#include "features/groups/heartbeat_requests.h"
 #include "features/groups/streams/streams_groups.h"
 
 namespace ottla::coordinator {
@@ -115,7 +116,7 @@ Status check_member_epoch(const TaskAssignment& current, const TaskReport& repor
 
 }  // namespace
 
-Status StreamsGroups::validate(const Request& request) {
+Status validate_heartbeat(const protocol::StreamsGroupHeartbeatRequest& request) {
     TRY_STATUS(check_not_blank("MemberId", request.member_id));
     TRY_STATUS(check_not_blank("GroupId", request.group_id));
     TRY_STATUS(check_not_blank("InstanceId", request.instance_id));

@@ -7,6 +7,8 @@
 // pure
 #pragma once
 
+#include "coordinator/cluster_facts.h"
+#include "features/groups/group_settings.h"
 #include "features/groups/heartbeat_groups.h"
 #include "features/groups/streams/streams_group.h"
 #include "features/groups/streams/task_reconciliation.h"
@@ -14,10 +16,7 @@
 
 namespace ottla::coordinator {
 
-struct StreamsHeartbeatResult : protocol::StreamsGroupHeartbeatResponse {
-    /// The shell creates them on behalf of the client.
-    std::vector<Topology::TopicInfo> missing_topics;
-};
+struct StreamsHeartbeatResult;
 
 class StreamsGroups final : public HeartbeatGroups<StreamsGroup> {
 public:
@@ -30,8 +29,6 @@ public:
           faults_(settings.faults),
           cluster_(cluster) {}
 
-    /// The checks that need no group. `heartbeat` relies on them.
-    static Status validate(const Request& request);
     /// Responds with StreamsHeartbeatResult.
     void heartbeat(Ticket ticket, const Asker& caller, const Request& request, Turn step);
     /// Responds with Description.

@@ -6,6 +6,7 @@
 
 #include "base/settings/resources.h"
 #include "features/groups/group_type.h"
+#include "features/groups/heartbeat_requests.h"
 #include "features/groups/streams/sticky_assignor.h"
 #include "features/groups/streams/streams_groups.h"
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/settings/resources.h"
+#include "features/groups/heartbeat_requests.h"
 #include "features/groups/streams/streams_groups.h"
 
 namespace ottla::coordinator {

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "coordinator/cluster_facts.h"
+#include "features/groups/heartbeat_requests.h"
 #include "features/groups/streams/tasks.h"
 
 namespace ottla::coordinator {

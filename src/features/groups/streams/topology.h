@@ -14,25 +14,17 @@
 #include <string>
 #include <vector>
 
-#include "features/groups/cluster_facts.h"
+#include "ottla/result.h"
 #include "protocol/group_records.h"
 #include "protocol/streams_group_heartbeat.h"
 
 namespace ottla::coordinator {
 
+class ClusterFacts;
+enum class StreamsStatus : int8_t;
+
 /// Subtopologies are sorted by id.
 using Topology = protocol::StreamsGroupTopologyValue;
-
-/// The status codes of StreamsGroupHeartbeat.
-enum class StreamsStatus : int8_t {
-    stale_topology = 0,
-    missing_source_topics = 1,
-    incorrectly_partitioned_topics = 2,
-    missing_internal_topics = 3,
-    shutdown_application = 4,
-    assignment_delayed = 5,
-    missing_client_tags = 6,
-};
 
 struct TopologyProblem {
     StreamsStatus status;
@@ -59,19 +51,6 @@ std::vector<std::string> input_topics(const Topology::Subtopology& subtopology);
 
 /// Fails with streams_invalid_topology if no set of topics could make the topology work.
 Result<ConfiguredTopology> configure_topology(const Topology& topology, ClusterFacts& cluster);
-
-/// Every topic that the subtopologies of a request or a description name.
-template <class Subtopology>
-std::set<std::string> all_topics(const std::vector<Subtopology>& subtopologies) {
-    std::set<std::string> names;
-    for (const Subtopology& one : subtopologies) {
-        names.insert(one.source_topics.begin(), one.source_topics.end());
-        names.insert(one.repartition_sink_topics.begin(), one.repartition_sink_topics.end());
-        for (const auto& topic : one.repartition_source_topics) names.insert(topic.name);
-        for (const auto& topic : one.state_changelog_topics) names.insert(topic.name);
-    }
-    return names;
-}
 
 /// Between the TopicInfo structs of requests, records and responses.
 template <class From, class To>

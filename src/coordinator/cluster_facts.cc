@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "features/groups/cluster_facts.h"
+#include "coordinator/cluster_facts.h"
 
 #include <xxhash.h>
 
@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "coordinator/java_string.h"
+#include "coordinator/machine.h"
 #include "coordinator/topic_pattern.h"
 
 namespace ottla::coordinator {

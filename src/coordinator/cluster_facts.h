@@ -12,12 +12,20 @@
 #include <string>
 #include <string_view>
 
-#include "features/groups/group_settings.h"
 #include "metadata/image.h"
 #include "ottla/result.h"
 #include "ottla/setting_key.h"
 
 namespace ottla::coordinator {
+
+struct Asker;
+
+/// A time that is the same for all groups unless a group's own setting says otherwise, within bounds.
+struct GroupTime {
+    int64_t ms = 0;
+    int64_t least = 0;
+    int64_t most = 0;
+};
 
 class TopicAccess {
 public:
