@@ -10,7 +10,7 @@ add_executable(ottla_load load/main.cc load/load.cc load/loops.cc load/sequences
     load/share.cc load/transactions.cc)
 target_include_directories(ottla_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_SOURCE_DIR})
 ottla_link_all(ottla_load)
-target_link_libraries(ottla_load PRIVATE ottla_app ottla_app_commands ottla_app_container)
+target_link_libraries(ottla_load PRIVATE ottla_app ottla_app_commands ottla_app_container ottla_app_libraries)
 
 add_executable(ottla_io_bench io.cc)
 ottla_link_all(ottla_io_bench)

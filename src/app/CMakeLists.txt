@@ -4,42 +4,43 @@ if(TARGET yaml-cpp::yaml-cpp)
 else()
     set(OTTLA_YAML yaml-cpp)
 endif()
-ottla_module(app EXCEPTIONS COLD
-    UNIT cli/consume_loop.cc cli/consume_share.cc cli/line_reader.cc cli/placement.cc cli/produce_loop.cc
-        cli/record_text.cc common/output.cc common/standard_streams.cc common/text_file.cc common/yaml.cc
-        daemon/console_log.cc daemon/log_floods.cc kafka_tools/kafka_console.cc kafka_tools/kafka_consumer_perf.cc
-        kafka_tools/kafka_producer_perf.cc cli/consume_command.cc cli/produce_command.cc common/spelling.cc
+ottla_module(app PROTOCOL COLD
+    UNIT cli/consume_command.cc cli/consume_loop.cc cli/consume_share.cc cli/line_reader.cc cli/placement.cc
+        cli/produce_command.cc cli/produce_loop.cc cli/record_text.cc common/output.cc common/spelling.cc
+        common/standard_streams.cc common/text_file.cc daemon/log_floods.cc kafka_tools/kafka_console.cc
+        kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc)
+# The users of yaml-cpp and spdlog.
+ottla_module(app_libraries EXCEPTIONS UNOPTIMIZED
+    UNIT common/yaml.cc daemon/console_log.cc
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
-ottla_module(app_commands UNOPTIMIZED
-    UNIT cli/acl_command.cc cli/apply_command.cc cli/apply_file.cc cli/audit_command.cc cli/broker_command.cc
-        cli/cli.cc cli/cluster_command.cc cli/config_changes.cc cli/config_check.cc cli/config_command.cc
+ottla_module(app_commands PROTOCOL UNOPTIMIZED
+    UNIT cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc cli/audit_command.cc
+        cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_checks.cc cli/cluster_command.cc
+        cli/completion.cc cli/config_changes.cc cli/config_check.cc cli/config_command.cc cli/date_time.cc
         cli/diagnosis.cc cli/doctor_checks.cc cli/doctor_command.cc cli/feature_command.cc cli/feature_levels.cc
-        cli/findings.cc cli/help.cc cli/inspect_command.cc cli/migrate_command.cc cli/profiles.cc
-        cli/quorum_command.cc cli/quota_command.cc cli/requests.cc cli/storage_command.cc cli/take_survey.cc
-        cli/token_command.cc cli/topic_command.cc cli/topics.cc cli/txn_command.cc cli/user_command.cc
-        common/arguments.cc common/core_dumps.cc common/environment.cc common/error_text.cc common/java_web_options.cc
-        common/setting_entries.cc common/setting_warnings.cc daemon/backend_options.cc daemon/machine_name.cc
-        daemon/node_configuration.cc daemon/service_manager.cc inspect/batches.cc inspect/catalogue.cc
-        inspect/file_kind.cc inspect/file_source.cc inspect/printers.cc inspect/report.cc inspect/segment.cc
-        inspect/source.cc inspect/sums.cc inspect/text_files.cc kafka_tools/internal_topic_choice.cc
-        kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc kafka_tools/kafka_coordinator_tools.cc
+        cli/findings.cc cli/group_command.cc cli/group_view.cc cli/help.cc cli/inspect_command.cc cli/migrate_command.cc
+        cli/move_progress.cc cli/moving.cc cli/offset_reset.cc cli/profiles.cc cli/quorum_command.cc
+        cli/quota_command.cc cli/requests.cc cli/storage_command.cc cli/take_survey.cc cli/token_command.cc
+        cli/topic_command.cc cli/topic_moves.cc cli/topics.cc cli/txn_command.cc cli/user_command.cc common/arguments.cc
+        common/config_providers.cc common/configuration.cc common/core_dumps.cc common/environment.cc
+        common/error_text.cc common/java_web_options.cc common/mounted_secrets.cc common/setting_entries.cc
+        common/setting_warnings.cc daemon/backend_options.cc daemon/machine_name.cc daemon/node_configuration.cc
+        daemon/service_manager.cc daemon/start_command.cc inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc
+        inspect/file_source.cc inspect/indexes.cc inspect/journal.cc inspect/metadata.cc inspect/printers.cc
+        inspect/producer_snapshot.cc inspect/report.cc inspect/segment.cc inspect/source.cc inspect/sums.cc
+        inspect/text_files.cc kafka_tools/client_properties.cc kafka_tools/group_tables.cc
+        kafka_tools/internal_topic_choice.cc kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc
+        kafka_tools/kafka_consumer_groups.cc kafka_tools/kafka_coordinator_tools.cc
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_features.cc kafka_tools/kafka_metadata_quorum.cc
         kafka_tools/kafka_partition_tools.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_reassign_partitions.cc
-        kafka_tools/kafka_storage.cc kafka_tools/kafka_topics.cc kafka_tools/offset_csv.cc
-        kafka_tools/partition_file.cc
-    UNIT cli/acl_words.cc cli/completion.cc cli/date_time.cc cli/group_command.cc cli/group_view.cc
-        cli/move_progress.cc cli/offset_reset.cc common/mounted_secrets.cc inspect/indexes.cc inspect/journal.cc
-        inspect/metadata.cc kafka_tools/client_properties.cc kafka_tools/group_tables.cc
-    UNIT cli/client_file.cc cli/moving.cc cli/topic_moves.cc common/configuration.cc daemon/start_command.cc
-        inspect/producer_snapshot.cc kafka_tools/kafka_consumer_groups.cc
-    UNIT kafka_tools/kafka_tools.cc kafka_tools/kafka_user_configs.cc
-    UNIT cli/cluster_checks.cc common/config_providers.cc)
+        kafka_tools/kafka_storage.cc kafka_tools/kafka_tools.cc kafka_tools/kafka_topics.cc
+        kafka_tools/kafka_user_configs.cc kafka_tools/offset_csv.cc kafka_tools/partition_file.cc)
 ottla_module(app_container UNOPTIMIZED
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)
 
 ottla_application(ottla SOURCES main.cc)
-target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands ottla_app_container)
+target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands ottla_app_container ottla_app_libraries)
 # The names under which it is Kafka's own tools come from the program's table of them.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS kafka_tools/kafka_tools.cc)
 file(READ kafka_tools/kafka_tools.cc source)

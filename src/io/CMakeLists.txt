@@ -1,12 +1,11 @@
-ottla_module(io EXCEPTIONS
-    UNIT auth_threads.cc backend.cc block_pool.cc certificate_name.cc io_threads.cc memory_limit.cc name_threads.cc
-        net_address.cc page_cache.cc posix_error.cc posix_file.cc receive_buffer.cc runtime_loop.cc saslauthd.cc
-        tls.cc commit_priority.cc
-    UNIT control_group.cc cpu_limit.cc posix_file_system.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc
-        tcp_stream.cc tcp_transport.cc write_back.cc reactor.cc sector_alignment.cc write_ring.cc process_usage.cc
+ottla_module(io
+    UNIT auth_threads.cc backend.cc block_pool.cc certificate_name.cc certificate_probe.cc commit_priority.cc
+        control_group.cc cpu_limit.cc io_threads.cc memory_limit.cc name_threads.cc net_address.cc page_cache.cc
+        posix_error.cc posix_file.cc posix_file_system.cc process_usage.cc reactor.cc receive_buffer.cc runtime_loop.cc
+        saslauthd.cc scheduling.cc sector_alignment.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
+        tcp_transport.cc tls.cc write_back.cc write_ring.cc
     UNIT gssapi_session.cc
     UNIT http_fetch.cc
-    UNIT certificate_probe.cc
     LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})
 set_source_files_properties(gssapi_session.cc PROPERTIES COMPILE_OPTIONS "${gssapi_CFLAGS}")
 set_source_files_properties(http_fetch.cc PROPERTIES COMPILE_OPTIONS "${curl_CFLAGS}"

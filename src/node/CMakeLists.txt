@@ -1,10 +1,11 @@
 # What runs for every metadata image, heartbeat or audit event.
 ottla_module(node SERVER COLD
-    UNIT audit_log.cc audit_topic.cc membership.cc name_turns.cc node.cc partition_work.cc
-    UNIT node_disks.cc partition_manager.cc quorum_link.cc quorum_setup.cc)
+    UNIT audit_log.cc audit_topic.cc membership.cc name_turns.cc node.cc node_disks.cc partition_manager.cc
+        partition_work.cc quorum_link.cc quorum_setup.cc)
 # What runs when a node starts or stops, or a few times a second.
-ottla_module(node_startup UNOPTIMIZED
-    UNIT features.cc broker.cc broker_listeners.cc admin_port.cc certificates.cc node_report.cc patience.cc
-    UNIT cluster_search.cc incarnation_files.cc log_directories.cc address_check.cc node_recovery.cc
-        node_leaving.cc node_probe.cc other_controllers.cc protection.cc registrations.cc
-        tiered_topics.cc initial_topics.cc lost_replicas.cc node_isolation.cc listener_checks.cc)
+ottla_module(node_startup SERVER UNOPTIMIZED
+    UNIT address_check.cc admin_port.cc broker.cc broker_listeners.cc certificates.cc cluster_search.cc
+        incarnation_files.cc initial_topics.cc listener_checks.cc log_directories.cc lost_replicas.cc node_isolation.cc
+        node_leaving.cc node_probe.cc node_recovery.cc node_report.cc other_controllers.cc patience.cc protection.cc
+        registrations.cc tiered_topics.cc
+    UNIT features.cc)

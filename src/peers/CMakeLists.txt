@@ -1,2 +1,2 @@
-ottla_module(peers
+ottla_module(peers PROTOCOL
     UNIT common_version.cc controller_channel.cc peers.cc)

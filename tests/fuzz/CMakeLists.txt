@@ -18,32 +18,32 @@ function(ottla_fuzzer name)
     endif()
 endfunction()
 
-ottla_fuzzer(protocol_frame base protocol)
-ottla_fuzzer(protocol_message base protocol)
+ottla_fuzzer(protocol_frame base protocol protocol_admin)
+ottla_fuzzer(protocol_message base protocol protocol_admin)
 ottla_fuzzer(record_batch base records)
 # What a start reads.
-ottla_fuzzer(directory_files base protocol records storage raft)
+ottla_fuzzer(directory_files base protocol protocol_admin records storage raft)
 ottla_fuzzer(segment_files base records storage)
 ottla_fuzzer(catalogue base records storage)
 ottla_fuzzer(journal base records storage machines)
-ottla_fuzzer(metadata_snapshot base protocol records storage metadata raft)
+ottla_fuzzer(metadata_snapshot base protocol protocol_admin records storage metadata raft)
 
 # What strangers and mounted files say about who somebody is.
-ottla_fuzzer(credentials base security)
-ottla_fuzzer(configuration base security)
+ottla_fuzzer(credentials base security security_files)
+ottla_fuzzer(configuration base security security_files)
 ottla_fuzzer(http_request base http)
 ottla_fuzzer(image)
 ottla_fuzzer(otlp)
-ottla_fuzzer(json_request base protocol)
+ottla_fuzzer(json_request base protocol protocol_admin)
 
 # What users give to commands.
-ottla_fuzzer(command_input base security)
+ottla_fuzzer(command_input base security security_files)
 if(OTTLA_FUZZ)
     set(parsers cli/acl_words.cc cli/apply_file.cc cli/date_time.cc cli/record_text.cc common/spelling.cc common/yaml.cc
         kafka_tools/partition_file.cc)
     list(TRANSFORM parsers PREPEND ${CMAKE_SOURCE_DIR}/src/app/)
     target_sources(fuzz_command_input PRIVATE ${parsers})
-    target_link_libraries(fuzz_command_input PRIVATE $<TARGET_PROPERTY:ottla_app,INTERFACE_LINK_LIBRARIES>)
+    target_link_libraries(fuzz_command_input PRIVATE $<TARGET_PROPERTY:ottla_app_libraries,INTERFACE_LINK_LIBRARIES>)
 endif()
 
 ottla_tests(corpus_test.cc)

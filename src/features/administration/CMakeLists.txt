@@ -1,5 +1,7 @@
 ottla_module(administration SERVER COLD
-    UNIT access.cc administration.cc alter_configs.cc cluster.cc controller_apis.cc controllers.cc delete_records.cc
-        failover.cc find_coordinator.cc log_dirs.cc
-    UNIT apis.cc configs.cc loggers.cc metadata.cc partitions.cc quotas.cc topics.cc
-    UNIT describe_topics.cc tokens.cc)
+    UNIT administration.cc configs.cc controller_apis.cc controllers.cc describe_topics.cc failover.cc
+        find_coordinator.cc metadata.cc)
+# What only an administrator's requests run.
+ottla_module(administration_requests SERVER UNOPTIMIZED
+    UNIT access.cc alter_configs.cc apis.cc cluster.cc delete_records.cc log_dirs.cc loggers.cc partitions.cc quotas.cc
+        tokens.cc topics.cc)

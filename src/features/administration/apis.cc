@@ -12,9 +12,6 @@ using security::Operation;
 using security::ResourceType;
 
 constexpr ApiHandler kAdministrationApis[] = {
-    // Alone: behind a produce that waits for a dead follower its answer would be out of date when it is sent.
-    row<handle_metadata>(0, 13, Flow::alone, {Operation::describe, ResourceType::topic}),
-    row<handle_find_coordinator>(0, 6, Flow::pipelined, {Operation::describe, ResourceType::any}),
     row<handle_create_topics>(
         2, 7, Flow::alone, {Operation::create, ResourceType::topic}, Listeners::both),
     row<handle_delete_topics>(

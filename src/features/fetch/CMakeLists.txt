@@ -1,5 +1,4 @@
 ottla_module(fetch SERVER
-    UNIT apis.cc fetch.cc fetch_handler.cc fetch_wire.cc follower_fetch.cc follower_sessions.cc leader_epochs.cc
+    UNIT apis.cc fetch.cc fetch_handler.cc fetch_sessions.cc fetch_wire.cc follower_fetch.cc follower_sessions.cc
         partition_reader.cc shard_watches.cc sharded_fetch.cc standing_poll.cc
-    UNIT fetch_sessions.cc
-    UNIT list_offsets.cc)
+    UNIT leader_epochs.cc list_offsets.cc)

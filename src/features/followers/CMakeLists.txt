@@ -1,5 +1,3 @@
 ottla_module(followers SERVER
-    UNIT directory_assignment.cc fetch_connections.cc replica_answers.cc replica_fetcher.cc replica_session.cc
-        replicas.cc replication_rates.cc
-    UNIT isr_proposer.cc
-    UNIT replica_repairs.cc)
+    UNIT directory_assignment.cc fetch_connections.cc isr_proposer.cc replica_answers.cc replica_fetcher.cc
+        replica_repairs.cc replica_session.cc replicas.cc replication_rates.cc)
