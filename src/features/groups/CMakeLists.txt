@@ -19,7 +19,8 @@ ottla_module(groups SERVER COLD
 # The handlers see the machine only through groups.h.
 ottla_module(groups_handlers SERVER COLD
     UNIT handlers/apis.cc handlers/consumer_groups.cc handlers/coordinator_call.cc handlers/group_offsets.cc
-        handlers/groups.cc handlers/heartbeat_apis.cc handlers/transaction_offsets.cc transaction_offsets.cc)
+        handlers/groups.cc handlers/transaction_offsets.cc transaction_offsets.cc
+    UNIT handlers/heartbeat_apis.cc)
 # What runs for an administrator's request, or when a group gets new topics.
 ottla_module(groups_admin SERVER UNOPTIMIZED
     UNIT handlers/group_admin.cc handlers/share_offsets.cc share/share_state_driver.cc streams/internal_topic_creator.cc)
