@@ -24,13 +24,10 @@ import tempfile
 
 sys.dont_write_bytecode = True
 from source import Tree  # noqa: E402
-from units import with_headers  # noqa: E402
+from units import conflicts, with_headers  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MAX_BATCH_FILES = 30
-# What a line at namespace scope declares: a type or alias, or the name before its first bracket or equals sign.
-DECLARED = re.compile(r"^(?:(?:struct|class|enum class|enum) (\w+)|using [\w:]*?(\w+)(?: =|;)"
-                      r"|(?!namespace|template)[\w\[][^(={\n]* (\w+)(?: =|[({\[]))", re.MULTILINE)
 # Puts clang-tidy's heap on huge pages.
 ENVIRONMENT = os.environ | {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"}
 
@@ -47,7 +44,7 @@ def flags_of(entry):
     return words[:words.index("-o")]
 
 
-def jobs(build, wanted):
+def jobs(tree, build, wanted):
     """(flags, files) that together cover the wanted files."""
     entries = json.loads((build / "compile_commands.json").read_text())
     left = set(wanted)
@@ -56,7 +53,6 @@ def jobs(build, wanted):
         left -= set(files)
         if files:
             yield flags_of(entry), files
-    tree = Tree(ROOT)
     for path in set(wanted) - left:
         left -= {source.full for source in with_headers(tree, tree.by_path[str(path.relative_to(ROOT))])}
     # The unit tests may include everything. Files of programs that this tree does not build get their flags too.
@@ -67,23 +63,24 @@ def jobs(build, wanted):
         yield flags, [path]
 
 
-def declared_names(files):
-    return {"".join(groups) for path in files for groups in DECLARED.findall(path.read_text())}
-
-
-def batches(units):
+def batches(tree, units):
     """(flags, units) for the given (flags, files), the largest first."""
+    sources = {source.full: source for source in tree.files}
+
+    def can_join(files, others):
+        pairs = itertools.product(files, others)
+        return (len(files) + len(others) <= MAX_BATCH_FILES
+                and not any(conflicts(tree, sources[one], sources[other]) for one, other in pairs))
+
     found = []
     for flags, files in units:
-        names = declared_names(files)
-        for their_flags, joined, taken in found:
-            if their_flags == flags and not names & taken and sum(map(len, [files, *joined])) <= MAX_BATCH_FILES:
+        for their_flags, joined in found:
+            if their_flags == flags and can_join(files, [path for unit in joined for path in unit]):
                 joined.append(files)
-                taken.update(names)
                 break
         else:
-            found.append((flags, [files], names))
-    return sorted(((flags, joined) for flags, joined, _ in found), key=lambda batch: -sum(map(len, batch[1])))
+            found.append((flags, [files]))
+    return sorted(found, key=lambda batch: -sum(map(len, batch[1])))
 
 
 def check_batch(run, flags, units):
@@ -110,10 +107,11 @@ def main(program, build, *names):
     build = pathlib.Path(build).resolve()
     wanted = [pathlib.Path(name).resolve() for name in names]
     pattern = "/(" + "|".join(re.escape(str(path.relative_to(ROOT))) for path in wanted) + ")$"
+    tree = Tree(ROOT)
     failed, printed = False, set()
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         run = functools.partial(check, program, build, pattern)
-        results = pool.map(lambda batch: check_batch(run, *batch), batches(jobs(build, wanted)))
+        results = pool.map(lambda batch: check_batch(run, *batch), batches(tree, jobs(tree, build, wanted)))
         for done in itertools.chain.from_iterable(results):
             findings = [line for line in done.stdout.splitlines() if ": error: " in line]
             for line in findings if findings or done.returncode == 0 else done.stderr.splitlines():

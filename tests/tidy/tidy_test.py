@@ -12,7 +12,7 @@ sys.dont_write_bytecode = True
 import clang_tidy  # noqa: E402
 import tidy  # noqa: E402
 from new_files import has_suffix  # noqa: E402
-from source import RULES  # noqa: E402
+from source import RULES, Tree  # noqa: E402
 
 HEAD = "// SPDX-License-Identifier: Apache-2.0\n// A thing of the test: it owns nothing and promises nothing.\n"
 _FIX = "FIX" + "ME"
@@ -236,11 +236,11 @@ class TidyTest(unittest.TestCase):
 class ClangTidyBatches(unittest.TestCase):
     def test_units_are_joined_unless_their_flags_differ_or_their_names_collide(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        a, b, c, d = files = [folder / name for name in "abcd"]
-        for path, text in zip(files, ("constexpr int kMax = 1;\n", "struct B {};\n", "const int kMax{2};\n", ""),
-                              strict=True):
-            path.write_text(text)
-        found = clang_tidy.batches([(["-O1"], [a]), (["-O1"], [b]), (["-O1"], [c]), (["-O0"], [d])])
+        (folder / "src").mkdir()
+        a, b, c, d = files = [folder.resolve() / f"src/{name}.cc" for name in "abcd"]
+        for path, text in zip(files, ("int kMax = 1;", "struct B {};", "int kMax = 2;", ""), strict=True):
+            path.write_text("namespace ottla {\nnamespace {\n" + text + "\n}\n}\n")
+        found = clang_tidy.batches(Tree(folder), [(["-O1"], [a]), (["-O1"], [b]), (["-O1"], [c]), (["-O0"], [d])])
         self.assertEqual(found, [(["-O1"], [[a], [b]]), (["-O1"], [[c]]), (["-O0"], [[d]])])
 
     def test_a_finding_in_a_batch_is_reported_for_its_unit(self):
