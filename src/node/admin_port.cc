@@ -10,6 +10,27 @@
 
 namespace ottla::node {
 
+namespace {
+
+Result<Endpoint> parse_http_address(TextKey key, const std::string& text) {
+    const auto parsed = broker::parse_listeners("ADMIN://" + text);
+    if (!parsed || parsed->size() != 1) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("{}={}: must be a single host:port", key.name, text));
+    }
+    return Endpoint{parsed->front().host, parsed->front().port};
+}
+
+}  // namespace
+
+Status AdminPort::check_addresses(const broker::NodeFacts& node) {
+    for (const TextKey key : {setting::kAdminListener, setting::kOttlaHttpsListener}) {
+        const std::string text = node.settings.text(key);
+        if (!text.empty()) TRY_STATUS(parse_http_address(key, text));
+    }
+    return {};
+}
+
 AdminPort::AdminPort(const broker::Services& services)
     : node_(services.node),
       log_(services.log),
@@ -27,12 +48,8 @@ Status AdminPort::listen() {
 Status AdminPort::listen_on(TextKey key, http::Server& server, const TlsProfilePtr& tls) {
     const std::string text = node_.settings.text(key);
     if (text.empty()) return {};
-    const auto parsed = broker::parse_listeners("ADMIN://" + text);
-    if (!parsed || parsed->size() != 1) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("{}={}: must be a single host:port", key.name, text));
-    }
-    const auto bound = server.listen({parsed->front().host, parsed->front().port}, tls);
+    TRY(const Endpoint address, parse_http_address(key, text));
+    const auto bound = server.listen(address, tls);
     if (bound) return {};
     const std::string why = fmt::format("{}={}: {}", key.name, text, bound.error().detail);
     if (node_.settings.is_set(key)) return fail(bound.error().code, why);

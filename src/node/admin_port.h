@@ -14,6 +14,9 @@ class AdminPort {
 public:
     explicit AdminPort(const broker::Services& services);
 
+    /// Checks the syntax of both settings, without binding a port.
+    static Status check_addresses(const broker::NodeFacts& node);
+
     /// For adding routes, before `listen`.
     [[nodiscard]] http::Router& router() { return router_; }
     /// An address that is in use is an error, except for the default one.

@@ -216,6 +216,7 @@ Result<std::unique_ptr<Broker>> make_broker(BrokerParts parts) {
     TRY(node::QuorumSetup setup, node::read_quorum_setup(facts));
     TRY(const auto warnings, node::check_listeners(facts, !setup.others.empty()));
     for (const std::string& warning : warnings) parts.log.write(LogLevel::warning, warning);
+    TRY_STATUS(node::AdminPort::check_addresses(facts));
     auto topics = node::parse_initial_topics(facts.settings.text(setting::kOttlaCreateTopics));
     if (!topics) return fail(topics.error().code, "ottla.create.topics: " + topics.error().detail);
     return std::make_unique<WholeBroker>(std::move(facts), std::move(setup), *std::move(topics),

@@ -195,7 +195,8 @@ class ConfigCheck(unittest.TestCase):
     def test_it_fails_where_a_start_would(self):
         code, rows, _ = self.check("num.partitions=many\nlog.segment.bytes=-4")
         self.assertEqual((code, [row["state"] for row in rows.values()]), (1, ["effective", "invalid", "invalid"]))
-        for text, why in [("listeners=SSL://127.0.0.1:0", "ssl.keystore"), ("authorizer.class.name=a.B", "a.B")]:
+        for text, why in [("listeners=SSL://127.0.0.1:0", "ssl.keystore"), ("authorizer.class.name=a.B", "a.B"),
+                          ("admin.listener=127.0.0.1", "host:port"), ("admin.listener=127.0.0.1:99999", "host:port")]:
             code, _, said = self.check(text)
             self.assertEqual(code, 1)
             self.assertRegex(said, f"a node would not start: .*{why}")
