@@ -86,6 +86,7 @@ class Effects(unittest.TestCase):
             ("delete-records --offset-json-file FILE", 1, "partition: t-0\terror: OFFSET_OUT_OF_RANGE"),
             ("reassign-partitions --execute --reassignment-json-file FILE", 1, "Unknown broker id 7"),
             ("leader-election --election-type unclean --topic t --partition 7", 1, "1 replica(s) could not be elected"),
+            ("delete-records --offset-json-file /dev/null", 1, "/dev/null: not valid JSON"),
             ("get-offsets --topic nothing", 1, "Could not match"),
             ("log-dirs --describe --broker-list 7", 1, "broker 7"),
             ("producer-perf-test --topic t --num-records 9 --record-size 2000000 --throughput -1", 1, "t-"),

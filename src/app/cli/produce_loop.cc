@@ -45,8 +45,8 @@ Task<Status> ProduceLoop::run(Session session) {
     }
     if (rejected_ == 0) co_return Status();
     co_return fail(ErrorCode::invalid_record,
-                   fmt::format("{} of {} records were rejected; the others were stored", rejected_,
-                               rejected_ + sent_));
+                   fmt::format("{} of {} records were rejected{}", rejected_, rejected_ + sent_,
+                               sent_ > 0 ? "; the others were stored" : ""));
 }
 
 Task<Status> ProduceLoop::send_file(Session session,

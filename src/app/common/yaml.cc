@@ -136,7 +136,8 @@ private:
     Status add_map(const YAML::Node& node, const std::string& prefix, int depth) {
         for (const auto& entry : node) {
             if (!entry.first.IsScalar()) {
-                return wrong(node, prefix, "has a key that is not plain text");
+                return wrong(node, prefix.empty() ? "the file" : prefix,
+                             "has a key that is not plain text");
             }
             if (entry.first.Scalar() == "<<") TRY_STATUS(add_merged(entry.second, prefix, depth));
         }

@@ -168,8 +168,7 @@ private:
 
 Result<std::unique_ptr<Command>> read_delete_records(Arguments& arguments) {
     auto command = std::make_unique<DeleteRecords>();
-    TRY(const std::string text, required_file(arguments, "--offset-json-file"));
-    TRY(command->file, parse_partition_file(text));
+    TRY(command->file, required_file(arguments, "--offset-json-file", parse_partition_file));
     for (const auto& [partition, entry] : command->file) {
         if (!entry.offset)
             return fail(ErrorCode::invalid_config,
@@ -243,8 +242,7 @@ Result<std::unique_ptr<Command>> read_leader_election(Arguments& arguments) {
         TRY(const int64_t index, required_number(arguments, "--partition", 0, INT32_MAX));
         command->named.try_emplace({*topic, PartitionIndex{static_cast<int32_t>(index)}});
     } else if (has_file) {
-        TRY(const std::string text, required_file(arguments, "--path-to-json-file"));
-        TRY(command->named, parse_partition_file(text));
+        TRY(command->named, required_file(arguments, "--path-to-json-file", parse_partition_file));
     }
     return command;
 }

@@ -355,16 +355,16 @@ Result<std::unique_ptr<Command>> read_reassign(Arguments& arguments) {
     TRY(command->action, take_action(arguments, kActions));
     if (command->action == "--list") return command;
     if (command->action == "--generate") {
-        TRY(const std::string text, required_file(arguments, "--topics-to-move-json-file"));
-        TRY(command->topics, parse_topics_file(text));
+        TRY(command->topics,
+            required_file(arguments, "--topics-to-move-json-file", parse_topics_file));
         TRY(const std::string list, required_option(arguments, "--broker-list"));
         TRY(const auto brokers, parse_numbers("--broker-list", list));
         command->brokers.insert(brokers.begin(), brokers.end());
         command->ignores_racks = arguments.flag("--disable-rack-aware");
         return command;
     }
-    TRY(const std::string text, required_file(arguments, "--reassignment-json-file"));
-    TRY(command->targets, parse_partition_file(text));
+    TRY(command->targets,
+        required_file(arguments, "--reassignment-json-file", parse_partition_file));
     if (command->action != "--execute") {
         command->preserves_throttles = arguments.flag("--preserve-throttles");
         return command;

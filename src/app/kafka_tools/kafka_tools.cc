@@ -10,7 +10,6 @@
 #include "app/cli/client_file.h"
 #include "app/cli/usage.h"
 #include "app/common/environment.h"
-#include "app/common/text_file.h"
 #include "app/container/this_container.h"
 #include "app/kafka_tools/tool_usage.h"
 #include "base/printable.h"
@@ -192,11 +191,6 @@ Result<int64_t> required_number(Arguments& arguments,
     TRY(const auto value, arguments.number(name, min, max));
     if (!value) return usage_error(fmt::format("{} is required", name));
     return *value;
-}
-
-Result<std::string> required_file(Arguments& arguments, std::string_view option) {
-    TRY(const std::string name, required_option(arguments, option));
-    return read_text_file(name);
 }
 
 Result<std::vector<int32_t>> parse_numbers(std::string_view option, std::string_view text) {

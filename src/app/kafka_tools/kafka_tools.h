@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "app/cli/cli.h"
+#include "app/common/text_file.h"
 #include "base/properties.h"
 
 namespace ottla::app {
@@ -76,8 +77,17 @@ Result<int64_t> required_number(Arguments& arguments,
                                 std::string_view name,
                                 int64_t min,
                                 int64_t max);
-/// The content of the file that the required `option` names.
-Result<std::string> required_file(Arguments& arguments, std::string_view option);
+/// Reads and parses the file that `option` names. An error names the file.
+template <class Content>
+Result<Content> required_file(Arguments& arguments,
+                              std::string_view option,
+                              Result<Content> (*parse)(std::string_view)) {
+    TRY(const std::string name, required_option(arguments, option));
+    TRY(const std::string text, read_text_file(name));
+    Result<Content> content = parse(text);
+    if (!content) content.error().detail.insert(0, name + ": ");
+    return content;
+}
 /// Broker ids or partitions, separated by commas. The error names `option`.
 Result<std::vector<int32_t>> parse_numbers(std::string_view option, std::string_view text);
 

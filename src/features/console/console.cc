@@ -207,7 +207,8 @@ JsonTask Console::forward(BrokerId node, broker::ConsoleCall call) {
         known == nullptr ? nullptr : known->endpoint(listener);
     if (at == nullptr) {
         co_return fail(ErrorCode::broker_not_available,
-                       fmt::format("it has not registered the listener {}", listener));
+                       fmt::format("broker {} is not registered with the listener {}", node.value(),
+                                   listener));
     }
     const Endpoint address{at->host, at->port};
     Runtime& runtime = services_.ports.runtime;
