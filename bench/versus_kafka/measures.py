@@ -98,7 +98,10 @@ def closed_loop(bench, broker, mode, topic, *options):
         # A new topic is slow at first in Kafka: with 500 partitions 1,000 records/s in the first 5 s and 74,000 after
         # 15 (why was not found out). Steady state is what is compared, so both get this, unmeasured.
         bench.load(broker, mode, topic, "--seconds", bench.topic_warmup, *options)
-    bench.wait_until_idle()
+    if mode == "latency":  # It needs no memory, and a host that takes freed memory back pauses the whole machine.
+        subprocess.run(["sync"], check=True)
+    else:
+        bench.wait_until_idle()
     return bench.load(broker, mode, topic, "--warmup", bench.warmup, "--seconds", bench.seconds, *options)
 
 
