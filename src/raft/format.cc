@@ -233,6 +233,9 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
     if (identity.formatted_now) {
         CO_TRY_STATUS(
             co_await write_checkpoints(ports, home.path(), home.meta()->directory_id, options));
+    } else {
+        // A killed process may have renamed a snapshot or quorum-state without syncing the folder.
+        CO_TRY_STATUS(co_await ports.files.sync_directory(identity.metadata_log));
     }
     identity.cluster_id = *options.cluster_id;
     identity.directory_id = home.meta()->directory_id;

@@ -93,6 +93,23 @@ TEST(Format, AFounderThatIsKilledBeforeItMetTheOthersStartsAgain) {
     }
 }
 
+TEST(Format, ASnapshotThatAKillLeftUnsyncedSurvivesALaterPowerCut) {
+    for (uint64_t seed = 1; seed <= 16; ++seed) {
+        QuorumBench bench(seed);
+        ASSERT_TRUE(format_only(bench));
+        const std::string folder = "/data/a/__cluster_metadata-0";
+        const std::string snapshot = folder + "/00000000000000000000-0000000000.checkpoint";
+        FileSystem& files = bench.ports().files;
+        ASSERT_TRUE(bench.bench.run(files.rename(snapshot, snapshot + ".tmp")));
+        ASSERT_TRUE(bench.bench.run(files.sync_directory(folder)));
+        ASSERT_TRUE(bench.bench.run(files.rename(snapshot + ".tmp", snapshot)));
+        bench.kill();
+        ASSERT_TRUE(format_only(bench));
+        bench.power_cut();
+        EXPECT_TRUE(bench.bench.run(bench.ports().files.status(snapshot))) << seed;
+    }
+}
+
 TEST(Format, AnotherNodesDirectoryIsRefused) {
     QuorumBench bench(4);
     bench.start();
