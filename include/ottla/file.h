@@ -54,7 +54,6 @@
 namespace ottla {
 
 inline constexpr size_t kDirectAlignment = 4096;
-inline constexpr size_t kSectorSize = 512;
 
 inline constexpr size_t kHugePageBytes = 2UZ * 1024 * 1024;
 
@@ -171,7 +170,7 @@ public:
         return {*this, position, std::move(bytes), mode};
     }
     /// A write to a direct file from anywhere in memory. Pieces whose address equals their file position
-    /// modulo kSectorSize are written from where they are; the others are copied first.
+    /// modulo kDirectAlignment are written from where they are; the others are copied first.
     FileOp write_staged(uint64_t position, Chain bytes) {
         return {*this, position, std::move(bytes), FileOp::WriteMode{.staged = true}};
     }

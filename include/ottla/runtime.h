@@ -46,8 +46,6 @@ struct Root {
         [[noreturn]] void unhandled_exception() const noexcept {
             check_failed("no exception leaves a root", __FILE__, __LINE__, "an exception escaped");
         }
-        static void* operator new(size_t bytes) { return allocate_frame(bytes); }
-        static void operator delete(void* frame, size_t bytes) noexcept { free_frame(frame, bytes); }
     };
 };
 
@@ -96,6 +94,8 @@ public:
     virtual void start_timer(Op& op, Instant deadline) = 0;
     /// Runs `message` on another shard (or this one), in a later turn. Bounded only by the callers.
     virtual void submit(ShardIndex target, Message& message) = 0;
+    /// The same, and in the same order, but a sleeping shard is not woken for it. Nothing urgent may wait for it.
+    virtual void submit_lazily(ShardIndex target, Message& message) { submit(target, message); }
 
     SleepOp sleep_until(Instant deadline) { return {*this, deadline}; }
     SleepOp sleep_for(Duration span) { return {*this, now() + span}; }

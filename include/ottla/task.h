@@ -19,17 +19,10 @@
 
 namespace ottla {
 
-/// Memory of coroutine frames (src/base/frame_pool.cc): size classes, one cache per thread.
-void* allocate_frame(size_t bytes);
-void free_frame(void* frame, size_t bytes) noexcept;
-
 namespace detail {
 
 struct PromiseOfAnyTask {
     std::coroutine_handle<> continuation = std::noop_coroutine();
-
-    static void* operator new(size_t bytes) { return allocate_frame(bytes); }
-    static void operator delete(void* frame, size_t bytes) noexcept { free_frame(frame, bytes); }
 
     struct FinalAwaiter {
         bool await_ready() const noexcept { return false; }

@@ -5,6 +5,8 @@
 
 #include <csignal>
 
+#include "io/block_pool.h"
+
 namespace ottla::io {
 
 std::thread start_thread(std::string name, ThreadKind kind, std::function<void()> body) {
@@ -20,6 +22,13 @@ std::thread start_thread(std::string name, ThreadKind kind, std::function<void()
     name.resize(std::min<size_t>(name.size(), 15));  // The kernel's limit.
     ::pthread_setname_np(thread.native_handle(), name.c_str());
     return thread;
+}
+
+std::span<std::byte> IoScratch::memory(bool in_huge_page) {
+    const BlockPool::Shape shape{
+        .block_bytes = kBytes, .alignment = kDirectAlignment, .is_huge = in_huge_page};
+    if (!block_) block_ = BlockPool::create(shape)->take();
+    return {block_->data(), kBytes};
 }
 
 IoHome::~IoHome() {

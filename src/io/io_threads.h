@@ -39,10 +39,7 @@ class IoHome;
 class IoScratch {
 public:
     static constexpr size_t kBytes = size_t{1} << 20U;
-    std::span<std::byte> memory() {
-        if (!block_) block_ = make_block(kBytes, kDirectAlignment);
-        return {block_->data(), kBytes};
-    }
+    std::span<std::byte> memory(bool in_huge_page);
 
 private:
     BlockRef block_;

@@ -13,9 +13,9 @@
 #include <cstring>
 #include <thread>
 
+#include "io/block_alignment.h"
 #include "io/page_cache.h"
 #include "io/posix_error.h"
-#include "io/sector_alignment.h"
 #include "io/write_back.h"
 
 namespace ottla::io {
@@ -63,6 +63,10 @@ private:
 
 bool is_multiple(uint64_t value) { return value % kDirectAlignment == 0; }
 off_t to_off(uint64_t position) { return static_cast<off_t>(position); }
+
+std::optional<Chain> without_staging(const FileOp& op) {
+    return op.staged ? align_to_blocks(op.bytes, kMaxCopiedBytes) : op.bytes;
+}
 
 }  // namespace
 
@@ -143,12 +147,6 @@ private:
     std::vector<iovec> vectors_;
 };
 
-std::optional<Chain> PosixFile::without_staging(const FileOp& op) const {
-    if (!op.staged) return op.bytes;
-    if (needs_whole_blocks_.load(std::memory_order_relaxed)) return std::nullopt;
-    return align_to_sectors(op.bytes, kMaxCopiedBytes);
-}
-
 bool PosixFile::start_on_ring(FileOp& op) {
     const WriteRing* const ring = queues_.ring;
     if (!op.syncs_only_itself || !direct_ || ring == nullptr || !ring->has_capacity()) return false;
@@ -196,14 +194,9 @@ Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
     return failure("unknown operation on", EINVAL);
 }
 
-Status PosixFile::write_direct(FileOp& op, IoScratch& scratch) {
-    if (const std::optional<Chain> aligned = without_staging(op)) {
-        const Status written = write(op, *aligned);
-        if (written || written.error().code != ErrorCode::invalid_argument) return written;
-        needs_whole_blocks_.store(true, std::memory_order_relaxed);
-        op.transferred = 0;
-    }
-    return write_staged(op, scratch.memory());
+Status PosixFile::write_direct(FileOp& op, IoScratch& scratch) const {
+    if (const std::optional<Chain> aligned = without_staging(op)) return write(op, *aligned);
+    return write_staged(op, scratch.memory(queues_.stages_in_huge_pages));
 }
 
 Status PosixFile::sync() const {

@@ -11,7 +11,6 @@
 // it stay unreserved.
 #pragma once
 
-#include <atomic>
 
 #include "io/io_threads.h"
 #include "io/write_ring.h"
@@ -67,6 +66,7 @@ public:
         CommitPriority& priority;
         WriteRing* ring = nullptr;
         bool reads_yield = true;
+        bool stages_in_huge_pages = false;
     };
     struct Opened {
         int descriptor = -1;
@@ -96,8 +96,7 @@ private:
 
     /// False: it is for the threads.
     bool start_on_ring(FileOp& op);
-    [[nodiscard]] std::optional<Chain> without_staging(const FileOp& op) const;
-    Status write_direct(FileOp& op, IoScratch& scratch);
+    Status write_direct(FileOp& op, IoScratch& scratch) const;
     Status read(FileOp& op) const;
     [[nodiscard]] Status read_bytes(FileOp& op) const;
     [[nodiscard]] IoQueue& queue_of(const FileOp& op) const;
@@ -116,8 +115,6 @@ private:
     const std::string path_;
     const uint64_t opened_size_;
     const bool direct_;
-    /// The device has larger sectors than kSectorSize.
-    std::atomic<bool> needs_whole_blocks_{false};
     /// A second descriptor, for as long as ranges of the file are being sent.
     std::weak_ptr<const int> sending_descriptor_;
     Queues queues_;

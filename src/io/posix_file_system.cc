@@ -178,10 +178,11 @@ PosixFileSystem::PosixFileSystem(IoThreads& threads,
       home_(home),
       locks_(std::move(locks)),
       read_blocks_(
-          BlockPool::create(options.reads_into_huge_pages ? kHugeReadBlocks : kReadBlocks)),
+          BlockPool::create(options.uses_huge_pages ? kHugeReadBlocks : kReadBlocks)),
       write_blocks_(BlockPool::create(kWriteBlocks)),
       may_create_ring_(options.uses_io_uring),
-      reads_yield_(options.reads_yield_to_commits) {}
+      reads_yield_(options.reads_yield_to_commits),
+      uses_huge_pages_(options.uses_huge_pages) {}
 
 BlockRef PosixFileSystem::write_block(size_t bytes) {
     return bytes == kHugePageBytes ? write_blocks_->take() : make_block(bytes, kDirectAlignment);
@@ -255,7 +256,7 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     IoQueue& reading = &lane == &threads_.bulk() ? threads_.reads() : lane;
     const PosixFile::Opened file{opened.release(), static_cast<uint64_t>(about.st_size), direct};
     const PosixFile::Queues queues{lane, reading, threads_.bulk(), threads_.priority(),
-                                   journal ? ring_.get() : nullptr, reads_yield_};
+                                   journal ? ring_.get() : nullptr, reads_yield_, uses_huge_pages_};
     op.file = std::make_unique<PosixFile>(file, op.path, queues, home_);
     return {};
 }

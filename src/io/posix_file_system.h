@@ -66,6 +66,7 @@ private:
     BlockPool::Handle write_blocks_;
     bool may_create_ring_;
     const bool reads_yield_;
+    const bool uses_huge_pages_;
     /// Made with the first journal file, so that tools have none.
     std::unique_ptr<WriteRing> ring_;
 };

@@ -96,6 +96,11 @@ void RuntimeLoop::submit(ShardIndex target, Message& message) {
     }
 }
 
+void RuntimeLoop::submit_lazily(ShardIndex target, Message& message) {
+    if (target == shard_) return submit(target, message);
+    shards_[target.value()]->mailbox_.push_lazily(message);
+}
+
 void RuntimeLoop::deliver(Message& message) {
     if (mailbox_.push(message)) (void)::eventfd_write(bell_.descriptor, 1);
 }

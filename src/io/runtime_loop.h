@@ -50,6 +50,7 @@ public:
     void ready(Op& op) override;
     void start_timer(Op& op, Instant deadline) override;
     void submit(ShardIndex target, Message& message) override;
+    void submit_lazily(ShardIndex target, Message& message) override;
     void cancel(Op& op) noexcept override;
 
     /// From any thread: `message` runs here in a later turn.

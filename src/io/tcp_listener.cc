@@ -120,7 +120,7 @@ void ListenQueue::cancel(Op& op) noexcept {
 
 void ListenQueue::deliver(int descriptor) {
     auto session = tls_ ? std::make_unique<TlsSession>(tls_, descriptor, "") : nullptr;
-    auto stream = make_tcp_stream(network_, descriptor, std::move(session));
+    auto stream = make_tcp_stream(network_, descriptor, std::move(session), load_);
     if (closed_) return;
     if (pending_ == nullptr) {
         streams_.push_back(std::move(stream));
@@ -145,8 +145,9 @@ std::shared_ptr<ListenQueue> Acceptor::join(ShardNetwork& network, int backlog, 
     for (const auto& seat : seats_) {
         if (&seat->network() == &network) return nullptr;
     }
+    if (!load_) load_ = std::make_shared<ListenerLoad::element_type>(network.runtime.shard_count());
     return seats_.emplace_back(
-        std::make_shared<ListenQueue>(network, backlog, local_, std::move(tls)));
+        std::make_shared<ListenQueue>(network, load_, backlog, local_, std::move(tls)));
 }
 
 void Acceptor::leave(const ListenQueue& queue) {
@@ -169,7 +170,7 @@ std::shared_ptr<ListenQueue> Acceptor::pick() {
     ++turn_;
     for (size_t i = 0; i < seats_.size(); ++i) {
         const auto& seat = seats_[(turn_ + i) % seats_.size()];
-        const size_t load = seat->network().connections.load();
+        const size_t load = seat->connections();
         if (!seat->is_full() && load < fewest) {
             best = seat;
             fewest = load;
@@ -180,12 +181,11 @@ std::shared_ptr<ListenQueue> Acceptor::pick() {
 
 std::shared_ptr<ListenQueue> Acceptor::seat_for(uint16_t source_port,
                                                 std::shared_ptr<ListenQueue> emptiest) {
-    const ShardNetwork& fewest = emptiest->network();
-    const auto asked = shard_named_by(source_port, fewest.runtime.shard_count());
+    const auto asked = shard_named_by(source_port, emptiest->network().runtime.shard_count());
     const std::lock_guard lock(mutex_);
     for (const auto& seat : seats_) {
         if (seat->network().runtime.shard() != asked || seat->is_full()) continue;
-        if (seat->network().connections.load() < fewest.connections.load() + kMostAhead) return seat;
+        if (seat->connections() < emptiest->connections() + kMostAhead) return seat;
     }
     return emptiest;
 }

@@ -7,7 +7,8 @@
 //   TcpListener   the port that this shard's code sees
 //
 // A connection goes to the seat that its source port names (io/shard_ports.h) unless that is far ahead of
-// the others, else to the one whose shard has the fewest, ties in turn; with every queue full it
+// the others, else to the one whose shard has the fewest, ties in turn. Only this listener's connections
+// count, because shard 0 also has all those of the quorum. With every queue full a connection
 // stays in the kernel's. Out of descriptors or memory: a warning, and a pause instead of a spin.
 // A shard that closes takes its seat away; the last one shuts the socket down, which wakes the root.
 // Port 0: the first call binds, the same call from another shard joins it.
@@ -30,8 +31,13 @@ using Warn = std::function<void(const std::string&)>;
 class ListenQueue final : public OpOwner {
 public:
     /// `tls`: of every connection; null: plaintext.
-    ListenQueue(ShardNetwork& network, int backlog, Endpoint local, TlsContextPtr tls)
+    ListenQueue(ShardNetwork& network,
+                ListenerLoad load,
+                int backlog,
+                Endpoint local,
+                TlsContextPtr tls)
         : network_(network),
+          load_(std::move(load)),
           backlog_(static_cast<size_t>(backlog)),
           local_(std::move(local)),
           tls_(std::move(tls)) {}
@@ -46,13 +52,15 @@ public:
     [[nodiscard]] bool is_full() const { return expected_.load() >= backlog_; }
     void expect_one() {
         expected_.fetch_add(1);
-        network_.connections.fetch_add(1);
+        network_.add_connection(load_);
     }
+    [[nodiscard]] size_t connections() const { return (*load_)[network_.runtime.shard().value()]; }
     [[nodiscard]] ShardNetwork& network() const { return network_; }
     [[nodiscard]] const Endpoint& local() const { return local_; }
 
 private:
     ShardNetwork& network_;
+    const ListenerLoad load_;
     const size_t backlog_;
     const Endpoint local_;
     const TlsContextPtr tls_;
@@ -89,6 +97,7 @@ private:
     const Endpoint local_;
     std::mutex mutex_;
     std::vector<std::shared_ptr<ListenQueue>> seats_;
+    ListenerLoad load_;
     size_t turn_ = 0;
     bool closing_ = false;
 };

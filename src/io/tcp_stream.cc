@@ -33,30 +33,45 @@ ssize_t receive_bytes(int descriptor, std::span<std::byte> into) {
 
 class DetachedSocket final : public DetachedStream {
 public:
-    DetachedSocket(int descriptor, std::unique_ptr<TlsSession> tls)
-        : descriptor_(descriptor), tls_(std::move(tls)) {}
+    DetachedSocket(int descriptor, std::unique_ptr<TlsSession> tls, ListenerLoad listener)
+        : descriptor_(descriptor), tls_(std::move(tls)), listener_(std::move(listener)) {}
     ~DetachedSocket() override {
         if (descriptor_ >= 0) ::close(descriptor_);
     }
     std::unique_ptr<Stream> attach(Transport& here) override {
         ShardNetwork& network = static_cast<TcpTransport&>(here).network();
-        network.connections.fetch_add(1, std::memory_order_relaxed);
-        return make_tcp_stream(network, std::exchange(descriptor_, -1), std::move(tls_));
+        network.add_connection(listener_);
+        return make_tcp_stream(network, std::exchange(descriptor_, -1), std::move(tls_), listener_);
     }
 
 private:
     int descriptor_;
     std::unique_ptr<TlsSession> tls_;
+    const ListenerLoad listener_;
 };
 
 }  // namespace
+
+void ShardNetwork::add_connection(const ListenerLoad& listener) {
+    ++connections;
+    if (listener) ++(*listener)[runtime.shard().value()];
+}
+
+void ShardNetwork::remove_connection(const ListenerLoad& listener) {
+    --connections;
+    if (listener) --(*listener)[runtime.shard().value()];
+}
 
 void set_socket_buffer(int descriptor, int option, std::optional<int> bytes) {
     if (bytes) ::setsockopt(descriptor, SOL_SOCKET, option, &*bytes, sizeof(int));
 }
 
-TcpConnection::TcpConnection(ShardNetwork& network, int descriptor, std::unique_ptr<TlsSession> tls)
+TcpConnection::TcpConnection(ShardNetwork& network,
+                             int descriptor,
+                             std::unique_ptr<TlsSession> tls,
+                             ListenerLoad listener)
     : network_(network),
+      listener_(std::move(listener)),
       descriptor_(descriptor),
       local_(local_endpoint(descriptor)),
       peer_(peer_endpoint(descriptor)),
@@ -312,7 +327,7 @@ void TcpConnection::close() {
         op->set_error(closed_error());
         network_.runtime.ready(*op);
     }
-    network_.connections.fetch_sub(1, std::memory_order_relaxed);
+    network_.remove_connection(listener_);
     network_.runtime.reactor().remove(descriptor_, *this);
     if (job_ != nullptr && !take_job_back()) {
         ::shutdown(descriptor_,
@@ -332,16 +347,17 @@ std::unique_ptr<DetachedStream> TcpConnection::detach() {
           "a stream moves between operations");
     if (closed_ || torn_ || job_ != nullptr || reads_to_the_end_) return nullptr;
     closed_ = true;
-    network_.connections.fetch_sub(1, std::memory_order_relaxed);
+    network_.remove_connection(listener_);
     network_.runtime.reactor().remove(descriptor_, *this);
-    return std::make_unique<DetachedSocket>(descriptor_, std::move(tls_));
+    return std::make_unique<DetachedSocket>(descriptor_, std::move(tls_), listener_);
 }
 
 std::unique_ptr<Stream> make_tcp_stream(ShardNetwork& network,
                                         int descriptor,
-                                        std::unique_ptr<TlsSession> tls) {
+                                        std::unique_ptr<TlsSession> tls,
+                                        ListenerLoad listener) {
     return std::make_unique<TcpStream>(
-        std::make_shared<TcpConnection>(network, descriptor, std::move(tls)));
+        std::make_shared<TcpConnection>(network, descriptor, std::move(tls), std::move(listener)));
 }
 
 }  // namespace ottla::io

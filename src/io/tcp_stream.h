@@ -18,6 +18,7 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
+#include <vector>
 
 #include "io/io_threads.h"
 #include "io/options.h"
@@ -29,6 +30,9 @@
 
 namespace ottla::io {
 
+/// How many of one listener's connections each shard has. Null for an outgoing connection.
+using ListenerLoad = std::shared_ptr<std::vector<std::atomic<size_t>>>;
+
 /// What the connections of one shard share.
 struct ShardNetwork {
     ShardNetwork(RuntimeLoop& loop,
@@ -37,12 +41,15 @@ struct ShardNetwork {
                  size_t block_bytes,
                  SocketBuffers sizes)
         : runtime(loop), sends(threads.sends()), home(home), receive(block_bytes), buffers(sizes) {}
+    void add_connection(const ListenerLoad& listener);
+    void remove_connection(const ListenerLoad& listener);
+
     RuntimeLoop& runtime;
     IoQueue& sends;
     IoHome& home;
     ReceiveBuffer receive;
     const SocketBuffers buffers;
-    std::atomic<size_t> connections{0};  ///< Open or on their way here: what "least loaded" means.
+    std::atomic<size_t> connections{0};  ///< Open or on their way here.
 };
 
 /// `option`: SO_SNDBUF or SO_RCVBUF. Does nothing without `bytes`.
@@ -53,8 +60,11 @@ class TcpConnection final : public std::enable_shared_from_this<TcpConnection>,
                             public OpOwner,
                             private Reactor::Watcher {
 public:
-    /// Takes over a connected, non-blocking descriptor, already counted in `network.connections`.
-    TcpConnection(ShardNetwork& network, int descriptor, std::unique_ptr<TlsSession> tls);
+    /// Takes over a connected, non-blocking descriptor, already counted by `add_connection`.
+    TcpConnection(ShardNetwork& network,
+                  int descriptor,
+                  std::unique_ptr<TlsSession> tls,
+                  ListenerLoad listener);
     ~TcpConnection();
 
     void start(ReadOp& op);
@@ -90,6 +100,7 @@ private:
     void close_socket();
 
     ShardNetwork& network_;
+    const ListenerLoad listener_;
     int descriptor_;
     Endpoint local_;
     Endpoint peer_;
@@ -129,9 +140,10 @@ private:
     std::shared_ptr<TcpConnection> connection_;
 };
 
-/// A stream over a connected descriptor that the caller has counted in `network.connections`.
+/// A stream over a connected descriptor that the caller has counted by `add_connection`.
 std::unique_ptr<Stream> make_tcp_stream(ShardNetwork& network,
                                         int descriptor,
-                                        std::unique_ptr<TlsSession> tls = {});
+                                        std::unique_ptr<TlsSession> tls = {},
+                                        ListenerLoad listener = {});
 
 }  // namespace ottla::io

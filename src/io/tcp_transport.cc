@@ -136,7 +136,7 @@ Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
         CO_TRY_STATUS(co_await shake_hands(*session, socket, deadline));
     }
     socket.release();
-    network_.connections.fetch_add(1, std::memory_order_relaxed);
+    network_.add_connection(nullptr);
     co_return make_tcp_stream(network_, descriptor, std::move(session));
 }
 

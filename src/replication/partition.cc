@@ -177,7 +177,8 @@ std::expected<Appended, AppendRefusal> Partition::append_as_leader(const AppendA
     ProduceRules rules = config_.rules;
     rules.zstd_allowed = ask.zstd_allowed;
     rules.origin = ask.origin;
-    auto batch = validate_produced(ask.records.value_or(Buffer{}), rules, now, codecs);
+    const Buffer none;
+    auto batch = validate_produced(ask.records ? *ask.records : none, rules, now, codecs);
     if (!batch) {
         const bool unasked = batch.error().before_log || hides_log_start(batch.error().error.code);
         AppendRefusal why = refusal(std::move(batch.error().error));
@@ -192,7 +193,7 @@ std::expected<Appended, AppendRefusal> Partition::append_as_leader(const AppendA
             refusal({ErrorCode::invalid_txn_state,
                      "the producer has no ongoing transaction on this partition"}));
     }
-    return store(batch->bytes.span(), batch->restamp);
+    return store(batch->bytes.span(), batch->restamp, now);
 }
 
 std::expected<Appended, AppendRefusal> Partition::append_marker(const TransactionMarker& marker,
@@ -210,19 +211,21 @@ std::expected<Appended, AppendRefusal> Partition::append_marker(const Transactio
     if (config_.rules.timestamp_type == TimestampType::log_append_time) {
         restamp = Restamp{TimestampType::log_append_time, now};
     }
-    auto stored = store(batch.span(), restamp);
+    auto stored = store(batch.span(), restamp, now);
     if (stored) admissions_.ended(marker);
     return stored;
 }
 
 std::expected<Appended, AppendRefusal> Partition::store(std::span<const std::byte> batch,
-                                                        const std::optional<Restamp>& restamp) {
+                                                        const std::optional<Restamp>& restamp,
+                                                        WallTime now) {
     CHECK(replicas_.is_leading() && replicas_.epoch() == leadership_.epoch,
           "only the leader of the current epoch assigns offsets");
     const storage::AppendRequest request{.batch = batch,
                                          .mode = storage::AppendMode::leader,
                                          .leader_epoch = leadership_.epoch,
-                                         .restamp = restamp};
+                                         .restamp = restamp,
+                                         .now = now};
     auto stored = log_.append(request);
     if (!stored) return std::unexpected(refusal(std::move(stored.error())));
     if (repeats_ended_transaction(log_, BatchView(batch), *stored)) {

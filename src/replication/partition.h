@@ -310,7 +310,8 @@ private:
     [[nodiscard]] AppendRefusal refusal(Error error) const;
     [[nodiscard]] std::expected<void, AppendRefusal> check_append(int16_t acks) const;
     std::expected<Appended, AppendRefusal> store(std::span<const std::byte> batch,
-                                                 const std::optional<Restamp>& restamp);
+                                                 const std::optional<Restamp>& restamp,
+                                                 WallTime now);
     void act(const ReplicaSet::Effects& effects);
     Task<Result<storage::CommittedSlice>> read(FetchAsk ask, Offset upper);
     Task<Result<storage::TimestampedOffset>> find_timestamp(int64_t timestamp,

@@ -63,8 +63,6 @@ public:
     Call(const Call&) = delete;
     Call& operator=(const Call&) = delete;
     virtual ~Call() = default;
-    static void* operator new(size_t bytes) { return allocate_frame(bytes); }
-    static void operator delete(void* call, size_t bytes) noexcept { free_frame(call, bytes); }
 
     /// Creates the handler's task. A result instead: the request is malformed or not authorized.
     virtual std::optional<Answer> prepare(const Context& context, Buffer body) = 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A consumer with a fetch session (KIP-227) at a whole broker: what travels, what waits, and what wakes it.
-// covers features/fetch/standing_poll features/fetch/shard_watches
+// covers features/fetch/standing_poll features/fetch/shard_watch features/fetch/shard_watches
 #include "protocol/delete_records.h"
 #include "protocol/delete_topics.h"
 #include "tests/broker/broker_world.h"
@@ -261,6 +261,37 @@ TEST_F(TailingTest, RecordsThatCameBetweenTwoFetchesAreToldAtOnce) {
     EXPECT_LT(world_.now() - before, 100ms);
     EXPECT_EQ(ends_of(response), (std::array<int64_t, 4>{0, 1, 0, 0}));
     EXPECT_EQ(records_of(response).at(1), Values{"a"});
+}
+
+TEST_F(TailingTest, AFetchHasTheRecordsOfEveryShardThatWereAcknowledgedBeforeIt) {
+    for (int64_t end = 0; end < 20; ++end) {
+        (void)ask(*raw_, 13, from({end, end, end, end}, 10));
+        for (int32_t partition = 0; partition < 4; ++partition) produce(partition, "v");
+        const FetchResponse response = ask(*raw_, 13, from({end, end, end, end}));
+        for (int32_t i = 0; i < 4; ++i) EXPECT_EQ(records_of(response).at(i), Values{"v"});
+    }
+}
+
+TEST_F(TailingTest, BatchesOfAnySizeEndTheWaitWithinMaxBytes) {
+    std::array<int64_t, 4> ends{};
+    for (const size_t bytes : {10UZ, 1900UZ, 3000UZ, 50'000UZ}) {
+        for (const int32_t max_bytes : {1, 1 << 20}) {
+            for (const int32_t partition : {0, 1}) {
+                const std::string value(bytes, 'v');
+                FetchRequest request = from(ends);
+                request.max_bytes = max_bytes;
+                const FetchResponse response = ask_during(13, request, [&] {
+                    // Two batches of one partition in one commit.
+                    auto both = produce_request(13, "", id_, partition, batch_of({value}));
+                    both.topic_data.at(0).partition_data.push_back({partition, batch_of({value})});
+                    (void)ask(*writer_, 13, both);
+                });
+                ends.at(static_cast<size_t>(partition)) += 2;
+                EXPECT_EQ(ends_of(response), ends);
+                EXPECT_EQ(records_of(response).at(partition), Values(max_bytes == 1 ? 1 : 2, value));
+            }
+        }
+    }
 }
 
 TEST_F(TailingTest, AnErrorIsToldAtOnce) {

@@ -71,15 +71,16 @@ class DirectWrites(Case):
 class SystemCalls(Case):
     RECORDS = 500
 
-    def calls_per_record(self, broker):
+    def calls_per_record(self, broker, partitions=1):
         """Of a producer that sends one record at a time to a consumer that waits for each."""
         producer, consumer = self.connect(broker), self.connect(broker)
-        producer.create_topic("t", 1)
+        producer.create_topic("t", partitions)
+        idle = b"".join(struct.pack(">iqqi", index, 0, -1, 1 << 20) for index in range(1, partitions))
 
         def relay(offsets):
             for offset in offsets:
                 body = struct.pack(">iiiibi", -1, 30000, 1, 1 << 20, 0, 1) + text("t")
-                consumer.send(1, 6, body + struct.pack(">iiqqi", 1, 0, offset, -1, 1 << 20))
+                consumer.send(1, 6, body + struct.pack(">iiqqi", partitions, 0, offset, -1, 1 << 20) + idle)
                 self.assertEqual(producer.produce("t", SMALL), (0, offset))
                 self.assertIn(b"one record", consumer.receive()[1])
 
@@ -101,7 +102,13 @@ class SystemCalls(Case):
             calls = self.calls_per_record(broker)
         self.assertLessEqual(calls["total"], 12 if "io_uring_enter" in calls else 17, calls)
 
-    def test_the_same_without_io_uring(self):
+    def test_a_shard_without_records_is_woken_once_for_each_fetch(self):
+        with Broker("ottla.shards=4") as broker:
+            calls = self.calls_per_record(broker, partitions=4)
+        # Each wake-up is a write to an eventfd. Without io_uring, the journal's thread adds one.
+        self.assertLess(calls["write"], 5.5 if "io_uring_enter" in calls else 6.5, calls)
+
+    def test_a_record_without_io_uring(self):
         with Watched("ottla.io.uring.enable=false") as broker:
             calls = self.calls_per_record(broker)
         self.assertNotIn("io_uring_enter", calls)

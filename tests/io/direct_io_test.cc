@@ -2,7 +2,7 @@
 // Direct writes without staging, through io_uring and through threads; and sending from the page cache.
 #include <gtest/gtest.h>
 
-#include "io/sector_alignment.h"
+#include "io/block_alignment.h"
 #include "tests/io/tcp_pair.h"
 #include "tests/sim/random.h"
 
@@ -10,7 +10,7 @@ namespace ottla::io::test {
 
 namespace {
 
-/// Whole blocks in pieces of any size, of which every other lies at its position modulo the sector size.
+/// Whole blocks in pieces of any size, of which every other lies at its position modulo the block size.
 Chain scattered_blocks(uint32_t seed) {
     sim::Random random(seed);
     Chain bytes;
@@ -18,7 +18,7 @@ Chain scattered_blocks(uint32_t seed) {
     while (bytes.size() < total) {
         const size_t size = std::min<size_t>(total - bytes.size(), 1 + random.next() % 40'000);
         const size_t offset =
-            (bytes.size() + (random.next() % 2 == 0 ? 0 : random.next())) % kSectorSize;
+            (bytes.size() + (random.next() % 2 == 0 ? 0 : random.next())) % kDirectAlignment;
         const BlockRef block = make_block(offset + size, kDirectAlignment);
         std::ranges::copy(pattern(size, static_cast<uint32_t>(random.next())).span(),
                           block->data() + offset);
@@ -27,24 +27,24 @@ Chain scattered_blocks(uint32_t seed) {
     return bytes;
 }
 
-TEST(SectorAlignment, KeepsTheBytesAndAlignsEveryPiece) {
+TEST(BlockAlignment, KeepsTheBytesAndAlignsEveryPiece) {
     for (uint32_t seed = 1; seed <= 200; ++seed) {
         const Chain bytes = scattered_blocks(seed);
-        const Chain aligned = align_to_sectors(bytes, bytes.size()).value_or(Chain());
+        const Chain aligned = align_to_blocks(bytes, bytes.size()).value_or(Chain());
         ASSERT_EQ(aligned, bytes) << seed;
         for (const Buffer& piece : aligned.pieces()) {
-            ASSERT_EQ(reinterpret_cast<uintptr_t>(piece.data()) % kSectorSize, 0U) << seed;
-            ASSERT_EQ(piece.size() % kSectorSize, 0U) << seed;
+            ASSERT_EQ(reinterpret_cast<uintptr_t>(piece.data()) % kDirectAlignment, 0U) << seed;
+            ASSERT_EQ(piece.size() % kDirectAlignment, 0U) << seed;
         }
     }
 }
 
-TEST(SectorAlignment, CopiesOnlyTheSectorsWherePlacedPiecesMeet) {
+TEST(BlockAlignment, CopiesOnlyTheBlocksWherePlacedPiecesMeet) {
     const BlockRef block = make_block(200'000, kDirectAlignment);
     Chain bytes(Buffer{block, 0, 65'000});
-    bytes.append(Buffer{block, 65'000 + 2 * kSectorSize, 131'072 - 65'000});
-    EXPECT_TRUE(align_to_sectors(bytes, kSectorSize));
-    EXPECT_FALSE(align_to_sectors(bytes, kSectorSize - 1));
+    bytes.append(Buffer{block, 65'000 + 2 * kDirectAlignment, 131'072 - 65'000});
+    EXPECT_TRUE(align_to_blocks(bytes, kDirectAlignment));
+    EXPECT_FALSE(align_to_blocks(bytes, kDirectAlignment - 1));
 }
 
 Task<Status> write_synced(File& file, uint64_t position, Chain bytes) {

@@ -7,6 +7,7 @@
 #include <set>
 #include <vector>
 
+#include "io/mailbox.h"
 #include "tests/io/with_backend.h"
 
 namespace ottla::io::test {
@@ -14,6 +15,24 @@ namespace {
 
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
+
+TEST(Mailbox, ALazyMessageKeepsItsOrderAndLeavesTheWakeUpToTheNextOne) {
+    struct Empty final : Message {
+        void run(Runtime& /*here*/) override {}
+    };
+    std::array<Empty, 4> messages;
+    Mailbox mailbox;
+    ASSERT_TRUE(mailbox.prepare_to_sleep());
+    mailbox.push_lazily(messages[0]);
+    EXPECT_TRUE(mailbox.push(messages[1]));
+    mailbox.push_lazily(messages[2]);
+    EXPECT_FALSE(mailbox.push(messages[3]));
+    size_t count = 0;
+    mailbox.drain([&](Message& message) { EXPECT_EQ(&message, &messages.at(count++)); });
+    EXPECT_EQ(count, messages.size());
+    mailbox.push_lazily(messages[0]);
+    EXPECT_FALSE(mailbox.prepare_to_sleep());
+}
 
 struct SleepLog {
     std::vector<int> order;

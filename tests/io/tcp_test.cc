@@ -486,6 +486,22 @@ TEST(TcpListener, AConnectionOfANodeGoesToTheShardThatItCameFrom) {
     process.run(follows_ports(process));
 }
 
+Task<int> ignores_other_connections(Process& process) {
+    std::vector<Pair> others;
+    while (others.size() < 20) others.push_back(co_await connected(process.on(0)));
+    ThreeSeats seats(process);
+    co_await seats.listen(true);
+    seats.connect(6, 0, 1);
+    seats.connect(3, 0, 3);
+    co_await seats.expect_and_stop({5, 2, 2});
+    co_return 0;
+}
+
+TEST(TcpListener, OutgoingConnectionsAndThoseOfOtherListenersDoNotCountAsLoad) {
+    Process process(3);
+    process.run(ignores_other_connections(process));
+}
+
 Task<int> keeps_balance(Process& process) {
     ThreeSeats seats(process);
     co_await seats.listen(true);

@@ -23,6 +23,8 @@
 
 namespace ottla::sim {
 
+inline constexpr size_t kSectorSize = 512;
+
 /// How much of what is unsynced outlives a power cut.
 struct Survival {
     enum class Kind : uint8_t { nothing, everything, some };

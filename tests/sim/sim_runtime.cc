@@ -75,7 +75,23 @@ void SimRuntime::submit(ShardIndex target, Message& message) {
     CHECK(target.value() < home_.shards.size(), "no such shard");
     SimRuntime& there = *home_.shards[target.value()];
     there.inbox_[shard_.value()].push_back(message);
+    there.release_lazy_messages();
     schedule_delivery(there);
+}
+
+/// One in three finds its target asleep, until another message or a timer wakes it.
+void SimRuntime::submit_lazily(ShardIndex target, Message& message) {
+    constexpr Duration kMaxSleep = std::chrono::seconds(1);
+    if (home_.dead || ++lazy_messages_ % 3 != 0) return submit(target, message);
+    SimRuntime& there = *home_.shards[target.value()];
+    there.inbox_[shard_.value()].push_back(message);
+    there.lazy_senders_.push_back(this);
+    home_.world.schedule(home_.world.now() + kMaxSleep, EventKind::message,
+                         [&there] { there.release_lazy_messages(); });
+}
+
+void SimRuntime::release_lazy_messages() {
+    for (SimRuntime* sender : std::exchange(lazy_senders_, {})) sender->schedule_delivery(*this);
 }
 
 void SimRuntime::schedule_delivery(SimRuntime& target) {

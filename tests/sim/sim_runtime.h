@@ -54,6 +54,7 @@ public:
     void ready(Op& op) override;
     void start_timer(Op& op, Instant deadline) override;
     void submit(ShardIndex target, Message& message) override;
+    void submit_lazily(ShardIndex target, Message& message) override;
     void cancel(Op& op) noexcept override;
 
     [[nodiscard]] World& world() const { return home_.world; }
@@ -71,6 +72,7 @@ public:
 private:
     void deliver(uint32_t from);
     void schedule_delivery(SimRuntime& target);
+    void release_lazy_messages();
 
     Incarnation& home_;
     const ShardIndex shard_;
@@ -79,6 +81,9 @@ private:
     OpList never_;                         ///< timers without a deadline
     OpList held_;
     std::vector<uint32_t> held_messages_;  ///< senders whose delivery fell due while paused
+    /// One for each message in `inbox_` whose delivery is not scheduled yet.
+    std::vector<SimRuntime*> lazy_senders_;
+    uint64_t lazy_messages_ = 0;
 };
 
 }  // namespace ottla::sim

@@ -31,6 +31,7 @@ storage::StorageSettings small_settings() {
     settings.checkpoint_interval = std::chrono::milliseconds(40);
     settings.flush_delay = std::chrono::milliseconds(3);
     settings.flush_piece_bytes = size_t{8} << 10U;
+    settings.aligned_batch_min_bytes = size_t{6} << 10U;
     settings.direct_least_bytes = size_t{4} << 10U;
     settings.sync_all_above = 2;
     settings.retention_check_interval = std::chrono::milliseconds(25);

@@ -79,7 +79,7 @@ IMPURE = {
         "stop_token", "random", "iostream", "fstream", "filesystem", "regex", "unistd.h", "fcntl.h",
         "pthread.h", "signal.h", "csignal", "poll.h", "netdb.h", "dirent.h", "ctime", "time.h")
 }
-IMPURE["atomic"] = _OUTER + ("include/ottla/buffer.h", "src/base/frame_pool", "src/base/metrics",
+IMPURE["atomic"] = _OUTER + ("include/ottla/buffer.h", "src/base/metrics",
                              "include/ottla/metrics.h")
 IMPURE["sys/auxv.h"] = ("src/base/crc32c.cc",)  # It asks which instructions the processor has.
 IMPURE["ctime"] = _OUTER + ("tests/sim/sim_main.cc",)  # It times runs from outside.

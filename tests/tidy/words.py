@@ -27,9 +27,9 @@ BANNED = [
     (r"\bstd\s*::\s*(async|future|promise|packaged_task|call_once|once_flag)\b", _SHELL,
      "Task, Event and when_all of include/ottla"),
     (r"\bstd\s*::\s*atomic\w*\b",
-     _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics", "src/base/frame_pool"),
+     _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics"),
      "shards share nothing: no atomics outside src/io, buffer counts and metrics"),
-    (r"\bthread_local\b", ("src/base/frame_pool", "src/io/"), "pass the object: no thread_local but the frame pool"),
+    (r"\bthread_local\b", ("src/base/allocation_cache", "src/io/", "tests/io/"), "pass the object instead"),
     (r"\b(secure_)?getenv\s*\(", _SHELL + ("tests/raft/",), "configuration is read in src/app and passed down"),
     (r"(?<![\w.>:])(?:::)?\s*\b(pread|pwrite|preadv2?|pwritev2?|fsync|fdatasync|ftruncate|fallocate|mmap|munmap|"
      r"epoll_\w+|socket|recvmsg|sendmsg|sendfile|syscall|ioctl|fcntl)\s*\(", _SHELL,
@@ -51,7 +51,7 @@ BANNED = [
     (r"\bcatch\s*\(", ("src/io/", "src/app/", "src/base/log", "src/features/telemetry/otlp", "tests/", "bench/"),
      "only third parties throw; catch them where they are called"),
     (r"\bshrink_to_fit\b", (), "it does nothing without exceptions: use base/capacity.h"),
-    (r"\bthrow\b", ("src/io/", "bench/"), "errors are values: return Error"),
+    (r"\bthrow\b", ("src/base/allocation_cache", "src/io/", "bench/"), "errors are values: return Error"),
 ]
 _BANNED = [(re.compile(pattern), allowed, instead) for pattern, allowed, instead in BANNED]
 

@@ -28,7 +28,7 @@ void configure_backend(io::BackendOptions& options,
         .outgoing_receive =
             socket_buffer_size(settings, setting::kReplicaSocketReceiveBufferBytes)};
     options.files = {.uses_io_uring = settings.flag(setting::kOttlaIoUringEnable),
-                     .reads_into_huge_pages = plan.uses_huge_pages,
+                     .uses_huge_pages = plan.uses_huge_pages,
                      .reads_yield_to_commits = settings.flag(setting::kOttlaReadThrottleEnable)};
 }
 

@@ -2,7 +2,6 @@
 #include "features/fetch/partition_reader.h"
 
 #include <algorithm>
-#include <memory>
 
 #include "contracts/replica_status.h"
 #include "shard/partition_table.h"
@@ -83,27 +82,15 @@ bool PartitionReader::take_first_views(const FetchCaller& caller,
     return true;
 }
 
-Task<ParkResult> PartitionReader::park(FetchCaller caller,
-                                       std::vector<WatchedPartition> watched,
-                                       size_t missing_bytes,
-                                       Instant deadline,
-                                       uint64_t ticket) {
-    ParkResult result;
-    if (!take_first_views(caller, watched, result.first_views)) co_return ParkResult();
-    replication::FetchWaiter waiter(runtime());
-    waiter.set_missing(missing_bytes);
-    const auto watches = std::make_unique<replication::FetchWatch[]>(watched.size());
+std::vector<replication::FetchWatch> PartitionReader::watch(
+    const std::vector<WatchedPartition>& watched, replication::FetchWaiter& waiter) const {
+    std::vector<replication::FetchWatch> watches(watched.size());
     for (size_t i = 0; i < watched.size(); ++i) {
         watches[i].waiter = &waiter;
         replication::Partition* const partition = partitions_.find(watched[i].partition.key);
         if (partition == nullptr || !partition->watch(watches[i], *watched[i].seen)) waiter.stir();
     }
-    watched = std::vector<WatchedPartition>();  // Not held while it waits.
-    add_waiter(ticket, waiter);
-    co_await waiter.park(deadline);
-    remove_waiter(ticket);
-    result.has_update = waiter.has_news();
-    co_return result;
+    return watches;
 }
 
 Task<Status> PartitionReader::cancel(uint64_t ticket) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // PartitionReader: the part of a fetch that runs on the shard that owns its partitions. Every read of a
-// consumer or a follower goes through `read_one`, and every fetch that waits here has a
-// replication::FetchWaiter that `cancel` finds by its ticket.
+// consumer or a follower goes through `read_one`. A follower's session that waits here has a
+// replication::FetchWaiter that `cancel` finds by its ticket; other fetches wait in a ShardWatch.
 #pragma once
 
 #include <map>
@@ -28,14 +28,6 @@ struct WatchedPartition {
     std::optional<replication::FetchView> seen;
 };
 
-struct ParkResult {
-    /// False: all partitions are as they were seen.
-    bool has_update = true;
-    /// For partitions that were not seen before: their state, without records. Empty if one of them had
-    /// something to report at once.
-    std::vector<replication::FetchAnswer> first_views;
-};
-
 class PartitionReader final : public Sharded {
 public:
     PartitionReader(const Services& services, ReplicaStatus& replicas)
@@ -53,28 +45,22 @@ public:
                                                      std::vector<FetchPartition> wanted,
                                                      size_t max_bytes,
                                                      bool may_exceed);
-    /// Waits until the partitions have gained `missing_bytes` together, one has changed in another way, the
-    /// deadline passes, or the ticket is cancelled.
-    Task<ParkResult> park(FetchCaller caller,
-                          std::vector<WatchedPartition> watched,
-                          size_t missing_bytes,
-                          Instant deadline,
-                          uint64_t ticket);
+    /// Fills in `seen`. False: a partition has something to report already.
+    bool take_first_views(const FetchCaller& caller,
+                          std::vector<WatchedPartition>& watched,
+                          std::vector<replication::FetchAnswer>& views) const;
+    /// `waiter` hears of the partitions while the result lives. It is due at once if one is not as seen.
+    std::vector<replication::FetchWatch> watch(const std::vector<WatchedPartition>& watched,
+                                               replication::FetchWaiter& waiter) const;
     /// The call with this ticket has arrived before, since messages between two shards keep their order.
     Task<Status> cancel(uint64_t ticket);
 
-    /// For fetches that wait with watches of their own.
     void add_waiter(uint64_t ticket, replication::FetchWaiter& waiter) {
         waiters_[ticket] = &waiter;
     }
     void remove_waiter(uint64_t ticket) { waiters_.erase(ticket); }
 
 private:
-    /// Fills in `seen`. False: a partition has something to report already.
-    bool take_first_views(const FetchCaller& caller,
-                          std::vector<WatchedPartition>& watched,
-                          std::vector<replication::FetchAnswer>& views) const;
-
     PartitionTable& partitions_;
     ReplicaStatus& replicas_;
     std::map<uint64_t, replication::FetchWaiter*> waiters_;

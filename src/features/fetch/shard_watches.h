@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // ShardWatches: the partitions of one fetch, watched on the shards that own them.
 //
-// Invariant: it is not destroyed while a shard still watches: each has reported, or `disarm` has returned.
+// Invariant: it is not destroyed before each shard has reported, `disarm` has returned, or it is abandoned.
 // Belongs to the shard of the connection.
 #pragma once
 
-#include <set>
-#include <utility>
+#include <memory>
 #include <vector>
 
-#include "features/fetch/partition_reader.h"
+#include "features/fetch/shard_watch.h"
 #include "server/by_owner.h"
 
 namespace ottla::server {
@@ -18,41 +17,36 @@ using Watched = ByOwner<broker::WatchedPartition>;
 
 class ShardWatches {
 public:
+    struct Shard {
+        std::shared_ptr<broker::ShardWatch> watch;
+        /// Of its partitions, in order.
+        std::vector<Place> places;
+    };
+
     explicit ShardWatches(broker::PartitionReader& reader)
         : reader_(reader), changed_(reader.runtime()) {}
     ShardWatches(const ShardWatches&) = delete;
     ShardWatches& operator=(const ShardWatches&) = delete;
 
-    /// Once. A shard reports when it has gained its share of the `missing` bytes (0: anything), when one of its
-    /// partitions changed in another way, or at the deadline.
-    void arm(const broker::FetchCaller& caller, Watched watched, size_t missing, Instant deadline);
-    /// Returns when no shard watches any more.
+    /// Once. Each shard waits for its share of the missing bytes.
+    void arm(const broker::FetchCaller& caller, Watched watched, broker::WatchOptions options);
+    /// Returns when all shards have reported.
     Task<> disarm();
+    /// Gives up the missing reports, without waking a shard. False if one has not yet confirmed its
+    /// watch: it may have records that were acknowledged before the fetch arrived.
+    bool try_abandon();
 
-    [[nodiscard]] bool is_armed() const { return !armed_.empty(); }
+    [[nodiscard]] bool is_armed() const;
     /// A shard has reported that its partitions are not as they were seen.
-    [[nodiscard]] bool has_update() const { return !updated_.empty(); }
-    [[nodiscard]] bool has_update(ShardIndex owner) const { return updated_.contains(owner); }
-    /// ParkResult::first_views of all shards.
-    std::vector<std::pair<Place, replication::FetchAnswer>> take_first_views() {
-        return std::move(first_views_);
-    }
+    [[nodiscard]] bool has_update() const;
+    [[nodiscard]] const std::vector<Shard>& shards() const { return shards_; }
     /// The next report.
     Event::WaitOp wait() { return changed_.wait(); }
 
 private:
-    Task<> watch_on(ShardIndex owner,
-                    broker::FetchCaller caller,
-                    Watched::Group group,
-                    size_t missing,
-                    Instant deadline);
-
     broker::PartitionReader& reader_;
     Event changed_;
-    uint64_t ticket_ = 0;
-    std::set<ShardIndex> armed_;
-    std::set<ShardIndex> updated_;
-    std::vector<std::pair<Place, replication::FetchAnswer>> first_views_;
+    std::vector<Shard> shards_;
 };
 
 }  // namespace ottla::server

@@ -31,10 +31,15 @@ size_t ShardedFetch::wanted_bytes(size_t max_bytes) const {
 // Each shard keeps to the limit by itself. What they found together is held against it afterwards, in the
 // order of the items: the first batch always goes, and later partitions wait for the next fetch.
 Task<> ShardedFetch::read(size_t max_bytes, bool may_exceed) {
+    if (max_bytes < broker::ShardWatch::kMaxReportedBytes) reported_.clear();
+    for (auto& [index, result] : std::exchange(reported_, {})) {
+        items_[index].result = std::move(result);
+        items_[index].is_current = true;
+    }
     ByOwner<broker::FetchPartition> wanted;
     for (size_t i = 0; i < items_.size(); ++i) {
         const Item& item = items_[i];
-        if (item.is_readable && !item.is_unchanged)
+        if (item.is_readable && !item.is_current)
             wanted.add(owner_of(item), item.partition, {.partition = i});
     }
     auto work = [caller = caller_, max_bytes, may_exceed](
@@ -61,9 +66,9 @@ Task<> ShardedFetch::read(size_t max_bytes, bool may_exceed) {
 bool ShardedFetch::has_more(const Item& item) const {
     const broker::FetchPosition& position = item.partition.position;
     // A throttled follower is given nothing although there are records.
-    return item.result.has_more || (!caller_.is_follower() && item.is_readable &&
-                                    item.result.records.empty() && position.max_bytes > 0 &&
-                                    !item.is_unchanged && position.from < item.result.readable_end);
+    return item.result.has_more ||
+           (!caller_.is_follower() && item.is_readable && item.result.records.empty() &&
+            position.max_bytes > 0 && !item.is_current && position.from < item.result.readable_end);
 }
 
 broker::FetchProgress ShardedFetch::progress() const {
@@ -105,22 +110,38 @@ Task<bool> ShardedFetch::park(size_t missing_bytes, Instant deadline) {
         item.result.records = Chain();  // They are read again after the wait.
     }
     ShardWatches watches(reader_);
-    watches.arm(caller_, watched(), missing_bytes, deadline);
+    // A follower's read is also its report.
+    const bool reads_all = had_records || caller_.is_follower();
+    // Otherwise the shards that have not reported may have records that count towards min_bytes.
+    const bool takes_first_update = missing_bytes <= 1 && !reads_all;
+    watches.arm(caller_, watched(), {missing_bytes, deadline, takes_first_update});
     while (watches.is_armed() && !watches.has_update() && !context_.session.is_gone) {
         auto report = watches.wait();
         auto gone = context_.session.gone.wait();
         (void)co_await when_any(report, gone);
     }
-    if (watches.is_armed()) co_await watches.disarm();
-
-    auto views = watches.take_first_views();
-    was_at_end_ = has_results_ ? !had_records : views.size() == items_.size();
-    for (auto& [place, view] : views) items_[place.partition].result = std::move(view);
+    if (!takes_first_update || !watches.try_abandon()) co_await watches.disarm();
+    const size_t first_views = take_reports(watches, reads_all);
+    was_at_end_ = has_results_ ? !had_records : first_views == items_.size();
     has_results_ = true;
-    // A follower's read is also its report.
-    const bool reads_all = had_records || caller_.is_follower();
-    for (Item& item : items_) item.is_unchanged = !reads_all && !watches.has_update(owner_of(item));
     co_return watches.has_update() || had_records;
+}
+
+size_t ShardedFetch::take_reports(const ShardWatches& watches, bool reads_all) {
+    size_t first_views = 0;
+    for (const auto& [watch, places] : watches.shards()) {
+        auto views = watch->take_first_views();
+        auto results = watch->take_results();
+        first_views += views.size();
+        if (!results.empty()) context_.session.affinity.note_call(watch->owner());
+        for (size_t i = 0; i < places.size(); ++i) {
+            const size_t index = places[i].partition;
+            if (!views.empty()) items_[index].result = std::move(views[i]);
+            if (!results.empty()) reported_.emplace_back(index, std::move(results[i]));
+            items_[index].is_current = !reads_all && !watch->has_update();
+        }
+    }
+    return first_views;
 }
 
 }  // namespace ottla::server

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // ShardedFetch: the FetchSet of one request whose partitions may lie on any shard. A read goes to every
 // owning shard once, to all at the same time. A parked fetch waits on every shard for its share of the
-// missing bytes; the first report ends all waits, and only the shards that reported are read again.
+// missing bytes; the first report ends all waits, and only the shards that reported are read again,
+// unless the report has brought the records (shard_watch.h).
 //
 // It holds no records while it is parked. Belongs to the shard of the connection.
 #pragma once
@@ -21,8 +22,8 @@ public:
         replication::FetchAnswer result;
         /// False: `result` is an error that needed no shard.
         bool is_readable = false;
-        /// `result` has no records, and its shard has just seen that it still holds.
-        bool is_unchanged = false;
+        /// `result` needs no read: its shard has confirmed or reported it during the last wait.
+        bool is_current = false;
     };
     /// What is known before the first read.
     enum class Start : uint8_t {
@@ -55,6 +56,8 @@ public:
     Task<bool> park(size_t missing_bytes, Instant deadline) override;
 
 private:
+    /// Returns the number of first views.
+    size_t take_reports(const ShardWatches& watches, bool reads_all);
     [[nodiscard]] bool has_more(const Item& item) const;
     [[nodiscard]] ShardIndex owner_of(const Item& item) const {
         return reader_.router().owner_of(item.partition.key);
@@ -64,6 +67,8 @@ private:
     broker::PartitionReader& reader_;
     const broker::FetchCaller caller_;
     std::vector<Item> items_;
+    /// Results that came with reports, by item, for the next read.
+    std::vector<std::pair<size_t, replication::FetchAnswer>> reported_;
     bool needs_read_;
     /// False until the results come from a look at the partitions, or from the reader's session.
     bool has_results_;

@@ -52,7 +52,7 @@ void StandingPoll::stand(const FetchContext& context, EmptyPoll poll, const Chai
     wait_ = poll.wait;
     image_end_ = poll.image_end;
     stands_until_ = context.runtime().now() + kStanding;
-    watches_.arm(poll.caller, std::move(poll.watched), 0, stands_until_);
+    watches_.arm(poll.caller, std::move(poll.watched), {.deadline = stands_until_});
 }
 
 void StandingPoll::expect_next_epoch() {

@@ -100,7 +100,9 @@ Produce::Produce(const Services& services,
     frontend.add_apis(*this, server::produce_apis());
 }
 
-AppendOutcome Produce::append_now(const AppendItem& item, const AppendOptions& options) {
+AppendOutcome Produce::append_now(const AppendItem& item,
+                                  const AppendOptions& options,
+                                  WallTime now) {
     replication::Partition* partition = partitions_.find(item.key);
     if (partition == nullptr) {
         const bool soon = partitions_.is_opening(item.key);
@@ -117,7 +119,7 @@ AppendOutcome Produce::append_now(const AppendItem& item, const AppendOptions& o
     }
     replication::AppendAsk params{item.records, options.acks, options.zstd_allowed};
     params.must_be_admitted = metadata_.verifies_transactions();
-    return partition->append_as_leader(params, runtime().wall_time(), codecs_);
+    return partition->append_as_leader(params, now, codecs_);
 }
 
 Task<Status> Produce::append_late(LateAppends::Place place,
@@ -126,7 +128,7 @@ Task<Status> Produce::append_late(LateAppends::Place place,
                                   AppendOutcome& outcome) {
     (void)co_await place.turn().take(1);
     const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
-    outcome = append_now(item, options);
+    outcome = append_now(item, options, runtime().wall_time());
     while (has_to_wait(outcome)) {
         replication::Partition* partition = partitions_.find(item.key);
         if (partition == nullptr)
@@ -138,7 +140,7 @@ Task<Status> Produce::append_late(LateAppends::Place place,
         const std::string directory = partition->log().log_dir();
         limits_.reached(Limit::journal);
         co_await store_.wait_for_room(directory);
-        outcome = append_now(item, options);
+        outcome = append_now(item, options, runtime().wall_time());
     }
     item.records.reset();
     place.turn().give_back(1);
@@ -171,7 +173,7 @@ Task<Status> Produce::append_in_order(AppendItem& item,
                                       AppendOptions options,
                                       AppendOutcome& outcome) {
     const bool queues = late_appends_.has(item.key);
-    if (!queues) outcome = append_now(item, options);
+    if (!queues) outcome = append_now(item, options, runtime().wall_time());
     if (queues || has_to_wait(outcome)) {
         auto late = append_late(late_appends_.join(item.key), item, options, outcome);
         (void)co_await std::move(late);
@@ -222,6 +224,7 @@ Task<Status> Produce::append_entering(EnteringAppends::Place place,
 Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
                                                  AppendOptions options) {
     const Instant deadline = runtime().now() + options.timeout;
+    const WallTime now = runtime().wall_time();
     std::vector<AppendOutcome> outcomes(items.size());
     std::vector<Task<Status>> late;
     std::vector<EnteringItem> entering;
@@ -234,7 +237,7 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
             continue;
         }
         const bool queues = late_appends_.has(item.key);
-        if (!queues) outcomes[i] = append_now(item, options);
+        if (!queues) outcomes[i] = append_now(item, options, now);
         if (queues || has_to_wait(outcomes[i])) {
             late.push_back(append_late(late_appends_.join(item.key), item, options, outcomes[i]));
             continue;

@@ -63,7 +63,7 @@ private:
     };
 
     /// would_block if the log is not open yet or the journal is full; nothing has happened then.
-    AppendOutcome append_now(const AppendItem& item, const AppendOptions& options);
+    AppendOutcome append_now(const AppendItem& item, const AppendOptions& options, WallTime now);
     /// Waits for the earlier appends to this partition, and then for the log and the journal.
     Task<Status> append_late(LateAppends::Place place,
                              AppendItem& item,

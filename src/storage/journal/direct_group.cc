@@ -2,6 +2,7 @@
 #include "storage/journal/direct_group.h"
 
 #include <algorithm>
+#include <cstring>
 #include <string>
 
 #include "records/batch.h"
@@ -45,7 +46,7 @@ size_t encode_with_direct_runs(std::span<const std::byte> payload,
     size_t size = 0;
     const auto write = [&size, into](std::span<const std::byte> bytes) {
         CHECK(bytes.size() <= into.size() - size, "the entries fit");
-        std::ranges::copy(bytes, into.data() + size);
+        std::memcpy(into.data() + size, bytes.data(), bytes.size());
         size += bytes.size();
     };
     for (EntryCursor cursor(payload); !cursor.rest().empty();) {

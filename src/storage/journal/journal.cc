@@ -13,16 +13,17 @@ namespace {
 /// Blocks kept for the next chunk; more go back to the heap.
 constexpr size_t kSpareBlocks = 4;
 
-/// From this size on, a batch is aligned with its position in the segment.
-constexpr size_t kMinAlignedBatch = 8UZ * 1024;
-/// A new huge page can stall a virtual machine for milliseconds, so only a journal that fills a chunk
-/// within this time takes them. Others get chunks of half the size, in ordinary pages.
-constexpr Duration kFastChunk = std::chrono::milliseconds(20);
-
 constexpr FileOp::WriteMode kSyncedWrite{.then_sync = true, .syncs_only_itself = true};
 
-/// Of a batch; a declaration may come with it.
-size_t entry_size(size_t batch_bytes) { return Journal::max_append_size(batch_bytes) + 1024; }
+/// From a huge page, a write is one piece for the disk instead of one for each block. But a new huge
+/// page can stall a virtual machine for milliseconds. So a journal takes them only after a quick
+/// series of large groups, and then reuses them until it is idle.
+bool is_followed_by_huge_page(const Chunk& last, Instant now) {
+    constexpr size_t kLargeGroupBytes = 3 * kJournalBlockBytes;
+    constexpr Duration kMaxFillTime = std::chrono::milliseconds(250);
+    return last.capacity >= kHugePageBytes || (now - last.begun <= kMaxFillTime &&
+                                               last.used >= last.groups.size() * kLargeGroupBytes);
+}
 
 /// Zeros up to the next whole block; returns where that is.
 size_t pad_to_block(std::byte* group, size_t size) {
@@ -74,15 +75,20 @@ Task<Status> Journal::close() {
 // Memory.
 
 size_t Journal::chunk_size_for(size_t entry_bytes) const {
-    const bool is_slow = chunks_.empty() || runtime_.now() - chunks_.back()->begun > kFastChunk;
+    const bool is_busy =
+        !chunks_.empty() && is_followed_by_huge_page(*chunks_.back(), runtime_.now());
     size_t usual = settings_.chunk_bytes;
-    if (usual == kHugePageBytes && is_slow) usual /= 2;
+    if (usual == kHugePageBytes && !is_busy) usual /= 2;
     return std::max(usual, round_up_to_block(kGroupHeaderBytes + entry_bytes));
 }
 
-size_t Journal::max_append_size(size_t batch_bytes) {
-    return kAppendHeaderBytes + batch_bytes + (batch_bytes < kMinAlignedBatch ? 0 : kSectorSize);
+size_t Journal::max_append_size(size_t batch_bytes) const {
+    const bool is_aligned = batch_bytes >= settings_.aligned_batch_min_bytes;
+    return kAppendHeaderBytes + batch_bytes + (is_aligned ? kDirectAlignment : 0);
 }
+
+/// Of a batch; a declaration may come with it.
+size_t Journal::entry_size(size_t batch_bytes) const { return max_append_size(batch_bytes) + 1024; }
 
 /// The last chunk may get more groups.
 size_t Journal::pinned_bytes() {
@@ -255,8 +261,8 @@ Journal::Place Journal::add_append(uint64_t instance,
                                    size_t batch_bytes) {
     JournalGroup& group = open_group(max_append_size(batch_bytes));
     std::byte* head = extend(group, kAppendHeaderBytes);
-    const size_t padding =
-        batch_bytes < kMinAlignedBatch ? 0 : (position - group.end) % kSectorSize;
+    const bool is_aligned = batch_bytes >= settings_.aligned_batch_min_bytes;
+    const size_t padding = is_aligned ? (position - group.end) % kDirectAlignment : 0;
     write_append_header(std::span<std::byte, kAppendHeaderBytes>(head, kAppendHeaderBytes),
                         instance, segment_base, position, batch_bytes, padding);
     std::memset(extend(group, padding), 0, padding);

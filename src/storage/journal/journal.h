@@ -91,7 +91,7 @@ public:
     /// one pending effect.
     Place add_append(uint64_t instance, Offset segment_base, uint64_t position, size_t batch_bytes);
     /// The bytes that add_append takes at most.
-    [[nodiscard]] static size_t max_append_size(size_t batch_bytes);
+    [[nodiscard]] size_t max_append_size(size_t batch_bytes) const;
     /// Any other entry. Counts one pending effect unless it is a declaration or an intent.
     JournalGroup& add_entry(const JournalEntry& entry);
     /// The file sequence that an entry of `bytes` would go to: a log declares itself once in each.
@@ -159,6 +159,7 @@ private:
     std::byte* extend(JournalGroup& group, size_t bytes);
     [[nodiscard]] bool may_evict_front() const;
     [[nodiscard]] size_t chunk_size_for(size_t entry_bytes) const;
+    [[nodiscard]] size_t entry_size(size_t batch_bytes) const;
     void advance_done();
     [[nodiscard]] bool has_file_for(size_t entry_bytes) const;
     Task<> run();

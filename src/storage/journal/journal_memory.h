@@ -6,7 +6,7 @@
 //             `-------- one journal group -------'
 //
 // The layout is that of the file, so a group without direct writes is written from where it was built. A large
-// batch lies at its position in the segment modulo the sector size, so it is written there without a copy. Invariants: bytes
+// batch lies at its position in the segment modulo the block size, so it is written there without a copy. Invariants: bytes
 // of a batch do not change once append returned; a chunk is given up only when all its groups are
 // synced and all their file effects are done, oldest first; a chunk larger than usual holds one
 // oversized batch.

@@ -105,8 +105,8 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     const Offset last = base + sent.last_offset_delta();
     const WallTime timestamp =
         request.restamp ? request.restamp->max_timestamp : sent.max_timestamp();
-    const bool rolls = log.segments.active().must_roll(sent.size(), last, timestamp,
-                                                       log.home.runtime().wall_time());
+    const WallTime now = request.now ? *request.now : log.home.runtime().wall_time();
+    const bool rolls = log.segments.active().must_roll(sent.size(), last, timestamp, now);
     const bool reserved = !rolls && log.segments.active().has_room(sent.size());
     const uint64_t cost = disk_cost(sent.size(), reserved);
     const bool is_internal = !leads || sent.is_control() || is_coordinator_log(name());

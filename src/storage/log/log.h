@@ -73,6 +73,8 @@ struct AppendRequest {
     LeaderEpoch leader_epoch = kNoLeaderEpoch;
     /// From ValidatedBatch::restamp.
     std::optional<Restamp> restamp;
+    /// If the caller has just read the clock.
+    std::optional<WallTime> now;
 };
 
 struct AppendResult {

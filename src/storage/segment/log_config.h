@@ -51,6 +51,9 @@ struct StorageSettings {
     /// For readers that lag, the hot tail grows up to this size.
     size_t max_tail_bytes = 0;
     size_t chunk_bytes = 1024UZ * 1024;
+    /// From this size on, a batch is aligned with its position in the segment (journal_memory.h). That takes
+    /// half a block of padding on average.
+    size_t aligned_batch_min_bytes = 32UZ * 1024;
     /// A log with so many bytes in one journal group writes them to its segment instead (direct_writer.h).
     /// Nothing: never.
     std::optional<size_t> direct_write_min_bytes;
@@ -79,7 +82,7 @@ struct StorageSettings {
     /// falls back to buffered flushes where the file system refuses.
     bool direct_flush = false;
     /// ... from so many bytes on: below, a write costs more than a page.
-    size_t direct_least_bytes = 256UZ * 1024;
+    size_t direct_least_bytes = 128UZ * 1024;
     /// More dirty files than this are synced by one sync_all of the directory.
     size_t sync_all_above = 64;
     /// Segment files that stay open, of one log directory (open_files.h).

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "io/sector_alignment.h"
+#include "io/block_alignment.h"
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 
 #include "ottla/file.h"
 
@@ -10,10 +11,7 @@ namespace ottla::io {
 
 namespace {
 
-/// For less, a piece of its own costs the kernel more than the copy costs us.
-constexpr size_t kMinInPlaceBytes = 4096;
-
-/// The whole sectors of a piece that can be written from where they are.
+/// The whole blocks of a piece that can be written from where they are.
 struct InPlace {
     size_t from = 0;
     size_t size = 0;
@@ -21,16 +19,16 @@ struct InPlace {
 
 InPlace in_place_part(const Buffer& piece, size_t position) {
     const auto address = reinterpret_cast<uintptr_t>(piece.data());
-    const size_t from = (kSectorSize - position % kSectorSize) % kSectorSize;
-    if ((address + from) % kSectorSize != 0 || piece.size() < from + kMinInPlaceBytes) {
+    const size_t from = (kDirectAlignment - position % kDirectAlignment) % kDirectAlignment;
+    if ((address + from) % kDirectAlignment != 0 || piece.size() < from + kDirectAlignment) {
         return {piece.size(), 0};
     }
-    return {from, (piece.size() - from) / kSectorSize * kSectorSize};
+    return {from, (piece.size() - from) / kDirectAlignment * kDirectAlignment};
 }
 
 }  // namespace
 
-std::optional<Chain> align_to_sectors(const Chain& bytes, size_t max_copied) {
+std::optional<Chain> align_to_blocks(const Chain& bytes, size_t max_copied) {
     size_t position = 0;
     size_t to_copy = 0;
     for (const Buffer& piece : bytes.pieces()) {
@@ -38,11 +36,11 @@ std::optional<Chain> align_to_sectors(const Chain& bytes, size_t max_copied) {
         position += piece.size();
     }
     if (to_copy > max_copied) return std::nullopt;
-    const BlockRef copies = make_block(std::max(to_copy, kSectorSize), kSectorSize);
+    const BlockRef copies = make_block(std::max(to_copy, kDirectAlignment), kDirectAlignment);
     size_t copied = 0;
     size_t handed_out = 0;
     const auto copy = [&](std::span<const std::byte> part) {
-        std::ranges::copy(part, copies->data() + copied);
+        std::memcpy(copies->data() + copied, part.data(), part.size());
         copied += part.size();
     };
     Chain aligned;
