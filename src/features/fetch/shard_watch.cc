@@ -5,6 +5,19 @@
 
 namespace ottla::broker {
 
+namespace {
+
+struct StateChangeWaiter final : replication::FetchWaiter {
+    using FetchWaiter::FetchWaiter;
+    void stirred(replication::FetchWatch& /*watch*/) override {
+        has_state_change = true;
+        stir();
+    }
+    bool has_state_change = false;
+};
+
+}  // namespace
+
 ShardWatch::ShardWatch(PartitionReader& origin,
                        ShardIndex owner,
                        FetchCaller caller,
@@ -85,7 +98,7 @@ Task<> ShardWatch::serve() {
 }
 
 Task<> ShardWatch::wait_for_update() {
-    replication::FetchWaiter waiter(reader_.runtime());
+    StateChangeWaiter waiter(reader_.runtime());
     waiter.set_missing(options_.missing_bytes);
     const auto watches = reader_.watch(partitions_, waiter);
     if (waiter.is_due()) co_return;
@@ -96,7 +109,8 @@ Task<> ShardWatch::wait_for_update() {
     co_await waiter.park(options_.deadline);
     waiter_ = nullptr;
     has_update_ = waiter.has_news();
-    if (reads && has_update_ && is_report_awaited_) co_await read_if_small();
+    has_state_change_ = waiter.has_state_change;
+    if (reads && has_update_ && !has_state_change_ && is_report_awaited_) co_await read_if_small();
 }
 
 Task<> ShardWatch::read_if_small() {

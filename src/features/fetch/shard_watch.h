@@ -51,6 +51,8 @@ public:
     [[nodiscard]] bool is_confirmed() const { return is_confirmed_ || has_reported_; }
     /// It has reported that the partitions are not as they were seen.
     [[nodiscard]] bool has_update() const { return has_reported_ && has_update_; }
+    /// It has reported a change other than new records, such as a deletion or a new leader.
+    [[nodiscard]] bool has_state_change() const { return has_reported_ && has_state_change_; }
     /// For partitions that were not seen before: their state, without records. Empty if one of them
     /// had something to report at once.
     std::vector<replication::FetchAnswer> take_first_views();
@@ -98,6 +100,7 @@ private:
     std::vector<replication::FetchAnswer> first_views_;
     std::vector<replication::FetchAnswer> results_;
     bool has_update_ = true;
+    bool has_state_change_ = false;
 
     Step<&ShardWatch::on_start> start_{*this};
     Step<&ShardWatch::on_confirm> confirm_{*this};

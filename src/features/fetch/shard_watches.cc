@@ -28,6 +28,8 @@ Task<> ShardWatches::disarm() {
 }
 
 bool ShardWatches::try_abandon() {
+    // Such a change usually reaches the other shards too.
+    if (std::ranges::any_of(shards_, &ShardWatch::has_state_change, &Shard::watch)) return false;
     if (!std::ranges::all_of(shards_, &ShardWatch::is_confirmed, &Shard::watch)) return false;
     for (const Shard& shard : shards_) shard.watch->abandon();
     return true;
