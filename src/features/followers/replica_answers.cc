@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "features/followers/replica_fetcher.h"
 #include "features/followers/replicas.h"
@@ -74,9 +73,7 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     if (!is_current) return;  // It was told already, and looks at the partition anew.
     // A repair truncated the log while the request was under way: the answer would leave a gap.
     if (asked->from > partition->log().log_end()) return moved(key);
-    const Settings& settings = metadata_.settings();
-    const Duration longest =
-        std::chrono::milliseconds(settings.number(setting::kReplicaFetchBackoffMs));
+    const Duration longest = replicas_.fetcher_settings().max_backoff;
     switch (static_cast<ErrorCode>(data.error_code)) {
         case ErrorCode::none: break;
         case ErrorCode::offset_out_of_range:
@@ -118,8 +115,7 @@ void ReplicaFetcher::take_records(const PartitionKey& key,
     if (!taken && taken.error().code != ErrorCode::would_block) {
         complain(key, fmt::format("failed to append the records fetched from leader {} to {}: {}",
                                   leader_.value(), partition.log().path(), taken.error().detail));
-        const int64_t longest = metadata_.settings().number(setting::kReplicaFetchBackoffMs);
-        return rest(key, std::chrono::milliseconds(longest));
+        return rest(key, replicas_.fetcher_settings().max_backoff);
     }
     followed_[key].rest = {};
     news_.insert(key);
@@ -205,11 +201,10 @@ Task<Result<std::map<PartitionKey, Offset>>> ReplicaFetcher::list_offsets(
         topic.partitions.push_back(
             {key.index.value(), partition->leadership().epoch.value(), timestamp});
     }
-    const Duration patience =
-        std::chrono::milliseconds(metadata_.settings().number(setting::kReplicaSocketTimeoutMs));
+    const Duration timeout = replicas_.fetcher_settings().socket_timeout;
     client::Connection* const connection = connections_.active();
     if (connection == nullptr) co_return fail(ErrorCode::cancelled, "the connection was closed");
-    auto asking = connection->call(std::move(request), runtime_.now() + patience);
+    auto asking = connection->call(std::move(request), runtime_.now() + timeout);
     CO_TRY(const auto response, co_await std::move(asking));
     std::map<PartitionKey, Offset> found;
     for (const auto& topic : response.topics) {
@@ -269,8 +264,7 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
         entry.partition = one.key.index.value();
         entry.current_leader_epoch = one.epoch.value();
         entry.fetch_offset = one.start.value();
-        entry.partition_max_bytes =
-            static_cast<int32_t>(metadata_.settings().number(setting::kReplicaFetchMaxBytes));
+        entry.partition_max_bytes = replicas_.fetcher_settings().max_partition_bytes;
         topic.partitions.push_back(entry);
     }
     auto asking = ask(std::move(request));

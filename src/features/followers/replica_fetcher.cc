@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "config/peer_options.h"
 #include "features/followers/replicas.h"
@@ -32,10 +31,6 @@ constexpr Duration kDrainTimeout = 2s;
 constexpr Duration kRepeatInterval = 2s;
 constexpr Duration kFirstPause = 20ms;
 constexpr int16_t kFirstWithIds = 13;
-
-Duration milliseconds(const Settings& settings, NumberKey name) {
-    return std::chrono::milliseconds(std::max<int64_t>(settings.number(name), 0));
-}
 
 client::ConnectionOptions connection_options(const Services& services) {
     auto options = peer_options(services.node.to_brokers, services.node.settings);
@@ -239,16 +234,14 @@ bool ReplicaFetcher::has_partitions_to_add() const {
 }
 
 FetchRequest ReplicaFetcher::make_request(Duration wait) const {
-    const Settings& settings = metadata_.settings();
     const metadata::Broker* const self = metadata_.image().broker(node_.id);
     FetchRequest request;
     request.replica_id = node_.id.value();
     request.replica_state.replica_id = request.replica_id;
     request.replica_state.replica_epoch = self == nullptr ? -1 : self->epoch.value();
     request.max_wait_ms = static_cast<int32_t>(wait / 1ms);
-    request.min_bytes = static_cast<int32_t>(settings.number(setting::kReplicaFetchMinBytes));
-    request.max_bytes =
-        static_cast<int32_t>(settings.number(setting::kReplicaFetchResponseMaxBytes));
+    request.min_bytes = replicas_.fetcher_settings().min_bytes;
+    request.max_bytes = replicas_.fetcher_settings().max_response_bytes;
     return request;
 }
 
@@ -257,7 +250,7 @@ Task<std::optional<ReplicaFetcher::Answer>> ReplicaFetcher::ask(FetchRequest req
     Runtime& runtime = runtime_;
     const Duration wait = std::chrono::milliseconds(request.max_wait_ms);
     const Instant poll_end = runtime.now() + wait;
-    const Duration timeout = milliseconds(metadata_.settings(), setting::kReplicaSocketTimeoutMs);
+    const Duration timeout = replicas_.fetcher_settings().socket_timeout;
     const auto call = connections_.fetch(std::move(request), poll_end + timeout);
     Instant abandon_at = kNever;
     while (!call->response) {
@@ -298,17 +291,15 @@ Task<Status> ReplicaFetcher::fetch_once() {
     if (version < kFirstWithIds) {
         co_return fail(ErrorCode::unsupported_version, "the broker is older than Kafka 3.1");
     }
-    const Settings& settings = metadata_.settings();
+    const FetcherSettings& settings = replicas_.fetcher_settings();
     const Instant now = runtime_.now();
     Duration wait{};
-    if (pending_.empty() && !session_.is_repeating()) {
-        wait = milliseconds(settings, setting::kReplicaFetchWaitMaxMs);
-    }
+    if (pending_.empty() && !session_.is_repeating()) wait = settings.max_wait;
     if (connections_.expects_spare()) wait = std::min(wait, kShortPoll);
     if (!resting_.empty()) wait = std::min(wait, next_end_of_rest() - now);
     FetchRequest request = make_request(wait);
     const int32_t most = request.max_bytes;
-    session_.ask(request, static_cast<int32_t>(settings.number(setting::kReplicaFetchMaxBytes)));
+    session_.ask(request, settings.max_partition_bytes);
     auto asking = ask(std::move(request));
     std::optional<Answer> answer = co_await std::move(asking);
     if (!answer) co_return Status();

@@ -43,6 +43,7 @@ Replicas::Replicas(const Services& services)
       metadata_(services.metadata),
       partitions_(services.partitions),
       services_(services),
+      fetcher_settings_(services.metadata.settings()),
       repairs_(services),
       proposer_(services),
       changed_(runtime()),
@@ -89,6 +90,7 @@ void Replicas::on_metadata(const metadata::MetadataImage& image) {
     const Settings& settings = metadata_.settings();
     replication::ReplicaTerms& terms = partitions_.surroundings().terms;
     terms.max_lag = interval_of(settings.number(setting::kReplicaLagTimeMaxMs));
+    fetcher_settings_ = FetcherSettings(settings);
     rates_.follow(settings, router().count());
     const bool others = !brokers_.is_same(image.brokers);
     if (others || !topics_.is_same(image.topics)) {

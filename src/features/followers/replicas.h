@@ -16,6 +16,7 @@
 
 #include "contracts/replica_status.h"
 #include "features/followers/departures.h"
+#include "features/followers/fetcher_settings.h"
 #include "features/followers/isr_proposer.h"
 #include "features/followers/replica_repairs.h"
 #include "features/followers/replication_rates.h"
@@ -44,6 +45,7 @@ public:
     [[nodiscard]] bool may_follow(const std::string& log_dir) const {
         return open_directories_.contains(log_dir);
     }
+    [[nodiscard]] const FetcherSettings& fetcher_settings() const { return fetcher_settings_; }
     [[nodiscard]] ReplicaRepairs& repairs() { return repairs_; }
     /// How long this replica of a throttled partition may not ask its leader for more; zero: it may.
     [[nodiscard]] Duration pause_of(const replication::Partition& partition);
@@ -110,6 +112,7 @@ private:
     PartitionTable& partitions_;
     /// For the fetchers, which are made later.
     const Services& services_;
+    FetcherSettings fetcher_settings_;
     ReplicaRepairs repairs_;
     IsrProposer proposer_;
     ReplicationRates rates_;
