@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <chrono>
 #include <compare>
 #include <cstdint>
@@ -12,6 +13,7 @@
 #include <limits>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace ottla {
 
@@ -75,8 +77,19 @@ inline constexpr WallTime kNoTimestamp{-1};
 /// 128-bit identifier; printed as Kafka prints it (URL-safe base64, 22 characters, no padding).
 struct Uuid {
     std::array<uint8_t, 16> bytes{};
-    constexpr auto operator<=>(const Uuid&) const = default;
+    constexpr bool operator==(const Uuid& other) const { return words() == other.words(); }
+    /// The order of the bytes. Ids are keys of maps on the data path, so this avoids a call of memcmp.
+    constexpr std::strong_ordering operator<=>(const Uuid& other) const {
+        return words() <=> other.words();
+    }
     [[nodiscard]] constexpr bool is_zero() const { return *this == Uuid{}; }
+
+private:
+    [[nodiscard]] constexpr std::pair<uint64_t, uint64_t> words() const {
+        const auto [high, low] = std::bit_cast<std::array<uint64_t, 2>>(bytes);
+        if constexpr (std::endian::native == std::endian::big) return {high, low};
+        return {std::byteswap(high), std::byteswap(low)};
+    }
 };
 /// The topic id of `__cluster_metadata`: 00..01.
 inline constexpr Uuid kMetadataTopicId{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
