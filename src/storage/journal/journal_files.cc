@@ -45,7 +45,7 @@ uint64_t JournalFiles::bytes_of_next() const {
 uint64_t JournalFiles::planned_bytes(uint64_t sequence) const {
     if (sequence <= 1) return settings_.journal_first_file_bytes;
     const bool begun = !live_.empty() && live_.back()->sequence == sequence;
-    return begun ? std::max(live_.back()->bytes, bytes_of_next()) : bytes_of_next();
+    return begun ? live_.back()->bytes : bytes_of_next();
 }
 
 bool JournalFiles::can_take(uint64_t sequence, uint64_t end, uint64_t synced_through) const {

@@ -53,7 +53,8 @@ public:
     [[nodiscard]] uint32_t lasting_files() const;
     /// Bytes in files that hold `group` or a later one.
     [[nodiscard]] uint64_t live_bytes_from(uint64_t group) const;
-    /// How large a planned file is: the first use is that of the small file.
+    /// How large a planned file is. A small file stays small when it is reused, because every group
+    /// beyond its end would have to allocate blocks and sync them.
     [[nodiscard]] uint64_t planned_bytes(uint64_t sequence) const;
 
     /// Waits for the background work; then nothing is on its way.

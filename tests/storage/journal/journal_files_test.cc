@@ -39,5 +39,21 @@ TEST(JournalFiles, ZerosAreWrittenSlowlyWhileThereIsTime) {
     EXPECT_LT(4 * in_a_hurry, at_leisure);
 }
 
+TEST(JournalFiles, GroupsAreNotPlannedBeyondTheEndOfAReusedSmallFile) {
+    sim::Bench bench(1);
+    bench.disk().prepare_directory("/data");
+    StorageSettings settings;
+    settings.journal_file_bytes = 2 * settings.journal_first_file_bytes;
+    JournalFiles files(bench.runtime(), bench.files(), "/data", settings);
+    files.may_grow(true);
+    ASSERT_TRUE(bench.run(files.open()));
+    File* const first = bench.run(files.file_for(1, 1, kDirectAlignment)).value();
+    ASSERT_TRUE(bench.run(files.file_for(2, 2, kDirectAlignment)));
+    EXPECT_EQ(files.planned_bytes(2), settings.journal_file_bytes);
+    files.needed_from(2);
+    ASSERT_EQ(bench.run(files.file_for(3, 3, kDirectAlignment)).value(), first);
+    EXPECT_EQ(files.planned_bytes(3), settings.journal_first_file_bytes);
+}
+
 }  // namespace
 }  // namespace ottla::storage::test
