@@ -83,8 +83,10 @@ public:
     virtual ~ReadWork() = default;
     virtual void run(std::span<const std::byte> bytes) noexcept = 0;
 
-    bool bypassed_cache =
-        false;  ///< out: the bytes came from the disk and are not in the page cache
+    /// In: others will read these bytes too, so they should stay in the page cache.
+    bool fills_cache = false;
+    /// Out: the read was large and went to the disk. Without `fills_cache` it bypassed the page cache.
+    bool came_from_disk = false;
 };
 
 /// One operation on an open file. `transferred` is what a read or write moved.

@@ -25,6 +25,8 @@ public:
     static constexpr int kPauseFactor = 5;
     /// For this long after a commit, another one is expected.
     static constexpr std::chrono::milliseconds kBusyTime{10};
+    /// After this long without a commit, reads are not cut into small pieces any more.
+    static constexpr std::chrono::seconds kIdleTime{1};
 
     void begin_commit(size_t bytes, Clock::time_point now);
     void end_commit() { commits_.fetch_sub(1, std::memory_order_relaxed); }
@@ -32,6 +34,7 @@ public:
         return commits_.load(std::memory_order_relaxed) > 0;
     }
     [[nodiscard]] bool is_busy(Clock::time_point now) const;
+    [[nodiscard]] bool is_idle(Clock::time_point now) const { return !is_busy(now - kIdleTime); }
 
     /// True if commits have paid for a read of that size, which then neither waits nor pauses.
     [[nodiscard]] bool take_credit(size_t bytes);

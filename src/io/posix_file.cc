@@ -27,8 +27,8 @@ constexpr size_t kZeroChunk = 256 * 1024;
 constexpr size_t kLeastPastCache = 64 * 1024;
 /// What one call copies: it is in the way of whoever wakes up on its core meanwhile.
 constexpr size_t kCopyStep = 256 * 1024;
-/// What one call asks of the disk: a journal's write has to wait for two of them. At 1.2 GB/s that is p50
-/// 0.7 ms with 256 KiB, and 10 ms with 1 MiB, for 0.06 CPU-s/GB.
+/// What one call reads from the disk while producers write: a commit has to wait for two of them. At 1.2 GB/s
+/// that is p50 0.7 ms with 256 KiB, and 10 ms with 1 MiB, for 0.06 CPU-s/GB.
 constexpr size_t kDiskStep = 288 * 1024;  // A mebibyte and what ColdRead adds take four.
 
 /// A staged write that has to copy more does so on its thread, through the thread's own memory.
@@ -222,31 +222,39 @@ Status PosixFile::read(FileOp& op) const {
 
 Status PosixFile::read_bytes(FileOp& op) const {
     const bool may_pass = !direct_ && op.length >= kLeastPastCache && is_aligned(op);
-    if (may_pass && !is_cached(descriptor_, op.position, op.length)) {
-        // By its number: the name may be another file's by now, or nobody's.
-        const std::string path = "/proc/self/fd/" + std::to_string(descriptor_);
-        const int past = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_DIRECT);
-        if (past >= 0) {
-            const Status done = read_through(past, true, op);
-            ::close(past);
-            if (done && op.work) op.work->bypassed_cache = true;
-            if (done) return done;
-            op.transferred =
-                0;  // The file system wants another alignment, or the error comes again.
-        }
-    }
-    return read_through(descriptor_, direct_, op);
+    if (may_pass && !is_cached(descriptor_, op.position, op.length) && read_uncached(op)) return {};
+    return read_through(descriptor_, direct_ ? ReadSource::disk_direct : ReadSource::cache, op);
 }
 
-Status PosixFile::read_through(int descriptor, bool past_cache, FileOp& op) const {
+bool PosixFile::read_uncached(FileOp& op) const {
+    const bool fills_cache = op.work && op.work->fills_cache;
+    // By its number: the name may be another file's by now, or nobody's.
+    const std::string path = "/proc/self/fd/" + std::to_string(descriptor_);
+    const int own = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (fills_cache ? 0 : O_DIRECT));
+    if (own < 0) return false;
+    // The kernel's readahead would not yield to commits.
+    if (fills_cache) ::posix_fadvise(own, 0, 0, POSIX_FADV_RANDOM);
+    const Status done = read_through(
+        own, fills_cache ? ReadSource::disk_through_cache : ReadSource::disk_direct, op);
+    ::close(own);
+    if (done && op.work) op.work->came_from_disk = true;
+    // The file system wants another alignment, or the error comes again.
+    if (!done) op.transferred = 0;
+    return done.has_value();
+}
+
+Status PosixFile::read_through(int descriptor, ReadSource source, FileOp& op) const {
     std::byte* into = op.into->data() + op.into_offset;
+    const bool past_cache = source == ReadSource::disk_direct;
+    CommitPriority& priority = queues_.priority;
+    const bool competes = source != ReadSource::cache && !direct_ &&
+                          !priority.is_idle(std::chrono::steady_clock::now());
+    size_t max_step = source == ReadSource::cache ? kCopyStep : op.length;
+    if (competes) max_step = kDiskStep;
     while (op.transferred < op.length) {
         const size_t done = op.transferred;
-        const size_t most = past_cache ? (direct_ ? op.length : kDiskStep) : kCopyStep;
-        const size_t step = std::min(op.length - done, most);
-        CommitPriority& priority = queues_.priority;
-        const bool yields =
-            queues_.reads_yield && past_cache && !direct_ && !priority.take_credit(step);
+        const size_t step = std::min(op.length - done, max_step);
+        const bool yields = queues_.reads_yield && competes && !priority.take_credit(step);
         if (yields) priority.wait_for_commits();
         const auto began = std::chrono::steady_clock::now();
         const ssize_t count = ::pread(descriptor, into + done, step, to_off(op.position + done));

@@ -93,6 +93,7 @@ public:
 
 private:
     class RingWrite;
+    enum class ReadSource : uint8_t { cache, disk_through_cache, disk_direct };
 
     /// False: it is for the threads.
     bool start_on_ring(FileOp& op);
@@ -100,8 +101,10 @@ private:
     Status read(FileOp& op) const;
     [[nodiscard]] Status read_bytes(FileOp& op) const;
     [[nodiscard]] IoQueue& queue_of(const FileOp& op) const;
-    /// As many bytes as come, counted in op.transferred; `past_cache`: the descriptor is direct.
-    [[nodiscard]] Status read_through(int descriptor, bool past_cache, FileOp& op) const;
+    /// A large read of bytes that are not cached, through a descriptor of its own. False: it failed.
+    [[nodiscard]] bool read_uncached(FileOp& op) const;
+    /// As many bytes as come, counted in op.transferred.
+    [[nodiscard]] Status read_through(int descriptor, ReadSource source, FileOp& op) const;
     Status write(FileOp& op, const Chain& bytes) const;
     Status write_staged(FileOp& op, std::span<std::byte> staging) const;
     [[nodiscard]] Status sync() const;

@@ -34,6 +34,16 @@ TEST(CommitPriority, AReaderPausesOnlyWhileProducersWrite) {
     EXPECT_EQ(priority.pause_after_read(later, later + read), microseconds(0));
 }
 
+TEST(CommitPriority, AProducerThatWritesRarelyStillKeepsReadsSmall) {
+    CommitPriority priority;
+    EXPECT_TRUE(priority.is_idle(kCommitTime));
+    priority.begin_commit(4096, kCommitTime);
+    EXPECT_FALSE(priority.is_idle(kCommitTime + 2 * CommitPriority::kIdleTime));
+    priority.end_commit();
+    EXPECT_FALSE(priority.is_idle(kCommitTime + CommitPriority::kIdleTime));
+    EXPECT_TRUE(priority.is_idle(kCommitTime + 2 * CommitPriority::kIdleTime));
+}
+
 TEST(CommitPriority, ASlowDiskDoesNotLengthenThePause) {
     CommitPriority priority;
     priority.begin_commit(4096, kCommitTime);

@@ -199,7 +199,7 @@ Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCod
             CHECK(op.into_offset + op.length <= op.into->capacity(), "a read fits its block");
             op.transferred = call.node->content.read(op.position, into);
             disk.read_bytes[path] += op.transferred;
-            if (op.work) op.work->bypassed_cache = disk.random().chance(disk.faults.cache_bypass);
+            if (op.work) op.work->came_from_disk = disk.random().chance(disk.faults.cache_bypass);
             op.run_work();
             return {};
         }

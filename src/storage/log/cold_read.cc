@@ -67,6 +67,8 @@ ColdRead::ColdRead(LogParts& log, const Wanted& wanted)
     : log_(log),
       wanted_(wanted),
       generation_(log.segments.generation()),
+      fills_cache_(wanted.can_send_file && log.home.verified_ranges().is_shared(
+                                               log.identity.instance, log.home.runtime().now())),
       piece_bytes_(std::clamp(wanted.max_bytes, kLeastRead, kMostRead) + kLeastRead) {}
 
 void ColdRead::report_unreadable(const Error& why) const {
@@ -78,7 +80,7 @@ void ColdRead::report_unreadable(const Error& why) const {
 }
 
 Task<Result<LogSlice>> ColdRead::run() {
-    const auto& [from, upper, max_bytes, at_least_one] = wanted_;
+    const auto& [from, upper, max_bytes, at_least_one, can_send_file] = wanted_;
     for (;;) {
         // Another look at everything: memory may have caught up, a truncation may have happened.
         auto warm = log_.self->read(from, max_bytes, upper, at_least_one);
@@ -107,17 +109,40 @@ Task<Result<LogSlice>> ColdRead::run() {
         const bool whole = bytes->size() == length;
         auto taking = take(*std::move(bytes), room, whole);
         CO_TRY(auto answer, co_await std::move(taking));
+        if (answer && fills_cache_) co_await map_instead_of_copy(*answer);
         if (answer && generation_ == log_.segments.generation()) co_return *std::move(answer);
     }
 }
 
 Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     const auto walk = std::make_shared<CrcWalk>();
+    walk->fills_cache = fills_cache_;
     auto reading = segment_->read(position_, length, walk);
     auto bytes = co_await std::move(reading);
     crc_checked_ = walk->checked();
-    bypassed_cache_ = walk->bypassed_cache;
+    came_from_disk_ = walk->came_from_disk;
     co_return bytes;
+}
+
+Task<> ColdRead::map_instead_of_copy(LogSlice& slice) {
+    if (slice.bytes.size() < log_.home.settings().send_file_min_bytes) co_return;
+    const auto file = co_await segment_->file(false);
+    if (!file) co_return;
+    Result<Buffer> mapped = (*file)->map_cached(slice_position_, slice.bytes.size());
+    if (mapped) slice.bytes = *std::move(mapped);
+}
+
+void ColdRead::note_verified(size_t bytes, Offset next) const {
+    if (bytes < log_.home.settings().send_file_min_bytes) return;
+    log_.home.verified_ranges().add(log_.identity.instance,
+                                    {.from = wanted_.from,
+                                     .next = next,
+                                     .segment_base = segment_->base(),
+                                     .generation = generation_,
+                                     .position = slice_position_,
+                                     .bytes = bytes,
+                                     .verified_at = log_.home.runtime().now(),
+                                     .is_cached = !came_from_disk_ || fills_cache_});
 }
 
 Task<Status> ColdRead::find_place() {
@@ -139,8 +164,26 @@ Task<Status> ColdRead::find_place() {
     if (found.position > 0) entry_ = found;
     doubted_ = false;
     step_back_to_chunk();
+    continue_earlier_read();
     placed_ = true;
     co_return Status();
+}
+
+// An index entry names the last offset of its batch, so it leads to the batch before the wanted one.
+// With large batches, that would double what a sequential reader takes from the disk.
+void ColdRead::continue_earlier_read() {
+    // Checksum chunks and uncertain epochs are verified with the batches in front.
+    const LeaderEpochs* const epochs = log_.epochs.certain();
+    if (segment_->sums() != nullptr || epochs == nullptr || epochs->doubts(wanted_.from)) return;
+    const auto earlier = log_.home.verified_ranges().find(log_.identity.instance, wanted_.from - 1,
+                                                          log_.home.runtime().now());
+    if (!earlier || earlier->next != wanted_.from || earlier->generation != generation_ ||
+        earlier->segment_base != segment_->base()) {
+        return;
+    }
+    position_ = earlier->position + earlier->bytes;
+    floor_ = wanted_.from;
+    entry_.reset();
 }
 
 void ColdRead::step_back_to_chunk() {
@@ -207,17 +250,8 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
     if (piece.found) {
         // The batch of the entry cannot lie behind one that ends higher.
         if (doubted_ && entry_) log_.indexes.distrust(segment_, wrong_entry(*entry_));
-        const size_t size = piece.end - piece.begin;
-        if (!bypassed_cache_ && size >= log_.home.settings().send_file_min_bytes) {
-            log_.home.verified_ranges().add(log_.identity.instance,
-                                            {.from = wanted_.from,
-                                             .next = piece.next,
-                                             .segment_base = segment_->base(),
-                                             .generation = generation_,
-                                             .position = position_ + piece.begin,
-                                             .bytes = size,
-                                             .verified_at = log_.home.runtime().now()});
-        }
+        slice_position_ = position_ + piece.begin;
+        note_verified(piece.end - piece.begin, piece.next);
         co_return slice_of(bytes, piece, wanted_);
     }
     // Only batches before `from`, or the wanted one is cut or damaged: on from there.

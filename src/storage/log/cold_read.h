@@ -24,18 +24,24 @@ public:
     Task<Result<LogSlice>> run();
     /// Of a run that failed: a file that cannot be read is reported, once.
     void report_unreadable(const Error& why) const;
-    /// The last piece came from the disk, and is not in the page cache.
-    [[nodiscard]] bool bypassed_cache() const { return bypassed_cache_; }
+    /// The last piece was not in the page cache before.
+    [[nodiscard]] bool came_from_disk() const { return came_from_disk_; }
 
 private:
     Task<Status> find_place();
     /// To where the sums of the segment, if it needs any, can be compared.
     void step_back_to_chunk();
+    /// To the end of a verified range, if the wanted batch follows it.
+    void continue_earlier_read();
     Task<Status> next_segment();
     [[nodiscard]] PieceVerdict check(std::span<const std::byte> bytes, uint64_t room) const;
     [[nodiscard]] PieceRules rules(uint64_t room) const;
     /// From where the next piece begins.
     Task<Result<Buffer>> read_piece(size_t length);
+    /// The slice that is returned has `bytes`, and ends before offset `next`.
+    void note_verified(size_t bytes, Offset next) const;
+    /// The socket can then take the bytes from the page cache.
+    Task<> map_instead_of_copy(LogSlice& slice);
     /// The answer, or nothing: another piece has to be read.
     Task<Result<std::optional<LogSlice>>> take(Buffer bytes, uint64_t room, bool whole);
     /// The place where an index led is no batch, or not the one: from an earlier one.
@@ -54,7 +60,11 @@ private:
     uint64_t position_ = 0;
     /// Of the piece that was read last.
     size_t crc_checked_ = 0;
-    bool bypassed_cache_ = false;
+    bool came_from_disk_ = false;
+    /// The log is shared (verified_ranges.h).
+    const bool fills_cache_;
+    /// Of the slice that is returned, in its segment.
+    uint64_t slice_position_ = 0;
     Offset floor_{0};
     size_t piece_bytes_ = 0;
     /// Where an index led to; with `doubted_` it is on trial.

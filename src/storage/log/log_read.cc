@@ -34,7 +34,9 @@ Task<std::optional<LogSlice>> map_verified(LogParts& log, Wanted& wanted) {
     const bool trusts_all = log.home.settings().faults.keep_verified_range;
     const auto found = log.home.verified_ranges().find(log.identity.instance, wanted.from,
                                                        log.home.runtime().now());
-    if (!found || log.home.damage_counts().batches != 0) co_return std::nullopt;
+    if (!found) co_return std::nullopt;
+    log.home.verified_ranges().note_reread(log.identity.instance, log.home.runtime().now());
+    if (!found->is_cached || log.home.damage_counts().batches != 0) co_return std::nullopt;
     const VerifiedRange range = *found;
     if (range.generation != log.segments.generation() && !trusts_all) co_return std::nullopt;
     if (range.from != wanted.from) wanted.upper = std::min(wanted.upper, range.next);
@@ -99,7 +101,8 @@ Task<Result<LogSlice>> Log::read_cold(
     Offset from, size_t max_bytes, Offset upper, bool at_least_one, ReadUse use) {
     LogParts& log = *parts_;
     const Gate::Pass pass = log.users.enter();
-    Wanted wanted{from, upper, max_bytes, at_least_one};
+    Wanted wanted{from, upper, max_bytes, at_least_one, use == ReadUse::fetch_unread};
+    const Wanted requested = wanted;
     const bool is_fetch = use != ReadUse::internal && log.usable() && from >= log.ends.start();
     ReadAhead& ahead = log.home.read_ahead();
     bool is_sequential = false;
@@ -107,15 +110,14 @@ Task<Result<LogSlice>> Log::read_cold(
         note_missed_tail(log, from);
         auto taking = ahead.take(log, wanted, is_sequential);
         std::optional<LogSlice> slice = co_await std::move(taking);
-        if (slice) ahead.expect(log, {slice->next, upper, max_bytes, true}, true);
-        if (!slice && use == ReadUse::fetch_unread) slice = co_await map_verified(log, wanted);
+        if (!slice && wanted.can_send_file) slice = co_await map_verified(log, wanted);
         if (slice) co_return *std::move(slice);
     }
     ColdRead reading(log, wanted);
     auto answer = co_await reading.run();
     if (!answer) reading.report_unreadable(answer.error());
-    if (is_fetch && answer && reading.bypassed_cache()) {
-        ahead.expect(log, {answer->next, upper, max_bytes, true}, is_sequential);
+    if (is_fetch && answer && reading.came_from_disk()) {
+        ahead.expect(log, requested.continued_at(answer->next), is_sequential);
     }
     co_return answer;
 }

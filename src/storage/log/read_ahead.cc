@@ -8,10 +8,16 @@
 
 namespace ottla::storage {
 
-Task<std::optional<LogSlice>> ReadAhead::take(LogParts& log, Wanted wanted, bool& is_expected) {
-    const auto reader = std::ranges::find_if(readers_, [&](const Reader& one) {
-        return one.instance == log.identity.instance && one.from == wanted.from;
+// A piece that was read for sendfile may be a mapping of the file, which no other reader may touch.
+std::list<ReadAhead::Reader>::iterator ReadAhead::find(const LogParts& log, const Wanted& wanted) {
+    return std::ranges::find_if(readers_, [&](const Reader& one) {
+        return one.instance == log.identity.instance && one.from == wanted.from &&
+               one.can_send_file == wanted.can_send_file;
     });
+}
+
+Task<std::optional<LogSlice>> ReadAhead::take(LogParts& log, Wanted wanted, bool& is_expected) {
+    const auto reader = find(log, wanted);
     is_expected = reader != readers_.end();
     if (!is_expected) co_return std::nullopt;
     const std::shared_ptr<Prefetch> piece = reader->piece;
@@ -29,7 +35,9 @@ Task<std::optional<LogSlice>> ReadAhead::take(LogParts& log, Wanted wanted, bool
     const bool is_valid = slice && log.usable() && piece->generation == log.segments.generation() &&
                           wanted.from >= log.ends.start() && slice->next <= wanted.upper &&
                           slice->bytes.size() <= wanted.max_bytes;
-    co_return is_valid ? slice : std::nullopt;
+    if (!is_valid) co_return std::nullopt;
+    if (piece->came_from_disk) expect(log, wanted.continued_at(slice->next), true);
+    co_return slice;
 }
 
 void ReadAhead::expect(LogParts& log, const Wanted& wanted, bool reads_now) {
@@ -37,9 +45,14 @@ void ReadAhead::expect(LogParts& log, const Wanted& wanted, bool reads_now) {
     const LogTail& tail = log.flush.tail();
     const bool is_in_memory = !tail.empty() && wanted.from >= tail.front().base;
     if (budget == 0 || wanted.from >= wanted.upper || is_in_memory) return;
+    const Instant now = directory_.runtime().now();
+    if (wanted.can_send_file && find(log, wanted) != readers_.end()) {
+        // Two consumers are in step. One piece serves both, through the page cache.
+        return directory_.verified_ranges().note_reread(log.identity.instance, now);
+    }
     if (readers_.size() == kMaxReaders) drop_oldest();
     Reader& reader =
-        readers_.emplace_back(log.identity.instance, wanted.from, directory_.runtime().now());
+        readers_.emplace_back(log.identity.instance, wanted.from, wanted.can_send_file, now);
     // A read takes a whole block of the pool, however little it returns.
     const size_t cost = std::max(wanted.max_bytes, kHugePageBytes);
     if (!reads_now || cost > budget - bytes_) return;
@@ -56,6 +69,7 @@ Task<> ReadAhead::read(LogParts& log, Wanted wanted, std::shared_ptr<Prefetch> p
         ColdRead reading(log, wanted);
         Result<LogSlice> slice = co_await reading.run();
         piece->generation = log.segments.generation();
+        piece->came_from_disk = reading.came_from_disk();
         if (slice && !slice->bytes.empty()) piece->slice = *std::move(slice);
     }
     piece->is_done = true;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // ReadAhead: reads from the disk what sequential consumers will fetch next, while their last response is on its way.
-// Large reads bypass the page cache (docs/adr/0043), so the kernel does not do this.
+// The kernel does not read ahead of large reads (docs/adr/0043).
 //
 // The first read of a consumer only notes where it ended. A read that starts there is sequential, and the piece
 // behind it is read ahead. Bounds: kMaxReaders places, and StorageSettings::read_ahead_bytes of records. A piece that
@@ -25,6 +25,13 @@ struct Wanted {
     Offset upper{0};
     size_t max_bytes = 0;
     bool at_least_one = false;
+    /// The reader could take the bytes from the page cache without a copy (ReadUse::fetch_unread).
+    bool can_send_file = false;
+
+    /// The same reader's next read, if this one ends before `next`.
+    [[nodiscard]] Wanted continued_at(Offset next) const {
+        return {next, upper, max_bytes, true, can_send_file};
+    }
 };
 
 class ReadAhead {
@@ -33,7 +40,8 @@ public:
 
     explicit ReadAhead(ShardDirectory& directory) : directory_(directory) {}
 
-    /// What was read ahead for `wanted`, if it is still valid. `is_expected`: an earlier read ended there.
+    /// What was read ahead for `wanted`, if it is still valid; then the next piece is read, unless this
+    /// one was in the page cache. `is_expected`: an earlier read ended there.
     Task<std::optional<LogSlice>> take(LogParts& log, Wanted wanted, bool& is_expected);
     /// A reader will probably ask for `wanted` next. `reads_now`: it is known to be sequential.
     void expect(LogParts& log, const Wanted& wanted, bool reads_now);
@@ -45,18 +53,21 @@ private:
 
         uint64_t generation = 0;
         bool is_done = false;
+        bool came_from_disk = false;
         std::optional<LogSlice> slice;
         Event done;
     };
     struct Reader {
         uint64_t instance = 0;
         Offset from{0};
+        bool can_send_file = false;
         Instant since;
         /// Null if nothing is read ahead.
         std::shared_ptr<Prefetch> piece;
         size_t cost = 0;
     };
 
+    [[nodiscard]] std::list<Reader>::iterator find(const LogParts& log, const Wanted& wanted);
     Task<> read(LogParts& log, Wanted wanted, std::shared_ptr<Prefetch> piece);
     void drop_oldest();
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// VerifiedRanges: the ranges of segment files that were lately read through the page cache and found sound. The next
-// consumer of such a range gets it with sendfile, which neither copies nor verifies it.
+// VerifiedRanges: the ranges of segment files that were lately read and found sound. The next consumer of a range in
+// the page cache gets it with sendfile, which neither copies nor verifies it. The read that follows a range starts at its end.
+//
+// A single scan bypasses the page cache. When a range is read again, its log counts as shared for some seconds, and is
+// read through the page cache. So several consumers that replay a log read the disk once.
 //
 // A range is what one read returned, so it starts and ends at batches. It counts for a minute, and only as long as its
 // log's segments have the same generation. At most kMaxRanges are kept, the newest ones.
@@ -27,12 +30,15 @@ struct VerifiedRange {
     uint64_t position = 0;
     size_t bytes = 0;
     Instant verified_at{};
+    /// The bytes that were verified are those of the page cache.
+    bool is_cached = false;
 };
 
 class VerifiedRanges {
 public:
     static constexpr size_t kMaxRanges = 8192;
     static constexpr Duration kLifetime = std::chrono::minutes(1);
+    static constexpr Duration kSharedTime = std::chrono::seconds(5);
 
     void add(uint64_t instance, const VerifiedRange& range) {
         const Key key{instance, range.from};
@@ -56,6 +62,17 @@ public:
         return range;
     }
 
+    /// A consumer reads a range that `find` has returned.
+    void note_reread(uint64_t instance, Instant now) {
+        if (!shared_until_.insert_or_assign(instance, now + kSharedTime).second) return;
+        std::erase_if(shared_until_, [now](const auto& entry) { return entry.second <= now; });
+    }
+
+    [[nodiscard]] bool is_shared(uint64_t instance, Instant now) const {
+        const auto found = shared_until_.find(instance);
+        return found != shared_until_.end() && now < found->second;
+    }
+
 private:
     using Key = std::pair<uint64_t, Offset>;
 
@@ -65,6 +82,8 @@ private:
 
     std::map<Key, VerifiedRange> ranges_;
     std::deque<Key> by_age_;
+    /// By log instance. Entries that have expired are removed when one is added.
+    std::map<uint64_t, Instant> shared_until_;
 };
 
 }  // namespace ottla::storage

@@ -16,17 +16,17 @@ using namespace std::chrono_literals;
 constexpr size_t kFetchBytes = 300'000;
 
 struct Fetching : StoreBench {
-    Fetching() {
-        settings.read_ahead_bytes = 4 * kHugePageBytes;
+    explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes) {
+        settings.read_ahead_bytes = read_ahead_bytes;
         settings.max_tail_bytes = 8 * settings.chunk_budget_bytes;
         bench.disk().faults.cache_miss = 0;
         start();
         log = &create("topic");
     }
 
-    void write(int batches, char letter = 'a') {
+    void write(int batches, char letter = 'a', size_t bytes = 30'000) {
         for (int i = 0; i < batches; ++i) {
-            while (!append(*log, std::string(30'000, letter)))
+            while (!append(*log, std::string(bytes, letter)))
                 bench.run(store->wait_for_room(kDirectory));
             wait_until_durable(*log);
         }
@@ -60,6 +60,32 @@ TEST(ReadAhead, StartsWithTheSecondSequentialReadAndServesTheThird) {
     const LogSlice third = fetching.fetch(second.next);
     EXPECT_EQ(fetching.bytes_read(), before);
     EXPECT_EQ(third.bytes, fetching.fetch(second.next, ReadUse::internal).bytes);
+}
+
+TEST(ReadAhead, EndsWhereThePageCacheHasTheRecords) {
+    Fetching fetching;
+    fetching.bench.disk().faults.cache_bypass = 1'000'000;
+    fetching.write(100);
+    const Offset third = fetching.fetch(fetching.fetch(Offset{0}).next).next;
+    fetching.run_for(10ms);
+    fetching.bench.disk().faults.cache_bypass = 0;
+    const Offset fourth = fetching.fetch(third).next;
+    fetching.run_for(10ms);
+    const uint64_t before = fetching.bytes_read();
+    fetching.fetch(fourth);
+    fetching.run_for(10ms);
+    EXPECT_EQ(fetching.bytes_read(), before);
+}
+
+TEST(ReadAhead, APieceThatWasReadForSendfileIsNotGivenToATlsConsumer) {
+    Fetching fetching;
+    fetching.bench.disk().faults.cache_bypass = 1'000'000;
+    fetching.write(100);
+    const Offset third = fetching.fetch(fetching.fetch(Offset{0}).next).next;
+    fetching.run_for(10ms);
+    const uint64_t before = fetching.bytes_read();
+    fetching.fetch(third, ReadUse::fetch);
+    EXPECT_GT(fetching.bytes_read(), before);
 }
 
 TEST(ReadAhead, WhatATruncationTookIsNotServed) {
@@ -96,14 +122,75 @@ TEST(VerifiedRanges, ARangeInThePageCacheIsReadOnceAMinute) {
     EXPECT_GT(fetching.bytes_read(), before);
 }
 
-TEST(VerifiedRanges, WhatCameFromTheDiskIsVerifiedEachTime) {
+TEST(VerifiedRanges, TheSecondConsumerFillsThePageCacheAndTheThirdIsServedFromIt) {
+    Fetching fetching;
+    fetching.bench.disk().faults.cache_bypass = 1'000'000;
+    fetching.write(100);
+    const LogSlice first = fetching.fetch(Offset{0});
+    const uint64_t one_read = fetching.bytes_read();
+    fetching.fetch(Offset{0});
+    EXPECT_EQ(fetching.bytes_read(), 2 * one_read) << "the cache's copy has to be verified";
+    EXPECT_EQ(fetching.fetch(Offset{0}).bytes, first.bytes);
+    EXPECT_EQ(fetching.bytes_read(), 2 * one_read);
+}
+
+TEST(VerifiedRanges, AConsumerThatIsFollowedFillsThePageCacheUntilItIsAloneAgain) {
+    Fetching fetching(0);
+    fetching.bench.disk().faults.cache_bypass = 1'000'000;
+    fetching.write(100);
+    const auto follower_reads_disk = [&fetching](Offset from) {
+        const uint64_t before = fetching.bytes_read();
+        fetching.fetch(from);
+        return fetching.bytes_read() > before;
+    };
+    const Offset second = fetching.fetch(Offset{0}).next;
+    EXPECT_TRUE(follower_reads_disk(Offset{0}));
+    const Offset third = fetching.fetch(second).next;
+    EXPECT_FALSE(follower_reads_disk(second));
+    fetching.run_for(VerifiedRanges::kSharedTime);
+    fetching.fetch(third);
+    EXPECT_TRUE(follower_reads_disk(third));
+}
+
+TEST(VerifiedRanges, OnlyConsumersThatCouldUseThePageCacheFillIt) {
+    for (const ReadUse use : {ReadUse::internal, ReadUse::fetch}) {
+        Fetching fetching;
+        fetching.bench.disk().faults.cache_bypass = 1'000'000;
+        fetching.write(100);
+        fetching.fetch(Offset{0}, use);
+        const uint64_t one_read = fetching.bytes_read();
+        fetching.fetch(Offset{0}, use);
+        fetching.fetch(Offset{0});
+        EXPECT_EQ(fetching.bytes_read(), 3 * one_read);
+    }
+}
+
+TEST(VerifiedRanges, ASequentialReaderDoesNotReadItsLastBatchAgain) {
+    constexpr int kBatches = 20;
+    constexpr size_t kBatchBytes = kFetchBytes - 20'000;
+    for (const ReadUse use : {ReadUse::internal, ReadUse::fetch, ReadUse::fetch_unread}) {
+        Fetching fetching;
+        fetching.bench.disk().faults.cache_bypass = 1'000'000;
+        fetching.write(kBatches, 'a', kBatchBytes);
+        fetching.run_for(20s);
+        const uint64_t before = fetching.bytes_read();
+        for (Offset next{0}; next < Offset{kBatches}; next = next + 1) {
+            ASSERT_EQ(fetching.fetch(next, use).next, next + 1);
+        }
+        EXPECT_LT(fetching.bytes_read() - before, kBatches * kBatchBytes * 3 / 2);
+    }
+}
+
+TEST(VerifiedRanges, ScansThatAreFarApartBypassThePageCache) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
     fetching.write(100);
     fetching.fetch(Offset{0});
-    const uint64_t one_read = fetching.bytes_read();
+    fetching.run_for(VerifiedRanges::kLifetime);
     fetching.fetch(Offset{0});
-    EXPECT_EQ(fetching.bytes_read(), 2 * one_read);
+    const uint64_t before = fetching.bytes_read();
+    fetching.fetch(Offset{0});
+    EXPECT_GT(fetching.bytes_read(), before);
 }
 
 TEST(HotTail, GrowsForAConsumerThatLagsAndNotForOneThatIsFarBehind) {
