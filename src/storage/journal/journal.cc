@@ -6,6 +6,7 @@
 #include <cstring>
 #include <set>
 
+#include "storage/journal/commit_delay.h"
 #include "storage/journal/journal_replay.h"
 
 namespace ottla::storage {
@@ -366,10 +367,14 @@ Task<> Journal::run() {
         note_saved(group, group.end - group.begin - *written);
         if (is_direct) direct_.finish(true);
         files_.needed_from(group.oldest_needed);
-        listener_.group_took(*written, runtime_.now() - begun);
+        const Duration took = runtime_.now() - begun;
+        const Duration delay = group.has_replicated ? commit_delay(took) : Duration();
+        listener_.group_took(*written, took);
         listener_.group_durable(group);
         advance_done();
         progress_.notify_all();
+        const bool next_can_grow = !unwritten_.empty() && !unwritten_.front()->sealed;
+        if (delay > Duration() && next_can_grow) (void)co_await runtime_.sleep_for(delay);
     }
     running_ = false;
     progress_.notify_all();

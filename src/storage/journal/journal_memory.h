@@ -45,6 +45,8 @@ struct JournalGroup {
     uint32_t pending_effects = 0;
     /// Of its appends that count against the reserve (Journal::fits_reserve).
     size_t reserve_bytes = 0;
+    /// It has records that a follower fetched.
+    bool has_replicated = false;
     bool sealed = false;
     bool durable = false;
     std::vector<GroupMark> marks;

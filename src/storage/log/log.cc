@@ -123,6 +123,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     Segment& segment = log.segments.active();
     const Journal::Place place = log.journal.add_append(segment, sent.size());
     if (from_reserve) log.home.journal().charge_reserve(*place.group, sent.size());
+    if (!leads) place.group->has_replicated = true;
     std::memcpy(place.batch.data(), request.batch.data(), request.batch.size());
     if (leads) assign_offsets(place.batch, base, request.leader_epoch, request.restamp);
 
