@@ -6,6 +6,8 @@ syncs before it acknowledges cannot be much faster.
 """
 
 import concurrent.futures
+import contextlib
+import ctypes
 import functools
 import itertools
 import mmap
@@ -16,6 +18,7 @@ import time
 from collections.abc import Callable
 
 KIB, MIB = 2**10, 2**20
+HUGE_PAGE_BYTES = 2 * MIB
 RESERVED_BYTES = 16 * MIB
 JOURNAL_BYTES = 32 * MIB
 
@@ -40,9 +43,14 @@ class DirectFile:
 
 
 def random_block() -> memoryview:
-    block = mmap.mmap(-1, MIB)
-    block.write(os.urandom(MIB))
-    return memoryview(block)
+    """On a huge page where the kernel has them, like a busy journal's memory: a write is then one piece for the disk."""
+    mapped = mmap.mmap(-1, 2 * HUGE_PAGE_BYTES, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS)
+    with contextlib.suppress(OSError):
+        mapped.madvise(mmap.MADV_HUGEPAGE)
+    start = -ctypes.addressof(ctypes.c_char.from_buffer(mapped)) % HUGE_PAGE_BYTES
+    block = memoryview(mapped)[start : start + MIB]
+    block[:] = os.urandom(MIB)
+    return block
 
 
 def rate_of(steps: list[Callable[[], int]], seconds: float) -> float:

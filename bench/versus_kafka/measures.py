@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What is measured. A measure runs once a round for each of its contestants and returns {metric: value}.
+"""What is measured. A measure is a generator for one contestant: it warms up, yields once, and then yields
+{metric: value} for each round. All contestants are warm before the first round, so their timed steps lie seconds apart.
 
-`steady` measures share one long-running broker of each kind (the JVM stays warm); the others start their own.
+Most measures share one long-running broker of each kind (the JVM stays warm); the others start their own.
 """
 import json
 import subprocess
@@ -92,17 +93,56 @@ class Bench:
             broker.remove()
 
 
-def closed_loop(bench, broker, mode, topic, *options):
+def from_scratch(one_round):
+    """The measure whose rounds share nothing: each is a call of `one_round`."""
+    def measure(bench, contestant):
+        yield {}
+        while True:
+            yield one_round(bench, contestant)
+
+    return measure
+
+
+def warm_up_topic(bench, broker, mode, topic, *options):
+    """A new topic is slow at first in Kafka: with 500 partitions 1,000 records/s in the first 5 s and 74,000 after
+    15 (why was not found out). Steady state is what is compared, so both get this, unmeasured."""
     bench.load(broker, "topic", topic, *options)
-    if mode != "fetch":
-        # A new topic is slow at first in Kafka: with 500 partitions 1,000 records/s in the first 5 s and 74,000 after
-        # 15 (why was not found out). Steady state is what is compared, so both get this, unmeasured.
-        bench.load(broker, mode, topic, "--seconds", bench.topic_warmup, *options)
+    bench.load(broker, mode, topic, "--seconds", bench.topic_warmup, *options)
+
+
+def timed_load(bench, broker, mode, topic, *options):
     if mode == "latency":  # It needs no memory, and a host that takes freed memory back pauses the whole machine.
         subprocess.run(["sync"], check=True)
     else:
         bench.wait_until_idle()
     return bench.load(broker, mode, topic, "--warmup", bench.warmup, "--seconds", bench.seconds, *options)
+
+
+def closed_loop(bench, broker, mode, topic, *options):
+    warm_up_topic(bench, broker, mode, topic, *options)
+    return timed_load(bench, broker, mode, topic, *options)
+
+
+def rounds_on_one_topic(bench, system, mode, metrics_of, *options):
+    """The measure of one load; `metrics_of` picks from its figures."""
+    broker, topic = bench.broker(system), bench.fresh_topic()
+    try:
+        warm_up_topic(bench, broker, mode, topic, *options)
+        yield {}
+        while True:
+            yield metrics_of(timed_load(bench, broker, mode, topic, *options))
+    finally:
+        bench.delete(broker, topic)
+
+
+def produce_metrics(found):
+    return {"records_s": found["records_per_s"], "p50_ms": found["p50_us"] / 1000, "p99_ms": found["p99_us"] / 1000,
+            "cpu_us": found["cpu_us_per_record"]}
+
+
+def latency_metrics(found):
+    return {"p50_ms": found["p50_us"] / 1000, "p99_ms": found["p99_us"] / 1000, "p999_ms": found["p999_us"] / 1000,
+            "cpu_us": found["cpu_us_per_record"]}
 
 
 def cost_to_machine(bench, broker, topic):
@@ -127,42 +167,40 @@ def disk_rate(bench: Bench, pattern: disk.Pattern, logs: int, in_flight: int) ->
 
 
 def bytes_in_and_out(bench, system):
-    """64 KB batches of 1 KB records to 8 partitions, 2 connections with 8 requests in flight; then the same read."""
+    """64 KB batches of 1 KB records to 8 partitions, 2 connections with 8 requests in flight; then the same read from
+    the start, and again after other consumers. Each round has a new topic, which fits the page cache."""
     if system == "disk":
         return {"in_mb_s": disk_rate(bench, disk.written_once, 8, 16 * 64 * disk.KIB) / 1e6}
     broker, topic = bench.broker(system), bench.fresh_topic()
     gone_soon = ("--config", "file.delete.delay.ms=1000")
     written = closed_loop(bench, broker, "produce", topic, *gone_soon)
-    read = closed_loop(bench, broker, "fetch", topic)
+    read = timed_load(bench, broker, "fetch", topic)
+    bench.load(broker, "fetch", topic, "--seconds", bench.topic_warmup)
+    again = timed_load(bench, broker, "fetch", topic)
     cost = cost_to_machine(bench, broker, topic)
     bench.delete(broker, topic)
     return cost | {
             "in_mb_s": written["mb_per_s"], "in_cpu": written["cpu_s_per_gb"], "in_p50_ms": written["p50_us"] / 1000,
-            "in_p99_ms": written["p99_us"] / 1000, "out_mb_s": read["mb_per_s"], "out_cpu": read["cpu_s_per_gb"]}
+            "in_p99_ms": written["p99_us"] / 1000, "out_mb_s": read["mb_per_s"], "out_cpu": read["cpu_s_per_gb"],
+            "again_mb_s": again["mb_per_s"], "again_cpu": again["cpu_s_per_gb"]}
 
 
 def durable(bench, contestant):
     """4 KB batches to 100 partitions, 8 connections with 8 in flight."""
     if contestant == "disk":
-        return {"records_s": disk_rate(bench, disk.through_journal, 100, 64 * 4 * disk.KIB) / disk.KIB}
+        yield {}
+        while True:
+            yield {"records_s": disk_rate(bench, disk.through_journal, 100, 64 * 4 * disk.KIB) / disk.KIB}
     system, _, flush = contestant.partition("+")
-    broker, topic = bench.broker(system), bench.fresh_topic()
     configs = ["--config", "file.delete.delay.ms=1000"] + (["--config", "flush.messages=1"] if flush else [])
-    found = closed_loop(bench, broker, "produce", topic, "--partitions", 100, "--batch-bytes", 4096, "--connections", 8,
-                        "--in-flight", 8, *configs)
-    bench.delete(broker, topic)
-    return {"records_s": found["records_per_s"], "p50_ms": found["p50_us"] / 1000, "p99_ms": found["p99_us"] / 1000,
-            "cpu_us": found["cpu_us_per_record"]}
+    yield from rounds_on_one_topic(bench, system, "produce", produce_metrics, "--partitions", 100, "--batch-bytes", 4096,
+                                   "--connections", 8, "--in-flight", 8, *configs)
 
 
 def small(bench, system):
     """Requests of 20 partitions with one record of 100 bytes each, 500 partitions, 8 connections with 4 in flight."""
-    broker, topic = bench.broker(system), bench.fresh_topic()
-    found = closed_loop(bench, broker, "produce", topic, "--partitions", 500, "--request-partitions", 20,
-                        "--batch-bytes", 100, "--record-bytes", 100, "--connections", 8, "--in-flight", 4)
-    bench.delete(broker, topic)
-    return {"records_s": found["records_per_s"], "p50_ms": found["p50_us"] / 1000, "p99_ms": found["p99_us"] / 1000,
-            "cpu_us": found["cpu_us_per_record"]}
+    return rounds_on_one_topic(bench, system, "produce", produce_metrics, "--partitions", 500, "--request-partitions", 20,
+                               "--batch-bytes", 100, "--record-bytes", 100, "--connections", 8, "--in-flight", 4)
 
 
 def transactions(bench, system):
@@ -194,11 +232,7 @@ def share(bench, system):
 
 def latency(bench, system):
     """Open loop: 5,000 requests a second of one record each, 8 partitions, from due to read by a consumer."""
-    broker, topic = bench.broker(system), bench.fresh_topic()
-    found = closed_loop(bench, broker, "latency", topic, "--rate", 5000, "--record-bytes", 100)
-    bench.delete(broker, topic)
-    return {"p50_ms": found["p50_us"] / 1000, "p99_ms": found["p99_us"] / 1000, "p999_ms": found["p999_us"] / 1000,
-            "cpu_us": found["cpu_us_per_record"]}
+    return rounds_on_one_topic(bench, system, "latency", latency_metrics, "--rate", 5000, "--record-bytes", 100)
 
 
 def overload(bench, system):
@@ -308,7 +342,10 @@ def three_nodes(bench, system):
     a second."""
     if system == "disk":
         copies = len(brokers.NODES)
-        return {"in_mb_s": disk_rate(bench, disk.written_once, copies * 9, copies * 12 * 64 * disk.KIB) / copies / 1e6}
+        yield {}
+        while True:
+            rate = disk_rate(bench, disk.written_once, copies * 9, copies * 12 * 64 * disk.KIB)
+            yield {"in_mb_s": rate / copies / 1e6}
     cluster = brokers.Cluster(system, bench.parent, bench.programs)
     try:
         cluster.start()
@@ -320,36 +357,38 @@ def three_nodes(bench, system):
         warm_up(bench, cluster,
                 lambda: on_all(bench, cluster, warm, "produce", *size, *short, "--seconds", bench.topic_warmup))
         on_all(bench, cluster, many, "produce", *size, "--seconds", bench.topic_warmup)
-        bench.wait_until_idle()
-        written = on_all(bench, cluster, many, "produce", *size, "--warmup", bench.warmup, "--seconds", bench.seconds)
         pids = [word for node in cluster.nodes[1:] for word in ("--pid", node.pid)]
         rate = ["--replicas", replicas_from(0), "--rate", 500, "--record-bytes", 100, *pids]
         warm_up(bench, cluster,
                 lambda: bench.load(cluster.nodes[0], "latency", one, "--seconds", bench.topic_warmup, *rate))
-        subprocess.run(["sync"], check=True)  # It needs no memory, and a host that takes some back stalls everything.
-        single = bench.load(cluster.nodes[0], "latency", one, "--warmup", bench.warmup, "--seconds", 2 * bench.seconds,
-                            *rate)
+        yield {}
+        while True:
+            subprocess.run(["sync"], check=True)  # It needs no memory, and a host that takes some back stalls everything.
+            single = bench.load(cluster.nodes[0], "latency", one, "--warmup", bench.warmup, "--seconds",
+                                2 * bench.seconds, *rate)
+            bench.wait_until_idle()
+            written = on_all(bench, cluster, many, "produce", *size, "--warmup", bench.warmup, "--seconds", bench.seconds)
+            gigabytes = sum(load["bytes"] for load in written) / 1e9
+            yield {"in_mb_s": sum(load["mb_per_s"] for load in written),
+                   "in_cpu": sum(load["cpu_s"] for load in written) / gigabytes,
+                   "in_p99_ms": max(load["p99_us"] for load in written) / 1000,
+                   "single_p50_ms": single["p50_us"] / 1000, "single_p99_ms": single["p99_us"] / 1000,
+                   "single_cpu_us": single["cpu_us_per_record"]}
     finally:
         cluster.remove()
-    gigabytes = sum(load["bytes"] for load in written) / 1e9
-    return {"in_mb_s": sum(load["mb_per_s"] for load in written),
-            "in_cpu": sum(load["cpu_s"] for load in written) / gigabytes,
-            "in_p99_ms": max(load["p99_us"] for load in written) / 1000,
-            "single_p50_ms": single["p50_us"] / 1000, "single_p99_ms": single["p99_us"] / 1000,
-            "single_cpu_us": single["cpu_us_per_record"]}
 
 
-# name: (function, contestants). The first contestant is the one the others are compared with.
+# name: (measure, contestants). The first contestant is the one the others are compared with.
 MEASURES = {
-    "bytes": (bytes_in_and_out, ["kafka", "ottla", "disk"]),
+    "bytes": (from_scratch(bytes_in_and_out), ["kafka", "ottla", "disk"]),
     "durable": (durable, ["kafka", "kafka+flush", "ottla", "disk"]),
     "small": (small, ["kafka", "ottla"]),
-    "transactions": (transactions, ["kafka", "ottla"]),
-    "share": (share, ["kafka", "ottla"]),
+    "transactions": (from_scratch(transactions), ["kafka", "ottla"]),
+    "share": (from_scratch(share), ["kafka", "ottla"]),
     "latency": (latency, ["kafka", "ottla"]),
-    "overload": (overload, ["kafka", "ottla"]),
-    "java": (java_clients, ["kafka", "ottla"]),
-    "start": (start, ["kafka", "ottla"]),
-    "kill": (kill, ["kafka", "ottla"]),
+    "overload": (from_scratch(overload), ["kafka", "ottla"]),
+    "java": (from_scratch(java_clients), ["kafka", "ottla"]),
+    "start": (from_scratch(start), ["kafka", "ottla"]),
+    "kill": (from_scratch(kill), ["kafka", "ottla"]),
     "three-nodes": (three_nodes, ["kafka", "ottla", "disk"]),
 }

@@ -19,6 +19,8 @@ METRICS = {
     ("bytes", "in_p99_ms"): ("  acknowledged p99", "ms", LOWER, MEDIAN),
     ("bytes", "out_cpu"): ("broker CPU per GB out", "s/GB", LOWER, BEST),
     ("bytes", "out_mb_s"): ("fetch", "MB/s", HIGHER, BEST),
+    ("bytes", "again_cpu"): ("broker CPU per GB out, read before", "s/GB", LOWER, BEST),
+    ("bytes", "again_mb_s"): ("fetch, read before", "MB/s", HIGHER, BEST),
     ("durable", "records_s"): ("4 KB batches, 100 partitions", "records/s", HIGHER, BEST),
     ("durable", "cpu_us"): ("  broker CPU", "us/record", LOWER, BEST),
     ("durable", "p50_ms"): ("  acknowledged p50", "ms", LOWER, MEDIAN),

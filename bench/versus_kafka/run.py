@@ -53,21 +53,34 @@ def say(text):
     print(text, file=sys.stderr, flush=True)
 
 
-def one_round(bench, chosen, number):
-    """Every measure for every contestant; who goes first changes from round to round."""
-    results = {}
-    for name, contestants in chosen.items():
-        results[name] = {}
-        for contestant in contestants if number % 2 == 0 else reversed(contestants):
-            try:
-                found = measures.MEASURES[name][0](bench, contestant)
-            except (measures.Failed, OSError, subprocess.SubprocessError) as problem:
-                say(f"round {number + 1} {name} {contestant} FAILED: {problem}")
-                continue
-            results[name][contestant] = found
-            shown = ", ".join(f"{key} {report.number(value)}" for key, value in found.items())
-            say(f"round {number + 1} {name} {contestant}: {shown}")
-    return results
+def run_measure(bench, name, contestants, rounds):
+    """Adds the measure's results to each of `rounds`. The order of the contestants changes from round to round.
+    One that fails starts over in the next round."""
+    running = {}
+
+    def step(contestant, title, is_timed):
+        try:
+            if contestant not in running:
+                running[contestant] = measures.MEASURES[name][0](bench, contestant)
+                next(running[contestant])
+            return next(running[contestant]) if is_timed else {}
+        except (measures.Failed, OSError, subprocess.SubprocessError) as problem:
+            say(f"{title} {name} {contestant} FAILED: {problem}")
+            del running[contestant]
+            return {}
+
+    try:
+        for contestant in contestants:
+            step(contestant, "warm-up", False)
+        for number, results in enumerate(rounds, 1):
+            for contestant in contestants if number % 2 == 1 else reversed(contestants):
+                if found := step(contestant, f"round {number}", True):
+                    results.setdefault(name, {})[contestant] = found
+                    shown = ", ".join(f"{key} {report.number(value)}" for key, value in found.items())
+                    say(f"round {number} {name} {contestant}: {shown}")
+    finally:
+        for measure in running.values():
+            measure.close()
 
 
 def plotted(rows):
@@ -91,10 +104,10 @@ def main():
     parent = tempfile.mkdtemp(prefix="versus-", dir=options.directory)
     bench = measures.Bench(programs, parent, options.quick, options.touch_gib)
     about = machine.facts(parent, programs["jars"])
-    rounds = []
+    rounds = [{} for _ in range(options.rounds or (2 if options.quick else 5))]
     try:
-        for number in range(options.rounds or (2 if options.quick else 5)):
-            rounds.append(one_round(bench, chosen, number))
+        for name, contestants in chosen.items():
+            run_measure(bench, name, contestants, rounds)
     except KeyboardInterrupt:
         say("interrupted: what follows is from the rounds so far")
     finally:
@@ -116,7 +129,7 @@ def main():
         options.plot.write_text(plot.draw(plotted(rows)) + "\n", encoding="utf-8")
     complete = all(one.get(name, {}).get(contestant) for one in rounds for name, all_of in chosen.items()
                    for contestant in all_of)
-    return 0 if rounds and complete else 1
+    return 0 if complete else 1
 
 
 if __name__ == "__main__":
