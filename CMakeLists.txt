@@ -10,6 +10,7 @@ option(OTTLA_TESTS "Build unit tests and the simulator" ON)
 option(OTTLA_BENCH "Build the benchmarks" OFF)
 option(OTTLA_FUZZ "Build the fuzzers (clang, libFuzzer)" OFF)
 include(cmake/static.cmake)
+include(cmake/pgo.cmake)
 
 if(OTTLA_TESTS)
     target_compile_definitions(ottla_flags INTERFACE OTTLA_PLANTED_BUGS=1)  # include/ottla/test_faults.h

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Records the profile that release builds are optimized with (docs/adr/0110). Run it as `./dev profile`.
+
+An instrumented broker serves the loads of the benchmarks and Kafka's own clients, on one node and on three.
+"""
+
+import argparse
+import functools
+import io
+import os
+import pathlib
+import subprocess
+import sys
+import tarfile
+import tempfile
+from collections.abc import Callable
+
+import brokers
+import machine
+import measures
+import perf_tools
+
+ARCHIVE = machine.ROOT / "cmake/pgo_profile.tar.xz"
+# Functions that ran less often are left out, and so are compiled as without a profile. That keeps the file small.
+MIN_COUNT = 3000
+# Three nodes serve far fewer requests than one, and their code should count as hot too.
+CLUSTER_WEIGHT = 10
+SECONDS = ("--warmup", 0, "--seconds", 2)
+SINGLE = ("--record-bytes", 100)
+MANY_PARTITIONS = ("--partitions", 500, "--request-partitions", 20, "--batch-bytes", 100, *SINGLE)
+SMALL_BATCHES = ("--partitions", 100, "--batch-bytes", 4096, "--connections", 8, "--in-flight", 8)
+ONE_NODE_LOADS = [
+    ("produce", "large"),
+    ("fetch", "large"),
+    ("produce", "middle", *SMALL_BATCHES),
+    ("produce", "middle", *SMALL_BATCHES, "--idempotent"),
+    ("produce", "small", *MANY_PARTITIONS, "--connections", 8, "--in-flight", 4),
+    ("latency", "paced", "--rate", 5000, *SINGLE),
+    ("transact", "transactions", "--connections", 64, "--in-flight", 1, "--batch-bytes", 1000, *SINGLE),
+    ("produce", "queue", "--partitions", 1, "--batch-bytes", 16384, *SINGLE),
+    ("share", "queue", "--partitions", 1, "--connections", 4, "--in-flight", 1, "--once"),
+]
+
+
+def train_one_node(bench: measures.Bench, uses_io_uring: bool) -> list[int]:
+    """Returns the broker's process id."""
+    broker = brokers.Ottla(bench.parent, bench.programs, [f"ottla.io.uring.enable={str(uses_io_uring).lower()}"])
+    try:
+        broker.start()
+        bench.load(broker, "first", "first", "--partitions", 1)
+        for load in ONE_NODE_LOADS:
+            bench.load(broker, *load, *SECONDS)
+        codec = "lz4" if uses_io_uring else "none"
+        bench.load(broker, "topic", "java")
+        perf_tools.produce_and_consume(broker, "java", codec, 200_000)
+        return [broker.pid]
+    finally:
+        broker.remove()
+
+
+def train_three_nodes(bench: measures.Bench) -> list[int]:
+    """Returns the brokers' process ids."""
+    cluster = brokers.Cluster("ottla", bench.parent, bench.programs)
+    try:
+        cluster.start()
+        measures.on_all(bench, cluster, "first", "first", "--partitions", 1, "--patience", 120)
+        large = ("--partitions", 3, "--connections", 1, "--in-flight", 4, "--seconds", 6)
+        measures.on_all(bench, cluster, "large", "produce", *large)
+        measures.on_all(bench, cluster, "middle", "produce", *SMALL_BATCHES, "--idempotent", *SECONDS)
+        paced = ("--replicas", measures.replicas_from(0), "--rate", 1000, *SINGLE, "--seconds", 10)
+        bench.load(cluster.nodes[0], "latency", "paced", *paced)
+        return [node.pid for node in cluster.nodes]
+    finally:
+        cluster.remove()
+
+
+def without_rare_functions(profile: str) -> str:
+    """Of LLVM's text format: flags, then a paragraph for each function with its name, hash, size and counters."""
+
+    def is_kept(paragraph: str) -> bool:
+        _, found, counters = paragraph.partition("# Counter Values:\n")
+        return not found or max(map(int, counters.partition("#")[0].split())) >= MIN_COUNT
+
+    flags, marker, functions = profile.partition(":ir\n")
+    return flags + marker + "\n\n".join(filter(is_kept, functions.split("\n\n")))
+
+
+def store(profdata: str, inputs: list[str], folder: pathlib.Path) -> None:
+    text, indexed = folder / "profile.txt", folder / "ottla.profdata"
+    subprocess.run([profdata, "merge", "--text", "--sparse", "-o", text, *inputs], check=True)
+    text.write_text(without_rare_functions(text.read_text(encoding="utf-8")), encoding="utf-8")
+    subprocess.run([profdata, "merge", "-o", indexed, text], check=True)
+    member = tarfile.TarInfo(indexed.name)  # Without an owner or a time.
+    member.size = indexed.stat().st_size
+    with tarfile.open(ARCHIVE, "w:xz") as archive:
+        archive.addfile(member, io.BytesIO(indexed.read_bytes()))
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="dev profile", description=__doc__)
+    parser.add_argument("--programs", type=pathlib.Path, required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--profdata", required=True, help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    subprocess.run([brokers.KAFKA, "install"], check=True, stdin=subprocess.DEVNULL)
+    programs = {"ottla": str(options.programs / "ottla"), "load": str(options.programs / "ottla_load")}
+    trainings: list[tuple[int, Callable[[measures.Bench], list[int]]]] = [
+        (1, functools.partial(train_one_node, uses_io_uring=True)),
+        (1, functools.partial(train_one_node, uses_io_uring=False)),
+        (CLUSTER_WEIGHT, train_three_nodes),
+    ]
+    with tempfile.TemporaryDirectory(dir=options.programs) as folder:
+        os.environ["LLVM_PROFILE_FILE"] = f"{folder}/%p%c.profraw"
+        bench = measures.Bench(programs, folder, True, 0)
+        try:
+            inputs = [
+                f"--weighted-input={weight},{folder}/{pid}.profraw"
+                for weight, train in trainings
+                for pid in train(bench)
+            ]
+        except measures.Failed as problem:
+            print(f"the profile is unchanged: {problem}", file=sys.stderr)
+            return 1
+        finally:
+            bench.close()
+        store(options.profdata, inputs, pathlib.Path(folder))
+    print(f"wrote {ARCHIVE.relative_to(machine.ROOT)}, {ARCHIVE.stat().st_size} bytes")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
