@@ -88,7 +88,7 @@ TEST(LogMove, OfALogThatIsWrittenAllTheTimeComesToItsEndAndKeepsEveryRecord) {
     bench.finish_move();
     EXPECT_EQ(log.log_dir(), kTo);
     const size_t at_swap = written.size();
-    bench.run_for(20ms);
+    bench.run_for(100ms);  // The writer keeps the journal full, and a checkpoint takes up to 40 ms.
     stop = true;
     bench.run_for(20ms);
     EXPECT_GT(written.size(), at_swap) << "it is written on";
