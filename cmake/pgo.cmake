@@ -25,9 +25,13 @@ set(archive ${CMAKE_CURRENT_LIST_DIR}/pgo_profile.tar.xz)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${archive})
 file(SHA1 ${archive} content)
 file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${CMAKE_BINARY_DIR}/pgo/${content})
-target_compile_options(ottla_flags INTERFACE -fprofile-use=pgo/${content}/ottla.profdata)
+# With a profile the compiler inlines more everywhere, which only makes COLD modules larger.
+target_compile_options(ottla_flags INTERFACE
+    $<$<NOT:$<STREQUAL:$<TARGET_PROPERTY:OTTLA_KIND>,COLD>>:-fprofile-use=pgo/${content}/ottla.profdata>)
 # Hot code lies together, and the rare branches of its functions elsewhere.
 target_link_options(ottla_flags INTERFACE LINKER:-z,keep-text-section-prefix)
+# Inlining leaves functions without a caller. They would be mapped with their neighbors, and count as idle memory.
+target_link_options(ottla_flags INTERFACE LINKER:--gc-sections)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     target_compile_options(ottla_flags INTERFACE -fsplit-machine-functions)
 endif()

@@ -43,7 +43,7 @@ class DirectFile:
 
 
 def random_block() -> memoryview:
-    """On a huge page where the kernel has them, like a busy journal's memory: a write is then one piece for the disk."""
+    """On a huge page if there is one, like a busy journal's memory: a write is then one piece for the disk."""
     mapped = mmap.mmap(-1, 2 * HUGE_PAGE_BYTES, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS)
     with contextlib.suppress(OSError):
         mapped.madvise(mmap.MADV_HUGEPAGE)
