@@ -25,7 +25,7 @@ endfunction()
 file(GLOB features RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS features/*)
 foreach(folder base protocol records storage raft metadata controller replication security audit client peers
         config shard coordinator server http ${features} broker node io app sim search golden scenarios fuzz tidy
-        integration released clients parsers arm64)
+        integration released clients parsers arm64 bench)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
         add_subdirectory(${folder})
     endif()

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What is measured. A measure is a generator for one contestant: it warms up, yields once, and then yields
-{metric: value} for each round. All contestants are warm before the first round, so their timed steps lie seconds apart.
+"""What is measured. A measure is a context manager for one contestant: it warms up and gives {phase: step}, where a
+step times one round and returns {metric: value}. All contestants are warm before the first round, so their timed steps
+lie seconds apart.
 
 Most measures share one long-running broker of each kind (the JVM stays warm); the others start their own.
 """
+import contextlib
+import enum
 import json
 import subprocess
 import sys
@@ -19,6 +22,14 @@ LIMIT_SECONDS = 180
 
 class Failed(Exception):
     pass
+
+
+class Phase(enum.Enum):
+    """All rounds of all contestants end one phase before the next begins. Latency comes first, because the steps of a
+    load touch and free memory, and a host that takes freed memory back pauses the whole machine seconds later."""
+
+    LATENCY = enum.auto()
+    LOAD = enum.auto()
 
 
 class Bench:
@@ -96,9 +107,7 @@ class Bench:
 def from_scratch(one_round):
     """The measure whose rounds share nothing: each is a call of `one_round`."""
     def measure(bench, contestant):
-        yield {}
-        while True:
-            yield one_round(bench, contestant)
+        return contextlib.nullcontext({Phase.LOAD: lambda: one_round(bench, contestant)})
 
     return measure
 
@@ -123,14 +132,14 @@ def closed_loop(bench, broker, mode, topic, *options):
     return timed_load(bench, broker, mode, topic, *options)
 
 
+@contextlib.contextmanager
 def rounds_on_one_topic(bench, system, mode, metrics_of, *options):
     """The measure of one load; `metrics_of` picks from its figures."""
     broker, topic = bench.broker(system), bench.fresh_topic()
     try:
         warm_up_topic(bench, broker, mode, topic, *options)
-        yield {}
-        while True:
-            yield metrics_of(timed_load(bench, broker, mode, topic, *options))
+        phase = Phase.LATENCY if mode == "latency" else Phase.LOAD
+        yield {phase: lambda: metrics_of(timed_load(bench, broker, mode, topic, *options))}
     finally:
         bench.delete(broker, topic)
 
@@ -185,16 +194,18 @@ def bytes_in_and_out(bench, system):
             "again_mb_s": again["mb_per_s"], "again_cpu": again["cpu_s_per_gb"]}
 
 
+def durable_on_disk_alone(bench: Bench) -> dict[str, float]:
+    return {"records_s": disk_rate(bench, disk.through_journal, 100, 64 * 4 * disk.KIB) / disk.KIB}
+
+
 def durable(bench, contestant):
     """4 KB batches to 100 partitions, 8 connections with 8 in flight."""
     if contestant == "disk":
-        yield {}
-        while True:
-            yield {"records_s": disk_rate(bench, disk.through_journal, 100, 64 * 4 * disk.KIB) / disk.KIB}
+        return contextlib.nullcontext({Phase.LOAD: lambda: durable_on_disk_alone(bench)})
     system, _, flush = contestant.partition("+")
     configs = ["--config", "file.delete.delay.ms=1000"] + (["--config", "flush.messages=1"] if flush else [])
-    yield from rounds_on_one_topic(bench, system, "produce", produce_metrics, "--partitions", 100, "--batch-bytes", 4096,
-                                   "--connections", 8, "--in-flight", 8, *configs)
+    return rounds_on_one_topic(bench, system, "produce", produce_metrics, "--partitions", 100, "--batch-bytes", 4096,
+                               "--connections", 8, "--in-flight", 8, *configs)
 
 
 def small(bench, system):
@@ -337,15 +348,35 @@ def warm_up(bench, cluster, step):
     print("the brokers are still compiling themselves: their figures are too low", file=sys.stderr)
 
 
+def replicated_on_disk_alone(bench: Bench) -> dict[str, float]:
+    copies = len(brokers.NODES)
+    return {"in_mb_s": disk_rate(bench, disk.written_once, copies * 9, copies * 12 * 64 * disk.KIB) / copies / 1e6}
+
+
+def replicated_records(bench: Bench, cluster: brokers.Cluster, topic: str, *options: object) -> dict[str, float]:
+    subprocess.run(["sync"], check=True)
+    found = bench.load(cluster.nodes[0], "latency", topic, "--warmup", bench.warmup, "--seconds", 2 * bench.seconds,
+                       *options)
+    return {"single_p50_ms": found["p50_us"] / 1000, "single_p99_ms": found["p99_us"] / 1000,
+            "single_cpu_us": found["cpu_us_per_record"]}
+
+
+def replicated_batches(bench: Bench, cluster: brokers.Cluster, topic: str, *options: object) -> dict[str, float]:
+    bench.wait_until_idle()
+    written = on_all(bench, cluster, topic, "produce", *options, "--warmup", bench.warmup, "--seconds", bench.seconds)
+    gigabytes = sum(load["bytes"] for load in written) / 1e9
+    return {"in_mb_s": sum(load["mb_per_s"] for load in written),
+            "in_cpu": sum(load["cpu_s"] for load in written) / gigabytes,
+            "in_p99_ms": max(load["p99_us"] for load in written) / 1000}
+
+
+@contextlib.contextmanager
 def three_nodes(bench, system):
-    """acks=all on three processes, whose data share a disk: 64 KB batches as fast as they go, then 500 single records
-    a second."""
+    """acks=all on three processes, whose data share a disk: 500 single records a second, then 64 KB batches as fast
+    as they go."""
     if system == "disk":
-        copies = len(brokers.NODES)
-        yield {}
-        while True:
-            rate = disk_rate(bench, disk.written_once, copies * 9, copies * 12 * 64 * disk.KIB)
-            yield {"in_mb_s": rate / copies / 1e6}
+        yield {Phase.LOAD: lambda: replicated_on_disk_alone(bench)}
+        return
     cluster = brokers.Cluster(system, bench.parent, bench.programs)
     try:
         cluster.start()
@@ -361,19 +392,8 @@ def three_nodes(bench, system):
         rate = ["--replicas", replicas_from(0), "--rate", 500, "--record-bytes", 100, *pids]
         warm_up(bench, cluster,
                 lambda: bench.load(cluster.nodes[0], "latency", one, "--seconds", bench.topic_warmup, *rate))
-        yield {}
-        while True:
-            subprocess.run(["sync"], check=True)  # It needs no memory, and a host that takes some back stalls everything.
-            single = bench.load(cluster.nodes[0], "latency", one, "--warmup", bench.warmup, "--seconds",
-                                2 * bench.seconds, *rate)
-            bench.wait_until_idle()
-            written = on_all(bench, cluster, many, "produce", *size, "--warmup", bench.warmup, "--seconds", bench.seconds)
-            gigabytes = sum(load["bytes"] for load in written) / 1e9
-            yield {"in_mb_s": sum(load["mb_per_s"] for load in written),
-                   "in_cpu": sum(load["cpu_s"] for load in written) / gigabytes,
-                   "in_p99_ms": max(load["p99_us"] for load in written) / 1000,
-                   "single_p50_ms": single["p50_us"] / 1000, "single_p99_ms": single["p99_us"] / 1000,
-                   "single_cpu_us": single["cpu_us_per_record"]}
+        yield {Phase.LATENCY: lambda: replicated_records(bench, cluster, one, *rate),
+               Phase.LOAD: lambda: replicated_batches(bench, cluster, many, *size)}
     finally:
         cluster.remove()
 

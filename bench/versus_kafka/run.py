@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Apache Kafka and Ottla in turn under the same client, in one run: `./dev bench versus-kafka --help`."""
 import argparse
+import functools
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ import brokers
 import machine
 import measures
 import report
+import schedule
 
 sys.path.insert(0, str(machine.ROOT / "bench"))
 import plot
@@ -49,40 +51,6 @@ def programs_of(options):
     return found
 
 
-def say(text):
-    print(text, file=sys.stderr, flush=True)
-
-
-def run_measure(bench, name, contestants, rounds):
-    """Adds the measure's results to each of `rounds`. The order of the contestants changes from round to round.
-    One that fails starts over in the next round."""
-    running = {}
-
-    def step(contestant, title, is_timed):
-        try:
-            if contestant not in running:
-                running[contestant] = measures.MEASURES[name][0](bench, contestant)
-                next(running[contestant])
-            return next(running[contestant]) if is_timed else {}
-        except (measures.Failed, OSError, subprocess.SubprocessError) as problem:
-            say(f"{title} {name} {contestant} FAILED: {problem}")
-            del running[contestant]
-            return {}
-
-    try:
-        for contestant in contestants:
-            step(contestant, "warm-up", False)
-        for number, results in enumerate(rounds, 1):
-            for contestant in contestants if number % 2 == 1 else reversed(contestants):
-                if found := step(contestant, f"round {number}", True):
-                    results.setdefault(name, {})[contestant] = found
-                    shown = ", ".join(f"{key} {report.number(value)}" for key, value in found.items())
-                    say(f"round {number} {name} {contestant}: {shown}")
-    finally:
-        for measure in running.values():
-            measure.close()
-
-
 def plotted(rows):
     """Those of the plot's rows that both brokers ran."""
     found = {(row["measure"], row["metric"], row["contestant"]): row for row in rows}
@@ -105,11 +73,13 @@ def main():
     bench = measures.Bench(programs, parent, options.quick, options.touch_gib)
     about = machine.facts(parent, programs["jars"])
     rounds = [{} for _ in range(options.rounds or (2 if options.quick else 5))]
+    failures = []
     try:
         for name, contestants in chosen.items():
-            run_measure(bench, name, contestants, rounds)
+            measure = functools.partial(measures.MEASURES[name][0], bench)
+            schedule.run_measure(name, measure, contestants, rounds, failures)
     except KeyboardInterrupt:
-        say("interrupted: what follows is from the rounds so far")
+        failures.append("interrupted: the figures are from the rounds so far")
     finally:
         bench.close()
         shutil.rmtree(parent, ignore_errors=True)
@@ -127,9 +97,9 @@ def main():
         baseline.save(options.baseline, rows)
     if options.plot:
         options.plot.write_text(plot.draw(plotted(rows)) + "\n", encoding="utf-8")
-    complete = all(one.get(name, {}).get(contestant) for one in rounds for name, all_of in chosen.items()
-                   for contestant in all_of)
-    return 0 if complete else 1
+    for failure in failures:
+        schedule.say(failure)
+    return 1 if failures else 0
 
 
 if __name__ == "__main__":
