@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "app/cli/cli.h"
+#include "app/common/error_text.h"
 #include "load/load.h"
 #include "protocol/fetch.h"
 #include "protocol/produce.h"
@@ -31,7 +32,7 @@ Task<Status> write_one(client::Connection& connection,
     CO_TRY(const auto answer, co_await connection.call_version<protocol::ProduceRequest>(
                                   std::move(request), 9, deadline));
     const auto code = static_cast<ErrorCode>(answer.responses[0].partition_responses[0].error_code);
-    if (code != ErrorCode::none) co_return fail(code, "the record was not taken");
+    if (code != ErrorCode::none) co_return partition_error("cannot write to", load, 0, code);
     co_return Status{};
 }
 
@@ -50,11 +51,13 @@ Task<Status> read_one(client::Connection& connection,
     CO_TRY(const auto answer, co_await connection.call_version<protocol::FetchRequest>(
                                   std::move(request), 12, deadline));
     if (answer.responses.empty())
-        co_return fail(ErrorCode::unknown_topic_or_partition, "no answer");
+        co_return fail(ErrorCode::unknown_topic_or_partition, "the fetch response is empty");
     const auto& data = answer.responses[0].partitions[0];
     const auto code = static_cast<ErrorCode>(data.error_code);
-    if (code != ErrorCode::none) co_return fail(code, "not readable yet");
-    if (!data.records || data.records->empty()) co_return fail(ErrorCode::end_of_stream, "empty");
+    if (code != ErrorCode::none) co_return partition_error("cannot read", load, 0, code);
+    if (!data.records || data.records->empty()) {
+        co_return fail(ErrorCode::end_of_stream, load.topic + "-0 has no records");
+    }
     co_return Status{};
 }
 
@@ -64,17 +67,26 @@ Task<Status> create(client::Connection& connection, const Load& load, WallTime, 
 
 using Step = Task<Status> (*)(client::Connection&, const Load&, WallTime, Instant);
 
-/// Tries until it is done: the monotonic clock then, or 0 when patience ended.
+Task<Status> do_nothing(client::Connection&, const Load&, WallTime, Instant) { co_return Status{}; }
+
+/// Tries until it is done: the monotonic clock then. At the deadline it says why not, and returns 0.
 Task<int64_t> insist(
     Ports ports, client::Client& client, const Load& load, Step step, Instant until) {
     Runtime& runtime = ports.runtime;
+    Status reason;
     while (runtime.now() < until) {
         auto connection = co_await client.any(until);
-        if (connection) {
-            const Status done = co_await step(**connection, load, runtime.wall_time(), until);
-            if (done) co_return monotonic_ns();
-        }
+        Status done;
+        if (!connection) done = std::unexpected(connection.error());
+        if (connection) done = co_await step(**connection, load, runtime.wall_time(), until);
+        if (done) co_return monotonic_ns();
+        // The error of an attempt that the deadline cut short says less than the one before.
+        if (reason || runtime.now() < until) reason = std::move(done);
         co_await runtime.sleep_for(kRetry);
+    }
+    if (!reason) {
+        app::notice(fmt::format("gave up after {} s (--patience): {}", load.patience,
+                                app::error_text(reason.error())));
     }
     co_return 0;
 }
@@ -84,12 +96,7 @@ Task<int64_t> insist(
 Task<int> first_record(Ports ports, const Load& load) {
     const Instant until = ports.runtime.now() + std::chrono::seconds(load.patience);
     client::Client client(ports, load.bootstrap);
-    int64_t answered = 0;
-    while (answered == 0 && ports.runtime.now() < until) {
-        const auto connection = co_await client.any(until);
-        if (connection) answered = monotonic_ns();
-        co_await ports.runtime.sleep_for(kRetry);
-    }
+    const int64_t answered = co_await insist(ports, client, load, do_nothing, until);
     int64_t written = 0;
     int64_t read = 0;
     if (load.mode == "first") {

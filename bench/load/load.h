@@ -86,7 +86,12 @@ struct Bench {
 /// Forgets what was counted in the warm-up; prints what was counted from then until the end.
 Task<int> referee(Bench& bench);
 Task<Status> create_topic(client::Connection& connection, const Load& load, Instant deadline);
-/// Where each partition ends now; an error while one of them has no leader.
+/// "`what` TOPIC-PARTITION: CODE", with advice if the command line is the likely cause.
+std::unexpected<Error> partition_error(std::string_view what,
+                                       const Load& load,
+                                       int32_t partition,
+                                       ErrorCode code);
+/// Where each partition ends now; an error unless the broker leads all of them.
 Task<Result<std::vector<int64_t>>> ends_of(client::Connection& connection,
                                            const Load& load,
                                            Instant deadline);

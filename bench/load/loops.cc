@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "app/cli/cli.h"
+#include "app/common/error_text.h"
 #include "load/load.h"
 #include "load/sequences.h"
 #include "protocol/create_topics.h"
@@ -56,6 +57,19 @@ Task<Result<int64_t>> wait_for_lag(Bench& bench,
 
 }  // namespace
 
+std::unexpected<Error> partition_error(std::string_view what,
+                                       const Load& load,
+                                       int32_t partition,
+                                       ErrorCode code) {
+    std::string text = fmt::format("{} {}-{}: {}", what, load.topic, partition, name_of(code));
+    if (code == ErrorCode::not_leader_or_follower) {
+        text += " (all requests go to one broker, which must lead every partition: see --replicas)";
+    } else if (code == ErrorCode::unknown_topic_or_partition) {
+        text += " (the broker must have every partition: see --partitions and --replicas)";
+    }
+    return fail(code, std::move(text));
+}
+
 Buffer make_batch(int64_t count, int64_t record_bytes, WallTime timestamp) {
     Codecs codecs;
     BatchBuilder builder(codecs, {});
@@ -104,7 +118,10 @@ Task<Result<std::vector<int64_t>>> ends_of(client::Connection& connection,
     std::vector<int64_t> ends(static_cast<size_t>(load.partitions), 0);
     for (const auto& part : answer.topics[0].partitions) {
         const auto code = static_cast<ErrorCode>(part.error_code);
-        if (code != ErrorCode::none) co_return fail(code, "a partition has no leader yet");
+        if (code != ErrorCode::none) {
+            co_return partition_error("cannot list the offsets of", load, part.partition_index,
+                                      code);
+        }
         ends[static_cast<size_t>(part.partition_index)] = part.offset;
     }
     co_return ends;
@@ -124,9 +141,14 @@ Task<Status> write_to_all(client::Connection& connection,
         topic.partition_data.push_back({.index = partition, .records = batch});
         const auto answer = co_await connection.call_version<protocol::ProduceRequest>(
             std::move(request), kProduceVersion, deadline);
-        const int16_t error = error_of(answer);
-        if (error != 0) {
-            co_return fail(static_cast<ErrorCode>(error), "the first record was not taken");
+        if (!answer) {
+            co_return fail(answer.error().code,
+                           fmt::format("no response to the first record for {}-{}: {}", load.topic,
+                                       partition, app::error_text(answer.error())));
+        }
+        const auto code = static_cast<ErrorCode>(error_of(answer));
+        if (code != ErrorCode::none) {
+            co_return partition_error("cannot write the first record to", load, partition, code);
         }
     }
     co_return Status{};

@@ -2,7 +2,10 @@
 // A lean native load for any broker that speaks Kafka's protocol: so many connections, so many requests in
 // flight on each, for so many seconds after a warm-up. One thread, no retries, no checks of
 // checksums: what it measures is the broker. With --pid it says what the broker's process spent.
+#include <fmt/format.h>
+
 #include "app/cli/cli.h"
+#include "app/common/error_text.h"
 #include "io/backend.h"
 #include "load/load.h"
 
@@ -10,6 +13,35 @@ namespace ottla::bench {
 namespace {
 
 using Connections = std::vector<std::unique_ptr<client::Connection>>;
+
+/// The leaders of a new topic are usually ready within this time, so a shorter wait is not reported.
+constexpr Duration kQuietWait = std::chrono::seconds(1);
+
+/// Until the broker leads every partition. Leadership may still move to it, so no error code is final.
+Task<Status> wait_for_leadership(Runtime& runtime,
+                                 client::Connection& connection,
+                                 const Load& load,
+                                 Instant deadline) {
+    constexpr Duration kRetryInterval = std::chrono::milliseconds(20);
+    const Instant quiet_end = runtime.now() + kQuietWait;
+    const std::string broker = to_string(load.bootstrap[0]);
+    ErrorCode reported = ErrorCode::none;
+    while (true) {
+        // The last request gets time for its response, which has the reason.
+        const auto ends = co_await ends_of(connection, load, deadline + kQuietWait);
+        if (ends) co_return Status{};
+        const ErrorCode code = ends.error().code;
+        const std::string why = app::error_text(ends.error());
+        if (runtime.now() >= deadline || connection.has_ended()) {
+            co_return fail(code, fmt::format("gave up waiting for {}: {}", broker, why));
+        }
+        if (runtime.now() >= quiet_end && std::exchange(reported, code) != code) {
+            app::notice(fmt::format("waiting for {}, at most {} s in all (--patience): {}", broker,
+                                    load.patience, why));
+        }
+        co_await runtime.sleep_for(kRetryInterval);
+    }
+}
 
 Task<Status> open_connections(Ports ports, const Load& load, int64_t count, Connections& into) {
     const Instant patience = ports.runtime.now() + std::chrono::seconds(load.patience);
@@ -19,12 +51,7 @@ Task<Status> open_connections(Ports ports, const Load& load, int64_t count, Conn
         into.push_back(std::move(opened));
     }
     CO_TRY_STATUS(co_await create_topic(*into[0], load, patience));
-    while (true) {
-        const auto ends = co_await ends_of(*into[0], load, patience);
-        if (ends) break;
-        if (ports.runtime.now() > patience) co_return std::unexpected(ends.error());
-        co_await ports.runtime.sleep_for(std::chrono::milliseconds(20));
-    }
+    CO_TRY_STATUS(co_await wait_for_leadership(ports.runtime, *into[0], load, patience));
     if (load.mode == "fetch" || load.mode == "share") co_return Status{};
     co_return co_await write_to_all(*into[0], load, ports.runtime.wall_time(), patience);
 }

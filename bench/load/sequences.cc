@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "load/sequences.h"
 
+#include <fmt/format.h>
+
 #include <cstring>
 
 #include "protocol/init_producer_id.h"
@@ -33,7 +35,9 @@ Task<Status> Sequences::open(client::Connection& connection,
     CO_TRY(const auto answer, co_await connection.call_version<protocol::InitProducerIdRequest>(
                                   std::move(request), kInitProducerVersion, deadline));
     const auto code = static_cast<ErrorCode>(answer.error_code);
-    if (code != ErrorCode::none) co_return fail(code, "no producer id");
+    if (code != ErrorCode::none) {
+        co_return fail(code, fmt::format("cannot get a producer id: {}", name_of(code)));
+    }
     id_ = ProducerId{answer.producer_id};
     epoch_ = ProducerEpoch{answer.producer_epoch};
     next_.assign(static_cast<size_t>(partitions), 0);
