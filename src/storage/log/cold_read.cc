@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/log/log_damage.h"
 #include "storage/log/log_sums.h"
@@ -66,9 +67,8 @@ std::string wrong_entry(const OffsetIndex::Entry& entry) {
 ColdRead::ColdRead(LogParts& log, const Wanted& wanted)
     : log_(log),
       wanted_(wanted),
-      generation_(log.segments.generation()),
-      fills_cache_(wanted.can_send_file && log.home.verified_ranges().is_shared(
-                                               log.identity.instance, log.home.runtime().now())),
+      earlier_(log.home.verified_ranges().find(log.identity.instance, wanted.from,
+                                               log.home.runtime().now())),
       piece_bytes_(std::clamp(wanted.max_bytes, kLeastRead, kMostRead) + kLeastRead) {}
 
 void ColdRead::report_unreadable(const Error& why) const {
@@ -79,8 +79,39 @@ void ColdRead::report_unreadable(const Error& why) const {
     log_.damage.note_unreadable(*segment_, why);
 }
 
+bool ColdRead::is_current(const VerifiedRange& range) const {
+    return range.generation == log_.segments.generation() ||
+           log_.home.settings().faults.keep_verified_range;
+}
+
+const VerifiedRange* ColdRead::find_reusable_range() {
+    if (!wanted_.can_send_file || !earlier_.containing) return nullptr;
+    const VerifiedRange& range = *earlier_.containing;
+    log_.home.verified_ranges().note_reread(log_.identity.instance, log_.home.runtime().now());
+    if (!range.is_cached || log_.home.damage_counts().batches != 0 || !is_current(range)) {
+        return nullptr;
+    }
+    if (range.from != wanted_.from) {
+        wanted_.upper = std::min(wanted_.upper, range.next);
+        return nullptr;
+    }
+    return range.next <= wanted_.upper && range.bytes <= wanted_.max_bytes ? &range : nullptr;
+}
+
+Task<std::optional<Buffer>> ColdRead::map(VerifiedRange range) {
+    const std::shared_ptr<Segment> segment =
+        log_.segments[log_.segments.index_of(range.segment_base)];
+    const auto file = co_await segment->file(false);
+    if (!file || !log_.usable() || !is_current(range)) co_return std::nullopt;
+    Result<Buffer> bytes = (*file)->map_cached(range.position, range.bytes);
+    if (!bytes) co_return std::nullopt;
+    co_return *std::move(bytes);
+}
+
 Task<Result<LogSlice>> ColdRead::run() {
     const auto& [from, upper, max_bytes, at_least_one, can_send_file] = wanted_;
+    fills_cache_ = can_send_file && log_.home.verified_ranges().is_shared(
+                                        log_.identity.instance, log_.home.runtime().now());
     for (;;) {
         // Another look at everything: memory may have caught up, a truncation may have happened.
         auto warm = log_.self->read(from, max_bytes, upper, at_least_one);
@@ -109,7 +140,11 @@ Task<Result<LogSlice>> ColdRead::run() {
         const bool whole = bytes->size() == length;
         auto taking = take(*std::move(bytes), room, whole);
         CO_TRY(auto answer, co_await std::move(taking));
-        if (answer && fills_cache_) co_await map_instead_of_copy(*answer);
+        const std::optional<VerifiedRange> range = std::exchange(verified_, std::nullopt);
+        if (range && fills_cache_) {
+            std::optional<Buffer> mapped = co_await map(*range);
+            if (mapped) answer->bytes = *std::move(mapped);
+        }
         if (answer && generation_ == log_.segments.generation()) co_return *std::move(answer);
     }
 }
@@ -124,25 +159,17 @@ Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     co_return bytes;
 }
 
-Task<> ColdRead::map_instead_of_copy(LogSlice& slice) {
-    if (slice.bytes.size() < log_.home.settings().send_file_min_bytes) co_return;
-    const auto file = co_await segment_->file(false);
-    if (!file) co_return;
-    Result<Buffer> mapped = (*file)->map_cached(slice_position_, slice.bytes.size());
-    if (mapped) slice.bytes = *std::move(mapped);
-}
-
-void ColdRead::note_verified(size_t bytes, Offset next) const {
+void ColdRead::note_verified(uint64_t position, size_t bytes, Offset next) {
     if (bytes < log_.home.settings().send_file_min_bytes) return;
-    log_.home.verified_ranges().add(log_.identity.instance,
-                                    {.from = wanted_.from,
-                                     .next = next,
-                                     .segment_base = segment_->base(),
-                                     .generation = generation_,
-                                     .position = slice_position_,
-                                     .bytes = bytes,
-                                     .verified_at = log_.home.runtime().now(),
-                                     .is_cached = !came_from_disk_ || fills_cache_});
+    verified_ = VerifiedRange{.from = wanted_.from,
+                              .next = next,
+                              .segment_base = segment_->base(),
+                              .generation = generation_,
+                              .position = position,
+                              .bytes = bytes,
+                              .verified_at = log_.home.runtime().now(),
+                              .is_cached = !came_from_disk_ || fills_cache_};
+    log_.home.verified_ranges().add(log_.identity.instance, *verified_);
 }
 
 Task<Status> ColdRead::find_place() {
@@ -175,9 +202,8 @@ void ColdRead::continue_earlier_read() {
     // Checksum chunks and uncertain epochs are verified with the batches in front.
     const LeaderEpochs* const epochs = log_.epochs.certain();
     if (segment_->sums() != nullptr || epochs == nullptr || epochs->doubts(wanted_.from)) return;
-    const auto earlier = log_.home.verified_ranges().find(log_.identity.instance, wanted_.from - 1,
-                                                          log_.home.runtime().now());
-    if (!earlier || earlier->next != wanted_.from || earlier->generation != generation_ ||
+    const std::optional<VerifiedRange>& earlier = earlier_.preceding;
+    if (!earlier || earlier->generation != generation_ ||
         earlier->segment_base != segment_->base()) {
         return;
     }
@@ -250,8 +276,7 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
     if (piece.found) {
         // The batch of the entry cannot lie behind one that ends higher.
         if (doubted_ && entry_) log_.indexes.distrust(segment_, wrong_entry(*entry_));
-        slice_position_ = position_ + piece.begin;
-        note_verified(piece.end - piece.begin, piece.next);
+        note_verified(position_ + piece.begin, piece.end - piece.begin, piece.next);
         co_return slice_of(bytes, piece, wanted_);
     }
     // Only batches before `from`, or the wanted one is cut or damaged: on from there.

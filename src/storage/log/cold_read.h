@@ -14,6 +14,7 @@
 
 #include "storage/log/log_parts.h"
 #include "storage/log/read_ahead.h"
+#include "storage/log/verified_ranges.h"
 #include "storage/segment/piece_check.h"
 
 namespace ottla::storage {
@@ -21,6 +22,12 @@ namespace ottla::storage {
 class ColdRead {
 public:
     ColdRead(LogParts& log, const Wanted& wanted);
+    /// For a consumer that can use sendfile, before `run`: the verified range that starts where it wants to, if that
+    /// fits and was cached. If the consumer is inside a range, `run` ends with it, so that the next read starts with
+    /// the next range.
+    const VerifiedRange* find_reusable_range();
+    /// Its bytes in the page cache, from where the socket can take them; nothing if they are not there any more.
+    Task<std::optional<Buffer>> map(VerifiedRange range);
     Task<Result<LogSlice>> run();
     /// Of a run that failed: a file that cannot be read is reported, once.
     void report_unreadable(const Error& why) const;
@@ -38,10 +45,10 @@ private:
     [[nodiscard]] PieceRules rules(uint64_t room) const;
     /// From where the next piece begins.
     Task<Result<Buffer>> read_piece(size_t length);
-    /// The slice that is returned has `bytes`, and ends before offset `next`.
-    void note_verified(size_t bytes, Offset next) const;
-    /// The socket can then take the bytes from the page cache.
-    Task<> map_instead_of_copy(LogSlice& slice);
+    /// The slice that is returned has `bytes` at `position` of its segment, and ends before offset `next`.
+    void note_verified(uint64_t position, size_t bytes, Offset next);
+    /// No truncation or cleaning has changed the segments since it was verified.
+    [[nodiscard]] bool is_current(const VerifiedRange& range) const;
     /// The answer, or nothing: another piece has to be read.
     Task<Result<std::optional<LogSlice>>> take(Buffer bytes, uint64_t room, bool whole);
     /// The place where an index led is no batch, or not the one: from an earlier one.
@@ -50,7 +57,9 @@ private:
     Task<Status> pass_damage(std::string why, std::optional<uint64_t> ends_at);
 
     LogParts& log_;
-    const Wanted wanted_;
+    Wanted wanted_;
+    /// What earlier reads have verified around `wanted_.from`.
+    const VerifiedRanges::Found earlier_;
     bool placed_ = false;
     uint64_t generation_ = 0;
     size_t index_ = 0;
@@ -62,9 +71,9 @@ private:
     size_t crc_checked_ = 0;
     bool came_from_disk_ = false;
     /// The log is shared (verified_ranges.h).
-    const bool fills_cache_;
-    /// Of the slice that is returned, in its segment.
-    uint64_t slice_position_ = 0;
+    bool fills_cache_ = false;
+    /// The slice that is about to be returned, if it is large enough for sendfile.
+    std::optional<VerifiedRange> verified_;
     Offset floor_{0};
     size_t piece_bytes_ = 0;
     /// Where an index led to; with `doubted_` it is on trial.

@@ -28,31 +28,6 @@ void note_missed_tail(LogParts& log, Offset from) {
     log.home.journal().note_missed_tail(static_cast<double>(log.ends.end() - from) / held);
 }
 
-/// The verified range that starts where `wanted` does, if it fits and is still cached. A reader that is
-/// inside one gets a lower `wanted.upper`, so that its next read starts with the next range.
-Task<std::optional<LogSlice>> map_verified(LogParts& log, Wanted& wanted) {
-    const bool trusts_all = log.home.settings().faults.keep_verified_range;
-    const auto found = log.home.verified_ranges().find(log.identity.instance, wanted.from,
-                                                       log.home.runtime().now());
-    if (!found) co_return std::nullopt;
-    log.home.verified_ranges().note_reread(log.identity.instance, log.home.runtime().now());
-    if (!found->is_cached || log.home.damage_counts().batches != 0) co_return std::nullopt;
-    const VerifiedRange range = *found;
-    if (range.generation != log.segments.generation() && !trusts_all) co_return std::nullopt;
-    if (range.from != wanted.from) wanted.upper = std::min(wanted.upper, range.next);
-    if (range.from != wanted.from || range.next > wanted.upper || range.bytes > wanted.max_bytes) {
-        co_return std::nullopt;
-    }
-    const std::shared_ptr<Segment> segment =
-        log.segments[log.segments.index_of(range.segment_base)];
-    const auto file = co_await segment->file(false);
-    if (!file || !log.usable()) co_return std::nullopt;
-    if (range.generation != log.segments.generation() && !trusts_all) co_return std::nullopt;
-    Result<Buffer> bytes = (*file)->map_cached(range.position, range.bytes);
-    if (!bytes) co_return std::nullopt;
-    co_return LogSlice{*std::move(bytes), range.next, false};
-}
-
 }  // namespace
 
 Result<LogSlice> Log::read(Offset from, size_t max_bytes, Offset upper, bool at_least_one) const {
@@ -101,8 +76,7 @@ Task<Result<LogSlice>> Log::read_cold(
     Offset from, size_t max_bytes, Offset upper, bool at_least_one, ReadUse use) {
     LogParts& log = *parts_;
     const Gate::Pass pass = log.users.enter();
-    Wanted wanted{from, upper, max_bytes, at_least_one, use == ReadUse::fetch_unread};
-    const Wanted requested = wanted;
+    const Wanted wanted{from, upper, max_bytes, at_least_one, use == ReadUse::fetch_unread};
     const bool is_fetch = use != ReadUse::internal && log.usable() && from >= log.ends.start();
     ReadAhead& ahead = log.home.read_ahead();
     bool is_sequential = false;
@@ -110,14 +84,18 @@ Task<Result<LogSlice>> Log::read_cold(
         note_missed_tail(log, from);
         auto taking = ahead.take(log, wanted, is_sequential);
         std::optional<LogSlice> slice = co_await std::move(taking);
-        if (!slice && wanted.can_send_file) slice = co_await map_verified(log, wanted);
         if (slice) co_return *std::move(slice);
     }
     ColdRead reading(log, wanted);
+    const VerifiedRange* const range = is_fetch ? reading.find_reusable_range() : nullptr;
+    if (range != nullptr) {
+        std::optional<Buffer> mapped = co_await reading.map(*range);
+        if (mapped) co_return LogSlice{*std::move(mapped), range->next, false};
+    }
     auto answer = co_await reading.run();
     if (!answer) reading.report_unreadable(answer.error());
     if (is_fetch && answer && reading.came_from_disk()) {
-        ahead.expect(log, requested.continued_at(answer->next), is_sequential);
+        ahead.expect(log, wanted.continued_at(answer->next), is_sequential);
     }
     co_return answer;
 }

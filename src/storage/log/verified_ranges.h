@@ -50,16 +50,27 @@ public:
         }
     }
 
-    /// The range of the log `instance` that starts at `offset`, or the last one before it if that contains it.
-    [[nodiscard]] std::optional<VerifiedRange> find(uint64_t instance,
-                                                    Offset offset,
-                                                    Instant now) const {
-        const auto behind = ranges_.upper_bound({instance, offset});
-        if (behind == ranges_.begin()) return std::nullopt;
-        const auto& [key, range] = *std::prev(behind);
-        if (key.first != instance || offset >= range.next || is_expired(range, now))
-            return std::nullopt;
-        return range;
+    /// What is known around an offset of a log.
+    struct Found {
+        std::optional<VerifiedRange> containing;
+        std::optional<VerifiedRange> preceding;  ///< it ends right before the offset
+    };
+
+    /// Looks at the range of the log `instance` that starts at `offset`, and at the last one that starts before it.
+    [[nodiscard]] Found find(uint64_t instance, Offset offset, Instant now) const {
+        Found found;
+        const auto next = ranges_.lower_bound({instance, offset});
+        if (next != ranges_.begin()) {
+            const auto& [key, before] = *std::prev(next);
+            const bool is_valid = key.first == instance && !is_expired(before, now);
+            if (is_valid && before.next == offset) found.preceding = before;
+            if (is_valid && before.next > offset) found.containing = before;
+        }
+        if (next != ranges_.end() && next->first == Key{instance, offset}) {
+            const bool is_valid = next->second.next > offset && !is_expired(next->second, now);
+            found.containing = is_valid ? std::optional(next->second) : std::nullopt;
+        }
+        return found;
     }
 
     /// A consumer reads a range that `find` has returned.
