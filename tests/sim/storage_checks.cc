@@ -175,7 +175,7 @@ Task<> LogDriver::read_as_consumer() {
     check_stable_end();
     const auto found = co_await read_all();
     if (!found) {
-        if (!was_overtaken(found.error())) is_fatal(found.error(), "read");
+        read_failed(found.error());
         co_return;
     }
     follow_retention();
@@ -210,7 +210,7 @@ Task<> LogDriver::read_something() {
         slice = co_await log_->read_cold(from, most, now.end, true, storage::ReadUse::fetch_unread);
     }
     if (!slice) {
-        if (!was_overtaken(slice.error())) is_fatal(slice.error(), "read");
+        read_failed(slice.error());
         co_return;
     }
     read_next_ = slice->next;

@@ -57,6 +57,7 @@ private:
             fmt::format("bit {} of byte {} of {} flips", flip->bit, flip->position, flip->path));
         const auto hurt = disk.contents(flip->path);
         storage_.damaged = flip->path;
+        storage_.has_planted_damage = true;
         storage_.refusals = 0;
         storage_.start();
         const bool serves = storage_.run_until_serving();

@@ -82,6 +82,13 @@ bool LogDriver::was_overtaken(const Error& error) const {
     return tested_.is_retained() && error.code == ErrorCode::offset_out_of_range;
 }
 
+void LogDriver::read_failed(const Error& error) {
+    // The log may have moved since the read began, and the directory that it left may have failed.
+    const size_t other = 1 - where();
+    const bool is_of_other = world_.may_fail(other) && error.detail.contains(kDirectories[other]);
+    if (!is_of_other && !was_overtaken(error)) is_fatal(error, "read");
+}
+
 size_t LogDriver::change(const LogChange& what) {
     static constexpr std::array kWords = {"create",     "append", "truncate",
                                           "move start", "leap",   "remove"};

@@ -41,6 +41,7 @@ private:
     bool is_fatal(const Error& error, const char* doing);
     /// The log start went over what was to be done, which retention may do.
     [[nodiscard]] bool was_overtaken(const Error& error) const;
+    void read_failed(const Error& error);
     size_t change(const LogChange& what);
     void follow_retention();
 

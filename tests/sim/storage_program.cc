@@ -43,6 +43,13 @@ void StorageProgram::directory_failed(const std::string& log_dir, const Error& w
     if (!known) ports_[0].runtime.spawn(spread_failure(log_dir, why));
 }
 
+/// A crash, a full disk or a failed write leaves nothing that an operator has to be alerted to.
+void StorageProgram::damage_found(const storage::Damage& damage) {
+    world_.reports.push_back(damage);
+    if (world_.has_planted_damage || world_.machine.disk().faults.read_error != 0) return;
+    world_.note_failure("damage was reported, but none was planted: " + damage.what);
+}
+
 Task<> StorageProgram::spread_failure(std::string log_dir, Error why) {
     for (uint32_t i = 0; i < ports_.size(); ++i) {
         auto start = [this, i, log_dir, why](Runtime&) { return hear_of(i, log_dir, why); };
@@ -126,7 +133,10 @@ Task<Status> StorageProgram::boot() {
         meta.directory_id.bytes.fill(static_cast<uint8_t>(7 + i));
         CO_TRY_STATUS(co_await directories_[i]->format(meta));
     }
-    for (auto& directory : directories_) CO_TRY_STATUS(co_await directory->replay());
+    for (auto& directory : directories_) {
+        CO_TRY_STATUS(co_await directory->replay());
+        for (const storage::Damage& damage : directory->damage()) damage_found(damage);
+    }
     std::vector<storage::LogDirectory*> all;
     for (auto& directory : directories_) all.push_back(directory.get());
     CO_TRY_STATUS(co_await storage::resolve_interrupted_moves(ports_[0].files, std::move(all)));

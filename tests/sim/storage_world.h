@@ -114,6 +114,7 @@ public:
     bool may_be_full = false;  ///< the disk is small: appends are refused, nothing goes offline
     std::optional<std::string> damaged;    ///< a file in which a bit flipped since the previous run
     std::optional<std::string> healed;     ///< ... and has flipped back, after a life that met it
+    bool has_planted_damage = false;       ///< in any run so far: a flip that nobody met stays
     uint64_t large_value = 3000;           ///< one record of eight is as large as that, or less
     /// Some appends come in runs that each wait for the one before, as from a busy producer.
     bool writes_in_bursts = false;

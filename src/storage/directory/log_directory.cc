@@ -318,16 +318,16 @@ Task<Status> LogDirectory::drop_journals(std::vector<std::string> paths) {
 Task<Status> LogDirectory::read_catalogues(std::vector<std::string> names) {
     known_ = KnownLogs(settings_.faults);
     if (!guarded_ && !ours_) co_return Status();
-    const auto is_catalogue = [](const auto& sum) {
-        return sum.first.starts_with(kCataloguePrefix);
-    };
-    const auto summed = std::ranges::count_if(sums_.files, is_catalogue);
-    if (!guarded_ && std::cmp_not_equal(summed, names.size())) co_return Status();
+    std::vector<std::string> summed;
+    for (const auto& [name, sum] : sums_.files) {
+        if (name.starts_with(kCataloguePrefix)) summed.push_back(name);
+    }
+    // A start that ended before it made the guard folder may have replaced them by the recovered one.
+    if (!guarded_ && !std::ranges::is_permutation(summed, names)) co_return Status();
     for (const std::string& name : names) {
         CO_TRY(const Buffer bytes, co_await read_file(ports_.files, file(name), kMostCheckpoint));
         auto parsed = parse_catalogue(bytes);
-        const bool said =
-            guarded_ || (sums_.files.contains(name) && sums_.agrees(name, bytes.text()));
+        const bool said = guarded_ || sums_.agrees(name, bytes.text());
         if (parsed && said && parsed->directory_id == served().directory_id) {
             if (parsed->damage)
                 note_damage(name, *parsed->damage + "; loading its logs from their segments");

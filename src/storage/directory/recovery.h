@@ -165,6 +165,8 @@ private:
     [[nodiscard]] static Offset lowest_cut(const Instance& log);
     [[nodiscard]] static Offset start_of(const Instance& log);
     [[nodiscard]] static Offset first_kept(const Instance& log);
+    [[nodiscard]] static Offset first_unindexed(const Instance& log,
+                                                const std::vector<DirectoryEntry>& entries);
     [[nodiscard]] bool is_outdated(const Instance& log, const std::string& name) const;
     Task<Status> prepare(Instance& log);
     Task<Status> rename(Instance& log);

@@ -255,14 +255,28 @@ bool Recovery::was_cut_away(const Instance& log, Offset segment_base) {
     });
 }
 
-/// Segments behind the last one, indexes and snapshots that can no longer be trusted.
-Task<Status> Recovery::remove_behind(Instance& log) {
-    const Offset cut = lowest_cut(log);
+/// Of a log that is loaded from its files: the first segment that loses its index files. That is the first one that
+/// the journal wrote to, but none that ends below the recovery point and every truncation. Such a segment was
+/// indexed and synced with the same bytes, and the load (log_load.cc) relies on its index files.
+Offset Recovery::first_unindexed(const Instance& log, const std::vector<DirectoryEntry>& entries) {
     const bool written = log.placed && !log.files.empty();
     Offset first =
         written ? std::min(log.files.begin()->first, log.segment_base) : log.segment_base;
     if (log.writes_direct && !log.ends.empty()) first = std::min(first, log.ends.begin()->first);
+    if (!log.known) return first;
+    const Offset synced_end = std::min(log.known->recovery_point, lowest_cut(log));
+    for (const DirectoryEntry& entry : entries) {
+        const auto base = parse_offset_file(entry.name, kLogSuffix);
+        if (base && *base < synced_end) first = std::max(first, *base);
+    }
+    return first;
+}
+
+/// Segments behind the last one, indexes and snapshots that can no longer be trusted.
+Task<Status> Recovery::remove_behind(Instance& log) {
+    const Offset cut = lowest_cut(log);
     CO_TRY(const auto entries, co_await files_.list(log.path));
+    const Offset first = first_unindexed(log, entries);
     for (const DirectoryEntry& entry : entries) {
         if (entry.is_directory) continue;
         const std::string path = join_path(log.path, entry.name);

@@ -92,7 +92,11 @@ Task<Status> LogFolder::sync(SyncBy by) {
     FileSystem& files = log_.home.files();
     const std::vector<std::string> names = std::exchange(swept_, {});
     for (const std::string& name : names) {
-        CO_TRY_STATUS(co_await sync_file(files, log_.path_of(name), by));
+        const Status synced = co_await sync_file(files, log_.path_of(name), by);
+        if (synced) continue;
+        // A sync that waits for the lane must not rename an epoch file that this one has left unsynced.
+        if (log_.epochs.take_new_file()) log_.epochs.file_outdated();
+        co_return synced;
     }
     if (log_.epochs.take_new_file()) {
         const std::string path = log_.path_of(kLeaderEpochFile);

@@ -13,6 +13,7 @@
 #include "storage/log/log_load.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/log_search.h"
+#include "storage/log/log_sums.h"
 #include "storage/log/offset_checkpoint.h"
 #include "storage/log/producer_recovery.h"
 #include "storage/log/segment_swap.h"
@@ -172,7 +173,7 @@ public:
             if (trusted) {
                 const Status loaded = co_await log_.segments[i]->load();
                 if (!loaded && !is_rebuildable(loaded.error())) co_return loaded;
-                if (!loaded) CO_TRY_STATUS(co_await rebuild(i, loaded.error().detail, false));
+                if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(i, loaded.error()));
                 log_.indexes.keep(*log_.segments[i]);
                 if (has_epochs_of_file_) log_.epochs.loading().doubt_below(limit_of(i));
             } else {
@@ -210,7 +211,8 @@ private:
         if (hurt) {
             // No torn batch: the file was hurt. Nothing is thrown away.
             log_.epochs.loading() = before;
-            co_return co_await rebuild(index, *std::move(hurt), true);
+            report_rebuild(index, *hurt);
+            co_return co_await rebuild(index, true);
         }
         if (epochs.first_epoch && std::exchange(began_last_, epochs.began_last))
             drop_outlier(before, *epochs.first_epoch);
@@ -235,13 +237,23 @@ private:
         log_.epochs.set_certain(true);
     }
 
+    void report_rebuild(size_t index, std::string_view why) {
+        const std::string path = log_.segments[index]->log_path();
+        log_.home.report({Damage::Kind::index, path, 0,
+                          fmt::format("rebuilding the indexes of {}: {}", path, why)});
+    }
+
+    /// After an unclean stop a missing index file is no damage. The journal replay and the end of an interrupted
+    /// swap (segment_swap.h) remove those that they cannot vouch for, perhaps in an earlier start.
+    Task<Status> rebuild_unloadable(size_t index, Error why) {
+        if (clean_ || why.code != ErrorCode::not_found) report_rebuild(index, why.detail);
+        co_return co_await rebuild(index, false);
+    }
+
     /// Indexes and epochs from the batches, over whatever is damaged.
-    Task<Status> rebuild(size_t index, std::string why, bool in_doubt) {
+    Task<Status> rebuild(size_t index, bool in_doubt) {
         const std::shared_ptr<Segment> segment = log_.segments[index];
         const bool last = index + 1 == log_.segments.size();
-        log_.home.report(
-            {Damage::Kind::index, segment->log_path(), 0,
-             fmt::format("rebuilding the indexes of {}: {}", segment->log_path(), why)});
         Segment scratch(log_.home.files(), log_.identity.path, segment->base(), log_.limits(),
                         WallTime{0});
         EpochFeeder epochs(log_.epochs.loading(), in_doubt, log_start_, verified_epochs_end_);
@@ -286,9 +298,10 @@ private:
                co_await segment->walk(entry.position, BatchCursor::Crc::check, nothing));
         end_ = known_end_.value_or(end.offset);
         if (!end.damage && end.offset > entry.offset && end.offset <= end_) co_return Status();
-        std::string why = "they do not point to a valid batch";
-        if (end.damage) why = end.damage->detail;
-        co_return co_await rebuild(log_.segments.size() - 1, std::move(why), false);
+        const size_t last = log_.segments.size() - 1;
+        report_rebuild(last,
+                       end.damage ? end.damage->detail : "they do not point to a valid batch");
+        co_return co_await rebuild(last, false);
     }
 
     /// Behind a torn batch nothing can follow: those segments were never acknowledged.
@@ -503,6 +516,8 @@ Task<Status> finish_recovered(LogParts& log, std::vector<std::shared_ptr<Segment
     for (const auto& segment : closed) {
         CO_TRY_STATUS(co_await segment->write_indexes());
         CO_TRY_STATUS(co_await segment->sync());
+        // A walk need not choose the index entries that the cleaner did.
+        CO_TRY_STATUS(co_await renew_sums(log, segment));
         log.indexes.keep(*segment);
     }
     co_return Status();

@@ -62,7 +62,9 @@ Task<Status> renew_sums(LogParts& log, std::shared_ptr<Segment> segment) {
     sums->offsets = sum_of(segment->offset_index().bytes().span());
     sums->times = sum_of(segment->time_index().bytes().span());
     sums->transactions = sum_of(segment->transaction_index().bytes().span());
-    co_return co_await log.home.files().put(sums_path(log, *segment), sums_bytes(*sums));
+    // Synced: after a power cut the old ones would make the new indexes look corrupt.
+    const Buffer bytes = sums_bytes(*sums);
+    co_return co_await write_file(log.home.files(), sums_path(log, *segment), bytes);
 }
 
 Task<Status> drop_sums(LogParts& log, std::shared_ptr<Segment> segment) {

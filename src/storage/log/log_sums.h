@@ -25,7 +25,7 @@ Task<Status> ensure_sums(LogParts& log, std::shared_ptr<Segment> segment);
 Task<Status> save_sums(LogParts& log, std::shared_ptr<Segment> segment, SegmentSums sums);
 Task<Status> drop_sums(LogParts& log, std::shared_ptr<Segment> segment);
 
-// The caller holds the log's lane.
+// The caller holds the log's lane, or is loading the log.
 /// The segment's indexes were rebuilt: what its sums say about them is said again.
 Task<Status> renew_sums(LogParts& log, std::shared_ptr<Segment> segment);
 /// The segment is about to change. Sums never meet other bytes than theirs, not after a crash

@@ -102,10 +102,12 @@ Task<Offset> load_snapshot(LogParts& log, ProducerState& fresh, Offset at_most) 
             // Of a log that is served it may be just about to be written; a truncation below it has
             // to know about it all the same.
             if (log.home.find(log.identity.instance) != nullptr) continue;
+            log.snapshots.forget(known[i]);
+            // Snapshots are written in place, and synced only by the next checkpoint.
+            if (ProducerState::is_torn_snapshot(bytes->span())) continue;
             log.home.report({Damage::Kind::state, path, 0,
                              fmt::format("ignoring the producer snapshot {}: {}", path,
                                          loaded.error().detail)});
-            log.snapshots.forget(known[i]);
             continue;
         }
         // It does not say which transactions ended at or above the high watermark, and with them

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <limits>
 
 #include "base/crc32c.h"
@@ -335,6 +336,23 @@ Buffer ProducerState::snapshot() const {
     }
     store_be<uint32_t>(at + 2, crc32c(0, {at + 6, size - 6}));
     return {std::move(block), 0, size};
+}
+
+bool ProducerState::is_torn_snapshot(std::span<const std::byte> bytes) {
+    constexpr size_t kSectorBytes = 512;
+    if (bytes.size() < kSnapshotHeader) return true;
+    const auto is_zero = [](std::byte one) { return one == std::byte{0}; };
+    for (size_t at = 0; at < bytes.size(); at += kSectorBytes) {
+        const auto sector = bytes.subspan(at, std::min(kSectorBytes, bytes.size() - at));
+        if (std::ranges::all_of(sector, is_zero)) return true;
+    }
+    const auto entries = bytes.subspan(kSnapshotHeader);
+    const auto present = static_cast<int32_t>(entries.size() / kSnapshotEntry);
+    if (load_be<int32_t>(bytes.data() + 6) <= present) return false;
+    // If the checksum fits the entries that are there, none is missing: the count is corrupt.
+    std::array<std::byte, sizeof(present)> count{};
+    store_be<int32_t>(count.data(), present);
+    return load_be<uint32_t>(bytes.data() + 2) != crc32c(crc32c(0, count), entries);
 }
 
 Status ProducerState::load_snapshot(std::span<const std::byte> bytes) {

@@ -138,6 +138,9 @@ public:
     [[nodiscard]] Buffer snapshot() const;
     /// Replaces everything. `corrupt` on a wrong checksum, length or version; then nothing changed.
     Status load_snapshot(std::span<const std::byte> bytes);
+    /// Of bytes that do not load: are they what a crash leaves of a snapshot that was not synced? That is only
+    /// its beginning, or has a sector of zeros.
+    [[nodiscard]] static bool is_torn_snapshot(std::span<const std::byte> bytes);
 
     /// Everything, packed for the catalogue (producer_image.cc).
     [[nodiscard]] Buffer image() const;

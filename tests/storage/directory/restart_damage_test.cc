@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // A bit of a log's files flips between two runs, and the log is read from them: what no checksum covers
 // (offsets, leader epochs, their file) the journal, the catalogue or a neighbour knows.
+// What a crash alone leaves is not reported as damage.
 // covers storage/log/log_load
 #include <gtest/gtest.h>
 
 #include "storage/log/log_parts.h"
+#include "storage/log/log_sums.h"
 #include "storage/segment/file_names.h"
+#include "tests/storage/damage_bench.h"
 #include "tests/storage/restart_bench.h"
 
 namespace ottla::storage::test {
@@ -315,6 +318,150 @@ TEST(Restart, TheStartOfALogThatWasTakenOverIsNotLeftToKafkasFile) {
     ASSERT_TRUE(bench.bench.disk().flip_bit(starts, 8, 0));  // It says 3.
     bench.start();
     EXPECT_EQ(bench.values(*bench.find("t")), Values{"three"});
+}
+
+/// The journal still has the records of the closed segments, so the replay writes them again.
+TEST(Restart, AReplayedTruncationKeepsTheIndexesBelowTheRecoveryPoint) {
+    for (int64_t kept = 1; kept < 30; ++kept) {
+        DamageBench bench;
+        bench.start();
+        Log& log = bench.create("t");
+        append_durably(bench, log, Values(30, std::string(60, 'x')));
+        checkpoint(bench);
+        ASSERT_GT(log.parts().segments.size(), 3U);
+        const bool keeps_first_index = log.parts().segments[1]->base() < Offset{kept};
+        ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{kept})));
+        append_durably(bench, log, {"after the truncation"});
+        Values wanted(static_cast<size_t>(kept), std::string(60, 'x'));
+        wanted.emplace_back("after the truncation");
+        bench.kill();
+        {
+            auto opened =
+                bench.bench.run(LogDirectory::open(bench.ports(), kDirectory, bench.settings));
+            ASSERT_TRUE(opened && bench.bench.run((*opened)->replay()));
+            const std::string index =
+                bench.path_of(offset_file_name(Offset{0}, kOffsetIndexSuffix));
+            EXPECT_EQ(bench.bench.disk().contents(index).has_value(), keeps_first_index) << kept;
+        }
+        bench.kill();
+        bench.start();
+        EXPECT_EQ(bench.values(*bench.find("t")), wanted);
+        ASSERT_TRUE(bench.damages.empty()) << kept << ": " << bench.damages[0].what;
+    }
+}
+
+TEST(Restart, AMissingIndexIsDamageOnlyAfterACleanStop) {
+    for (const bool is_clean : {false, true}) {
+        DamageBench bench;
+        bench.start();
+        const Values wanted(30, std::string(60, 'x'));
+        append_durably(bench, bench.create("t"), wanted);
+        bench.clean_stop();
+        bench.disown();
+        FileSystem& files = bench.ports().files;
+        const std::string log = bench.path_of(offset_file_name(Offset{0}, kLogSuffix));
+        if (is_clean) {
+            const std::string index = offset_file_name(Offset{0}, kOffsetIndexSuffix);
+            ASSERT_TRUE(bench.bench.run(files.unlink(bench.path_of(index))));
+        } else {
+            // A crash in the middle of a swap: the start finishes it, and removes the index.
+            ASSERT_TRUE(bench.bench.run(files.rename(log, log + ".swap")));
+            ASSERT_TRUE(bench.bench.run(files.unlink(kDirectory + "/.kafka_cleanshutdown")));
+        }
+        bench.start();
+        EXPECT_EQ(bench.values(*bench.find("t")), wanted);
+        EXPECT_EQ(bench.damages.size(), is_clean ? 1U : 0U);
+    }
+}
+
+TEST(Restart, IndexesThatAStartRebuiltMatchTheirChecksums) {
+    DamageBench bench;
+    bench.start();
+    Log& log = bench.create("t");
+    const Values wanted(30, std::string(60, 'x'));
+    append_durably(bench, log, wanted);
+    checkpoint(bench);
+    const std::shared_ptr<Segment> first = log.parts().segments.front();
+    const std::string bytes = bench.contents(first->log_path());
+    SegmentSums sums;  // Of other index entries than a walk chooses.
+    sums.generation_id = log.parts().home.generation_id();
+    sums.base = first->base();
+    sums.log_bytes = bytes.size();
+    HeadSummer heads(first->base());
+    BatchCursor cursor(as_bytes(bytes));
+    while (cursor.next() == BatchStep::batch) heads.note(cursor.batch());
+    sums.first_crc = heads.first_crc();
+    sums.chunks = heads.finish();
+    ASSERT_TRUE(bench.bench.run(save_sums(log.parts(), first, sums)));
+    // The recovery point falls to the end of the first segment, so the start walks that one.
+    const Offset end = log.parts().segments[1]->base();
+    ASSERT_TRUE(bench.bench.run(log.truncate_to(end)));
+    append_durably(bench, log, {wanted[0]});
+    bench.kill();
+    bench.start();
+    LogParts& loaded = bench.find("t")->parts();
+    const auto renewed = bench.bench.run(load_sums(loaded, loaded.segments.front()));
+    ASSERT_TRUE(renewed && *renewed);
+    const std::string index = bench.path_of(offset_file_name(Offset{0}, kOffsetIndexSuffix));
+    EXPECT_EQ((*renewed)->offsets, sum_of(as_bytes(bench.contents(index))));
+    DamageBench::forget(*bench.find("t"));
+    EXPECT_EQ(bench.values(*bench.find("t")).size(), static_cast<size_t>(end.value() + 1));
+    EXPECT_TRUE(bench.damages.empty());
+}
+
+/// That start has replaced the catalogue that the checksums of the clean stop name.
+TEST(Restart, AStartThatIsKilledAfterACleanStopLeavesNoDamage) {
+    for (uint64_t events = 1;; ++events) {
+        DamageBench bench;
+        bench.start();
+        append_durably(bench, bench.create("t"), {"one"});
+        bench.clean_stop();
+        const auto done =
+            sim::try_run(bench.bench.world, bench.ports().runtime, bench.boot(), events);
+        bench.kill();
+        bench.start();
+        EXPECT_EQ(bench.values(*bench.find("t")), Values{"one"});
+        const std::vector<Damage>& found = bench.directory->damage();
+        ASSERT_TRUE(found.empty()) << events << ": " << found[0].what;
+        if (done) break;
+    }
+}
+
+TEST(Restart, ASnapshotThatACrashLeftUnfinishedIsNoDamage) {
+    constexpr size_t kSector = sim::kSectorSize;
+    struct Case {
+        std::string_view name;
+        void (*change)(std::string&);
+        size_t reports;
+    };
+    for (const Case& one : std::initializer_list<Case>{
+             {"empty", [](std::string& bytes) { bytes.clear(); }, 0},
+             {"cut short", [](std::string& bytes) { bytes.pop_back(); }, 0},
+             {"a hole", [](std::string& bytes) { bytes.replace(kSector, kSector, kSector, 0); }, 0},
+             {"a flipped bit", [](std::string& bytes) { bytes[kSector] ^= 1; }, 1}}) {
+        DamageBench bench;
+        bench.config.segment_bytes = 100'000;
+        bench.start();
+        Log& log = bench.create("t");
+        for (int64_t id = 0; id < 30; ++id) {
+            BatchOptions options;
+            options.producer_id = ProducerId{id};
+            options.producer_epoch = ProducerEpoch{0};
+            options.base_sequence = 0;
+            ASSERT_TRUE(bench.append(log, "value", options));
+        }
+        bench.wait_until_durable(log);
+        bench.clean_stop();
+        bench.disown();
+        const std::string path = bench.path_of(offset_file_name(Offset{30}, kSnapshotSuffix));
+        std::string bytes = bench.contents(path);
+        ASSERT_GT(bytes.size(), 2 * kSector);
+        one.change(bytes);
+        bench.bench.disk().put(path, bytes);
+        bench.start();
+        EXPECT_EQ(bench.find("t")->parts().producers.size(), 30U) << one.name;
+        EXPECT_EQ(bench.damages.size(), one.reports) << one.name;
+    }
 }
 
 }  // namespace

@@ -146,9 +146,11 @@ TEST(ProducerState, EveryFlippedBitAndEveryTruncationOfASnapshotIsCorrupt) {
         std::vector<std::byte> bad(good.span().begin(), good.span().end());
         bad[bit / 8] ^= static_cast<std::byte>(1U << (bit % 8));
         EXPECT_FALSE(ProducerState{}.load_snapshot(bad)) << bit;
+        EXPECT_FALSE(ProducerState::is_torn_snapshot(bad)) << bit;
     }
     for (size_t size = 0; size < good.size(); ++size) {
         EXPECT_FALSE(ProducerState{}.load_snapshot(good.span().first(size))) << size;
+        EXPECT_TRUE(ProducerState::is_torn_snapshot(good.span().first(size))) << size;
     }
 }
 
