@@ -11,11 +11,13 @@ import json
 import subprocess
 import sys
 import time
+from collections.abc import Callable, Iterator
 
 import brokers
 import disk
 import machine
 import perf_tools
+import tmpfs
 
 LIMIT_SECONDS = 180
 
@@ -175,11 +177,28 @@ def disk_rate(bench: Bench, pattern: disk.Pattern, logs: int, in_flight: int) ->
     return pattern(bench.parent, logs, in_flight, bench.warmup, bench.seconds)
 
 
+@contextlib.contextmanager
+def rate_on_tmpfs(bench: Bench, logs: int, *options: object) -> Iterator[Callable[[], dict[str, float]]]:
+    """Starts a broker without a disk, and gives the step that times a produce load on it."""
+    with tmpfs.directory() as parent:
+        broker, topic = brokers.Ottla(parent, bench.programs, tmpfs.overrides(logs)), bench.fresh_topic()
+        try:
+            broker.start()
+            bench.load(broker, "first", "first", "--partitions", 1)
+            bench.load(broker, "produce", topic, "--seconds", bench.seconds, *options)
+            yield lambda: timed_load(bench, broker, "produce", topic, *options)
+        finally:
+            broker.remove()
+
+
 def bytes_in_and_out(bench, system):
     """64 KB batches of 1 KB records to 8 partitions, 2 connections with 8 requests in flight; then the same read from
     the start, and again after other consumers. Each round has a new topic, which fits the page cache."""
     if system == "disk":
         return {"in_mb_s": disk_rate(bench, disk.written_once, 8, 16 * 64 * disk.KIB) / 1e6}
+    if system == tmpfs.NAME:
+        with rate_on_tmpfs(bench, 8) as step:
+            return {"in_mb_s": step()["mb_per_s"]}
     broker, topic = bench.broker(system), bench.fresh_topic()
     gone_soon = ("--config", "file.delete.delay.ms=1000")
     written = closed_loop(bench, broker, "produce", topic, *gone_soon)
@@ -198,14 +217,22 @@ def durable_on_disk_alone(bench: Bench) -> dict[str, float]:
     return {"records_s": disk_rate(bench, disk.through_journal, 100, 64 * 4 * disk.KIB) / disk.KIB}
 
 
+@contextlib.contextmanager
+def durable_on_tmpfs(bench: Bench, *shape: object) -> Iterator[dict[Phase, Callable[[], dict[str, float]]]]:
+    with rate_on_tmpfs(bench, 100, *shape) as step:
+        yield {Phase.LOAD: lambda: {"records_s": step()["records_per_s"]}}
+
+
 def durable(bench, contestant):
     """4 KB batches to 100 partitions, 8 connections with 8 in flight."""
+    shape = ("--partitions", 100, "--batch-bytes", 4096, "--connections", 8, "--in-flight", 8)
+    if contestant == tmpfs.NAME:
+        return durable_on_tmpfs(bench, *shape)
     if contestant == "disk":
         return contextlib.nullcontext({Phase.LOAD: lambda: durable_on_disk_alone(bench)})
     system, _, flush = contestant.partition("+")
     configs = ["--config", "file.delete.delay.ms=1000"] + (["--config", "flush.messages=1"] if flush else [])
-    return rounds_on_one_topic(bench, system, "produce", produce_metrics, "--partitions", 100, "--batch-bytes", 4096,
-                               "--connections", 8, "--in-flight", 8, *configs)
+    return rounds_on_one_topic(bench, system, "produce", produce_metrics, *shape, *configs)
 
 
 def small(bench, system):
@@ -371,18 +398,31 @@ def replicated_batches(bench: Bench, cluster: brokers.Cluster, topic: str, *opti
 
 
 @contextlib.contextmanager
+def serving_cluster(bench: Bench, system: str, parent: str, *overrides: list[str]) -> Iterator[brokers.Cluster]:
+    cluster = brokers.Cluster(system, parent, bench.programs, *overrides)
+    try:
+        cluster.start()
+        on_all(bench, cluster, "first", "first", "--partitions", 1, "--patience", 120)
+        yield cluster
+    finally:
+        cluster.remove()
+
+
+@contextlib.contextmanager
 def three_nodes(bench, system):
     """acks=all on three processes, whose data share a disk: 500 single records a second, then 64 KB batches as fast
     as they go."""
     if system == "disk":
         yield {Phase.LOAD: lambda: replicated_on_disk_alone(bench)}
         return
-    cluster = brokers.Cluster(system, bench.parent, bench.programs)
-    try:
-        cluster.start()
-        on_all(bench, cluster, "first", "first", "--partitions", 1, "--patience", 120)  # Until they serve.
-        warm, many, one = bench.fresh_topic(), bench.fresh_topic(), bench.fresh_topic()
-        size = ["--partitions", 3, "--connections", 1, "--in-flight", 4]
+    warm, many, one = bench.fresh_topic(), bench.fresh_topic(), bench.fresh_topic()
+    size = ("--partitions", 3, "--connections", 1, "--in-flight", 4)
+    if system == tmpfs.NAME:
+        with tmpfs.directory() as parent, serving_cluster(bench, "ottla", parent, tmpfs.overrides(27)) as cluster:
+            on_all(bench, cluster, many, "produce", *size, "--seconds", bench.seconds)
+            yield {Phase.LOAD: lambda: {"in_mb_s": replicated_batches(bench, cluster, many, *size)["in_mb_s"]}}
+        return
+    with serving_cluster(bench, system, bench.parent) as cluster:
         short = [word for setting in ("segment.bytes=67108864", "retention.bytes=1", "file.delete.delay.ms=0")
                  for word in ("--config", setting)]
         warm_up(bench, cluster,
@@ -394,14 +434,12 @@ def three_nodes(bench, system):
                 lambda: bench.load(cluster.nodes[0], "latency", one, "--seconds", bench.topic_warmup, *rate))
         yield {Phase.LATENCY: lambda: replicated_records(bench, cluster, one, *rate),
                Phase.LOAD: lambda: replicated_batches(bench, cluster, many, *size)}
-    finally:
-        cluster.remove()
 
 
 # name: (measure, contestants). The first contestant is the one the others are compared with.
 MEASURES = {
-    "bytes": (from_scratch(bytes_in_and_out), ["kafka", "ottla", "disk"]),
-    "durable": (durable, ["kafka", "kafka+flush", "ottla", "disk"]),
+    "bytes": (from_scratch(bytes_in_and_out), ["kafka", "ottla", "disk", tmpfs.NAME]),
+    "durable": (durable, ["kafka", "kafka+flush", "ottla", "disk", tmpfs.NAME]),
     "small": (small, ["kafka", "ottla"]),
     "transactions": (from_scratch(transactions), ["kafka", "ottla"]),
     "share": (from_scratch(share), ["kafka", "ottla"]),
@@ -410,5 +448,5 @@ MEASURES = {
     "java": (from_scratch(java_clients), ["kafka", "ottla"]),
     "start": (from_scratch(start), ["kafka", "ottla"]),
     "kill": (from_scratch(kill), ["kafka", "ottla"]),
-    "three-nodes": (three_nodes, ["kafka", "ottla", "disk"]),
+    "three-nodes": (three_nodes, ["kafka", "ottla", "disk", tmpfs.NAME]),
 }

@@ -16,6 +16,7 @@ import machine
 import measures
 import report
 import schedule
+import tmpfs
 
 sys.path.insert(0, str(machine.ROOT / "bench"))
 import plot
@@ -69,6 +70,9 @@ def main():
     for name in options.only or measures.MEASURES:
         wanted = options.system or ""
         chosen[name] = [one for one in measures.MEASURES[name][1] if one.startswith(wanted)]
+        if tmpfs.NAME in chosen[name] and not tmpfs.is_available():
+            schedule.say(f"{name} {tmpfs.NAME} is left out: {tmpfs.ROOT} needs {tmpfs.NEEDED_BYTES >> 30} GiB free")
+            chosen[name].remove(tmpfs.NAME)
     parent = tempfile.mkdtemp(prefix="versus-", dir=options.directory)
     bench = measures.Bench(programs, parent, options.quick, options.touch_gib)
     about = machine.facts(parent, programs["jars"])
