@@ -245,8 +245,10 @@ private:
 
     /// After an unclean stop a missing index file is no damage. The journal replay and the end of an interrupted
     /// swap (segment_swap.h) remove those that they cannot vouch for, perhaps in an earlier start.
+    /// A log that never had a record gets none even in a clean stop (LogLane::finish).
     Task<Status> rebuild_unloadable(size_t index, Error why) {
-        if (clean_ || why.code != ErrorCode::not_found) report_rebuild(index, why.detail);
+        const bool may_be_missing = !clean_ || log_.segments[index]->size() == 0;
+        if (!may_be_missing || why.code != ErrorCode::not_found) report_rebuild(index, why.detail);
         co_return co_await rebuild(index, false);
     }
 

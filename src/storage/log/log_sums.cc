@@ -58,7 +58,8 @@ Task<Status> save_sums(LogParts& log, std::shared_ptr<Segment> segment, SegmentS
 
 Task<Status> renew_sums(LogParts& log, std::shared_ptr<Segment> segment) {
     CO_TRY(auto sums, co_await load_sums(log, segment));
-    if (!sums) co_return Status();
+    // A file that could not be read now may be readable later, with the old indexes' checksums.
+    if (!sums) co_return co_await forget_sums(log, *segment);
     sums->offsets = sum_of(segment->offset_index().bytes().span());
     sums->times = sum_of(segment->time_index().bytes().span());
     sums->transactions = sum_of(segment->transaction_index().bytes().span());

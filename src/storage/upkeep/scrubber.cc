@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "storage/log/log_load.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/log_sums.h"
 #include "storage/log/shard_directory.h"
@@ -129,19 +130,20 @@ Task<> Scrubber::look_at(LogParts& log, Offset base) {
     static_cast<void>(co_await read(log, segment));
 }
 
-Task<Buffer> Scrubber::bytes_of(LogParts& log, Offset base, std::string_view suffix) {
+Task<Result<Buffer>> Scrubber::bytes_of(LogParts& log, Offset base, std::string_view suffix) {
     const std::string path = log.path_of(offset_file_name(base, suffix));
     auto bytes = co_await read_file(home_.files(), path, kMostIndex);
-    co_return bytes ? *std::move(bytes) : Buffer{};
+    if (!bytes && is_rebuildable(bytes.error())) co_return Buffer{};
+    co_return bytes;
 }
 
 Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
     const uint64_t generation = log.segments.generation();
     const Offset base = segment->base();
     // The files, whatever is in memory of them.
-    const Buffer offset_file = co_await bytes_of(log, base, kOffsetIndexSuffix);
-    const Buffer time_file = co_await bytes_of(log, base, kTimeIndexSuffix);
-    const Buffer transaction_file = co_await bytes_of(log, base, kTransactionIndexSuffix);
+    CO_TRY(const Buffer offset_file, co_await bytes_of(log, base, kOffsetIndexSuffix));
+    CO_TRY(const Buffer time_file, co_await bytes_of(log, base, kTimeIndexSuffix));
+    CO_TRY(const Buffer transaction_file, co_await bytes_of(log, base, kTransactionIndexSuffix));
     OffsetIndex offsets(base, static_cast<int64_t>(kMostIndex));
     TimeIndex times(base, static_cast<int64_t>(kMostIndex));
     const bool loaded =

@@ -44,8 +44,8 @@ private:
     Task<> look_at_log(uint64_t instance);
     Task<> look_at_noted();
     Task<> look_at(LogParts& log, Offset base);
-    /// Nothing if there is no such file.
-    Task<Buffer> bytes_of(LogParts& log, Offset base, std::string_view suffix);
+    /// Empty if the file is missing or too large to be an index; a failed read is an error.
+    Task<Result<Buffer>> bytes_of(LogParts& log, Offset base, std::string_view suffix);
     Task<Status> read(LogParts& log, std::shared_ptr<Segment> segment);
     Task<Status> compare(LogParts& log,
                          std::shared_ptr<Segment> segment,

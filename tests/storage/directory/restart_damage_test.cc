@@ -374,6 +374,19 @@ TEST(Restart, AMissingIndexIsDamageOnlyAfterACleanStop) {
     }
 }
 
+TEST(Restart, AnEmptySegmentNeedsNoIndexes) {
+    DamageBench bench;
+    bench.start();
+    bench.wait_until_durable(bench.create("t"));
+    bench.clean_stop();
+    bench.disown();
+    bench.bench.disk().put(bench.path_of(offset_file_name(Offset{0}, kLogSuffix)), "");
+    bench.start();
+    append_durably(bench, *bench.find("t"), {"one"});
+    EXPECT_EQ(bench.values(*bench.find("t")), Values{"one"});
+    EXPECT_TRUE(bench.damages.empty());
+}
+
 TEST(Restart, IndexesThatAStartRebuiltMatchTheirChecksums) {
     DamageBench bench;
     bench.start();

@@ -3,6 +3,7 @@
 // scrubber that makes and compares them.
 #include <gtest/gtest.h>
 
+#include "storage/log/log_sums.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/upkeep/workers.h"
 #include "tests/storage/damage_bench.h"
@@ -269,6 +270,34 @@ TEST(Scrubber, FindsAnyWrongBitOfAnIndexAndBuildsItAnew) {
         }
     }
     EXPECT_EQ(bench.found(Damage::Kind::batch), 0U);
+}
+
+TEST(Scrubber, DoesNotTakeAFailedReadForAnEmptyIndex) {
+    for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
+        SumsBench bench;
+        bench.sparse_log();
+        Log& log = bench.again();
+        const std::string name = offset_file_name(log.parts().segments[1]->base(), suffix);
+        for (const bool has_sums : {false, true}) {
+            bench.bench.disk().plan({.file_kind = FileOp::Kind::read, .path = name});
+            bench.scrub(log);
+            EXPECT_EQ(bench.contents(bench.sums_of(log, 1)).empty(), !has_sums);
+            bench.scrub(log);
+            ASSERT_TRUE(bench.damages.empty()) << bench.damages[0].what;
+        }
+    }
+}
+
+TEST(Sums, ThatCannotBeReadDoNotOutliveTheirIndexes) {
+    SumsBench bench;
+    bench.sparse_log();
+    Log& log = bench.again();
+    bench.scrub(log);
+    const std::string path = bench.sums_of(log, 1);
+    ASSERT_FALSE(bench.contents(path).empty());
+    bench.bench.disk().plan({.file_kind = FileOp::Kind::read, .path = path});
+    ASSERT_TRUE(bench.bench.run(renew_sums(log.parts(), log.parts().segments[1])));
+    EXPECT_FALSE(bench.bench.disk().contents(path));
 }
 
 TEST(Scrubber, ReadsNoFasterThanItMay) {
