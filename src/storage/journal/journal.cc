@@ -102,7 +102,9 @@ size_t Journal::pinned_bytes() {
 void Journal::note_missed_tail(double factor) {
     const double needed = static_cast<double>(memory_bytes_) * factor;
     if (needed > static_cast<double>(settings_.max_tail_bytes)) return;
-    const size_t wanted = std::min(static_cast<size_t>(needed * 1.25), settings_.max_tail_bytes);
+    // A consumer that catches up passes every lag once. Only one that stays behind keeps missing.
+    const size_t limit = std::min(2 * memory_bytes_, settings_.max_tail_bytes);
+    const size_t wanted = std::min(static_cast<size_t>(needed * 1.25), limit);
     if (wanted <= settings_.chunk_budget_bytes) return;
     extra_tail_bytes_ = std::max(extra_tail_bytes_, wanted - settings_.chunk_budget_bytes);
 }

@@ -141,7 +141,7 @@ public:
     void fail_with(const Error& why);
 
     /// A reader missed the hot tail, which would have to be `factor` times as large to serve it. The tail
-    /// grows if StorageSettings::max_tail_bytes allow that much.
+    /// grows if StorageSettings::max_tail_bytes allow that much, but for one miss to at most twice its size.
     void note_missed_tail(double factor);
     /// Called at intervals: a tail that has grown gives back a part.
     void shrink_tail() { extra_tail_bytes_ = extra_tail_bytes_ / 8 * 7; }

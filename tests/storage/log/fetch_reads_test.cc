@@ -205,13 +205,32 @@ TEST(HotTail, GrowsForAConsumerThatLagsAndNotForOneThatIsFarBehind) {
     constexpr int64_t kLag = 40;
     EXPECT_FALSE(
         fetching.log->read(fetching.log->log_end() - kLag, 1, fetching.log->log_end(), true));
-    fetching.fetch(fetching.log->log_end() - kLag);
-    fetching.write(100);
+    for (int i = 0; i < 2; ++i) {
+        fetching.fetch(fetching.log->log_end() - kLag);
+        fetching.write(50);
+    }
     EXPECT_TRUE(
         fetching.log->read(fetching.log->log_end() - kLag, 1, fetching.log->log_end(), true));
     EXPECT_LE(journal.memory_bytes(), fetching.settings.max_tail_bytes);
     fetching.run_for(20s);
     EXPECT_EQ(journal.memory_bytes(), 0U);
+}
+
+TEST(HotTail, GrowsOnlyWhileAConsumerKeepsMissingIt) {
+    Fetching fetching;
+    Log& log = *fetching.log;
+    const size_t budget = fetching.settings.chunk_budget_bytes;
+    const auto lag = static_cast<int64_t>(5 * budget / 30'000);
+    fetching.write(300);
+    fetching.fetch(log.log_end() - lag);
+    fetching.write(300);
+    EXPECT_LE(log.parts().home.journal().memory_bytes(), 2 * budget);
+
+    for (int i = 0; i < 10; ++i) {
+        fetching.fetch(log.log_end() - lag);
+        fetching.write(30);
+    }
+    EXPECT_TRUE(log.read(log.log_end() - lag, 1, log.log_end(), true));
 }
 
 }  // namespace
