@@ -45,13 +45,15 @@ std::map<Offset, Placed> records_of(const LogState& log) {
 }
 
 /// A cleaning leaves a batch its offsets, producer and sequence, also when no record of it is left: a marker,
-/// say, or the last of a producer. The first batch of `cleaned` that `log` does not have.
+/// say, or the last of a producer. One that stays empty only for its leader epoch keeps just its offsets.
+/// The first batch of `cleaned` that `log` does not have.
 std::optional<Offset> stray_batch(const LogState& log, const LogState& cleaned) {
     for (const BatchFact& batch : cleaned.batches) {
         if (batch.end() <= log.start) continue;
         const auto written = std::ranges::find(log.batches, batch.base, &BatchFact::base);
-        const bool same = written != log.batches.end() && written->records == batch.records &&
-                          written->producer == batch.producer &&
+        if (written == log.batches.end() || written->records != batch.records) return batch.base;
+        if (batch.keyed.empty() && batch.producer == kNoProducer && !batch.is_marker()) continue;
+        const bool same = written->producer == batch.producer &&
                           written->sequence == batch.sequence &&
                           written->is_marker() == batch.is_marker();
         if (!same) return batch.base;

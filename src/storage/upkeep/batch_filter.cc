@@ -139,6 +139,10 @@ BatchFilter::Judgement BatchFilter::judge(const BatchView& batch) {
     } else {
         judgement.discard_records = transactions_.is_aborted(batch);
     }
+    if (batch.leader_epoch() > leader_epoch_) {
+        leader_epoch_ = batch.leader_epoch();
+        judgement.when_empty = WhenEmpty::keep_for_leader_epoch;
+    }
     const bool last_of_cleaning = batch.offset_end() == rules_.end;
     if (is_last_of_producer(batch) || last_of_cleaning) judgement.when_empty = WhenEmpty::keep;
     return judgement;
@@ -181,14 +185,14 @@ Status BatchFilter::keep_records(const BatchView& batch,
 Status BatchFilter::filter(const BatchView& batch, GrowingBuffer& out) {
     const Judgement judgement = judge(batch);
     if (judgement.discard_records || batch.record_count() == 0) {
-        if (judgement.when_empty == WhenEmpty::keep) write_empty(batch, out);
+        write_empty(batch, judgement.when_empty, out);
         return {};
     }
     TRY(const auto plain, codecs_.records_of(batch, rules_.max_batch_bytes));
     Kept kept;
     TRY_STATUS(keep_records(batch, plain, std::nullopt, kept));
     if (kept.count == 0) {
-        if (judgement.when_empty == WhenEmpty::keep) write_empty(batch, out);
+        write_empty(batch, judgement.when_empty, out);
         return {};
     }
     const bool begins_to_expire =
@@ -224,8 +228,16 @@ Status BatchFilter::write(const BatchView& batch,
     return {};
 }
 
-void BatchFilter::write_empty(const BatchView& batch, GrowingBuffer& out) {
+void BatchFilter::write_empty(const BatchView& batch, WhenEmpty when_empty, GrowingBuffer& out) {
+    if (when_empty == WhenEmpty::drop) return;
     BatchFields fields = fields_of(batch);
+    if (when_empty == WhenEmpty::keep_for_leader_epoch) {
+        // It must not keep a producer's state or a transaction's marker alive.
+        fields.transactional = fields.control = false;
+        fields.producer_id = kNoProducer;
+        fields.producer_epoch = kNoProducerEpoch;
+        fields.base_sequence = kNoSequence;
+    }
     fields.codec = Codec::none;
     fields.base_timestamp = kNoTimestamp;
     fields.record_count = 0;

@@ -9,6 +9,10 @@
 // sequence; of one without data its marker, for the epoch), and the last batch of the cleaning, so
 // that no offset is lost. A batch keeps its base and last offset, sequence and epoch.
 //
+// Unlike in Kafka, the first batch of each leader epoch stays too, if need be empty and without its
+// producer. A new replica learns from the batches where epochs begin. If it took a later offset for
+// the beginning, then as leader it would let a former leader keep uncommitted records.
+//
 // CleanedTransactions tells aborted data from committed, and collects the index of the new
 // segment: the aborted transactions that still have their data behind them in another pass.
 // Errors: corrupt_message, invalid_record. pure
@@ -92,7 +96,7 @@ public:
     [[nodiscard]] CleanedTransactions& transactions() { return transactions_; }
 
 private:
-    enum class WhenEmpty : uint8_t { keep, drop };
+    enum class WhenEmpty : uint8_t { keep, keep_for_leader_epoch, drop };
     struct Judgement {
         bool discard_records = false;
         bool marker_of_nothing = false;  ///< nothing of its transaction was met any more
@@ -117,13 +121,15 @@ private:
                  const Kept& kept,
                  std::optional<WallTime> horizon,
                  GrowingBuffer& out);
-    static void write_empty(const BatchView& batch, GrowingBuffer& out);
+    static void write_empty(const BatchView& batch, WhenEmpty when_empty, GrowingBuffer& out);
 
     const OffsetMap& newest_;
     const ActiveProducers& producers_;
     const CleaningRules rules_;
     Codecs& codecs_;
     CleanedTransactions transactions_;
+    /// The highest so far. No epoch ends where epoch 0 begins, so its first batch may go.
+    LeaderEpoch leader_epoch_{0};
 };
 
 }  // namespace ottla::storage

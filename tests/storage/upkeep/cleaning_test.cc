@@ -335,6 +335,22 @@ TEST(BatchFilter, TheLastBatchOfTheCleaningStaysForItsOffset) {
     EXPECT_EQ(log.text(), "[1]");
 }
 
+TEST(BatchFilter, TheFirstBatchOfALeaderEpochStaysWithoutItsProducer) {
+    Cleaning log;
+    BatchOptions options = log.producer(4, true);
+    for (const int epoch : {0, 3, 3, 5, 5}) {
+        options.leader_epoch = LeaderEpoch{epoch};
+        log.add({{"a", "1"}}, options);
+    }
+    for (const int64_t now : {1000, 5000}) {
+        log.clean(now);
+        ASSERT_EQ(log.text(), "[1] [3] 4:a=1");
+        const BatchView first(log.stored[0].span());
+        EXPECT_EQ(first.leader_epoch(), LeaderEpoch{3});
+        EXPECT_FALSE(first.has_producer() || first.is_transactional());
+    }
+}
+
 TEST(BatchFilter, AbortedDataGoAtOnceAndTheirMarkerAfterItsTime) {
     Cleaning log;
     log.add({{"a", "1"}});

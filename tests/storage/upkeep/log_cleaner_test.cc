@@ -61,6 +61,35 @@ TEST(LogCleaner, TheLastValueOfEachKeyIsLeftAndOffsetsStay) {
     EXPECT_TRUE(bench.names(".swap").empty());
 }
 
+/// As a leader, that replica tells a former leader where to truncate its uncommitted records.
+TEST(LogCleaner, AReplicaOfACleanedLogKnowsWhereEachLeaderEpochEnds) {
+    CleanerBench bench;
+    bench.start();
+    Log& log = bench.create("t");
+    for (const int epoch : {1, 3, 5, 6}) {
+        bench.epoch = LeaderEpoch{epoch};
+        bench.fill(log, 50, 10);
+    }
+    bench.wait();
+    ASSERT_LT(bench.read(log).records, 50U);
+    Log& replica = bench.create("replica");
+    while (replica.log_end() < log.log_end()) {
+        const auto slice =
+            bench.bench.run(log.read_cold(replica.log_end(), 1, log.log_end(), true));
+        ASSERT_TRUE(slice);
+        const Buffer batch = slice->bytes.flatten();
+        AppendRequest request;
+        request.batch = batch.span();
+        request.mode = AppendMode::follower;
+        ASSERT_TRUE(replica.append(request));
+    }
+    for (int epoch = 0; epoch <= 6; ++epoch) {
+        EXPECT_EQ(replica.end_offset_for_epoch(LeaderEpoch{epoch}),
+                  log.end_offset_for_epoch(LeaderEpoch{epoch}))
+            << epoch;
+    }
+}
+
 TEST(LogCleaner, SizesAreThoseOfTheFiles) {
     CleanerBench bench;
     bench.start();
