@@ -517,6 +517,14 @@ Task<Status> finish_recovered(LogParts& log, std::vector<std::shared_ptr<Segment
     if (with_transactions) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
     for (const auto& segment : closed) {
         CO_TRY_STATUS(co_await segment->write_indexes());
+        // Writing nothing to an empty file does not repeat a truncation that a failed sync has lost.
+        for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
+            OpenOptions options;
+            options.write = true;
+            const std::string path = log.path_of(offset_file_name(segment->base(), suffix));
+            CO_TRY(const auto index, co_await files.open(path, options));
+            if (index->opened_size() == 0) CO_TRY_STATUS(co_await resize_anew(*index, 0));
+        }
         CO_TRY_STATUS(co_await segment->sync());
         // A walk need not choose the index entries that the cleaner did.
         CO_TRY_STATUS(co_await renew_sums(log, segment));
