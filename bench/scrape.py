@@ -15,7 +15,7 @@ import time
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "integration"))
-from harness import free_port  # noqa: E402
+from free_ports import free_port  # noqa: E402
 from many import Limited  # noqa: E402
 from messages import Connection  # noqa: E402
 from wire import batch  # noqa: E402

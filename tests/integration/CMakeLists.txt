@@ -3,7 +3,7 @@ find_package(Python3 COMPONENTS Interpreter REQUIRED)
 foreach(name records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
         start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics console
-        health runbooks listeners placement)
+        health runbooks listeners placement free_ports)
     add_test(NAME integration_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
     # ctest lists a file as skipped if it passed without some of its tests.
     set_tests_properties(integration_${name} PROPERTIES LABELS integration TIMEOUT 300

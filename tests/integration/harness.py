@@ -3,31 +3,19 @@
 
 Readiness is a line of the broker's log, never a guess in seconds. Whatever the broker wrote is shown when a test fails.
 """
-import contextlib
 import os
-import random
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import threading
 
+from free_ports import free_port
+
 OTTLA = os.environ["OTTLA"]
 START_LIMIT_SECONDS = 60
 STOP_LIMIT_SECONDS = 60
-
-
-def free_port(following=0):
-    """A port that is free with the `following` ones behind it. It lies below the range that the system gives to
-    connections: a broker that comes back must find its port as it left it."""
-    while True:
-        port = random.randrange(10_000, 30_000)
-        with contextlib.ExitStack() as probes, contextlib.suppress(OSError):
-            for number in range(port, port + following + 1):
-                probes.enter_context(socket.socket()).bind(("127.0.0.1", number))
-            return port
 
 
 class Broker:

@@ -51,11 +51,7 @@ class LocalCluster:
     """`with LocalCluster() as cluster:`; cluster.nodes[0] is node 1. `address` names them all."""
 
     def __init__(self, count=3):
-        ports = []
-        while len(ports) < count:
-            port = free_port(following=1)
-            if all(abs(port - other) > 1 for other in ports):
-                ports.append(port)
+        ports = [free_port(following=1) for _ in range(count)]
         self.voters = ",".join(f"{number}@127.0.0.1:{port + 1}" for number, port in enumerate(ports, 1))
         self.nodes = [
             Node(number, port, *self.quorum_settings(number, ports), "cluster.id=4L6g3nShT-eMCtK--X86sw",
