@@ -123,6 +123,7 @@ ottla_found_by(storage 1179 a-read-may-fail-in-the-directory-that-its-log-has-le
 ottla_found_by(storage 3727 an-epoch-file-is-not-renamed-after-a-failed-sync)
 ottla_found_by(storage 4842 indexes-that-a-start-rebuilt-match-their-checksums)
 ottla_found_by(quorum-groups 93000000989 compaction-keeps-the-start-of-a-leader-epoch)
+ottla_found_by(storage 97000047331 a-truncation-under-a-reader-is-no-corruption)
 ottla_found_by(points 16721858124 an-emptied-index-stays-empty-after-a-failed-sync)
 ottla_found_by(storage 6430932181 reserved-room-stays-away-after-a-failed-sync)
 ottla_found_by(transactions 3500000213 a-late-record-may-come-before-its-marker-on-one-node)

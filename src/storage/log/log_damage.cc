@@ -100,6 +100,7 @@ SoundWalk::SoundWalk(
     LogParts& log, std::shared_ptr<Segment> segment, uint64_t end, Offset limit, size_t piece_bytes)
     : log_(log),
       segment_(std::move(segment)),
+      cuts_(log.segments.cuts()),
       end_(end),
       limit_(limit),
       piece_bytes_(piece_bytes),
@@ -112,7 +113,14 @@ void SoundWalk::begin_at(OffsetIndex::Entry entry) {
     next_position_ = entry.position;
 }
 
+Status SoundWalk::check_not_truncated() const {
+    if (log_.segments.cuts() == cuts_) return {};
+    return fail(ErrorCode::cancelled, fmt::format("{} was truncated while {} was read",
+                                                  log_.identity.path, segment_->log_path()));
+}
+
 Task<Result<Buffer>> SoundWalk::next() {
+    CO_TRY_STATUS(check_not_truncated());
     size_t length = piece_bytes_;
     hole_.reset();
     while (next_position_ < end_) {
@@ -123,7 +131,9 @@ Task<Result<Buffer>> SoundWalk::next() {
         rules.room = end_ - next_position_;
         rules.epochs = log_.epochs.certain();
         const size_t asked = std::min<uint64_t>(length, rules.room);
-        CO_TRY(Buffer bytes, co_await segment_->read(next_position_, asked));
+        auto read = co_await segment_->read(next_position_, asked);
+        CO_TRY_STATUS(check_not_truncated());
+        CO_TRY(Buffer bytes, std::move(read));
         PieceVerdict verdict = check_piece(bytes.span(), rules);
         if (bytes.size() < asked && !verdict.damage)
             verdict.damage = "the file is shorter than expected";
@@ -149,7 +159,9 @@ Task<Result<Buffer>> SoundWalk::next() {
         FoundDamage found{next_position_, std::nullopt, floor_, limit_, *std::move(verdict.damage)};
         if (verdict.damage_end) found.ends_at = next_position_ + *verdict.damage_end;
         auto noting = log_.damage.note(segment_, std::move(found));
-        CO_TRY(const DamagedRange damaged, co_await std::move(noting));
+        auto noted = co_await std::move(noting);
+        CO_TRY_STATUS(check_not_truncated());
+        CO_TRY(const DamagedRange damaged, std::move(noted));
         next_position_ = damaged.resume;
         floor_ = damaged.end;
     }
@@ -180,10 +192,12 @@ Task<Result<DamagedRange>> LogDamage::note(std::shared_ptr<Segment> segment, Fou
     rules.floor = found.floor;
     rules.limit = found.limit;
     rules.epochs = log_.epochs.certain();
+    const uint64_t cuts = log_.segments.cuts();
     CO_TRY(const Resumption next, co_await find_sound(log_, segment, found, rules));
     if (const DamagedRange* const known = find(segment, found.position)) co_return *known;
     DamagedRange range{segment,     segment->log_path(), found.position,      next.position,
                        found.floor, next.offset,         std::move(found.why)};
+    if (cuts != log_.segments.cuts()) co_return range;
     std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
     if (ranges_.size() < kMostNotes) ranges_.push_back(range);
     log_.home.report({Damage::Kind::batch, range.path, range.position, range.error().detail});

@@ -85,7 +85,8 @@ public:
     /// The end of the damaged range that holds `offset`; `offset` if none does.
     [[nodiscard]] Offset behind(Offset offset) const;
 
-    /// There is no sound batch where `found` says: how far that goes.
+    /// There is no sound batch where `found` says: how far that goes. Nothing is noted if the log is
+    /// truncated meanwhile.
     Task<Result<DamagedRange>> note(std::shared_ptr<Segment> segment, FoundDamage found);
     /// A reader could not read the file of a segment; said once for each reason.
     void note_unreadable(const Segment& segment, const Error& why);
@@ -106,7 +107,8 @@ private:
 };
 
 /// The sound batches of a closed segment, or of the part of an open one below `end`, a piece at a
-/// time. Notes damage and passes over it.
+/// time. Notes damage and passes over it. `end` and `limit` describe the log as it is at
+/// construction: once it is truncated, `next` fails with `cancelled` and notes nothing.
 class SoundWalk {
 public:
     static constexpr size_t kWalkPiece = 512UZ * 1024;
@@ -134,8 +136,11 @@ public:
     [[nodiscard]] std::optional<uint64_t> hole() const { return hole_; }
 
 private:
+    [[nodiscard]] Status check_not_truncated() const;
+
     LogParts& log_;
     std::shared_ptr<Segment> segment_;
+    const uint64_t cuts_;
     const uint64_t end_;
     const Offset limit_;
     const size_t piece_bytes_;

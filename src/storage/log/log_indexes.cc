@@ -152,11 +152,13 @@ Task<Status> LogIndexes::rebuild(std::shared_ptr<Segment> segment) {
     const bool closed = index + 1 < log_.segments.size();
     Segment scratch(log_.home.files(), log_.identity.path, segment->base(), log_.limits(),
                     WallTime{0});
+    SoundWalk walk(log_, segment, end, log_.limit_of(index));
     CO_TRY(ProducerState state, co_await producers_at(log_, segment->base()));
     IndexBuilder builder(scratch, std::move(state));
-    SoundWalk walk(log_, segment, end, log_.limit_of(index));
     for (;;) {
-        CO_TRY(const Buffer bytes, co_await walk.next());
+        auto piece = co_await walk.next();
+        if (log_.segments.generation() != before) co_return Status();
+        CO_TRY(const Buffer bytes, std::move(piece));
         if (bytes.empty()) break;
         builder.note(bytes.span(), walk.position());
         co_await log_.home.runtime().yield();

@@ -3,7 +3,8 @@
 // piece at a time. Nothing damaged comes through, since in its next place nobody could tell any more:
 // the CRC of each batch, what that leaves out by neighbours and epochs (piece_check.h), and in a segment
 // with gaps by its sums, which are whole, and compared, only at the end. So what came out is right when
-// next() has given nothing. Errors: corrupt (also reported as damage), io_error.
+// next() has given nothing. Errors: corrupt (also reported as damage), io_error, cancelled (the log was
+// truncated).
 #pragma once
 
 #include <cstdint>

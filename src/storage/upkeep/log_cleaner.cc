@@ -71,7 +71,13 @@ Error given_up(const LogParts& log) {
 /// One cleaning of one log.
 struct LogCleaner::Cleaning {
     Cleaning(LogParts& cleaned_log, CleaningPlan what, OffsetMap keys)
-        : log(cleaned_log), plan(what), newest(std::move(keys)), held(cleaned_log.segments.all()) {}
+        : log(cleaned_log),
+          plan(what),
+          newest(std::move(keys)),
+          held(cleaned_log.segments.all()),
+          cuts(cleaned_log.segments.cuts()) {}
+
+    [[nodiscard]] bool was_truncated() const { return log.segments.cuts() != cuts; }
 
     LogParts& log;
     CleaningPlan plan;
@@ -83,6 +89,7 @@ struct LogCleaner::Cleaning {
     /// As they were when it began.
     std::vector<std::shared_ptr<Segment>> held;
     std::vector<uint64_t> sizes;
+    uint64_t cuts = 0;
     /// The last data batch of each producer in what the first pass read.
     std::map<ProducerId, Offset> last_data;
     ActiveProducers producers;
@@ -203,6 +210,7 @@ Task<Status> LogCleaner::read_keys(Cleaning& cleaning) {
         const Offset upper = cleaning.held[i + 1]->base();
         CO_TRY(const auto aborted, co_await log.self->aborted_transactions(segment->base(), upper));
         cleaning.seen.add_aborted(segment->base(), aborted);
+        if (cleaning.was_truncated()) co_return std::unexpected(given_up(log));
         SegmentReader reader(log, segment, cleaning.sizes[i], upper, piece);
         // To the segment's end, full or not: only there the reader knows that all of it was right.
         for (;;) {
@@ -270,6 +278,10 @@ Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
         const auto aborted = co_await log.self->aborted_transactions(from, upper);
         if (!aborted) co_return std::unexpected(aborted.error());
         cleaning.filter->transactions().add_aborted(from, *aborted);
+        if (cleaning.was_truncated()) {
+            written = std::unexpected(given_up(log));
+            break;
+        }
         SegmentReader reader(log, cleaning.held[i], cleaning.held[i]->size(), upper,
                              home_.settings().cleaner_io_bytes);
         written = co_await copy(cleaning, std::move(reader), *fresh);
@@ -342,7 +354,7 @@ Task<Status> LogCleaner::write_out(Cleaning& cleaning, Segment& to) {
 
 bool LogCleaner::still_there(const Cleaning& cleaning, SegmentGroup group) {
     const LogParts& log = cleaning.log;
-    if (!log.usable()) return false;
+    if (!log.usable() || cleaning.was_truncated()) return false;
     for (size_t i = group.first; i < group.last; ++i) {
         const Segment& segment = *cleaning.held[i];
         if (!log.segments.holds(segment) || segment.size() != cleaning.sizes[i]) return false;

@@ -140,6 +140,7 @@ Task<Result<Buffer>> Scrubber::bytes_of(LogParts& log, Offset base, std::string_
 Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
     const uint64_t generation = log.segments.generation();
     const Offset base = segment->base();
+    SoundWalk walk(log, segment, segment->size(), log.limit_of(log.segments.index_of(base)));
     // The files, whatever is in memory of them.
     CO_TRY(const Buffer offset_file, co_await bytes_of(log, base, kOffsetIndexSuffix));
     CO_TRY(const Buffer time_file, co_await bytes_of(log, base, kTimeIndexSuffix));
@@ -148,8 +149,6 @@ Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
     TimeIndex times(base, static_cast<int64_t>(kMostIndex));
     const bool loaded =
         offsets.load(offset_file.span(), segment->size()) && times.load(time_file.span());
-    SoundWalk walk(log, segment, segment->size(),
-                   log.limit_of(log.segments.index_of(segment->base())));
     HeadSummer heads(segment->base());
     IndexWitness witness(offsets, times);
     for (;;) {
@@ -183,8 +182,9 @@ Task<Status> Scrubber::compare(LogParts& log,
                                std::shared_ptr<Segment> segment,
                                SegmentSums found,
                                bool indexes_right) {
+    const uint64_t cuts = log.segments.cuts();
     CO_TRY(const auto before, co_await load_sums(log, segment));
-    if (!log.segments.holds(*segment)) co_return Status();
+    if (!log.segments.holds(*segment) || cuts != log.segments.cuts()) co_return Status();
     const auto wrong = before ? std::ranges::mismatch(before->chunks, found.chunks).in1
                               : std::vector<HeadChunk>::const_iterator{};
     if (before && wrong != before->chunks.end()) {

@@ -302,6 +302,31 @@ TEST(LogCleaner, ATruncationIntoACleanedSegmentIsReplayedAfterACrash) {
     }
 }
 
+TEST(LogCleaner, GivesWayToATruncationAndCleansAgainLater) {
+    // The truncation begins after each event of a cleaning in turn, and overtakes slow reads.
+    for (int steps = 0;; ++steps) {
+        CleanerBench bench;
+        bench.start();
+        Log& log = bench.create("t");
+        bench.fill(log, 30, 3);
+        bench.run_for(bench.settings.cleaner_backoff / 2 + bench.settings.checkpoint_interval);
+        ASSERT_EQ(bench.swaps(log), 0U);
+        bench.bench.disk().faults.cache_miss = 1'000'000;
+        bench.bench.disk().faults.slow_under = kDirectory;
+        bench.bench.disk().faults.slow_by = std::chrono::milliseconds(30);
+        for (int i = 0; i < steps; ++i) bench.bench.world.step();
+        if (bench.swaps(log) > 0) break;
+        bench.bench.disk().faults.slow_under.clear();
+        ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{2})));
+        bench.fill(log, 30, 3);
+        bench.wait();
+        ASSERT_EQ(log.parts().home.damage_counts().batches, 0U) << steps;
+        ASSERT_FALSE(log.parts().cleaning.impossible) << steps;
+        ASSERT_GT(bench.swaps(log), 0U) << steps;
+        ASSERT_EQ(bench.read(log).table, bench.wanted) << steps;
+    }
+}
+
 TEST(LogCleaner, RetentionAndCompactionTogether) {
     CleanerBench bench;
     bench.config.deletes = true;

@@ -300,6 +300,33 @@ TEST(Sums, ThatCannotBeReadDoNotOutliveTheirIndexes) {
     EXPECT_FALSE(bench.bench.disk().contents(path));
 }
 
+TEST(Scrubber, DoesNotTakeATruncationForCorruption) {
+    constexpr int kMaxSteps = 100'000;
+    const auto scrub = [](Log& log, bool& done) -> Task<> {
+        co_await UpkeepWorkers::of(log.parts().home).scrubber().look_at_all();
+        done = true;
+    };
+    // The truncation begins after each event of a pass in turn, and overtakes slow reads.
+    bool done = false;
+    for (int steps = 0; !done; ++steps) {
+        SumsBench bench;
+        bench.sparse_log();
+        Log& log = bench.again();
+        bench.bench.disk().faults.cache_miss = 1'000'000;
+        bench.bench.disk().faults.slow_under = kDirectory;
+        bool finished = false;
+        bench.bench.runtime().spawn(scrub(log, finished));
+        for (int i = 0; i < steps && !finished; ++i) bench.bench.world.step();
+        done = finished;
+        bench.bench.disk().faults.slow_under.clear();
+        ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{64})));
+        ASSERT_TRUE(bench.append(log, "after"));
+        for (int i = 0; i < kMaxSteps && !finished; ++i) bench.bench.world.step();
+        EXPECT_TRUE(finished) << "after " << steps << " events";
+        ASSERT_TRUE(bench.damages.empty()) << steps << ": " << bench.damages[0].what;
+    }
+}
+
 TEST(Scrubber, ReadsNoFasterThanItMay) {
     SumsBench bench;
     bench.settings.scrub_bytes_per_second = 1000;
