@@ -138,7 +138,6 @@ Task<Result<Buffer>> Scrubber::bytes_of(LogParts& log, Offset base, std::string_
 }
 
 Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
-    const uint64_t generation = log.segments.generation();
     const Offset base = segment->base();
     SoundWalk walk(log, segment, segment->size(), log.limit_of(log.segments.index_of(base)));
     // The files, whatever is in memory of them.
@@ -160,8 +159,8 @@ Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
             witness.note(cursor.batch(), walk.position() + cursor.position());
         }
         const bool goes_on = co_await pace(bytes.size());
-        // Truncation, retention, a cleaning: it is another segment now, or none.
-        if (!goes_on || log.deleted || generation != log.segments.generation()) co_return Status();
+        // Retention or a cleaning may have taken the segment. The walk itself notices a truncation.
+        if (!goes_on || log.deleted || !log.segments.holds(*segment)) co_return Status();
     }
     // With a hole in it nothing can be summed, and the damage is known.
     if (walk.met_damage()) co_return Status();

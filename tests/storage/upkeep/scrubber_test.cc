@@ -327,6 +327,21 @@ TEST(Scrubber, DoesNotTakeATruncationForCorruption) {
     }
 }
 
+TEST(Scrubber, FinishesASegmentWhileItsLogRolls) {
+    SumsBench bench;
+    bench.settings.scrub_bytes_per_second = 1000;
+    bench.sparse_log();
+    Log& log = bench.again();
+    Scrubber& scrubber = UpkeepWorkers::of(log.parts().home).scrubber();
+    bench.bench.runtime().spawn(scrubber.look_at_all());
+    while (scrubber.bytes_read() == 0) bench.bench.world.step();
+    const size_t segments = log.parts().segments.size();
+    while (log.parts().segments.size() == segments) ASSERT_TRUE(bench.append(log, "more"));
+    ASSERT_TRUE(bench.contents(bench.sums_of(log, 0)).empty());
+    bench.run_for(std::chrono::seconds(5));
+    EXPECT_FALSE(bench.contents(bench.sums_of(log, 0)).empty());
+}
+
 TEST(Scrubber, ReadsNoFasterThanItMay) {
     SumsBench bench;
     bench.settings.scrub_bytes_per_second = 1000;
