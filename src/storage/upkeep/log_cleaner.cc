@@ -88,7 +88,6 @@ struct LogCleaner::Cleaning {
     bool full = false;
     /// As they were when it began.
     std::vector<std::shared_ptr<Segment>> held;
-    std::vector<uint64_t> sizes;
     uint64_t cuts = 0;
     /// The last data batch of each producer in what the first pass read.
     std::map<ProducerId, Offset> last_data;
@@ -172,7 +171,6 @@ Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
     secret.high = home_.runtime().random();
     secret.low = home_.runtime().random();
     Cleaning cleaning(log, plan, OffsetMap(home_.settings().cleaner_map_bytes, secret));
-    for (const auto& segment : cleaning.held) cleaning.sizes.push_back(segment->size());
     std::vector<CleanerSegment> segments;
     static_cast<void>(facts_of(log, segments));
     cleaning.end = plan.first_dirty;
@@ -198,20 +196,28 @@ Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
     co_return Status();
 }
 
+Task<Result<SegmentReader>> LogCleaner::open_reader(Cleaning& cleaning,
+                                                    size_t index,
+                                                    CleanedTransactions& transactions) {
+    LogParts& log = cleaning.log;
+    const std::shared_ptr<Segment> segment = cleaning.held[index];
+    const Offset upper = cleaning.held[index + 1]->base();
+    CO_TRY(const auto aborted, co_await log.self->aborted_transactions(segment->base(), upper));
+    if (cleaning.was_truncated()) co_return std::unexpected(given_up(log));
+    transactions.add_aborted(segment->base(), aborted);
+    co_return SegmentReader(log, segment, segment->size(), upper,
+                            home_.settings().cleaner_io_bytes);
+}
+
 // First pass.
 
 Task<Status> LogCleaner::read_keys(Cleaning& cleaning) {
     LogParts& log = cleaning.log;
-    const size_t piece = home_.settings().cleaner_io_bytes;
     for (size_t i = log.segments.index_of(cleaning.plan.first_dirty); i < cleaning.held.size();
          ++i) {
-        const std::shared_ptr<Segment> segment = cleaning.held[i];
-        if (segment->base() >= cleaning.plan.first_uncleanable || cleaning.full) break;
+        if (cleaning.held[i]->base() >= cleaning.plan.first_uncleanable || cleaning.full) break;
         const Offset upper = cleaning.held[i + 1]->base();
-        CO_TRY(const auto aborted, co_await log.self->aborted_transactions(segment->base(), upper));
-        cleaning.seen.add_aborted(segment->base(), aborted);
-        if (cleaning.was_truncated()) co_return std::unexpected(given_up(log));
-        SegmentReader reader(log, segment, cleaning.sizes[i], upper, piece);
+        CO_TRY(SegmentReader reader, co_await open_reader(cleaning, i, cleaning.seen));
         // To the segment's end, full or not: only there the reader knows that all of it was right.
         for (;;) {
             CO_TRY(const Buffer bytes, co_await reader.next());
@@ -273,18 +279,7 @@ Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
     cleaning.changed = group.last - group.first > 1;
     Status written;
     for (size_t i = group.first; i < group.last && written; ++i) {
-        const Offset from = cleaning.held[i]->base();
-        const Offset upper = cleaning.held[i + 1]->base();
-        const auto aborted = co_await log.self->aborted_transactions(from, upper);
-        if (!aborted) co_return std::unexpected(aborted.error());
-        cleaning.filter->transactions().add_aborted(from, *aborted);
-        if (cleaning.was_truncated()) {
-            written = std::unexpected(given_up(log));
-            break;
-        }
-        SegmentReader reader(log, cleaning.held[i], cleaning.held[i]->size(), upper,
-                             home_.settings().cleaner_io_bytes);
-        written = co_await copy(cleaning, std::move(reader), *fresh);
+        written = co_await copy(cleaning, i, *fresh);
     }
     if (written) written = co_await write_out(cleaning, *fresh);
     if (written && cleaning.changed) {
@@ -306,7 +301,9 @@ Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
     co_return written;
 }
 
-Task<Status> LogCleaner::copy(Cleaning& cleaning, SegmentReader from, Segment& to) {
+Task<Status> LogCleaner::copy(Cleaning& cleaning, size_t index, Segment& to) {
+    CO_TRY(SegmentReader from,
+           co_await open_reader(cleaning, index, cleaning.filter->transactions()));
     const size_t piece = home_.settings().cleaner_io_bytes;
     for (;;) {
         CO_TRY(const Buffer bytes, co_await from.next());
@@ -357,7 +354,7 @@ bool LogCleaner::still_there(const Cleaning& cleaning, SegmentGroup group) {
     if (!log.usable() || cleaning.was_truncated()) return false;
     for (size_t i = group.first; i < group.last; ++i) {
         const Segment& segment = *cleaning.held[i];
-        if (!log.segments.holds(segment) || segment.size() != cleaning.sizes[i]) return false;
+        if (!log.segments.holds(segment)) return false;
         // The entry will say that everything that happened to it is synced, truncations too.
         if (segment.is_dirty()) return false;
     }

@@ -50,10 +50,14 @@ private:
     struct Cleaning;
 
     Task<Status> clean(LogParts& log, CleaningPlan plan);
+    /// Adds the aborted transactions of the segment at `index` to `transactions`.
+    Task<Result<SegmentReader>> open_reader(Cleaning& cleaning,
+                                            size_t index,
+                                            CleanedTransactions& transactions);
     Task<Status> read_keys(Cleaning& cleaning);
     Status note_keys(Cleaning& cleaning, const BatchView& batch);
     Task<Status> rewrite(Cleaning& cleaning, SegmentGroup group);
-    Task<Status> copy(Cleaning& cleaning, SegmentReader from, Segment& to);
+    Task<Status> copy(Cleaning& cleaning, size_t index, Segment& to);
     Task<Status> write_out(Cleaning& cleaning, Segment& to);
     Task<Status> swap_in(Cleaning& cleaning, SegmentGroup group, std::shared_ptr<Segment> fresh);
     Task<Status> put_in_place(Cleaning& cleaning,
