@@ -71,6 +71,9 @@ public:
     void report_strays() const;
 
 private:
+    static const metadata::Partition* partition_in(const metadata::MetadataImage& image,
+                                                   const broker::PartitionKey& key);
+
     using FilesByShard = std::map<ShardIndex, std::vector<FileWork>>;
     struct Plan {
         std::map<ShardIndex, std::vector<RoleChange>> roles;
