@@ -63,8 +63,10 @@ std::optional<Recovery::Surviving> Recovery::surviving(const Instance& log,
     Surviving left{is_direct ? entry.written_to : entry.position, entry.batch.size()};
     for (const Cut& cut : log.cuts) {
         if (cut.ordinal < ordinal || last < cut.end) continue;
-        // A direct entry stands for several batches, of which the first may remain.
-        if (!is_direct || cut.segment_base != entry.segment_base || cut.position <= left.position) {
+        // A direct entry stands for several batches, of which the first may remain. The offsets of
+        // the others may be used again in a later segment, where a cut takes nothing from this one.
+        if (is_direct && cut.segment_base > entry.segment_base) continue;
+        if (!is_direct || cut.segment_base < entry.segment_base || cut.position <= left.position) {
             return std::nullopt;
         }
         left.bytes = std::min<uint64_t>(left.bytes, cut.position - left.position);

@@ -230,6 +230,29 @@ TEST(DirectWrite, ReplayingATruncationKeepsTheDirectWritesAfterIt) {
     EXPECT_TRUE(writing.values(*writing.log) == writing.sent);
 }
 
+TEST(DirectWrite, ATruncationInALaterSegmentKeepsTheLastBlockOfATruncatedOne) {
+    DirectWriting writing;
+    const auto drop_last = [&writing] {
+        ASSERT_TRUE(writing.bench.run(writing.log->truncate_to(writing.log->log_end() - 1)));
+        writing.sent.pop_back();
+    };
+    writing.write_until_direct();
+    // One direct write. Its partial last block, with the end of the large batch, is in the journal.
+    const size_t before = writing.direct_bytes;
+    writing.send();
+    writing.write(1, 10);
+    ASSERT_GT(writing.direct_bytes, before);
+    drop_last();
+    ASSERT_TRUE(writing.log->roll());
+    writing.write(1, 10);
+    drop_last();
+    writing.write(1, 10);
+    writing.power_cut(kNothingUnsynced);
+    writing.restart();
+    EXPECT_TRUE(writing.values(*writing.log) == writing.sent);
+    EXPECT_EQ(writing.damage_reports, 0);
+}
+
 TEST(DirectWrite, TheJournalTakesABatchThatItsSegmentHasNoSpaceFor) {
     DirectWriting writing;
     writing.write_until_direct();
