@@ -142,8 +142,12 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
     }
     const metadata::Broker* known = image_.broker(BrokerId{request.broker_id});
     const bool another = known != nullptr && known->incarnation != request.incarnation_id;
-    if (another && !known->fenced && old == OldIncarnation::may_live &&
-        fate_of(*known, request) == OldIncarnation::may_live) {
+    // A late request of a dead process must not displace its successor, which starts out fenced.
+    const auto replaced = replaced_incarnations_.find(BrokerId{request.broker_id});
+    const bool is_late =
+        replaced != replaced_incarnations_.end() && replaced->second == request.incarnation_id;
+    if (another && (is_late || (!known->fenced && old == OldIncarnation::may_live &&
+                                fate_of(*known, request) == OldIncarnation::may_live))) {
         return fail(
             ErrorCode::duplicate_broker_registration,
             fmt::format("broker {} is already registered by another process", request.broker_id));

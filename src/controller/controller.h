@@ -154,6 +154,8 @@ private:
     metadata::EffectiveSettings effective_;
     metadata::MetadataImage image_;
     BrokerSessions sessions_;
+    /// Per broker, the last incarnation that this controller saw replaced. It never registers again.
+    std::map<BrokerId, Uuid> replaced_incarnations_;
     /// Names that would share a metric's name: by the name with '_' for every '.' (trap 22).
     Collisions collisions_;
 };

@@ -307,6 +307,13 @@ Status Controller::replay(std::span<const protocol::MetadataRecord> records,
         if (change.after != nullptr) names.insert(change.after->name);
         if (names.empty()) collisions_.erase(metric);
     }
+    for (const protocol::MetadataRecord& record : records) {
+        const auto* const fresh = std::get_if<protocol::RegisterBrokerRecord>(&record);
+        const metadata::Broker* const known =
+            fresh == nullptr ? nullptr : image_.broker(BrokerId{fresh->broker_id});
+        if (known == nullptr || known->incarnation == fresh->incarnation_id) continue;
+        replaced_incarnations_[known->id] = known->incarnation;
+    }
     image_ = *delta.finish(end, epoch, timestamp);
     if (effective_.are_touched_by(delta.changes().configs)) effective_ = effective_.at(image_);
     return {};

@@ -266,6 +266,16 @@ TEST_F(ControllerTest, TheSameIncarnationKeepsItsEpochAndItsState) {
     EXPECT_EQ(partition("t", 0).leader_epoch, LeaderEpoch{0});
 }
 
+TEST_F(ControllerTest, ALateRegistrationOfAReplacedIncarnationDoesNotDisplaceItsSuccessor) {
+    join(1);
+    apply(controller.register_broker(registration(1, 2), OldIncarnation::is_gone, end).records);
+    const auto late = controller.register_broker(registration(1, 1), OldIncarnation::may_live, end);
+    EXPECT_EQ(ErrorCode{late.response.error_code}, ErrorCode::duplicate_broker_registration);
+    EXPECT_TRUE(late.records.empty());
+    const auto next = controller.register_broker(registration(1, 3), OldIncarnation::may_live, end);
+    EXPECT_EQ(next.response.error_code, 0);
+}
+
 TEST_F(ControllerTest, RefusesRegistrations) {
     join(1);
     const auto error_of_one = [this](const BrokerRegistrationRequest& request) {
