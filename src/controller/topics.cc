@@ -289,6 +289,7 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
 
 void Controller::load(const metadata::MetadataImage& committed) {
     image_ = committed;
+    replaced_incarnations_.clear();
     effective_ = effective_.at(image_);
     collisions_.clear();
     for (const auto& [name, topic] : image_.topics) collisions_[metric_name(name)].insert(name);
