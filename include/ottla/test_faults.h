@@ -97,6 +97,8 @@ struct TestFaults {
     OTTLA_FAULT fetch_before_sync = false;
     /// A leader does not compare the epoch of a follower's last record with its own.
     OTTLA_FAULT ignore_divergence = false;
+    /// A follower keeps its log although the leader has purged tombstones and markers that it never got.
+    OTTLA_FAULT ignore_purges = false;
     /// A follower joins the ISR before it has reached the high watermark.
     OTTLA_FAULT join_isr_early = false;
     /// A leader acts on a smaller ISR before the controller has committed it.

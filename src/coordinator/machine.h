@@ -132,6 +132,8 @@ struct Effects {
 struct RecordPlace {
     Offset offset;
     ProducerId transaction = kNoProducer;
+    /// When the record was written.
+    WallTime timestamp{0};
 };
 
 /// One input's time and where its effects go.

@@ -117,6 +117,7 @@ private:
         void start();
         Result<Answer> result() { return *std::move(outcome); }
         std::optional<Result<Answer>> outcome;
+        Ticket ticket;
 
     private:
         ReplicatedMachine& home_;

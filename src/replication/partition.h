@@ -30,6 +30,7 @@
 #include "records/validate.h"
 #include "replication/admissions.h"
 #include "replication/follower_position.h"
+#include "replication/purges.h"
 #include "replication/replica_set.h"
 #include "replication/waiters.h"
 #include "storage/log/log.h"
@@ -146,6 +147,8 @@ struct FetchAnswer {
     bool has_more = false;
     /// The offset after `records`, if there are any.
     Offset records_end = kNoOffset;
+    /// For a follower that catches up.
+    PurgeInfo purges{};
 
     /// What is told at once, and instead of records.
     [[nodiscard]] bool has_other_word() const {
@@ -212,6 +215,7 @@ public:
     std::expected<Appended, AppendRefusal> append_marker(const TransactionMarker& marker,
                                                          WallTime now);
     [[nodiscard]] Admissions& admissions() { return admissions_; }
+    [[nodiscard]] Purges& purges() { return purges_; }
     /// acks=1: on stable storage here. `epoch`: in which the records were written; not_leader_or_follower if
     /// another broker has led since, also while it waited.
     Task<Status> wait_durable(Offset end, LeaderEpoch epoch);
@@ -280,6 +284,8 @@ public:
     void durable_end_moved(storage::Log& log, Offset durable_end) override;
     void log_failed(storage::Log& log, const Error& why) override;
     void log_stalled(storage::Log& log, const Error& why) override { log_failed(log, why); }
+    [[nodiscard]] bool may_purge() const override { return !purges_.are_deferred(runtime_.now()); }
+    void purged(Offset end) override { purges_.add(end); }
 
 private:
     void lead();
@@ -337,6 +343,7 @@ private:
     /// Where parked fetches know each end.
     std::array<Offset, kFetchIsolations> told_ends_{};
     Admissions admissions_;
+    Purges purges_{log_.log_end()};
     Gate gate_;
 };
 

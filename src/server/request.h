@@ -128,6 +128,10 @@ struct Request {
     Pipeline pipeline = Pipeline::other;
     broker::RequestClass request_class = broker::RequestClass::general;
     Buffer body;
+    /// Dispatcher::charge has to see it before it starts.
+    bool is_metered = false;
+    /// The throttle time that its response has to report at least.
+    Duration throttle{};
 };
 
 struct Answer {
@@ -148,6 +152,10 @@ public:
     /// The class of a request whose frame is incomplete; `head` is what has arrived of it.
     virtual broker::RequestClass classify(const Session& session,
                                           std::span<const std::byte> head) = 0;
+    /// Charges a request to its client's quotas before it starts. Returns how long the next one has to wait.
+    virtual Task<Duration> charge(Session& /*session*/, const Request& /*request*/) {
+        co_return Duration();
+    }
     /// `request.header` stays valid until the answer is there.
     virtual Task<Answer> serve(Session& session, Request request) = 0;
     /// The TLS handshake failed, or the certificate maps to no principal.

@@ -32,7 +32,15 @@ StorageEvents::StorageEvents(const Services& services, Gate& background)
           services.metrics.counter("ottla_journal_bytes_total", "Bytes written to journals.")),
       direct_bytes_(services.metrics.counter(
           "ottla_direct_write_bytes_total",
-          "Bytes that went straight to segments instead of through a journal.")) {}
+          "Bytes that went straight to segments instead of through a journal.")),
+      cleanings_(services.metrics.counter("ottla_log_cleaner_runs_total",
+                                          "Completed compactions of a partition.")),
+      cleaned_bytes_(services.metrics.counter("ottla_log_cleaner_removed_bytes_total",
+                                              "Bytes that completed compactions removed.")),
+      cleaning_failures_(services.metrics.counter("ottla_log_cleaner_failures_total",
+                                                  "Compactions that failed.")),
+      uncleanable_logs_(services.metrics.gauge("ottla_log_cleaner_uncleanable_partitions",
+                                               "Partitions whose last compaction failed.")) {}
 
 void StorageEvents::directory_failed(const std::string& log_dir, const Error& why) {
     log_.write(LogLevel::error,
@@ -100,6 +108,17 @@ void StorageEvents::journal_synced(size_t bytes, Duration took) {
 
 void StorageEvents::retention_took(const std::string& what) {
     log_.write(LogLevel::info, "retention: " + what);
+}
+
+void StorageEvents::log_cleaned(const std::string& what, uint64_t removed_bytes) {
+    cleanings_.add();
+    cleaned_bytes_.add(removed_bytes);
+    log_.write(LogLevel::info, "log cleaner: " + what);
+}
+
+void StorageEvents::cleaning_failed(const std::string& what) {
+    cleaning_failures_.add();
+    log_.write(LogLevel::warning, "log cleaner: " + what);
 }
 
 Task<> StorageEvents::spread_failure(std::string log_dir, Error why) {

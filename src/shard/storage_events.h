@@ -39,6 +39,9 @@ public:
     void journal_synced(size_t bytes, Duration took) override;
     void wrote_direct(size_t bytes) override;
     void retention_took(const std::string& what) override;
+    void log_cleaned(const std::string& what, uint64_t removed_bytes) override;
+    void cleaning_failed(const std::string& what) override;
+    void uncleanable_logs_changed(int64_t delta) override { uncleanable_logs_.add(delta); }
     void indexes_take(size_t bytes) override { index_bytes_.set(static_cast<int64_t>(bytes)); }
 
 private:
@@ -60,6 +63,10 @@ private:
     Histogram& journal_syncs_;
     Counter& journal_bytes_;
     Counter& direct_bytes_;
+    Counter& cleanings_;
+    Counter& cleaned_bytes_;
+    Counter& cleaning_failures_;
+    Gauge& uncleanable_logs_;
     /// On shard 0: the directories that were logged as buffered.
     std::set<std::string> buffered_directories_;
     bool spreads_failures_ = true;

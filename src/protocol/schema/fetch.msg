@@ -64,6 +64,8 @@ response
         first_offset int64
       preferred_read_replica int32 = -1            v11+  # ask that broker instead; no records then
       records                records? = empty  # empty, not null, on an error
+      ottla_is_intact        bool                  v12+ tag 20000  # for followers: compaction has purged no tombstone or marker from the fetch offset on
+      ottla_purge_count      int32                 v12+ tag 20001  # for followers: changes when compaction purges some
   node_endpoints   [NodeEndpoint]           v16+ tag 0
     node_id int32
     host    string

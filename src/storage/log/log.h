@@ -56,6 +56,10 @@ public:
     /// The disk is full: what is in doubt waits for space, nobody can say how long. It may become
     /// durable later; said again and again until it does.
     virtual void log_stalled(Log& /*log*/, const Error& /*why*/) {}
+    /// Whether the cleaner may now remove tombstones and transaction markers that have expired.
+    [[nodiscard]] virtual bool may_purge() const { return true; }
+    /// It has removed some below `end`.
+    virtual void purged(Offset /*end*/) {}
 
 protected:
     ~LogObserver() = default;

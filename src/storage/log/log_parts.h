@@ -55,8 +55,8 @@ struct CleaningState {
     bool swapping = false;
     /// What a crashed cleaning left may still be there: nobody has listed the folder.
     bool may_have_leftovers = false;
-    /// Why the cleaner leaves this log alone.
-    std::optional<Error> impossible;
+    /// Why the last cleaning failed.
+    std::optional<Error> failure;
 };
 
 /// A move to another directory (log_move.h).

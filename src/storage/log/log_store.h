@@ -116,6 +116,11 @@ public:
     virtual void wrote_direct(size_t /*bytes*/) {}
     /// Old segments of a log went; one line for a person.
     virtual void retention_took(const std::string& /*what*/) {}
+    /// The cleaner has compacted a log, or has failed to and will retry.
+    virtual void log_cleaned(const std::string& /*what*/, uint64_t /*removed_bytes*/) {}
+    virtual void cleaning_failed(const std::string& /*what*/) {}
+    /// The number of logs whose last cleaning failed has changed by `delta`.
+    virtual void uncleanable_logs_changed(int64_t /*delta*/) {}
 
 protected:
     ~StoreObserver() = default;

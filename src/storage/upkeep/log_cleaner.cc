@@ -126,7 +126,7 @@ Task<bool> LogCleaner::clean_dirtiest() {
         }
         LogParts* log = home_.find(instance);
         const bool moves = log != nullptr && (log->move.is_copy || log->move.current != nullptr);
-        if (log == nullptr || moves || !log->config.compacts || log->cleaning.impossible) continue;
+        if (log == nullptr || moves || !log->config.compacts || log->cleaning.failure) continue;
         if (!log->usable()) continue;
         std::vector<CleanerSegment> segments;
         const CleanerFacts facts = facts_of(*log, segments);
@@ -146,7 +146,7 @@ Task<bool> LogCleaner::clean_dirtiest() {
     const ErrorCode why = done.error().code;
     const bool may_get_better = why == ErrorCode::cancelled || why == ErrorCode::no_space ||
                                 why == ErrorCode::offset_out_of_range;  // Retention was quicker.
-    if (!may_get_better) dirtiest->cleaning.impossible = done.error();
+    if (!may_get_better) dirtiest->cleaning.failure = done.error();
     co_return true;
 }
 

@@ -84,8 +84,8 @@ TEST(LogCleaner, AHeadThatNoChecksumCoversIsNotMadePartOfAnotherSegment) {
     // The base offset of the second batch: its CRC begins behind it.
     ASSERT_TRUE(bench.bench.disk().flip_bit(path, first->size() + 7, 1));
     bench.wait();
-    ASSERT_TRUE(log.parts().cleaning.impossible) << "copied, nobody could tell it any more";
-    EXPECT_NE(log.parts().cleaning.impossible->detail.find(path), std::string::npos);
+    ASSERT_TRUE(log.parts().cleaning.failure) << "copied, nobody could tell it any more";
+    EXPECT_NE(log.parts().cleaning.failure->detail.find(path), std::string::npos);
     EXPECT_EQ(bench.swaps(log), 0U);
 }
 

@@ -245,7 +245,7 @@ TEST(LogCleaner, AMapThatIsTooSmallCleansInSeveralRounds) {
     EXPECT_GT(log.parts().cleaning.end, Offset{0});
     EXPECT_EQ(bench.read(log).table, bench.wanted);
     EXPECT_LT(log.parts().cleaning.end, log.log_end() + 1);
-    EXPECT_FALSE(log.parts().cleaning.impossible);
+    EXPECT_FALSE(log.parts().cleaning.failure);
 }
 
 TEST(LogCleaner, ADamagedBatchStopsTheCleaningOfItsLogAndKeepsItAsItIs) {
@@ -257,8 +257,8 @@ TEST(LogCleaner, ADamagedBatchStopsTheCleaningOfItsLogAndKeepsItAsItIs) {
     const std::string path = log.parts().segments.front()->log_path();
     bench.bench.run(hurt(bench, path));
     bench.wait();
-    ASSERT_TRUE(log.parts().cleaning.impossible);
-    EXPECT_NE(log.parts().cleaning.impossible->detail.find(path), std::string::npos);
+    ASSERT_TRUE(log.parts().cleaning.failure);
+    EXPECT_NE(log.parts().cleaning.failure->detail.find(path), std::string::npos);
     EXPECT_EQ(bench.swaps(log), 0U);
     EXPECT_TRUE(bench.names(".cleaned").empty());
 }
@@ -321,7 +321,7 @@ TEST(LogCleaner, GivesWayToATruncationAndCleansAgainLater) {
         bench.fill(log, 30, 3);
         bench.wait();
         ASSERT_EQ(log.parts().home.damage_counts().batches, 0U) << steps;
-        ASSERT_FALSE(log.parts().cleaning.impossible) << steps;
+        ASSERT_FALSE(log.parts().cleaning.failure) << steps;
         ASSERT_GT(bench.swaps(log), 0U) << steps;
         ASSERT_EQ(bench.read(log).table, bench.wanted) << steps;
     }
