@@ -3,7 +3,7 @@ ottla_module(io
         control_group.cc cpu_limit.cc io_threads.cc memory_limit.cc name_threads.cc net_address.cc page_cache.cc
         posix_error.cc posix_file.cc posix_file_system.cc process_usage.cc reactor.cc receive_buffer.cc runtime_loop.cc
         saslauthd.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
-        tcp_transport.cc tls.cc write_back.cc write_ring.cc
+        tcp_transport.cc thread.cc tls.cc write_back.cc write_ring.cc
     UNIT gssapi_session.cc
     UNIT http_fetch.cc
     LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})

@@ -9,6 +9,7 @@
 
 #include "io/auth_threads.h"
 #include "io/io_threads.h"
+#include "io/posix_error.h"
 #include "io/posix_file_system.h"
 #include "io/runtime_loop.h"
 #include "io/tcp_transport.h"
@@ -61,8 +62,8 @@ private:
         ::sigaddset(&set, SIGTERM);
         if (!is_ignored(SIGHUP)) ::sigaddset(&set, SIGHUP);
         ::pthread_sigmask(SIG_BLOCK, &set, &mask_before_);
-        descriptor_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
-        CHECK(descriptor_ >= 0, "a process has a descriptor for its signals");
+        descriptor_ =
+            required_descriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC), "signalfd");
         loop_.reactor().add(descriptor_, *this, EPOLLIN);
     }
     [[nodiscard]] std::optional<int> next() const {
@@ -201,7 +202,7 @@ int Backend::run(Task<int> main) {
         void run(Runtime&) override {}
     };
     World& world = *world_;
-    std::vector<std::thread> threads;
+    std::vector<Thread> threads;
     for (size_t i = 1; i < world.shards.size(); ++i) {
         threads.push_back(start_thread("ottla-shard-" + std::to_string(i), ThreadKind::prompt,
                                        [&world, i] { world.serve(*world.shards[i]); }));
@@ -217,7 +218,7 @@ int Backend::run(Task<int> main) {
     world.stopping.store(true, std::memory_order_release);
     std::vector<Nudge> nudges(world.loops.size());
     for (size_t i = 1; i < world.loops.size(); ++i) world.loops[i]->deliver(nudges[i]);
-    for (std::thread& thread : threads) thread.join();
+    for (Thread& thread : threads) thread.join();
     return *result;
 }
 

@@ -1,28 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/io_threads.h"
 
-#include <pthread.h>
-
-#include <csignal>
+#include <algorithm>
 
 #include "io/block_pool.h"
 
 namespace ottla::io {
-
-std::thread start_thread(std::string name, ThreadKind kind, std::function<void()> body) {
-    sigset_t all;
-    sigset_t before;
-    ::sigfillset(&all);
-    ::pthread_sigmask(SIG_SETMASK, &all, &before);
-    std::thread thread([kind, work = std::move(body)] {
-        schedule_as(kind);
-        work();
-    });
-    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    name.resize(std::min<size_t>(name.size(), 15));  // The kernel's limit.
-    ::pthread_setname_np(thread.native_handle(), name.c_str());
-    return thread;
-}
 
 std::span<std::byte> IoScratch::memory(bool in_huge_page) {
     const BlockPool::Shape shape{
@@ -57,13 +40,24 @@ void IoHome::run(Runtime&) {
     }
 }
 
-IoQueue::IoQueue(std::string name, ThreadKind kind, size_t threads, size_t max_threads)
-    : name_(std::move(name)), kind_(kind), max_threads_(max_threads) {
+IoQueue::IoQueue(
+    std::string name, ThreadKind kind, size_t threads, size_t max_threads, IoQueue* fallback)
+    : name_(std::move(name)),
+      kind_(kind),
+      max_threads_(std::max(threads, max_threads)),
+      fallback_(fallback) {
     for (size_t i = 0; i < threads; ++i) add_thread();
 }
 
 void IoQueue::add_thread() {
-    threads_.push_back(start_thread(name_, kind_, [this] { work(); }));
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_attempt_) return;
+    Result<Thread> thread = Thread::start(name_, kind_, [this] { work(); });
+    if (thread) {
+        threads_.push_back(*std::move(thread));
+    } else {
+        next_attempt_ = now + std::chrono::seconds(1);
+    }
 }
 
 IoQueue::~IoQueue() {
@@ -72,19 +66,30 @@ IoQueue::~IoQueue() {
         stopping_ = true;
     }
     not_empty_.notify_all();
-    for (std::thread& thread : threads_) thread.join();
+    for (Thread& thread : threads_) thread.join();
 }
 
 void IoQueue::push(std::unique_ptr<IoJob> job) {
+    job->queue_ = this;
     {
         const std::lock_guard lock(mutex_);
-        waiting_.push_back(*job.release());
-        if (++unfinished_ > threads_.size() && threads_.size() < max_threads_) add_thread();
+        if (unfinished_ >= threads_.size() && threads_.size() < max_threads_) add_thread();
+        job->taken_ = threads_.empty();
+        if (!job->taken_) {
+            ++unfinished_;
+            waiting_.push_back(*job.release());
+        }
     }
-    not_empty_.notify_one();
+    if (!job) return not_empty_.notify_one();
+    if (fallback_ != nullptr) return fallback_->push(std::move(job));
+    IoScratch scratch;
+    job->perform(scratch);
+    IoHome& home = job->home_;
+    home.deliver(*job.release());
 }
 
 std::unique_ptr<IoJob> IoQueue::take_back(IoJob& job) {
+    if (job.queue_ != this) return job.queue_->take_back(job);
     const std::lock_guard lock(mutex_);
     if (job.taken_) return nullptr;
     job.unlink();
@@ -117,7 +122,8 @@ IoQueue& IoThreads::journal(ShardIndex shard) {
     const std::lock_guard lock(mutex_);
     auto& queue = journals_[shard];
     if (!queue) {
-        queue = std::make_unique<IoQueue>("ottla-journal", ThreadKind::prompt, 0, kMaxThreads);
+        queue =
+            std::make_unique<IoQueue>("ottla-journal", ThreadKind::prompt, 0, kMaxThreads, &bulk_);
     }
     return *queue;
 }

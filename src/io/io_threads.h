@@ -6,7 +6,7 @@
 //   IoHome     a shard's inbox of finished jobs: one message however many finished
 //   IoThreads  the queues of a process: bulk (two threads: flushes, names), reads (two: of everything but
 //              journals), sends (two: large writes to sockets), the metadata log (one), and for each shard
-//              those that commit its journal groups (started as they are needed)
+//              those that commit its journal groups. All are started as they are needed
 //
 // A journal's threads do nothing else, because 512 MiB of writes beside it would triple the latency
 // of a group (DESIGN 4). Reads have their own, because many consumers that read everything would keep
@@ -14,24 +14,26 @@
 // cancelled, what a thread has taken cannot. On destruction the queues run empty first.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <span>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "io/commit_priority.h"
 #include "io/runtime_loop.h"
 #include "io/scheduling.h"
+#include "io/thread.h"
 #include "ottla/buffer.h"
 #include "ottla/file.h"
 
 namespace ottla::io {
 
 class IoHome;
+class IoQueue;
 
 /// Aligned memory of one I/O thread, for what lies anywhere: made when first wanted, then kept, so
 /// that it stays in the cache of the core. All staging memory of a process is this, once for each of
@@ -55,6 +57,7 @@ public:
 private:
     friend class IoQueue;
     IoHome& home_;
+    IoQueue* queue_ = nullptr;
     bool taken_ = false;
 };
 
@@ -77,7 +80,13 @@ private:
 class IoQueue {
 public:
     /// Starts `threads` at once, and more, up to `max_threads`, whenever a job finds none idle.
-    IoQueue(std::string name, ThreadKind kind, size_t threads, size_t max_threads = 0);
+    /// Under a limit on tasks it works with those that it gets. While it has none, jobs go to `fallback`, or
+    /// without one are performed by the thread that pushes them.
+    IoQueue(std::string name,
+            ThreadKind kind,
+            size_t threads,
+            size_t max_threads = 0,
+            IoQueue* fallback = nullptr);
     ~IoQueue();
     /// The queue owns the job until it comes home.
     void push(std::unique_ptr<IoJob> job);
@@ -91,21 +100,24 @@ private:
     const std::string name_;
     const ThreadKind kind_;
     const size_t max_threads_;
+    IoQueue* const fallback_;
+    /// No thread is requested before then, because the kernel has refused one.
+    std::chrono::steady_clock::time_point next_attempt_;
     size_t unfinished_ = 0;  // jobs
     std::mutex mutex_;
     std::condition_variable not_empty_;
     LinkList<IoJob> waiting_;
     bool stopping_ = false;
-    std::vector<std::thread> threads_;
+    std::vector<Thread> threads_;
 };
 
 class IoThreads {
 public:
     IoThreads()
-        : bulk_("ottla-bulk", ThreadKind::bulk, 2),
-          reads_("ottla-reads", ThreadKind::bulk, 2),
-          sends_("ottla-sends", ThreadKind::bulk, 2),
-          metadata_("ottla-metadata", ThreadKind::prompt, 0, 1) {}
+        : bulk_("ottla-bulk", ThreadKind::bulk, 0, 2),
+          reads_("ottla-reads", ThreadKind::bulk, 0, 2, &bulk_),
+          sends_("ottla-sends", ThreadKind::bulk, 0, 2),
+          metadata_("ottla-metadata", ThreadKind::prompt, 0, 1, &bulk_) {}
     IoQueue& bulk() { return bulk_; }
     IoQueue& reads() { return reads_; }
     IoQueue& sends() { return sends_; }
@@ -123,8 +135,5 @@ private:
     std::mutex mutex_;
     std::map<ShardIndex, std::unique_ptr<IoQueue>> journals_;
 };
-
-/// Starts a thread under a name, with every signal left to the thread that runs shard 0.
-std::thread start_thread(std::string name, ThreadKind kind, std::function<void()> body);
 
 }  // namespace ottla::io

@@ -98,7 +98,6 @@ void NameThreads::subscribe(IoHome& completions, Receiver receiver) {
 }
 
 void NameThreads::start(const std::string& name) {
-    // The new thread needs the mutex too, so it cannot end before start_thread has named it.
     const std::lock_guard lock(state_->mutex);
     if (state_->pending.contains(name)) return;
     if (state_->queued.size() == kMaxQueued) {
@@ -110,8 +109,16 @@ void NameThreads::start(const std::string& name) {
     state_->pending.insert(name);
     state_->queued.push_back(name);
     if (state_->threads == kMaxThreads) return;
-    ++state_->threads;
-    start_thread("ottla-names", ThreadKind::prompt, [state = state_] { state->work(); }).detach();
+    auto thread =
+        Thread::start("ottla-names", ThreadKind::prompt, [state = state_] { state->work(); });
+    if (thread) {
+        ++state_->threads;
+        thread->detach();
+    } else if (state_->threads == 0) {
+        state_->pending.clear();
+        state_->queued.clear();
+        state_->publish(name, fail(ErrorCode::not_found, name + ": " + thread.error().detail));
+    }
 }
 
 }  // namespace ottla::io

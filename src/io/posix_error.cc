@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include <cerrno>
+#include <cstdio>
+#include <cstdlib>
 #include <system_error>
 
 namespace ottla::io {
@@ -45,6 +47,17 @@ Error socket_error(std::string_view doing, int error) {
         default: break;
     }
     return {code, fmt::format("{}: {}", doing, words(error))};
+}
+
+void exit_at_startup(std::string_view why) {
+    std::fputs(fmt::format("ottla: {}\n", why).c_str(), stderr);
+    std::_Exit(1);
+}
+
+int required_descriptor(int descriptor, std::string_view call) {
+    if (descriptor >= 0) return descriptor;
+    exit_at_startup(fmt::format("{} failed: {}; check the limit on open files (ulimit -n)", call,
+                                words(errno)));
 }
 
 }  // namespace ottla::io

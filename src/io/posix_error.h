@@ -14,4 +14,9 @@ Error file_error(std::string_view doing, std::string_view path, int error);
 /// Sockets: connection_refused, request_timed_out, else connection_reset.
 Error socket_error(std::string_view doing, int error);
 
+/// The kernel refuses something that the process needs before it can serve. Prints why and exits with code 1.
+[[noreturn]] void exit_at_startup(std::string_view why);
+/// Returns `descriptor`, the result of `call`, or exits if that is an error.
+int required_descriptor(int descriptor, std::string_view call);
+
 }  // namespace ottla::io

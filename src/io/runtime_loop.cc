@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "io/posix_error.h"
 #include "io/process_usage.h"
 
 namespace ottla::io {
@@ -42,8 +43,7 @@ RuntimeLoop::RuntimeLoop(ShardIndex shard,
     : shard_(shard), shards_(shards), origin_(origin) {
     if (seed) seed_ = *seed + uint64_t{shard.value()} * 0xd1342543de82ef95U;
     read_clock();
-    bell_.descriptor = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    CHECK(bell_.descriptor >= 0, "a process has a descriptor for each of its shards");
+    bell_.descriptor = required_descriptor(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC), "eventfd");
     reactor_.add(bell_.descriptor, bell_, EPOLLIN);
 }
 

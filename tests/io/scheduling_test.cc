@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/scheduling.h"
 
+#include <thread>
+
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 #include <unistd.h>

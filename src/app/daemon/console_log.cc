@@ -111,7 +111,7 @@ private:
     LogFloods floods_;                       ///< under mutex_
     LogLevel threshold_ = LogLevel::info;  ///< under mutex_
     std::stop_source stop_;
-    std::thread summing_up_;
+    io::Thread summing_up_;
 };
 
 }  // namespace
