@@ -22,15 +22,18 @@
 //  5. A failed sync or check: the dirty data it would have covered is gone (reads may still show it until the power cut) and the
 //     NEXT SYNC SUCCEEDS although the data is lost. So nothing in doubt may be acknowledged after one.
 //  6. A write may fail with no_space or io_error, having written any prefix. `allocate` reserves blocks
-//     and reads as zeros; a write inside allocated space does not fail with no_space.
+//     and reads as zeros; a write inside allocated space does not fail with no_space. Where the file system
+//     cannot reserve, it fails with invalid_argument, except for a journal file, which is filled with zeros.
 //  7. Direct files (OpenOptions::direct): position, length and memory of reads and writes are multiples
 //     of `kDirectAlignment`; anything else fails with invalid_argument. A staged write takes its bytes
 //     from anywhere in memory; position and length stay whole blocks. Direct and buffered operations on one
 //     file see each other's completed writes. A file system without O_DIRECT opens the file buffered;
-//     File::is_direct tells.
+//     File::is_direct tells. A file also becomes buffered when the kernel refuses that alignment.
 //  8. Storage may corrupt: bit flips and misdirected writes happen; only checksums find them.
 //  9. Operations on one File started in order may complete in any order and overlap; whoever needs an
 //     order awaits. Reading what a pending write covers gives old or new bytes, per sector.
+// 10. A shortage of descriptors or kernel memory is not an error. The operation waits and is repeated, and
+//     the ShortageObservers of every shard are told. Only a sync is never repeated (5).
 //
 // Paths are plain strings, '/' separated. Errors: not_found, already_exists, no_space, io_error, locked,
 // would_block, invalid_argument. Every operation is an Op: it may be cancelled before a thread took it,
@@ -100,6 +103,9 @@ public:
            std::shared_ptr<ReadWork> further)
         : kind(Kind::read), position(where), length(how_much), into(std::move(destination)),
           into_offset(offset), work(std::move(further)), file_(file) {}
+    struct CutsMapped {};
+    FileOp(File& file, uint64_t size, CutsMapped /*tag*/)
+        : kind(Kind::truncate), position(0), length(size), cuts_mapped(true), file_(file) {}
     struct WriteMode {
         bool then_sync = false;
         bool staged = false;
@@ -133,6 +139,7 @@ public:
     const bool then_sync = false;  ///< write: and a sync that begins once the write completed
     const bool staged = false;     ///< write: `bytes` are not aligned in memory
     const bool syncs_only_itself = false;
+    const bool cuts_mapped = false;  ///< truncate: File::truncate_mapped
     size_t transferred = 0;
 
     /// For whoever performs a read, when all of it came.
@@ -153,8 +160,8 @@ public:
     /// asked only at the end of the file. Never for direct files.
     virtual Result<size_t> read_cached(uint64_t position, std::span<std::byte> into) = 0;
     /// Cached bytes that a Stream without TLS sends straight from the page cache; would_block if any
-    /// byte is not cached. Nothing else may read them: they change with the file, and touching them
-    /// after a truncation ends the process.
+    /// byte is not cached, or no descriptor is free for it. Nothing else may read them: touching them after
+    /// a truncation ends the process. They may be overwritten only after `truncate_mapped`.
     virtual Result<Buffer> map_cached(uint64_t position, size_t length) = 0;
     virtual bool is_direct() const = 0;
     /// How many bytes it had when it was opened.
@@ -186,6 +193,10 @@ public:
         return {*this, FileOp::Kind::allocate, position, length};
     }
     FileOp truncate(uint64_t size) { return {*this, FileOp::Kind::truncate, 0, size}; }
+    /// A truncation that may cut bytes of `map_cached`, from any File of the same file. A Stream that has
+    /// not sent them yet fails, and what a socket has already taken keeps its content. A crash may leave
+    /// zeros behind the old end.
+    FileOp truncate_mapped(uint64_t size) { return {*this, size, FileOp::CutsMapped{}}; }
     /// Data and size durable (fdatasync). After an error: contract 5.
     FileOp sync() { return {*this, FileOp::Kind::sync, 0, 0}; }
     /// After a sync_all: contract 4. An error is that of a failed sync: contract 5.
@@ -252,6 +263,16 @@ private:
     FileSystem& files_;
 };
 
+/// Is told, on its own shard and repeatedly, that a file operation of this process waits (contract 10).
+class ShortageObserver : public Link {
+public:
+    /// Should close files that it can open again.
+    virtual void on_shortage() = 0;
+
+protected:
+    ~ShortageObserver() = default;
+};
+
 class FileSystem {
 public:
     virtual ~FileSystem() = default;
@@ -285,6 +306,14 @@ public:
     Task<Result<DiskSpace>> space(std::string path);
     /// Creates the file if absent; `locked` when another process holds it.
     Task<Result<std::unique_ptr<FileLock>>> lock(std::string path);
+
+    /// Until `observer` is destroyed.
+    void observe(ShortageObserver& observer) { observers_.push_back(observer); }
+    /// For implementations.
+    void report_shortage();
+
+private:
+    LinkList<ShortageObserver> observers_;
 };
 
 }  // namespace ottla

@@ -81,4 +81,8 @@ Task<Result<std::unique_ptr<FileLock>>> FileSystem::lock(std::string path) {
     co_return std::move(op.file_lock);
 }
 
+void FileSystem::report_shortage() {
+    observers_.for_each([](ShortageObserver& observer) { observer.on_shortage(); });
+}
+
 }  // namespace ottla

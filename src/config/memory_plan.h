@@ -5,6 +5,7 @@
 //   requests   frames being served                                          a quarter
 //   clients    frames that arrive, answers that nobody reads yet            a quarter
 //   indexes    of closed segments, until others need the room               1/32
+//   producers  sequences of idempotent producers                            1/8
 //   read-ahead for consumers that read from the disk                        1/16
 //   the rest   staging of the I/O threads, receive blocks, the cleaner's map while it cleans
 // A compressed batch is checked in as much memory as a shard's part of the requests, a few KiB of it can
@@ -33,6 +34,7 @@ struct MemoryPlan {
     size_t client_bytes = 0;
     size_t cleaner_map_bytes = 0;
     size_t index_cache_bytes = 0;
+    size_t producer_state_bytes = 0;
     /// What the records of one compressed batch may grow to while they are checked.
     size_t decompressed_bytes = 0;
     /// At most, for one read of a connection; and the block that first parts of frames land in.

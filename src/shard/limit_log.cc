@@ -80,6 +80,12 @@ constexpr std::array<Row, kLimits> kRows = {{
     {open_files, "open_files", warning,
      "the open files limit allows {} connections, so new ones wait until one is closed "
      "(ulimit -n, ottla.open.files)"},
+    {file_resources, "file_resources", warning,
+     "file descriptors or kernel memory are short, so file operations wait while other files are "
+     "closed (ulimit -n, ottla.open.files, fs.file-max)"},
+    {producer_state, "producer_state", warning,
+     "the state of idempotent producers has reached {} bytes, so the longest idle ones are "
+     "dropped; a retry by one of them could be stored twice (ottla.memory.bytes)"},
     {connections_per_ip, "connections_per_ip", warning,
      "an address has {} connections, so its new ones are closed (max.connections.per.ip)"},
     {connection_rate, "connection_rate", warning,

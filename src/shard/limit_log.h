@@ -36,6 +36,8 @@ enum class Limit : uint8_t {
     client_quota,
     max_connections,
     open_files,
+    file_resources,
+    producer_state,
     connections_per_ip,
     connection_rate,
     connection_rate_per_ip,

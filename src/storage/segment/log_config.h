@@ -61,6 +61,8 @@ struct StorageSettings {
     uint64_t direct_reserve_bytes = 16ULL * 1024 * 1024;
     /// For records that consumers are about to fetch from the disk (read_ahead.h).
     size_t read_ahead_bytes = 0;
+    /// Buffers of the segment reads that are in progress in one log directory. Further reads wait.
+    size_t cold_read_bytes = 32UZ * 1024 * 1024;
     /// A verified range of this size or more is sent from the page cache (verified_ranges.h).
     size_t send_file_min_bytes = 64UZ * 1024;
     /// The first journal file is small, so that a first start is instant; multiples of 4 KiB.
@@ -89,6 +91,12 @@ struct StorageSettings {
     size_t open_files = 512;
     /// Indexes of closed segments that stay in memory (index_cache.h).
     size_t index_cache_bytes = 8UZ * 1024 * 1024;
+    /// The state of idempotent producers in all logs of the shard (producer_budget.h).
+    size_t producer_state_bytes = std::numeric_limits<size_t>::max();
+    /// A log with more producers has them in snapshot files, so that catalogues stay short.
+    size_t catalogue_max_producers = 400;
+    /// Such a log gets a new snapshot when it has grown by this many bytes for each of its producers.
+    uint64_t snapshot_bytes_per_producer = 2048;
     /// log.retention.check.interval.ms.
     Duration retention_check_interval = std::chrono::minutes(5);
     /// log.cleaner.enable, .backoff.ms, .dedupe.buffer.size (a shard's, used only while a log is
