@@ -207,7 +207,8 @@ public:
         : in_(in),
           version_(version),
           lengths_(lengths),
-          budget_(kDecodedFloor + kDecodedPerByte * in.remaining()) {}
+          budget_(in.limits_arrays() ? kDecodedFloor + kDecodedPerByte * in.remaining()
+                                     : SIZE_MAX) {}
 
     void structure(const Layout& layout, void* message) {
         for (const FieldLayout& field : layout.fields) {

@@ -55,6 +55,7 @@ struct VersionedValue {
 template <Message V>
 Result<VersionedValue<V>> decode_record_value(Buffer value) {
     Reader in{std::move(value)};
+    in.lift_array_limits();
     const int16_t version = in.int16();
     TRY_STATUS(in.status());
     VersionedValue<V> decoded{{}, version};

@@ -124,7 +124,7 @@ Buffer Reader::bytes(Lengths lengths) {
 std::optional<size_t> Reader::nullable_array_size(Lengths lengths) {
     const auto count = length(lengths, 4);
     if (!count) return std::nullopt;
-    if (*count > kMaxArrayElements) {
+    if (limits_arrays_ && *count > kMaxArrayElements) {
         fail("an array has more than 1000000 elements");
         return std::nullopt;
     }

@@ -53,6 +53,11 @@ public:
     /// Byte runs become copies; the span must outlive the reader.
     explicit Reader(std::span<const std::byte> bytes);
 
+    /// For a record that a broker wrote. Its arrays are limited by its size alone: it may be denser than the
+    /// request that it came from, and must be readable all the same.
+    void lift_array_limits() { limits_arrays_ = false; }
+    [[nodiscard]] bool limits_arrays() const { return limits_arrays_; }
+
     [[nodiscard]] bool ok() const { return reason_ == nullptr; }
     [[nodiscard]] size_t remaining() const { return static_cast<size_t>(end_ - at_); }
     [[nodiscard]] size_t position() const { return static_cast<size_t>(at_ - begin_); }
@@ -119,6 +124,7 @@ private:
     const std::byte* at_;
     const std::byte* end_;
     const char* reason_ = nullptr;
+    bool limits_arrays_ = true;
     std::string where_;
 };
 
