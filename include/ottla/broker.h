@@ -42,7 +42,8 @@ class KeyRenewal;    // base/tls_profile.h
 
 struct BrokerParts {
     Settings settings;
-    /// One entry for each shard, by index. Their referents outlive the broker.
+    /// One entry for each data shard, by index, and a last one for the control shard. Their referents
+    /// outlive the broker.
     std::vector<Ports> shards;
     Logger& log;
     TestFaults faults;
@@ -79,7 +80,7 @@ public:
 };
 
 /// invalid_config, with one clear sentence, when the settings cannot be honoured. `parts.shards`
-/// has at least one entry.
+/// has at least two entries.
 Result<std::unique_ptr<Broker>> make_broker(BrokerParts parts);
 
 }  // namespace ottla

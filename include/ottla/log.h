@@ -19,6 +19,8 @@ public:
     /// without levels writes everything.
     [[nodiscard]] virtual LogLevel threshold() const { return LogLevel::info; }
     virtual void set_threshold(LogLevel) {}
+    /// Lines that were lost because the output did not keep up.
+    [[nodiscard]] virtual uint64_t dropped_lines() const { return 0; }
 };
 
 }  // namespace ottla

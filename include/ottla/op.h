@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "ottla/activity.h"
 #include "ottla/check.h"
 #include "ottla/result.h"
 
@@ -107,6 +108,7 @@ public:
 
     Op() = default;
     [[nodiscard]] Phase phase() const { return phase_; }
+    [[nodiscard]] const char* activity() const { return activity_; }
     [[nodiscard]] bool failed() const { return error_.code != ErrorCode::none; }
     [[nodiscard]] const Error& error() const { return error_; }
     [[nodiscard]] Status status() const { return failed() ? Status(std::unexpected(error_)) : Status(); }
@@ -128,6 +130,7 @@ public:
     }
     void finish() {
         phase_ = Phase::done;
+        name_activity(activity_);
         if (on_done_ != nullptr) {
             on_done_(*this);
         } else {
@@ -151,6 +154,7 @@ private:
     void (*on_done_)(Op&) = nullptr;
     void* context_ = nullptr;
     OpOwner* owner_ = nullptr;
+    const char* activity_ = thread_activity.current;
     Error error_{ErrorCode::none};
     Phase phase_ = Phase::idle;
 };

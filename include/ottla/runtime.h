@@ -75,6 +75,16 @@ private:
     Runtime& runtime_;
 };
 
+/// A computation for a worker thread (workers.h). It cannot be cancelled.
+class WorkOp : public Op, public OpOwner {
+public:
+    virtual void perform() = 0;
+    void cancel(Op& /*op*/) noexcept final {}
+
+protected:
+    ~WorkOp() = default;
+};
+
 class Runtime {
 public:
     virtual ~Runtime() = default;
@@ -85,6 +95,7 @@ public:
     virtual uint64_t random() = 0;
 
     virtual ShardIndex shard() const = 0;
+    /// The data shards. A broker's control shard follows them, so its index is this number.
     virtual uint32_t shard_count() const = 0;
 
     /// Queues a completed Op; it finishes in a later turn.
@@ -96,13 +107,15 @@ public:
     virtual void submit(ShardIndex target, Message& message) = 0;
     /// The same, and in the same order, but a sleeping shard is not woken for it. Nothing urgent may wait for it.
     virtual void submit_lazily(ShardIndex target, Message& message) { submit(target, message); }
+    /// Performs `op` on a worker thread and then completes it. A runtime without workers performs it in place.
+    virtual void start_work(WorkOp& op);
 
     SleepOp sleep_until(Instant deadline) { return {*this, deadline}; }
     SleepOp sleep_for(Duration span) { return {*this, now() + span}; }
     YieldOp yield() { return YieldOp{*this}; }
 
     /// Starts a root: runs at once until its first wait; the Runtime owns it until it ends.
-    void spawn(Task<> task);
+    void spawn(Task<> task, const char* activity = __builtin_FILE());
     [[nodiscard]] bool has_roots() const { return !roots_.empty(); }
     /// Simulation only: the process is gone. Destroys every root, newest first.
     void destroy_roots();

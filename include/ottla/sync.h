@@ -249,7 +249,8 @@ Task<std::vector<T>> when_all(Runtime& runtime, std::vector<Task<T>> tasks) {
     detail::AllDone done;
     done.running = tasks.size();
     for (size_t i = 0; i < tasks.size(); ++i) {
-        runtime.spawn(detail::run_into(std::move(tasks[i]), slots[i], done));
+        runtime.spawn(detail::run_into(std::move(tasks[i]), slots[i], done),
+                      thread_activity.current);
     }
     co_await done;
     std::vector<T> results;
@@ -278,7 +279,10 @@ private:
         void run(Runtime& here) override { here.ready(call); }
         RemoteCall& call;
     };
-    void run(Runtime& there) override { there.spawn(serve(*this, there)); }
+    void run(Runtime& there) override {
+        name_activity(this->activity());
+        there.spawn(serve(*this, there), this->activity());
+    }
     static Task<> serve(RemoteCall& call, Runtime& there) {
         Task<T> work = call.start_(there);
         call.value_.emplace(co_await std::move(work));

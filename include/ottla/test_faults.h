@@ -111,6 +111,8 @@ struct TestFaults {
     OTTLA_FAULT apply_min_isr_first = false;
     /// Not a bug: as Apache Kafka's does, the controller writes nothing for an unchanged ISR.
     OTTLA_FAULT ignore_unchanged_isr = false;
+    /// Not a bug: the controller treats decisions of a few records as it treats those of many thousands.
+    OTTLA_FAULT small_metadata_batches = false;
     /// A voter votes for a candidate whose metadata log has less than its own.
     OTTLA_FAULT vote_for_shorter_log = false;
     /// A voter that has voted in an epoch votes for a second candidate too.

@@ -4,10 +4,22 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string_view>
 
 #include "ottla/runtime.h"
 
 namespace ottla {
+
+struct LongStepCount {
+    /// A step is long if it takes more CPU time than this.
+    static constexpr Duration kThreshold = std::chrono::milliseconds(10);
+
+    uint64_t count = 0;
+    Duration longest{};
+};
+/// By activity (ottla/activity.h).
+using LongSteps = std::map<std::string_view, LongStepCount>;
 
 /// Of one shard since the start.
 struct LoopStats {
@@ -17,6 +29,7 @@ struct LoopStats {
     Duration busy{};
     uint64_t stalls = 0;
     Duration stalled{};
+    LongSteps long_steps;
 };
 
 struct ProcessUsage {

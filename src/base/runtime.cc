@@ -19,7 +19,16 @@ void SleepOp::start() { runtime_.start_timer(*this, deadline_); }
 
 void YieldOp::start() { runtime_.ready(*this); }
 
-void Runtime::spawn(Task<> task) { detail::run_root(*this, std::move(task)); }
+void Runtime::start_work(WorkOp& op) {
+    op.perform();
+    ready(op);
+}
+
+void Runtime::spawn(Task<> task, const char* activity) {
+    const char* const spawner = std::exchange(thread_activity.current, activity);
+    detail::run_root(*this, std::move(task));
+    thread_activity.current = spawner;
+}
 
 void Runtime::destroy_roots() {
     // A root may use what lives in the frame that spawned it, such as the loops of a connection that is being opened.

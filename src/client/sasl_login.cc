@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "client/issuer.h"
+#include "ottla/workers.h"
 #include "security/bearer_login.h"
 
 namespace ottla::client {
@@ -78,7 +79,8 @@ Task<Result<std::string>> SaslLogin::begin(std::string host, Instant deadline) {
 
 Task<Result<std::optional<std::string>>> SaslLogin::answer(std::string token, Instant deadline) {
     if (mechanism_) {
-        CO_TRY(std::string next, mechanism_->step(token));
+        auto step = [this, &token] { return mechanism_->step(token); };  // SCRAM derives a key.
+        CO_TRY(std::string next, co_await run_on_worker(ports_.runtime, step));
         if (mechanism_->is_done()) co_return std::nullopt;
         co_return std::move(next);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// ControllerDriver: the controller on shard 0, between handlers and the metadata log.
+// ControllerDriver: the controller on the control shard, between handlers and the metadata log.
 //
 //   request -> decide -> encode -> raft propose -> replay     in one turn, without a wait
 //           -> wait until committed -> answer
@@ -7,7 +7,7 @@
 //
 // The controller's own image runs ahead of the published one by what is proposed and not yet
 // committed. Answers are released only when everything they depend on is committed, also those that
-// wrote nothing. The BrokerEpoch of a registration is the offset of its record. Belongs to shard 0.
+// wrote nothing. The BrokerEpoch of a registration is the offset of its record. Belongs to the control shard.
 //
 // Every node with a metadata log has one, a broker without the role of a controller too: images are published
 // wherever the log is followed. A node that was too far behind gets a snapshot in the middle of that, and its
@@ -44,7 +44,7 @@ class Queue;
 
 namespace ottla::controller {
 
-/// Told on shard 0, between two turns of the quorum's loop. Must not block.
+/// Told on the control shard, between two turns of the quorum's loop. Must not block.
 class MetadataListener {
 public:
     /// `image` is committed; `changes` is what is new since the one before (the first time: all).

@@ -2,7 +2,7 @@ ottla_module(io
     UNIT auth_threads.cc backend.cc block_alignment.cc block_pool.cc certificate_name.cc certificate_probe.cc commit_priority.cc
         control_group.cc cpu_limit.cc io_threads.cc memory_limit.cc name_threads.cc net_address.cc page_cache.cc
         posix_error.cc posix_file.cc posix_file_system.cc process_usage.cc reactor.cc receive_buffer.cc runtime_loop.cc
-        saslauthd.cc scheduling.cc shard_ports.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
+        saslauthd.cc scheduling.cc shard_ports.cc step_monitor.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
         tcp_transport.cc thread.cc tls.cc write_back.cc write_ring.cc
     UNIT gssapi_session.cc
     UNIT http_fetch.cc

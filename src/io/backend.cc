@@ -101,7 +101,7 @@ struct Backend::World {
     /// What one shard has of its own, in the order of dependence.
     struct Shard final : Message {
         Shard(World& world, ShardIndex index)
-            : loop(index, world.loops, world.origin, world.options.seed),
+            : loop(index, world.loops, world.options.shards, world.origin, world.options.seed),
               network(loop,
                       *world.threads,
                       home,
@@ -120,6 +120,7 @@ struct Backend::World {
 
     explicit World(BackendOptions chosen);
     ~World() { threads.reset(); }  // Jobs come home to loops that are still there.
+    void start_workers();
     void serve(Shard& shard);
     void run_until_quiet();
     [[nodiscard]] bool is_quiet() const;
@@ -130,6 +131,8 @@ struct Backend::World {
     std::vector<std::unique_ptr<Shard>> shards;
     std::shared_ptr<LockTable> locks = std::make_shared<LockTable>();
     std::unique_ptr<IoThreads> threads = std::make_unique<IoThreads>();
+    std::optional<IoQueue> workers;
+    std::optional<IoQueue> control_workers;
     NameThreads names;  ///< Ends before the shards, to which it delivers results.
     std::optional<Acceptors> acceptors;
     TlsContexts contexts;
@@ -141,18 +144,33 @@ struct Backend::World {
 Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
     CHECK(options.shards > 0, "a process has a shard");
     std::vector<IoHome*> homes;
-    for (uint32_t i = 0; i < options.shards; ++i) {
+    for (uint32_t i = 0; i < options.shards + (options.is_broker ? 1 : 0); ++i) {
         shards.push_back(std::make_unique<Shard>(*this, ShardIndex{i}));
         loops.push_back(&shards.back()->loop);
         homes.push_back(&shards.back()->home);
     }
     auth.emplace(std::move(homes), options.web);
-    acceptors.emplace(*loops.front(), options.warn);
+    acceptors.emplace(options.warn);
     signals.emplace(*loops.front());
     for (auto& shard : shards) {
         shard->files.emplace(*threads, shard->home, locks, options.files);
         shard->transport.emplace(shard->network, *acceptors, contexts, names, shard->home,
                                  shard == shards.front() ? options.warn : nullptr);
+    }
+    if (options.is_broker) start_workers();
+}
+
+void Backend::World::start_workers() {
+    // A decision, the replay of committed records and a snapshot can be under way together.
+    constexpr size_t kMaxControlWorkers = 3;
+    workers.emplace("ottla-worker", ThreadKind::bulk, 1, std::max(options.shards, 2U));
+    control_workers.emplace("ottla-ctl-work", ThreadKind::bulk, 1, kMaxControlWorkers);
+    for (uint32_t i = 0; i < shards.size(); ++i) {
+        const bool is_control = i == options.shards;
+        RuntimeLoop& loop = shards[i]->loop;
+        loop.use_workers(is_control ? *control_workers : *workers, shards[i]->home);
+        loop.steps().log_to(options.warn,
+                            is_control ? "the control shard" : "shard " + std::to_string(i));
     }
 }
 
@@ -204,8 +222,10 @@ int Backend::run(Task<int> main) {
     World& world = *world_;
     std::vector<Thread> threads;
     for (size_t i = 1; i < world.shards.size(); ++i) {
-        threads.push_back(start_thread("ottla-shard-" + std::to_string(i), ThreadKind::prompt,
-                                       [&world, i] { world.serve(*world.shards[i]); }));
+        const std::string name =
+            i == world.options.shards ? "ottla-control" : "ottla-shard-" + std::to_string(i);
+        threads.push_back(
+            start_thread(name, ThreadKind::prompt, [&world, i] { world.serve(*world.shards[i]); }));
     }
     schedule_as(ThreadKind::prompt);
     RuntimeLoop& loop = *world.loops.front();

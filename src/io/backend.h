@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Backend: the real world for one process. Owns the shard threads, their loops and sockets, and the I/O
-// threads; gives each shard its Ports. Shard 0 is the thread that calls `run`, so signals and accepting
-// live there; the others have threads of their own for as long as `run` lasts.
+// threads; gives each shard its Ports. Shard 0 is the thread that calls `run`, so signals
+// arrive there; the others have threads of their own for as long as `run` lasts.
 //
 // Order of life: construct, `run(main)` once, destroy. When `main` has returned, every shard goes on until no
 // root is left (main should have ended them: listeners closed, gates drained), at most `stop_grace`;
@@ -26,13 +26,15 @@ namespace ottla::io {
 
 struct BackendOptions {
     uint32_t shards = 1;
+    /// A broker also gets a control shard, whose index is `shards`, and worker threads.
+    bool is_broker = false;
     /// Of Runtime::random, for tests. Without one its values are unpredictable: they become nonces and token ids.
     std::optional<uint64_t> seed;
     size_t receive_block_bytes = size_t{256} * 1024;
     SocketBuffers sockets;
     FileSystemOptions files;
     Duration stop_grace = std::chrono::seconds(10);
-    /// Told, on shard 0, what an operator should read.
+    /// Told, on any shard, what an operator should read.
     std::function<void(const std::string&)> warn;
     WebDefaults web;
 };

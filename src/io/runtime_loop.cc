@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "io/io_threads.h"
 #include "io/posix_error.h"
 #include "io/process_usage.h"
 
@@ -34,13 +35,25 @@ uint64_t spread(uint64_t& seed) {
     return word ^ (word >> 31U);
 }
 
+class WorkJob final : public IoJob {
+public:
+    WorkJob(IoHome& home, WorkOp& op) : IoJob(home), loop_(home.loop()), op_(op) {}
+    void perform(IoScratch& /*scratch*/) override { op_.perform(); }
+    void come_home() override { loop_.ready(op_); }
+
+private:
+    RuntimeLoop& loop_;
+    WorkOp& op_;
+};
+
 }  // namespace
 
 RuntimeLoop::RuntimeLoop(ShardIndex shard,
                          const Shards& shards,
+                         uint32_t data_shards,
                          Clock::time_point origin,
                          std::optional<uint64_t> seed)
-    : shard_(shard), shards_(shards), origin_(origin) {
+    : shard_(shard), shards_(shards), data_shards_(data_shards), origin_(origin) {
     if (seed) seed_ = *seed + uint64_t{shard.value()} * 0xd1342543de82ef95U;
     read_clock();
     bell_.descriptor = required_descriptor(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC), "eventfd");
@@ -101,6 +114,11 @@ void RuntimeLoop::submit_lazily(ShardIndex target, Message& message) {
     shards_[target.value()]->mailbox_.push_lazily(message);
 }
 
+void RuntimeLoop::start_work(WorkOp& op) {
+    if (workers_ == nullptr) return Runtime::start_work(op);
+    workers_->push(std::make_unique<WorkJob>(*home_, op));
+}
+
 void RuntimeLoop::deliver(Message& message) {
     if (mailbox_.push(message)) (void)::eventfd_write(bell_.descriptor, 1);
 }
@@ -112,10 +130,10 @@ void RuntimeLoop::step(Duration at_most) {
 }
 
 void RuntimeLoop::run_turn() {
-    mailbox_.drain([this](Message& message) { message.run(*this); });
+    mailbox_.drain([this](Message& message) { run_message(message); });
     LinkList<Message> mine;
     mine.splice(own_messages_);
-    while (!mine.empty()) mine.pop_front().run(*this);
+    while (!mine.empty()) run_message(mine.pop_front());
     wheel_.advance(floor_tick(now_), [this](Op& op) { ready(op); });
     for (int i = 0; i < kBatchesPerTurn && !ready_[filling_].empty(); ++i) run_batch();
 }
@@ -123,7 +141,16 @@ void RuntimeLoop::run_turn() {
 void RuntimeLoop::run_batch() {
     OpList& batch = ready_[filling_];
     filling_ ^= 1U;
-    while (!batch.empty()) batch.pop_front().finish();
+    while (!batch.empty()) {
+        batch.pop_front().finish();
+        steps_.end_step();
+    }
+}
+
+void RuntimeLoop::run_message(Message& message) {
+    name_activity("message");
+    message.run(*this);
+    steps_.end_step();
 }
 
 std::optional<Duration> RuntimeLoop::sleep_time(Duration at_most, Instant precise) {
@@ -137,6 +164,7 @@ std::optional<Duration> RuntimeLoop::sleep_time(Duration at_most, Instant precis
 }
 
 void RuntimeLoop::wait(Duration at_most) {
+    name_activity("network");
     reactor_.run_deferred();
     const bool sleeps = !has_work() && !reactor_.has_deferred() && mailbox_.prepare_to_sleep();
     const Instant idle_from = precise_now();
@@ -146,6 +174,7 @@ void RuntimeLoop::wait(Duration at_most) {
     }
     const std::optional<Duration> timeout = sleeps ? sleep_time(at_most, idle_from) : Duration{};
     reactor_.poll(timeout);
+    steps_.end_step(/*has_slept=*/true);
     read_clock();
     // A late wake-up means that the process was paused or got no CPU.
     if (timeout) note_delay(now_ - idle_from - *timeout);
@@ -155,6 +184,12 @@ void RuntimeLoop::note_delay(Duration delay) {
     if (delay < LoopStats::kStall) return;
     ++stats_.stalls;
     stats_.stalled += delay;
+}
+
+LoopStats RuntimeLoop::loop_stats() const {
+    LoopStats stats = stats_;
+    stats.long_steps = steps_.long_steps();
+    return stats;
 }
 
 ProcessUsage RuntimeLoop::process_usage() const { return read_process_usage(); }

@@ -18,12 +18,15 @@
 #include "base/process_stats.h"
 #include "io/mailbox.h"
 #include "io/reactor.h"
+#include "io/step_monitor.h"
 #include "io/timer_wheel.h"
 #include "ottla/precise_clock.h"
 #include "ottla/runtime.h"
 
 namespace ottla::io {
 
+class IoHome;
+class IoQueue;
 class RuntimeLoop;
 /// Every shard of the process, by index; complete before the first `step`.
 using Shards = std::vector<RuntimeLoop*>;
@@ -35,23 +38,32 @@ public:
     /// kernel's cryptographic generator.
     RuntimeLoop(ShardIndex shard,
                 const Shards& shards,
+                uint32_t data_shards,
                 Clock::time_point origin,
                 std::optional<uint64_t> seed);
     ~RuntimeLoop() override;
 
     Instant now() const override { return now_; }
     Instant precise_now() const override { return {Clock::now() - origin_}; }
-    LoopStats loop_stats() const override { return stats_; }
+    LoopStats loop_stats() const override;
     ProcessUsage process_usage() const override;
     WallTime wall_time() const override;
     uint64_t random() override;
     ShardIndex shard() const override { return shard_; }
-    uint32_t shard_count() const override { return static_cast<uint32_t>(shards_.size()); }
+    uint32_t shard_count() const override { return data_shards_; }
     void ready(Op& op) override;
     void start_timer(Op& op, Instant deadline) override;
     void submit(ShardIndex target, Message& message) override;
     void submit_lazily(ShardIndex target, Message& message) override;
+    void start_work(WorkOp& op) override;
     void cancel(Op& op) noexcept override;
+
+    /// Before the first step.
+    void use_workers(IoQueue& workers, IoHome& home) {
+        workers_ = &workers;
+        home_ = &home;
+    }
+    StepMonitor& steps() { return steps_; }
 
     /// From any thread: `message` runs here in a later turn.
     void deliver(Message& message);
@@ -65,6 +77,7 @@ public:
 private:
     void run_turn();
     void run_batch();
+    void run_message(Message& message);
     void wait(Duration at_most);
     [[nodiscard]] std::optional<Duration> sleep_time(Duration at_most, Instant precise);
     void note_delay(Duration delay);
@@ -73,7 +86,11 @@ private:
 
     const ShardIndex shard_;
     const Shards& shards_;
+    const uint32_t data_shards_;
     const Clock::time_point origin_;
+    IoQueue* workers_ = nullptr;
+    IoHome* home_ = nullptr;
+    StepMonitor steps_;
     Instant now_{};
     LoopStats stats_;
     bool has_stepped_ = false;

@@ -39,7 +39,8 @@ std::optional<ShardIndex> shard_named_by(uint16_t source_port, uint32_t shard_co
 }
 
 Result<int> open_socket_of(ShardIndex shard, uint32_t shard_count, const SocketAddress& peer) {
-    const uint32_t draws = shard_count > 1 ? kDrawsPerShard * shard_count : 0;
+    const bool is_data_shard = shard.value() < shard_count;
+    const uint32_t draws = is_data_shard && shard_count > 1 ? kDrawsPerShard * shard_count : 0;
     // From that one, with nobody listening, a socket would connect to itself.
     const uint16_t peer_port = to_endpoint(peer).port;
     for (uint32_t i = 0; i < draws; ++i) {

@@ -145,7 +145,8 @@ std::shared_ptr<ListenQueue> Acceptor::join(ShardNetwork& network, int backlog, 
     for (const auto& seat : seats_) {
         if (&seat->network() == &network) return nullptr;
     }
-    if (!load_) load_ = std::make_shared<ListenerLoad::element_type>(network.runtime.shard_count());
+    const size_t shards = network.runtime.shard_count() + 1;  // With the control shard.
+    if (!load_) load_ = std::make_shared<ListenerLoad::element_type>(shards);
     return seats_.emplace_back(
         std::make_shared<ListenQueue>(network, load_, backlog, local_, std::move(tls)));
 }
@@ -260,7 +261,7 @@ Result<std::unique_ptr<Listener>> Acceptors::listen(ShardNetwork& network,
     auto acceptor = std::make_shared<Acceptor>(descriptor, endpoint, local);
     auto queue = acceptor->join(network, backlog, std::move(tls));
     open_.push_back(acceptor);
-    home_.deliver(*new StartServing(acceptor, home_, warn_));
+    network.runtime.deliver(*new StartServing(acceptor, network.runtime, warn_));
     return std::make_unique<TcpListener>(std::move(acceptor), std::move(queue));
 }
 

@@ -2,13 +2,13 @@
 // Listening, once per process.
 //
 //   Acceptors     every address this process listens on (shared by the shards, a mutex inside)
-//   Acceptor      one address: a root on shard 0 accepts and hands each connection to a seat
+//   Acceptor      one address: a root on the first shard that listens accepts and hands each connection to a seat
 //   ListenQueue   a seat: one shard's connections that nobody took yet, at most `backlog`
 //   TcpListener   the port that this shard's code sees
 //
 // A connection goes to the seat that its source port names (io/shard_ports.h) unless that is far ahead of
 // the others, else to the one whose shard has the fewest, ties in turn. Only this listener's connections
-// count, because shard 0 also has all those of the quorum. With every queue full a connection
+// count. With every queue full a connection
 // stays in the kernel's. Out of descriptors or memory: a warning, and a pause instead of a spin.
 // A shard that closes takes its seat away; the last one shuts the socket down, which wakes the root.
 // Port 0: the first call binds, the same call from another shard joins it.
@@ -25,7 +25,7 @@
 
 namespace ottla::io {
 
-/// Told, on shard 0, what an operator should read: at most one line per pause.
+/// Told what an operator should read: at most one line per pause.
 using Warn = std::function<void(const std::string&)>;
 
 class ListenQueue final : public OpOwner {
@@ -48,7 +48,7 @@ public:
     void deliver(int descriptor);
     void close();
 
-    // From shard 0.
+    // From the accepting shard.
     [[nodiscard]] bool is_full() const { return expected_.load() >= backlog_; }
     void expect_one() {
         expected_.fetch_add(1);
@@ -67,14 +67,14 @@ private:
     std::deque<std::unique_ptr<Stream>> streams_;
     AcceptOp* pending_ = nullptr;
     bool closed_ = false;
-    std::atomic<size_t> expected_{0};  ///< Handed over by shard 0, not yet taken by an accept.
+    std::atomic<size_t> expected_{0};  ///< Handed over, not yet taken by an accept.
 };
 
 class Acceptor {
 public:
     Acceptor(int descriptor, Endpoint asked, Endpoint local)
         : descriptor_(descriptor), asked_(std::move(asked)), local_(std::move(local)) {}
-    /// Accepts until the last seat is gone. A root of shard 0.
+    /// Accepts until the last seat is gone.
     static Task<> serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const Warn& warn);
 
     /// Null when closing or when this shard sits here already.
@@ -104,14 +104,13 @@ private:
 
 class Acceptors {
 public:
-    Acceptors(RuntimeLoop& home, Warn warn) : home_(home), warn_(std::move(warn)) {}
+    explicit Acceptors(Warn warn) : warn_(std::move(warn)) {}
     Result<std::unique_ptr<Listener>> listen(ShardNetwork& network,
                                              const Endpoint& endpoint,
                                              int backlog,
                                              TlsContextPtr tls);
 
 private:
-    RuntimeLoop& home_;
     const Warn warn_;
     std::mutex mutex_;
     std::vector<std::shared_ptr<Acceptor>> open_;

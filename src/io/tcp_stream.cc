@@ -10,6 +10,7 @@
 #include "io/net_address.h"
 #include "io/posix_error.h"
 #include "io/tcp_transport.h"
+#include "ottla/workers.h"
 
 namespace ottla::io {
 
@@ -112,6 +113,11 @@ void TcpConnection::start_reading(Op& op) {
 }
 
 void TcpConnection::receive() {
+    if (is_in_handshake_) return;
+    if (tls_ && !tls_->is_established()) {
+        network_.runtime.spawn(advance_handshake(shared_from_this()));
+        return;
+    }
     const size_t connections = network_.connections.load(std::memory_order_relaxed);
     const std::span<std::byte> space =
         lending_ != nullptr ? network_.receive.space(connections)
@@ -143,7 +149,33 @@ void TcpConnection::receive_sealed(std::span<std::byte> space) {
         return;
     } else if (outcome.end == wants_write) {
         read_wants_room_ = true;
-    } else if (outcome.end == ended) {
+    } else {
+        fail_read(outcome);
+    }
+}
+
+Task<> TcpConnection::advance_handshake(std::shared_ptr<TcpConnection> self) {
+    // Events that arrive meanwhile set these again.
+    self->more_expected_ = self->may_have_room_ = false;
+    self->is_in_handshake_ = true;
+    auto advance = [&session = *self->tls_] { return session.shake_hands(); };
+    const TlsOutcome outcome = co_await run_on_worker(self->network_.runtime, advance);
+    self->is_in_handshake_ = false;
+    self->on_handshake(outcome);
+}
+
+void TcpConnection::on_handshake(const TlsOutcome& outcome) {
+    using enum TlsOutcome::End;
+    if (closed_) return close_socket();
+    if (writing_ != nullptr) on_writable();
+    read_wants_room_ = outcome.end == wants_write && !may_have_room_;
+    more_expected_ = more_expected_ || (outcome.end != wants_read && !read_wants_room_);
+    if (outcome.end == ended || outcome.end == failed) return fail_read(outcome);
+    if (more_expected_ && (lending_ != nullptr || filling_ != nullptr)) receive();
+}
+
+void TcpConnection::fail_read(const TlsOutcome& outcome) {
+    if (outcome.end == TlsOutcome::End::ended) {
         finish_read({ErrorCode::end_of_stream, "the peer closed the connection"});
     } else {
         // What is no TLS, or not the TLS that is asked for here, somebody should read about.
@@ -217,6 +249,7 @@ void TcpConnection::start(WriteOp& op) {
     writing_ = &op;
     place_ = {};
     left_ = op.bytes.size();
+    if (is_in_handshake_) return;
     if (is_for_threads()) {
         hand_over();
         return;
@@ -298,7 +331,7 @@ void TcpConnection::wait_writable() {
 void TcpConnection::on_writable() {
     waits_for_room_ = false;
     sent_in_turn_ = 0;
-    if (closed_ || writing_ == nullptr || job_ != nullptr) return;
+    if (closed_ || writing_ == nullptr || job_ != nullptr || is_in_handshake_) return;
     if (is_for_threads()) {
         hand_over();
     } else {
@@ -329,9 +362,9 @@ void TcpConnection::close() {
     }
     network_.remove_connection(listener_);
     network_.runtime.reactor().remove(descriptor_, *this);
-    if (job_ != nullptr && !take_job_back()) {
-        ::shutdown(descriptor_,
-                   SHUT_RDWR);  // A thread still has the descriptor: on_sent closes it.
+    if (is_in_handshake_ || (job_ != nullptr && !take_job_back())) {
+        // A thread still has the descriptor, which is closed when that thread is done.
+        ::shutdown(descriptor_, SHUT_RDWR);
     } else {
         close_socket();
     }
@@ -345,7 +378,9 @@ void TcpConnection::close_socket() {
 std::unique_ptr<DetachedStream> TcpConnection::detach() {
     CHECK(lending_ == nullptr && filling_ == nullptr && writing_ == nullptr,
           "a stream moves between operations");
-    if (closed_ || torn_ || job_ != nullptr || reads_to_the_end_) return nullptr;
+    if (closed_ || torn_ || job_ != nullptr || is_in_handshake_ || reads_to_the_end_) {
+        return nullptr;
+    }
     closed_ = true;
     network_.remove_connection(listener_);
     network_.runtime.reactor().remove(descriptor_, *this);

@@ -12,7 +12,8 @@
 // holds the connection and the bytes, so the descriptor is closed only when it is home (`close` shuts it down).
 // A cancelled write that had sent a part, or may have, leaves the peer a torn frame: later writes fail.
 // With TLS (io/tls.h) the same waits lead to OpenSSL's calls instead of ours, and everything is sealed and sent on the
-// shard: a session is not for two threads at a time.
+// shard: a session is not for two threads at a time. Only the handshake runs on a worker thread, and the shard leaves
+// the session alone meanwhile.
 #pragma once
 
 #include <atomic>
@@ -75,7 +76,9 @@ public:
     void cancel(Op& op) noexcept override;
     [[nodiscard]] const Endpoint& local() const { return local_; }
     [[nodiscard]] const Endpoint& peer() const { return peer_; }
-    [[nodiscard]] std::string peer_principal() const { return tls_ ? tls_->peer_name() : ""; }
+    [[nodiscard]] std::string peer_principal() const {
+        return tls_ && !is_in_handshake_ ? tls_->peer_name() : "";
+    }
 
 private:
     class SendJob;
@@ -85,6 +88,9 @@ private:
     void start_reading(Op& op);
     void receive();
     void receive_sealed(std::span<std::byte> space);
+    static Task<> advance_handshake(std::shared_ptr<TcpConnection> self);
+    void on_handshake(const TlsOutcome& outcome);
+    void fail_read(const TlsOutcome& outcome);
     void take_received(size_t size);
     void wait_writable();
     void on_writable();
@@ -106,6 +112,7 @@ private:
     Endpoint peer_;
     std::unique_ptr<TlsSession> tls_;  ///< Null: plaintext.
     bool read_wants_room_ = false;     ///< OpenSSL has to send before it can receive.
+    bool is_in_handshake_ = false;     ///< A worker thread has the session and the descriptor.
 
     ReadOp* lending_ = nullptr;  ///< The pending read is one of these two.
     FillOp* filling_ = nullptr;

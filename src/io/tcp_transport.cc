@@ -9,6 +9,7 @@
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
 #include "ottla/sync.h"
+#include "ottla/workers.h"
 
 namespace ottla::io {
 
@@ -78,8 +79,9 @@ Task<Status> TcpTransport::wait_until_ready(WatchedDescriptor::Wait& wait, Insta
 Task<Status> TcpTransport::shake_hands(TlsSession& session,
                                        WatchedDescriptor& socket,
                                        Instant deadline) {
+    auto advance = [&session] { return session.shake_hands(); };
     while (true) {
-        const TlsOutcome outcome = session.shake_hands();
+        const TlsOutcome outcome = co_await run_on_worker(network_.runtime, advance);
         if (outcome.end == TlsOutcome::End::done) co_return Status();
         const bool reads = outcome.end == TlsOutcome::End::wants_read;
         if (!reads && outcome.end != TlsOutcome::End::wants_write) {

@@ -2,7 +2,7 @@
 // TLS by OpenSSL on a socket that does not block: what TcpConnection calls instead of recv and sendmsg.
 //
 //   TlsContext   one side's keys, trust and rules, made of a TlsProfile; shared by the connections of a process
-//   TlsSession   one connection. The handshake happens inside the first receive (server) or before the stream exists
+//   TlsSession   one connection. The handshake happens before the first receive (server) or before the stream exists
 //                (client), so that a stranger who is slow costs a descriptor and nothing else
 //
 // A write that the socket did not take whole is repeated with the same bytes: they are sealed already. No renegotiation, no
@@ -81,8 +81,9 @@ public:
     TlsSession(const TlsSession&) = delete;
     TlsSession& operator=(const TlsSession&) = delete;
 
-    /// Of a client: until it is done nothing else may be asked.
+    /// Advances the handshake as far as the socket allows. That can take milliseconds, so workers call it.
     TlsOutcome shake_hands();
+    [[nodiscard]] bool is_established() const { return SSL_is_init_finished(session_) == 1; }
     /// Fills `into` as far as there are bytes; with some, `wants_read` says that there are no more for now.
     TlsOutcome receive(std::span<std::byte> into);
     /// Like send_pieces. A place that did not move has to be sent from again.

@@ -1,8 +1,8 @@
 # What runs for every metadata image, heartbeat or audit event. Only the first unit includes headers of features.
 ottla_module(node SERVER COLD
     UNIT audit_log.cc audit_topic.cc name_turns.cc node.cc
-    UNIT membership.cc node_disks.cc partition_inventory.cc partition_manager.cc partition_work.cc quorum_link.cc
-        quorum_setup.cc)
+    UNIT membership.cc partition_inventory.cc partition_manager.cc partition_work.cc quorum_link.cc
+        quorum_setup.cc stall_watch.cc)
 # What runs when a node starts or stops, or a few times a second.
 ottla_module(node_startup SERVER UNOPTIMIZED
     UNIT address_check.cc admin_port.cc broker.cc broker_listeners.cc certificates.cc cluster_search.cc

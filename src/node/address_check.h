@@ -3,7 +3,7 @@
 //
 // A node cannot always reach itself at a correct address, for example behind NAT. So an address counts as wrong only
 // if it refuses connections while the same host accepts them on the port that the listener is bound to. It is tried
-// again until it works. Any other failure is a warning. Belongs to shard 0; close it before it is destroyed.
+// again until it works. Any other failure is a warning. Belongs to the control shard; close it before it is destroyed.
 #pragma once
 
 #include <map>

@@ -59,7 +59,7 @@ AuditLog::AuditLog(server::Frontend& first, broker::Produce& produce)
     const audit::QueueLimits limits{
         .bytes = static_cast<size_t>(settings.number(setting::kOttlaAuditQueueBytes)),
         .window_ms = settings.number(setting::kOttlaAuditSampleMs)};
-    for (uint32_t index = 0; index < first.router().count(); ++index) {
+    for (uint32_t index = 0; index < first.router().count_with_control(); ++index) {
         server::Frontend& shard = first.instance_on(ShardIndex{index});
         Counter& dropped = shard.services().metrics.counter(
             "ottla_audit_dropped_events_total", "Audit events dropped because the queue was full.");
@@ -132,7 +132,7 @@ Task<> AuditLog::write_loop() {
 }
 
 Task<> AuditLog::collect() {
-    for (uint32_t index = 0; index < first_.router().count(); ++index) {
+    for (uint32_t index = 0; index < first_.router().count_with_control(); ++index) {
         auto work = [is_last = stopping_](server::Frontend& there) {
             return take_events(there, is_last);
         };

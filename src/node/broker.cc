@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Broker of include/ottla/broker.h: shards, a node below and a server above them, in their
 // order, and beside them what shows how they are.
-#include "node/audit_log.h"
 #include "ottla/broker.h"
+#include "node/audit_log.h"
+#include "node/run_on.h"
 
 #include <fmt/format.h>
 
@@ -22,6 +23,7 @@
 #include "node/listener_checks.h"
 #include "node/node.h"
 #include "node/protection.h"
+#include "server/controller_server.h"
 #include "server/server.h"
 
 namespace ottla {
@@ -58,7 +60,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     broker::NodeFacts facts;
     facts.settings = parts.settings;
     TRY(facts.id, unite_ids(facts.settings));
-    facts.shard_count = static_cast<uint32_t>(parts.shards.size());
+    facts.shard_count = static_cast<uint32_t>(parts.shards.size() - 1);
     facts.faults = parts.faults;
     facts.witness = parts.witness;
     facts.memory = broker::plan_memory(facts.settings.number(setting::kOttlaMemoryBytes),
@@ -100,9 +102,11 @@ public:
         }
         const node::Features& first = features.front();
         const broker::Services& services = shards_.front()->services();
-        node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, first.frontend);
+        server::Frontend& control = features.back().frontend;
+        node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, control);
         audit_ = std::make_unique<node::AuditLog>(first.frontend, first.produce);
         server_ = std::make_unique<server::Server>(first.frontend);
+        controller_server_ = std::make_unique<server::ControllerServer>(control, *node_);
         const admin::NodeView& view = *this;
         admin_ = std::make_unique<admin::Admin>(services, first.monitor, view);
         admin_port_ = std::make_unique<node::AdminPort>(services);
@@ -118,18 +122,20 @@ public:
 
     Task<Status> start() override {
         const Status started = co_await start_parts();
-        if (!started && node_->failure()) co_return std::unexpected(*node_->failure());
+        if (!started) CO_TRY_STATUS(co_await on_control(node_status()));
         co_return started;
     }
 
-    void give_up_start() override { node_->give_up_waiting(); }
+    void give_up_start() override { ports_.front().runtime.spawn(on_control(give_up_waiting())); }
 
     Task<Status> stop() override {
         phase_ = admin::Phase::stopping;
         co_await listeners_->stop();
-        if (!node_->failure()) co_await shards_.front()->drain();
-        co_await node_->hand_over();
-        co_await node_->begin_leaving();
+        const Status working = co_await on_control(node_status());
+        if (working) co_await shards_.front()->drain();
+        co_await on_control(node_->hand_over());
+        co_await on_control(node_->begin_leaving());
+        (void)co_await on_control(controller_server_->stop());
         co_await server_->stop();
         if (initial_topics_) co_await initial_topics_->stop();
         co_await audit_->stop();
@@ -137,10 +143,10 @@ public:
         co_await console_->close();
         co_await admin_port_->close();
         co_await certificates_->stop();
-        co_return co_await node_->leave();
+        co_return co_await on_control(node_->leave());
     }
 
-    Task<Error> failed() override { co_return co_await node_->failed(); }
+    Task<Error> failed() override { return on_control(node_->failed()); }
 
     BrokerId id() const override { return facts_.id; }
 
@@ -155,39 +161,62 @@ public:
     }
 
 private:
+    /// `node_` and `controller_server_` belong to the control shard, and everything else here to shard 0.
+    template <class T>
+    Task<T> on_control(Task<T> task) const {
+        return node::run_on(ports_.front().runtime, ShardIndex{facts_.shard_count},
+                            std::move(task));
+    }
+    Task<Status> node_status() const {
+        if (node_->failure()) co_return std::unexpected(*node_->failure());
+        co_return Status();
+    }
+    Task<> give_up_waiting() { co_return node_->give_up_waiting(); }
+    Task<> start_finishing_recovery() { co_return node_->start_finishing_recovery(); }
+    Task<admin::Health> control_health() const {
+        broker::NodeReport report = node_->report();
+        admin::Health health;
+        health.active_controller = report.active_controller;
+        health.address_problems = std::move(report.problems);
+        health.listeners_without_keys = controller_server_->listeners_without_keys();
+        co_return health;
+    }
+
     Task<Status> start_parts() {
         CO_TRY_STATUS(admin_port_->listen());
-        CO_TRY_STATUS(co_await node_->open(broker::storage_settings(facts_.settings, facts_)));
+        auto opening = node_->open(broker::storage_settings(facts_.settings, facts_));
+        CO_TRY_STATUS(co_await on_control(std::move(opening)));
+        // The node does nothing between `open` and `join_quorum`, so this shard may read it.
         CO_TRY_STATUS(co_await audit_->start(node_->metadata_directory()));
         co_await certificates_->start(node_->found_settings());
-        auto serving = server_->serve_controllers(*node_, facts_.controller_listeners);
+        auto serving = on_control(controller_server_->serve(facts_.controller_listeners));
         CO_TRY(controllers_bound_, co_await std::move(serving));
-        CO_TRY_STATUS(co_await node_->join_quorum());
+        CO_TRY_STATUS(co_await on_control(node_->join_quorum()));
         // Not before: a client that connects while the others are looked for would wait with this node.
         CO_TRY_STATUS(co_await listeners_->open());
         std::vector<node::AdvertisedListener> bound = listeners_->bound();
         for (const auto& [name, endpoint] : controllers_bound_) bound.push_back({name, endpoint});
-        co_await node_->check_addresses(listeners_->advertised(), std::move(bound));
-        CO_TRY_STATUS(co_await node_->join(listeners_->advertised()));
+        co_await on_control(node_->check_addresses(listeners_->advertised(), std::move(bound)));
+        CO_TRY_STATUS(co_await on_control(node_->join(listeners_->advertised())));
         co_await listeners_->follow();
         if (initial_topics_) co_await initial_topics_->start();
         co_await server_->serve();
         phase_ = admin::Phase::serving;
         console_->start();
-        node_->start_finishing_recovery();
+        co_await on_control(start_finishing_recovery());
         co_return Status();
     }
 
     // admin::NodeView
     admin::Phase phase() const override { return phase_; }
-    BrokerId active_controller() const override { return node_->heard_controller(); }
-    std::vector<std::string> listeners_without_keys() const override {
-        return server_->listeners_without_keys();
-    }
-    std::vector<std::string> address_problems() const override {
-        std::vector<std::string> problems = node_->report().problems;
-        if (!listeners_->failure().empty()) problems.push_back(listeners_->failure());
-        return problems;
+    Task<admin::Health> health() const override {
+        admin::Health health = co_await on_control(control_health());
+        health.phase = phase_;
+        std::ranges::copy(server_->listeners_without_keys(),
+                          std::back_inserter(health.listeners_without_keys));
+        const std::string& failure = listeners_->failure();
+        if (!failure.empty()) health.address_problems.push_back(failure);
+        co_return health;
     }
 
     broker::NodeFacts facts_;
@@ -198,6 +227,7 @@ private:
     std::unique_ptr<node::AuditLog> audit_;
     std::unique_ptr<node::Node> node_;
     std::unique_ptr<server::Server> server_;
+    std::unique_ptr<server::ControllerServer> controller_server_;
     std::unique_ptr<admin::Admin> admin_;
     std::unique_ptr<node::AdminPort> admin_port_;
     std::unique_ptr<node::Certificates> certificates_;
@@ -211,7 +241,7 @@ private:
 }  // namespace
 
 Result<std::unique_ptr<Broker>> make_broker(BrokerParts parts) {
-    CHECK(!parts.shards.empty(), "a broker has at least one shard");
+    CHECK(parts.shards.size() > 1, "a broker has a data shard and a control shard");
     TRY(broker::NodeFacts facts, facts_of(parts));
     TRY(node::QuorumSetup setup, node::read_quorum_setup(facts));
     TRY(const auto warnings, node::check_listeners(facts, !setup.others.empty()));

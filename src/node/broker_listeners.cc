@@ -8,6 +8,7 @@
 #include "base/settings/network.h"
 #include "config/tls_settings.h"
 #include "node/protection.h"
+#include "node/run_on.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::node {
@@ -216,7 +217,8 @@ Task<> BrokerListeners::reconcile() {
         if (!added) failure = added.error().detail;
         has_changed = has_changed || added.has_value();
     }
-    if (has_changed) node_.advertise(advertised());
+    const ShardIndex control{config_.shard_count};
+    if (has_changed) co_await run_on(ports_.runtime, control, node_.advertise(advertised()));
     if (!failure.empty() && failure != failure_) {
         log_.write(
             LogLevel::error,

@@ -8,7 +8,7 @@
 // The files are written before the incarnation registers, so no crash falls between the two: if the metadata names this
 // incarnation, the epoch is that of its registration, otherwise still the previous one. The boot id is written before
 // any record is acknowledged unsynced (relaxed durability); the files then count only until the machine restarts.
-// Invariant: a file that is missing, damaged or out of date can only lead to -1. Belongs to shard 0.
+// Invariant: a file that is missing, damaged or out of date can only lead to -1. Belongs to the control shard.
 #pragma once
 
 #include <string>

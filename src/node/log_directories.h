@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// LogDirectories: all entries of log.dirs of a node, on shard 0: opened and locked, formatted if they are new
+// LogDirectories: all entries of log.dirs of a node, on the control shard: opened and locked, formatted if they are new
 // (raft/format.h), recovered, served, closed. The first one (or metadata.log.dir) also holds the
 // metadata log. Errors: locked, corrupt, inconsistent_cluster_id, invalid_argument, each one sentence
 // for a person.

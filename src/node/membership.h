@@ -12,7 +12,7 @@
 //
 // Told that its epoch is over (somebody unregistered it, or the registration was lost with a controller), the broker
 // registers again; while another process lives under its id the controller refuses that, and the log says so.
-// Belongs to shard 0; close it before it dies (simulation excepted).
+// Belongs to the control shard; close it before it dies (simulation excepted).
 #pragma once
 
 #include <map>

@@ -16,6 +16,7 @@
 #include "node/cluster_search.h"
 #include "node/listener_checks.h"
 #include "node/protection.h"
+#include "node/run_on.h"
 #include "node/tiered_topics.h"
 #include "storage/segment/atomic_file.h"
 
@@ -40,6 +41,11 @@ Task<Status> prepare_store(broker::Shard& shard,
     co_return co_await shard.store().prepare(std::move(directories));
 }
 
+Task<Status> set_cluster_id(broker::NodeFacts& facts, std::string id) {
+    facts.cluster_id = std::move(id);
+    co_return Status();
+}
+
 client::ConnectionOptions options_for(const broker::NodeFacts& facts) {
     return broker::peer_options(facts.to_controllers, facts.settings);
 }
@@ -57,11 +63,11 @@ Node::Node(broker::NodeFacts& facts,
            std::span<broker::Shard* const> shards,
            server::Frontend& frontend)
     : facts_(facts),
-      shards_(shards.begin(), shards.end()),
+      control_(*shards.back()),
       frontend_(frontend),
       ports_(frontend.services().ports),
       log_(frontend.services().log),
-      partitions_(facts, shards, log_),
+      partitions_(facts, control_, log_),
       incarnation_(ports_.files, facts.id),
       setup_(std::move(setup)),
       link_(ports_, options_for(facts)),
@@ -87,7 +93,7 @@ Node::Node(broker::NodeFacts& facts,
       applied_(ports_.runtime),
       failed_(ports_.runtime),
       background_(ports_.runtime) {
-    for (broker::Shard* shard : shards_) shard->join(shards_, *this, *this);
+    for (broker::Shard* shard : shards) shard->join(shards, *this, *this);
 }
 
 Task<Status> Node::open(storage::StorageSettings storage) {
@@ -121,9 +127,9 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     partitions_.found(directories_->logs(), directories_->copies(), directories_->served());
     const auto served = directories_->served();
     CO_TRY_STATUS(co_await incarnation_.open(paths, !directories_->damage().empty()));
-    for (uint32_t index = 0; index < shards_.size(); ++index) {
+    for (uint32_t index = 0; index < facts_.shard_count; ++index) {
         auto work = [served](broker::Shard& there) { return prepare_store(there, served); };
-        auto opening = shards_[0]->on(ShardIndex{index}, std::move(work));
+        auto opening = control_.on(ShardIndex{index}, std::move(work));
         CO_TRY_STATUS(co_await std::move(opening));
     }
     stores_open_ = true;
@@ -162,8 +168,9 @@ Task<Status> Node::format_directories() {
         cluster = *learned;
     }
     CO_TRY_STATUS(co_await directories_->format(setup_.beginning, std::move(cluster)));
-    facts_.cluster_id = directories_->identity().cluster_id;
-    co_return Status();
+    // Shard 0 serves metrics already, which have the cluster id.
+    auto setting = set_cluster_id(facts_, directories_->identity().cluster_id);
+    co_return co_await run_on(ports_.runtime, ShardIndex{0}, std::move(setting));
 }
 
 Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
@@ -179,7 +186,10 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     if (facts_.is_broker) CO_TRY_STATUS(co_await membership_.wait_until_live(patience_));
     ports_.runtime.spawn(watch_controller());
     if (facts_.is_broker) ports_.runtime.spawn(watch_quorum());
-    if (facts_.is_broker) ports_.runtime.spawn(watch_disks());
+    if (facts_.is_broker) {
+        stalls_.emplace(frontend_, *quorum_, membership_, metadata_directory());
+        stalls_->follow(*quorum_->image());
+    }
     assign_misplaced();
     partitions_.report_strays();
     co_return Status();
@@ -349,9 +359,10 @@ void Node::report_cordoned() {
     membership_.cordon(std::move(cordoned));
 }
 
-void Node::advertise(std::vector<AdvertisedListener> listeners) {
+Task<> Node::advertise(std::vector<AdvertisedListener> listeners) {
     membership_.amend(
         broker_registration(facts_, *quorum_->image(), std::move(listeners)).listeners);
+    co_return;
 }
 
 Task<Status> Node::note_durability(metadata::ImagePtr image) {
@@ -365,6 +376,7 @@ Task<Status> Node::note_durability(metadata::ImagePtr image) {
 void Node::published(metadata::ImagePtr image, metadata::MetadataChanges changes) {
     peers_.learn(*image, peer_listeners_.broker, peer_listeners_.controller);
     follow_controllers();
+    if (stalls_) stalls_->follow(*image);
     const Offset before = published_.empty() ? applied_end_ : published_.back().image->end;
     CHECK(image->end >= before, "images come in the order of the metadata log");
     const admin::IsrChanges isr = admin::isr_changes(changes, facts_.id);

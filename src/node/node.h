@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Node: everything of a broker below its sockets, and the order in which it starts and stops. On shard 0.
+// Node: everything of a broker below its sockets, and the order in which it starts and stops. On the control shard.
 //
 //   open   directories locked, formatted if new (who joins others learns first which cluster that is); the metadata log
 //          read and judged: a start that is refused by then has changed nothing; directories replayed, served; every
@@ -39,6 +39,7 @@
 #include "node/quorum_link.h"
 #include "node/quorum_setup.h"
 #include "node/registrations.h"
+#include "node/stall_watch.h"
 #include "ottla/log.h"
 #include "peers/controller_channel.h"
 #include "server/controller_office.h"
@@ -66,7 +67,7 @@ public:
                            std::vector<AdvertisedListener> bound);
     Task<Status> join(std::vector<AdvertisedListener> listeners);
     /// After `join`: the broker's listeners have changed.
-    void advertise(std::vector<AdvertisedListener> listeners);
+    Task<> advertise(std::vector<AdvertisedListener> listeners);
     /// After join, once clients are served; in the background.
     void start_finishing_recovery();
     /// A start that waits for other nodes fails soon, with `cancelled`. No effect on one that is done.
@@ -141,10 +142,6 @@ private:
     void report_cordoned();
     /// Tells the shards whether the quorum is heard (replication/isolation.h).
     Task<> watch_quorum();
-    /// Gives way to the other brokers while a disk does not answer (docs/adr/0100).
-    Task<> watch_disks();
-    Task<storage::PendingWrite> oldest_write();
-    Task<> set_withdrawn(bool is);
     /// Tells the controller if nothing listens there any more.
     Task<> probe(Endpoint listener, BrokerId broker, BrokerEpoch epoch, Instant connected);
     void assign_misplaced();
@@ -159,8 +156,8 @@ private:
     void fail_with(Error why);
 
     broker::NodeFacts& facts_;
-    std::vector<broker::Shard*> shards_;
-    server::Frontend& frontend_;  ///< of shard 0
+    broker::Shard& control_;
+    server::Frontend& frontend_;  ///< of the control shard
     Ports ports_;
     Logger& log_;
     PartitionManager partitions_;
@@ -183,6 +180,7 @@ private:
     Patience patience_;
     Membership membership_;
     AddressCheck addresses_;
+    std::optional<StallWatch> stalls_;
     std::deque<Published> published_;
     Offset applied_end_{0};
     bool awaits_rebuild_ = false;

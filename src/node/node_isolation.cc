@@ -45,11 +45,11 @@ Task<> Node::watch_quorum() {
         silence = heard >= began ? Duration{} : silence + kTurn;
         if (heard >= began) limit = base + membership_.network_allowance();
         const bool is_heard = silence + kTurn / 2 < limit;
-        for (uint32_t index = 0; index < shards_.size() && is_heard != was_heard; ++index) {
+        for (uint32_t index = 0; index < facts_.shard_count && is_heard != was_heard; ++index) {
             auto work = [is_heard, limit](broker::Shard& there) {
                 return set_quorum_heard(there, is_heard, limit);
             };
-            (void)co_await shards_[0]->on(ShardIndex{index}, std::move(work));
+            (void)co_await control_.on(ShardIndex{index}, std::move(work));
         }
     }
 }

@@ -40,10 +40,11 @@ Task<> Node::begin_leaving() {
     failed_.notify_all();
     published_changed_.notify_all();
     applied_.notify_all();
-    for (uint32_t index = 0; index < shards_.size(); ++index) {
+    for (uint32_t index = 0; index < facts_.shard_count; ++index) {
         auto work = [](broker::Shard& there) { return there.stop_waiting_for_space(); };
-        (void)co_await shards_[0]->on(ShardIndex{index}, std::move(work));
+        (void)co_await control_.on(ShardIndex{index}, std::move(work));
     }
+    if (stalls_) co_await stalls_->close();
     co_await addresses_.close();
     co_await membership_.close();
     // While this node is still reachable: whoever follows it hears that it leads no more.
@@ -83,9 +84,9 @@ Task<Status> Node::leave() {
 
 Task<> Node::close_partitions() {
     std::vector<Task<Status>> closing;
-    for (uint32_t index = 0; index < shards_.size(); ++index) {
+    for (uint32_t index = 0; index < control_.router().count_with_control(); ++index) {
         auto work = [](broker::Shard& there) { return there.close(); };
-        closing.push_back(shards_[0]->on(ShardIndex{index}, std::move(work)));
+        closing.push_back(control_.on(ShardIndex{index}, std::move(work)));
     }
     auto all = when_all(ports_.runtime, std::move(closing));
     (void)co_await std::move(all);
@@ -94,9 +95,9 @@ Task<> Node::close_partitions() {
 Task<Status> Node::close_stores() {
     const auto served = directories_->served();
     std::vector<Task<Result<Checkpoints>>> closing;
-    for (uint32_t index = 0; index < shards_.size(); ++index) {
+    for (uint32_t index = 0; index < facts_.shard_count; ++index) {
         auto work = [served](broker::Shard& there) { return close_store(there, served); };
-        closing.push_back(shards_[0]->on(ShardIndex{index}, std::move(work)));
+        closing.push_back(control_.on(ShardIndex{index}, std::move(work)));
     }
     auto all = when_all(ports_.runtime, std::move(closing));
     std::vector<Result<Checkpoints>> closed = co_await std::move(all);

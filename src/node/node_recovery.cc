@@ -56,9 +56,9 @@ Task<Status> Node::finish_recovery_of(size_t index) {
         finished = co_await directories_->finish_recovery(index);
     }
     CO_TRY_STATUS(finished);
-    for (uint32_t i = 0; i < shards_.size(); ++i) {
+    for (uint32_t i = 0; i < facts_.shard_count; ++i) {
         auto work = [path](broker::Shard& there) { return begin_writing(there, path); };
-        CO_TRY_STATUS(co_await shards_[0]->on(ShardIndex{i}, std::move(work)));
+        CO_TRY_STATUS(co_await control_.on(ShardIndex{i}, std::move(work)));
     }
     const storage::RestartFigures& took = directories_->restart(index);
     if (took.groups == 0) co_return Status();
@@ -74,11 +74,11 @@ Task<Status> Node::finish_recovery_of(size_t index) {
 }
 
 Task<> Node::take_offline(std::string log_dir, Error why) {
-    for (uint32_t i = 0; i < shards_.size(); ++i) {
+    for (uint32_t i = 0; i < facts_.shard_count; ++i) {
         auto work = [log_dir, why](broker::Shard& there) {
             return lose_directory(there, log_dir, why);
         };
-        (void)co_await shards_[0]->on(ShardIndex{i}, std::move(work));
+        (void)co_await control_.on(ShardIndex{i}, std::move(work));
     }
 }
 

@@ -18,8 +18,6 @@
 namespace ottla::node {
 namespace {
 
-/// What is planned before others get their turn: about a millisecond.
-constexpr size_t kPlansInTurn = 128;
 /// Of a start, whose plans are carried out in pieces: they take memory.
 constexpr size_t kPartitionsInPiece = 4096;
 /// Batches of file work that wait for a disk; more make the metadata wait too.
@@ -44,14 +42,14 @@ bool is_only_for_metadata(const Settings& settings, const std::string& path) {
 }  // namespace
 
 PartitionManager::PartitionManager(const broker::NodeFacts& facts,
-                                   std::span<broker::Shard* const> shards,
+                                   broker::Shard& control,
                                    Logger& log)
     : facts_(facts),
       effective_(std::make_shared<const metadata::EffectiveSettings>(facts.settings, facts.id)),
-      shards_(shards.begin(), shards.end()),
+      control_(control),
       log_(log),
-      turn_ended_(shards.front()->runtime()),
-      behind_(shards.front()->runtime()) {}
+      turn_ended_(control.runtime()),
+      behind_(control.runtime()) {}
 
 const metadata::Partition* PartitionManager::partition_in(const metadata::MetadataImage& image,
                                                           const broker::PartitionKey& key) {
@@ -73,8 +71,9 @@ Task<Status> PartitionManager::load(metadata::ImagePtr image) {
     for (const auto& [name, topic] : image->topics) topics.push_back(name);
     warn_of_topics(*image, topics);
     Plan plan;
+    TimeSlice slice(control_.runtime());
     for (const auto& [name, topic] : image->topics) {
-        plan_topic(*image, *topic, plan);
+        co_await plan_topic(*image, *topic, plan, slice);
         if (plan.planned >= kPartitionsInPiece) co_await open_now(std::exchange(plan, {}), image);
     }
     co_await open_now(std::move(plan), image);
@@ -88,22 +87,31 @@ Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::Metadat
     if (all) take_settings(*image);
     take_brokers(*image);
     Plan plan;
+    TimeSlice slice(control_.runtime());
     // All of them first: a topic that was made anew needs the names of the old one.
-    for (const metadata::TopicChange& change : changes.topics) plan_removals(change, plan);
+    for (const metadata::TopicChange& change : changes.topics) {
+        if (slice.is_over()) co_await slice.yield();
+        plan_removals(change, plan);
+    }
     for (const metadata::TopicChange& change : changes.topics) {
         if (!change.after) continue;
         for (const PartitionIndex index : change.partitions) {
+            if (slice.is_over()) co_await slice.yield();
             plan_partition(*image, *change.after, index, plan);
         }
     }
-    if (all) co_await plan_all(image, plan);
+    if (all) {
+        for (const auto& [name, topic] : image->topics) {
+            co_await plan_topic(*image, *topic, plan, slice);
+        }
+    }
     std::vector<std::string> configured;
     for (const metadata::ConfigResource& resource : changes.configs) {
         if (resource.type != metadata::ResourceType::topic) continue;
         const metadata::TopicPtr topic = image->topic(resource.name);
         if (!topic) continue;
         configured.push_back(resource.name);
-        if (!all) plan_topic(*image, *topic, plan);
+        if (!all) co_await plan_topic(*image, *topic, plan, slice);
     }
     warn_of_topics(*image, configured);
     std::set<std::string> deleted;
@@ -169,16 +177,6 @@ void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
     }
 }
 
-Task<> PartitionManager::plan_all(metadata::ImagePtr image, Plan& plan) {
-    size_t rested = plan.planned;
-    for (const auto& [name, topic] : image->topics) {
-        plan_topic(*image, *topic, plan);
-        if (plan.planned - rested < kPlansInTurn) continue;
-        rested = plan.planned;
-        co_await shards_[0]->runtime().yield();
-    }
-}
-
 Task<> PartitionManager::recreate(std::map<broker::PartitionKey, LeaderEpoch> logs) {
     Plan plan;
     for (const auto& [key, epoch] : logs) {
@@ -231,11 +229,14 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
     hosted_.erase(here);
 }
 
-void PartitionManager::plan_topic(const metadata::MetadataImage& image,
-                                  const metadata::Topic& topic,
-                                  Plan& plan) {
-    for (const auto& [index, partition] : topic.partitions)
+Task<> PartitionManager::plan_topic(const metadata::MetadataImage& image,
+                                    const metadata::Topic& topic,
+                                    Plan& plan,
+                                    TimeSlice& slice) {
+    for (const auto& [index, partition] : topic.partitions) {
+        if (slice.is_over()) co_await slice.yield();
         plan_partition(image, topic, index, plan);
+    }
 }
 
 void PartitionManager::plan_partition(const metadata::MetadataImage& image,
@@ -376,9 +377,9 @@ Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
             there.partitions().replica_events().prepare_roles(*image);
             return change_roles(there, std::move(held));
         };
-        calls.push_back(shards_[0]->on(owner, std::move(on_owner)));
+        calls.push_back(control_.on(owner, std::move(on_owner)));
     }
-    auto all = when_all(shards_[0]->runtime(), std::move(calls));
+    auto all = when_all(control_.runtime(), std::move(calls));
     (void)co_await std::move(all);
 }
 
@@ -398,7 +399,7 @@ Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
         }
         calls.push_back(work_on(owner, std::move(works)));
     }
-    auto all = when_all(shards_[0]->runtime(), std::move(calls));
+    auto all = when_all(control_.runtime(), std::move(calls));
     std::vector<std::vector<FileWork>> left = co_await std::move(all);
     for (std::vector<FileWork>& lacking : left) {
         for (FileWork& work : lacking) {
@@ -413,7 +414,7 @@ Task<std::vector<FileWork>> PartitionManager::work_on(ShardIndex owner,
     auto on_owner = [held = std::move(works)](broker::Shard& there) mutable {
         return work_on_files(there, std::move(held));
     };
-    auto working = shards_[0]->on(owner, std::move(on_owner));
+    auto working = control_.on(owner, std::move(on_owner));
     co_return co_await std::move(working);
 }
 
@@ -422,7 +423,7 @@ void PartitionManager::work_behind(FilesByShard works) {
         std::vector<TopicPartition> names;
         for (const FileWork& work : some) names.push_back(work.name);
         const NameTurns::Ticket ticket = turns_.join(std::move(names));
-        shards_[0]->runtime().spawn(work_in_turn(owner, std::move(some), ticket));
+        control_.runtime().spawn(work_in_turn(owner, std::move(some), ticket));
     }
 }
 
@@ -436,7 +437,7 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
     turn_ended_.notify_all();
     if (works.empty() || is_closing_) co_return;
     // Without their names: deletions that make space go first.
-    (void)co_await shards_[0]->runtime().sleep_for(kSpacePause);
+    (void)co_await control_.runtime().sleep_for(kSpacePause);
     FilesByShard again;
     again.emplace(owner, std::move(works));
     if (!is_closing_) work_behind(std::move(again));
@@ -444,19 +445,19 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
 
 Task<> PartitionManager::publish(metadata::ImagePtr image) {
     image_ = image;
-    for (uint32_t index = 0; index < shards_.size(); ++index) {
+    for (uint32_t index = 0; index < control_.router().count_with_control(); ++index) {
         auto show = [image, effective = effective_](broker::Shard& there) {
             return there.show(image, effective);
         };
-        auto showing = shards_[0]->on(ShardIndex{index}, std::move(show));
+        auto showing = control_.on(ShardIndex{index}, std::move(show));
         (void)co_await std::move(showing);
     }
 }
 
 Task<> PartitionManager::forget_topics(std::set<std::string> names) {
-    for (uint32_t index = 0; index < shards_.size() && !names.empty(); ++index) {
+    for (uint32_t index = 0; index < facts_.shard_count && !names.empty(); ++index) {
         auto work = [names](broker::Shard& there) { return there.topics_deleted(names); };
-        auto telling = shards_[0]->on(ShardIndex{index}, std::move(work));
+        auto telling = control_.on(ShardIndex{index}, std::move(work));
         (void)co_await std::move(telling);
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// PartitionManager: turns committed metadata into leaders, followers and open logs. Lives on shard 0;
+// PartitionManager: turns committed metadata into leaders, followers and open logs. Lives on the control shard;
 // what it decides is done by the owning shards, all partitions of a shard in one call.
 //
 // One apply at a time, in the order of the metadata log:
@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "base/time_slice.h"
 #include "metadata/delta.h"
 #include "node/name_turns.h"
 #include "node/partition_work.h"
@@ -32,9 +33,7 @@ namespace ottla::node {
 
 class PartitionManager {
 public:
-    PartitionManager(const broker::NodeFacts& facts,
-                     std::span<broker::Shard* const> shards,
-                     Logger& log);
+    PartitionManager(const broker::NodeFacts& facts, broker::Shard& control, Logger& log);
 
     /// Before the first apply: what the directories hold, and which are served.
     void found(const std::vector<storage::FoundLog>& logs,
@@ -92,8 +91,10 @@ private:
                         std::span<const std::string> topics) const;
     void plan_removals(const metadata::TopicChange& change, Plan& plan);
     void plan_removal(const metadata::Topic& topic, PartitionIndex index, Error why, Plan& plan);
-    Task<> plan_all(metadata::ImagePtr image, Plan& plan);
-    void plan_topic(const metadata::MetadataImage& image, const metadata::Topic& topic, Plan& plan);
+    Task<> plan_topic(const metadata::MetadataImage& image,
+                      const metadata::Topic& topic,
+                      Plan& plan,
+                      TimeSlice& slice);
     void plan_partition(const metadata::MetadataImage& image,
                         const metadata::Topic& topic,
                         PartitionIndex index,
@@ -127,7 +128,7 @@ private:
     metadata::ImagePtr image_;
     metadata::EffectiveSettingsPtr effective_;
     replication::ActiveBrokersPtr active_;
-    std::vector<broker::Shard*> shards_;
+    broker::Shard& control_;
     Logger& log_;
     /// A directory that was lost for a while may bring another topic's log of a name.
     std::multimap<TopicPartition, storage::FoundLog> unclaimed_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Patience: how a node waits for other nodes. A moment between two attempts; what is waited for is said in the log
 // once it takes long, and again from time to time, so that nobody has to guess why a node is not ready. Every wait
-// ends when the node stops. Belongs to shard 0.
+// ends when the node stops. Belongs to the control shard.
 #pragma once
 
 #include <string>

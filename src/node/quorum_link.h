@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The QuorumLink of a node (raft/quorum_link.h): the metadata quorum's requests travel over connections of their own.
 // Those that wait for news at the leader (Fetch, FetchSnapshot) have one for each address, everything else another,
-// so that a vote never stands behind a long poll. Belongs to shard 0;
+// so that a vote never stands behind a long poll. Belongs to the control shard;
 // close it before it dies (simulation excepted).
 #pragma once
 

@@ -100,20 +100,15 @@ ErrorCode own_error(const ControllerAsk& ask, const Buffer& body) {
 
 bool is_forwarded(ApiKey key) { return std::ranges::find(kForwarded, key) != std::end(kForwarded); }
 
-ControllerChannel::ControllerChannel(Runtime& runtime,
-                                     BrokerId self,
-                                     QuorumView& quorum,
-                                     Peers& peers,
-                                     Duration socket_timeout)
+ControllerChannel::ControllerChannel(
+    Runtime& runtime, BrokerId self, QuorumView& quorum, Peers& peers, Duration socket_timeout)
     : runtime_(runtime),
       self_(self),
       quorum_(quorum),
       peers_(peers),
       socket_timeout_(socket_timeout),
       changed_(runtime),
-      inside_(runtime) {
-    CHECK(runtime.shard() == ShardIndex{0}, "the way to the controller starts on shard 0");
-}
+      inside_(runtime) {}
 
 Task<Result<Buffer>> ControllerChannel::ask(ControllerAsk ask, Instant deadline) {
     const Gate::Pass inside = inside_.enter();

@@ -12,7 +12,7 @@
 // was carried out: request_timed_out, as any broker answers that ran out of time. The same holds when another
 // controller is elected meanwhile: one that is paused or cut off is not waited for.
 //
-// Belongs to shard 0. Close it before it dies (simulation excepted).
+// Belongs to the control shard. Close it before it dies (simulation excepted).
 #pragma once
 
 #include <memory>

@@ -69,6 +69,28 @@ public:
         if (lengths_ == Lengths::compact) tags(layout, message);
     }
 
+    void structure(const Layout& layout, const void* message, const EncodedElements& first) {
+        for (const FieldLayout& field : layout.fields) {
+            if (!field.versions.contains(version_)) continue;
+            const void* const at = place(field, message);
+            if (first.count == 0 || field.offset != first.offset) {
+                this->field(field, at);
+                continue;
+            }
+            const StructureOps::Elements rest = field.ops->elements(at);
+            out_.array_size(first.count + rest.count, lengths_);
+            for (const Buffer& piece : first.bytes.pieces()) out_.splice(piece);
+            elements(field, rest);
+        }
+        if (lengths_ == Lengths::compact) tags(layout, message);
+    }
+
+    void elements(const FieldLayout& field, StructureOps::Elements all) {
+        for (size_t i = 0; i < all.count; ++i) {
+            structure(*field.structure, all.first + i * field.structure->size);
+        }
+    }
+
     void field(const FieldLayout& field, const void* at) {
         const Lengths lengths = field.classic ? Lengths::classic : lengths_;
         switch (field.shape) {
@@ -120,11 +142,9 @@ private:
     }
 
     void structures(const FieldLayout& field, const void* vector) {
-        const auto [first, count] = field.ops->elements(vector);
-        out_.array_size(count, lengths_);
-        for (size_t i = 0; i < count; ++i) {
-            structure(*field.structure, first + i * field.structure->size);
-        }
+        const StructureOps::Elements all = field.ops->elements(vector);
+        out_.array_size(all.count, lengths_);
+        elements(field, all);
     }
 
     template <class T>
@@ -440,6 +460,31 @@ Status decode_message(Reader& in, int16_t version, const Layout& layout, void* m
 void encode_message(Writer& out, int16_t version, const Layout& layout, const void* message) {
     CHECK(layout.versions.contains(version), "the caller negotiated a version that exists");
     Encoder<Writer>(out, version, lengths_of(version, layout)).structure(layout, message);
+}
+
+void encode_elements(int16_t version,
+                     const Layout& layout,
+                     void* message,
+                     EncodedElements& encoded) {
+    const auto field = std::ranges::find(layout.fields, encoded.offset, &FieldLayout::offset);
+    CHECK(field != layout.fields.end() && field->shape == Shape::array && field->ops != nullptr,
+          "the offset is that of an array of structures");
+    void* const array = place(*field, message);
+    const StructureOps::Elements all = field->ops->elements(array);
+    Writer out;
+    Encoder<Writer>(out, version, lengths_of(version, layout)).elements(*field, all);
+    encoded.bytes.append(out.finish().flatten());  // A writer's last block is mostly unused.
+    encoded.count += all.count;
+    field->ops->resize(array, 0);
+}
+
+void encode_message(Writer& out,
+                    int16_t version,
+                    const Layout& layout,
+                    const void* message,
+                    const EncodedElements& first) {
+    CHECK(layout.versions.contains(version), "the caller negotiated a version that exists");
+    Encoder<Writer>(out, version, lengths_of(version, layout)).structure(layout, message, first);
 }
 
 size_t message_size(int16_t version, const Layout& layout, const void* message) {

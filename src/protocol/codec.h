@@ -33,6 +33,28 @@ struct Layout;
 inline constexpr size_t kDecodedFloor = size_t{1} << 20;
 inline constexpr size_t kDecodedPerByte = 8;
 
+/// A larger message takes milliseconds to decode or encode, which is work for a worker thread.
+inline constexpr size_t kLargeMessageBytes = 64UZ * 1024;
+
+/// The first elements of one array of a message, already encoded.
+struct EncodedElements {
+    /// Of the array, a std::vector of structures, within the message.
+    size_t offset = 0;
+    size_t count = 0;
+    Chain bytes;
+};
+/// Moves the elements of that array out of `message` and to the end of `encoded`.
+void encode_elements(int16_t version,
+                     const Layout& layout,
+                     void* message,
+                     EncodedElements& encoded);
+/// Encodes `message` as if its array began with `first`.
+void encode_message(Writer& out,
+                    int16_t version,
+                    const Layout& layout,
+                    const void* message,
+                    const EncodedElements& first);
+
 /// The interpreter. `message` is a default-constructed structure of that layout.
 Status decode_message(Reader& in, int16_t version, const Layout& layout, void* message);
 void encode_message(Writer& out, int16_t version, const Layout& layout, const void* message);

@@ -13,7 +13,7 @@
 // It fails when that epoch ends first, so that another leader's record at the same offset never releases the
 // answer of a request that was lost.
 //
-// Everything runs on shard 0. Whoever proposes builds the batch for `raft().log_end()` and
+// Everything runs on the control shard. Whoever proposes builds the batch for `raft().log_end()` and
 // `raft().epoch()` and calls propose without waiting in between. A failed write or sync is final:
 // the listener is told once, waiting proposals fail, nothing is written any more, and the owner
 // ends the process, because a sync that failed cannot be repeated (contract 5 of ottla/file.h).

@@ -8,7 +8,8 @@
 // an error that an operator should know about is logged by the handler.
 //
 // One coroutine (`serve_call`) decodes, authorizes, awaits and encodes for every API. A coroutine for
-// each would take most of the time that compiling these tables needs.
+// each would take most of the time that compiling these tables needs. It leaves decoding a large request,
+// and encoding its response, to a worker thread.
 #pragma once
 
 #include <coroutine>
@@ -64,11 +65,20 @@ public:
     Call& operator=(const Call&) = delete;
     virtual ~Call() = default;
 
-    /// Creates the handler's task. A result instead: the request is malformed or not authorized.
-    virtual std::optional<Answer> prepare(const Context& context, Buffer body) = 0;
+    /// `decode` and `encode` use nothing of the shard, so a worker thread may call them.
+    virtual Status decode(Buffer body, int16_t version) = 0;
+    /// Creates the handler's task. False: the request is not authorized, and the response says so.
+    virtual bool prepare(const Context& context) = 0;
     /// Returns the task's coroutine, which resumes `waiter` when it is done.
     virtual std::coroutine_handle<> start(std::coroutine_handle<> waiter) = 0;
-    virtual Answer finish(const Context& context) = 0;
+    virtual void take_response(const Context& context) = 0;
+    /// Also frees the response.
+    virtual Answer encode(const Context& context) = 0;
+
+protected:
+    static Chain frame_of(const Context& context,
+                          const protocol::Layout& layout,
+                          const void* response);
 };
 
 Task<Answer> serve_call(Context context, Buffer body, std::unique_ptr<Call> call);
@@ -84,35 +94,41 @@ class TypedCall<Handler> final : public Call {
 public:
     static constexpr protocol::ApiKey kApiKey = Request::kApiKey;
 
-    std::optional<Answer> prepare(const Context& context, Buffer body) override {
-        Result<Request> request = decode_body<Request>(std::move(body), context.version());
-        if (!request) return Answer::closing(request.error().detail);
-        if (const std::optional<Error> denied = check_permission(context, *request)) {
-            if constexpr (requires { controller::refuse(*request, *denied); }) {
-                return encode(context, controller::refuse(*request, *denied));
+    Status decode(Buffer body, int16_t version) override {
+        protocol::Reader reader(std::move(body));
+        return protocol::decode_message(reader, version, Request::layout(), &request_);
+    }
+    bool prepare(const Context& context) override {
+        if (const std::optional<Error> denied = check_permission(context, request_)) {
+            if constexpr (requires { controller::refuse(request_, *denied); }) {
+                response_.emplace(controller::refuse(request_, *denied));
             } else {
-                return encode(context, Response());
+                response_.emplace();
             }
+            return false;
         }
-        task_ = Handler(HandlerContext(context), *std::move(request));
-        return std::nullopt;
+        task_ = Handler(HandlerContext(context), std::move(request_));
+        return true;
     }
     std::coroutine_handle<> start(std::coroutine_handle<> waiter) override {
         return task_.await_suspend(waiter);
     }
-    Answer finish(const Context& context) override { return encode(context, task_.await_resume()); }
-
-private:
-    static Answer encode(const Context& context, const Response& response) {
-        context.count_errors(response);
-        Answer result{.frame = protocol::response_frame(context.header.correlation_id,
-                                                        context.version(), response)};
-        if constexpr (requires { response.throttle_time_ms; }) {
-            result.pause = std::chrono::milliseconds(response.throttle_time_ms);
+    void take_response(const Context& context) override {
+        if (!response_) response_.emplace(task_.await_resume());
+        context.count_errors(*response_);
+    }
+    Answer encode(const Context& context) override {
+        Answer result{.frame = frame_of(context, Response::layout(), &*response_)};
+        if constexpr (requires { response_->throttle_time_ms; }) {
+            result.pause = std::chrono::milliseconds(response_->throttle_time_ms);
         }
+        response_.reset();
         return result;
     }
 
+private:
+    Request request_;
+    std::optional<Response> response_;
     Task<Response> task_ = Task<Response>::empty();
 };
 

@@ -39,6 +39,8 @@ struct ApiHandler {
     bool is_charged = true;
     /// This shard's instance of the feature that added the row.
     broker::Feature* feature = nullptr;
+    /// For ottla/activity.h; the front end sets it.
+    const char* name = "request";
 };
 
 class ApiTable {

@@ -12,6 +12,7 @@
 #include "config/node_facts.h"
 #include "controller/delegation_tokens.h"
 #include "ottla/log.h"
+#include "ottla/workers.h"
 #include "protocol/api_table.h"
 #include "protocol/metadata_records.h"
 #include "server/token_keys.h"
@@ -43,10 +44,15 @@ security::ScramCredential credential_of(const protocol::UserScramCredentialRecor
 
 }  // namespace
 
+void Authentication::Users::capture() {
+    image_ = services_.metadata.image_pointer();
+    now_ = services_.ports.runtime.wall_time();
+}
+
 std::optional<security::ScramCredential> Authentication::Users::find(
     security::ScramMechanism mechanism, std::string_view user) const {
     const metadata::ScramUser key{std::string(user), static_cast<int8_t>(mechanism)};
-    const auto* const found = services_.metadata.image().scram_credentials.find(key);
+    const auto* const found = image_->scram_credentials.find(key);
     if (found == nullptr) return std::nullopt;
     return credential_of(**found);
 }
@@ -56,7 +62,7 @@ std::optional<security::ScramCredential> Authentication::Users::sample(
     constexpr size_t kMostLookedAt = 64;
     std::vector<const protocol::UserScramCredentialRecord*> records;
     size_t looked_at = 0;
-    for (const auto& [key, record] : services_.metadata.image().scram_credentials) {
+    for (const auto& [key, record] : image_->scram_credentials) {
         if (record->mechanism == static_cast<int8_t>(mechanism)) records.push_back(&*record);
         if (++looked_at == kMostLookedAt) break;
     }
@@ -66,12 +72,12 @@ std::optional<security::ScramCredential> Authentication::Users::sample(
 
 std::optional<security::TokenHolder> Authentication::Users::find_token(
     security::ScramMechanism mechanism, std::string_view id) const {
-    const auto* const found = services_.metadata.image().delegation_tokens.find(std::string(id));
+    const auto* const found = image_->delegation_tokens.find(std::string(id));
     const std::string master = controller::token_master(services_.node.settings);
     if (found == nullptr || master.empty()) return std::nullopt;
     const protocol::DelegationTokenRecord& token = **found;
     const WallTime until{token.expiration_timestamp};
-    if (until <= services_.ports.runtime.wall_time()) return std::nullopt;
+    if (until <= now_) return std::nullopt;
     const auto owner = security::split_principal(token.owner);
     if (!owner) return std::nullopt;
     const std::string password = to_base64(controller::token_hmac(master, id));
@@ -84,7 +90,7 @@ std::optional<security::TokenHolder> Authentication::Users::find_token(
 
 /// A cluster's id is often copied from an example. Directory ids are random, and no client of a broker is told them.
 std::string Authentication::Users::secret() const {
-    const auto& brokers = services_.metadata.image().brokers;
+    const auto& brokers = image_->brokers;
     if (brokers.empty() || brokers.begin()->second->log_dirs.empty())
         return services_.node.cluster_id;
     return services_.node.cluster_id +
@@ -232,7 +238,12 @@ Task<Result<Authentication::Step>> Authentication::advance(std::string_view toke
         auto given = security::directory_credentials(token, rules().plain_users);
         if (given) co_return co_await ask_directory(*std::move(given));
     }
-    Result<std::string> stepped = exchange_->step(token);
+    // SCRAM may derive a key, and OAUTHBEARER verifies a signature.
+    users_.capture();
+    auto verify = [this, token] { return exchange_->step(token); };
+    Result<std::string> stepped =
+        co_await run_on_worker(services_.ports.runtime, verify, chosen_ != security::kPlain);
+    users_.release();
     claimed_user_ = exchange_->claimed_user().substr(0, kMostOfClaimedName);
     CO_TRY(std::string answer, std::move(stepped));
     if (!exchange_->is_done()) {

@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "config/listener_protection.h"
+#include "metadata/image.h"
 #include "protocol/api_key.h"
 #include "security/sasl.h"
 #include "security/scram.h"
@@ -86,10 +87,13 @@ public:
     Task<Result<Step>> step(std::string_view token, bool renews);
 
 private:
-    /// The credentials of the metadata image.
+    /// The credentials of one metadata image, which a worker thread may read.
     class Users final : public security::ScramUsers {
     public:
         explicit Users(const broker::Services& services) : services_(services) {}
+        /// Takes the shard's image and time, until `release`.
+        void capture();
+        void release() { image_.reset(); }
         [[nodiscard]] std::optional<security::ScramCredential> find(
             security::ScramMechanism mechanism, std::string_view user) const override;
         [[nodiscard]] std::optional<security::TokenHolder> find_token(
@@ -100,6 +104,8 @@ private:
 
     private:
         const broker::Services& services_;
+        metadata::ImagePtr image_;
+        WallTime now_;
     };
 
     [[nodiscard]] std::string fresh_nonce() const;
@@ -112,7 +118,7 @@ private:
 
     const broker::Services& services_;
     const broker::ListenerProtectionPtr protection_;
-    const Users users_;
+    Users users_;
     TokenKeys* const token_keys_;
     std::unique_ptr<security::SaslServer> exchange_;
     std::unique_ptr<GssapiExchange> gssapi_;  // instead of it

@@ -47,6 +47,10 @@ public:
     }
     /// Null except on a controller listener.
     ControllerOffice* const office;
+    /// No other request of the connection starts before this one has ended.
+    bool runs_alone = false;
+    /// Where a LongList keeps what it has encoded; null if the caller wants the whole response as a structure.
+    protocol::EncodedElements* encoded_elements = nullptr;
 
     // What they may do. Without an authorizer: everything.
     [[nodiscard]] bool may(security::Operation operation,
@@ -90,6 +94,9 @@ public:
 
     // The request quota.
     void count_time_in(RequestTimer& timer) { timer_ = &timer; }
+    void count_work(Duration work) const {
+        if (timer_ != nullptr) timer_->add(work);
+    }
     /// For requests of other brokers, once they are authorized.
     void exempt_from_request_quota() const {
         if (timer_ != nullptr) timer_->exempt();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // ControllerOffice: what the controller listener asks of its own process (node/node.h is it). Everything is called
-// on shard 0, where that listener is. On other listeners there is none.
+// on the control shard, where that listener is. On other listeners there is none.
 #pragma once
 
 #include "peers/controller_channel.h"

@@ -64,7 +64,9 @@ broker::RequestClass Dispatch::classify(const Session& session, std::span<const 
 }
 
 Task<Answer> Dispatch::serve(Session& session, Request request) {
-    const Context context(frontend_, session, request.header, *request.api, office_);
+    name_activity(request.api->name);
+    Context context(frontend_, session, request.header, *request.api, office_);
+    context.runs_alone = request.flow == Flow::alone;
     const Instant began = frontend_.runtime().now();
     const size_t asked = request.body.size();
     auto quota = is_between_nodes(request.request_class) ? std::nullopt : request_quota_of(context);

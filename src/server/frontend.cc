@@ -3,6 +3,7 @@
 
 #include "base/settings/quotas.h"
 #include "config/node_facts.h"
+#include "protocol/api_table.h"
 #include "server/client_quotas.h"
 #include "server/connection_apis.h"
 #include "server/connection_memory.h"
@@ -36,6 +37,7 @@ Frontend::~Frontend() = default;
 void Frontend::add_apis(broker::Feature& feature, std::span<const ApiHandler> rows) {
     for (ApiHandler api : rows) {
         api.feature = &feature;
+        api.name = protocol::find_api(static_cast<int16_t>(api.key))->name.data();
         if (api.listeners != Listeners::controller) broker_apis_.add(api);
         if (api.listeners != Listeners::broker) controller_apis_.add(api);
     }

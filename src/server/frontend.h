@@ -38,6 +38,8 @@ public:
     [[nodiscard]] broker::ClientQuotas& client_quotas() const { return *client_quotas_; }
     [[nodiscard]] broker::ConnectionMemory& memory() const { return *memory_; }
     [[nodiscard]] RequestCounters& counters() const { return *counters_; }
+    /// Bounds the long responses that are being built at a time (long_list.h).
+    [[nodiscard]] Budget& long_lists() { return long_lists_; }
     /// Null without an audit log.
     [[nodiscard]] audit::Queue* audit() const { return audit_; }
     void audit_to(audit::Queue& queue) { audit_ = &queue; }
@@ -59,6 +61,7 @@ private:
     audit::Queue* audit_ = nullptr;
     bool is_withdrawn_ = false;
     Event withdraws_;
+    Budget long_lists_{runtime(), 2};
 };
 
 }  // namespace ottla::server

@@ -21,7 +21,7 @@ public:
         Event done(runtime);
         const bool is_nested = std::exchange(is_running_, true);
         const Instant began = precise_now(runtime);
-        runtime.spawn(deliver(std::move(task), result, done));
+        runtime.spawn(deliver(std::move(task), result, done), thread_activity.current);
         if (!is_nested) spent_ += precise_now(runtime) - began;
         is_running_ = is_nested;
         while (!result) co_await done.wait();
@@ -43,6 +43,8 @@ public:
     }
 
     [[nodiscard]] Duration spent() const { return spent_; }
+    /// Work after the first wait: on a worker thread, or in later slices of a loop.
+    void add(Duration work) { spent_ += work; }
     void exempt() { is_exempt_ = true; }
     [[nodiscard]] bool is_exempt() const { return is_exempt_; }
 

@@ -24,15 +24,6 @@ constexpr int64_t kMostUnauthenticated = 1024;
 /// None of them is closed for a newer one sooner: when thousands of clients reconnect at once, the rest waits.
 constexpr Duration kLoginGrace = 2s;
 constexpr Duration kLoginPoll = 10ms;
-constexpr size_t kMebibyte = 1024UZ * 1024;
-/// Nobody produces on a controller listener.
-constexpr broker::ConnectionMemory::Sizes kControllerMemory{.produce_requests = kMebibyte,
-                                                            .other_requests = 8 * kMebibyte,
-                                                            .arriving_produce = kMebibyte,
-                                                            .arriving_other = 4 * kMebibyte,
-                                                            .client_responses = 8 * kMebibyte,
-                                                            .follower_responses = 32 * kMebibyte,
-                                                            .stall_timeout = 10s};
 
 /// On the shard that counts connections.
 Task<Result<Duration>> place_for(const broker::MetadataView& view,
@@ -86,6 +77,7 @@ ShardServer::ShardServer(Frontend& frontend,
                 node_limits(node_),
                 frontend_.audit()},
       quota_(quota),
+      quota_shard_(office != nullptr ? runtime_.shard() : ShardIndex{0}),
       is_for_controllers_(office != nullptr),
       protections_(node_.protections),
       descriptors_(broker::share_descriptors(node_.settings, node_.shard_count)),
@@ -276,7 +268,7 @@ Task<Result<Duration>> ShardServer::ask_for_place(std::string address, Slot slot
         return place_for(first.services().metadata, quota_, address, slot, attempt == Attempt::wait,
                          attempt == Attempt::retry);
     };
-    auto asking = frontend_.on(ShardIndex{0}, std::move(work));
+    auto asking = frontend_.on(quota_shard_, std::move(work));
     const Result<Duration> answer = co_await std::move(asking);
     if (!stopping_) co_return answer;
     if (answer && *answer == Duration()) {
@@ -302,7 +294,7 @@ Task<> ShardServer::turn_away(std::unique_ptr<Stream> stream, Duration patience)
 
 Task<> ShardServer::leaves(std::string address, Slot slot) {
     auto work = [this, address, slot](Frontend&) { return quota_.release(address, slot); };
-    auto leaving = frontend_.on(ShardIndex{0}, std::move(work));
+    auto leaving = frontend_.on(quota_shard_, std::move(work));
     (void)co_await std::move(leaving);
 }
 
@@ -391,15 +383,7 @@ Server::Server(Frontend& first)
              first_.services().limits,
              broker::share_descriptors(first_.services().node.settings,
                                        first_.services().node.shard_count)
-                 .connections),
-      controller_quota_(first_.runtime(),
-                        first_.services().node.settings,
-                        first_.services().limits,
-                        broker::share_descriptors(first_.services().node.settings,
-                                                  first_.services().node.shard_count)
-                            .controller_connections,
-                        broker::Limit::controller_connections),
-      controller_memory_(first_.runtime(), kControllerMemory, first_.services().limits) {
+                 .connections) {
     for (uint32_t index = 0; index < first.router().count(); ++index) {
         shards_.push_back(
             std::make_unique<ShardServer>(first.instance_on(ShardIndex{index}), quota_));
@@ -423,16 +407,6 @@ Task<Result<std::vector<BoundListener>>> Server::listen(
     co_return bound;
 }
 
-Task<Result<std::vector<BoundListener>>> Server::serve_controllers(
-    ControllerOffice& office, std::vector<broker::ListenerConfig> wanted) {
-    controllers_ =
-        std::make_unique<ShardServer>(first_, controller_quota_, controller_memory_, &office);
-    auto listening = controllers_->listen(std::move(wanted));
-    CO_TRY(std::vector<BoundListener> bound, co_await std::move(listening));
-    CO_TRY_STATUS(co_await controllers_->serve());
-    co_return bound;
-}
-
 Task<> Server::serve() {
     for (uint32_t index = 0; index < shards_.size(); ++index) {
         auto work = [server = shards_[index].get()](Frontend&) { return server->serve(); };
@@ -444,15 +418,12 @@ Task<> Server::serve() {
 std::vector<std::string> Server::listeners_without_keys() const {
     std::vector<std::string> names;
     shards_.front()->add_listeners_without_keys(names);
-    if (controllers_) controllers_->add_listeners_without_keys(names);
     return names;
 }
 
 Task<> Server::stop() {
     quota_.close();
-    controller_quota_.close();
     std::vector<Task<Status>> stops;
-    if (controllers_) stops.push_back(controllers_->stop());
     for (uint32_t index = 0; index < shards_.size(); ++index) {
         auto work = [server = shards_[index].get()](Frontend&) { return server->stop(); };
         stops.push_back(first_.on(ShardIndex{index}, std::move(work)));

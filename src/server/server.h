@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Server: the listeners and connections of a node, a part of it on every shard. The transport
+// Server: the broker's listeners and connections, a part of it on every data shard. The transport
 // spreads connections over the shards; one moves to another shard if that does nearly all its work (moving_connection.h).
 //
 //   listen()             binds the clients' listeners on every shard (shard 0 first, so that port 0 becomes a number)
-//   serve_controllers()  binds those of controllers, on shard 0 alone, and accepts at once: others may need this
-//                        node's vote before it serves anybody
 //   serve()              accepts clients from now on
 //   add_listener(), remove_listener()   at any time after listen(), on every shard (server_listeners.cc)
 //   stop()               listeners closed, connections closed, returns when none is left on any shard
@@ -122,7 +120,8 @@ private:
     const broker::MetadataView& metadata_;
     Dispatch dispatch_;
     ConnectionServices services_;
-    ConnectionQuota& quota_;  // of shard 0, for all
+    ConnectionQuota& quota_;
+    const ShardIndex quota_shard_;
     const bool is_for_controllers_;
     std::span<const std::unique_ptr<ShardServer>> shards_;
     Counter* moves_ = nullptr;
@@ -146,14 +145,9 @@ class Server final : public broker::SettingsWatcher {
 public:
     /// `first`: the front end of shard 0, after the shards were joined.
     explicit Server(Frontend& first);
-    void settings_changed(const Settings& settings) override {
-        quota_.configure(settings);
-        controller_quota_.configure(settings);
-    }
+    void settings_changed(const Settings& settings) override { quota_.configure(settings); }
 
     Task<Result<std::vector<BoundListener>>> listen(std::vector<broker::ListenerConfig> wanted);
-    Task<Result<std::vector<BoundListener>>> serve_controllers(
-        ControllerOffice& office, std::vector<broker::ListenerConfig> wanted);
     Task<> serve();
     Task<> stop();
     Task<Result<BoundListener>> add_listener(broker::ListenerConfig wanted,
@@ -166,10 +160,7 @@ public:
 private:
     Frontend& first_;
     ConnectionQuota quota_;
-    ConnectionQuota controller_quota_;
-    broker::ConnectionMemory controller_memory_;
     std::vector<std::unique_ptr<ShardServer>> shards_;
-    std::unique_ptr<ShardServer> controllers_;
 };
 
 }  // namespace ottla::server

@@ -5,61 +5,56 @@
 
 namespace ottla::broker {
 
-namespace {
-
-constexpr ShardIndex kLinkShard{0};
-
-}  // namespace
-
 Task<Result<Buffer>> ControllerClient::send_encoded(controller::ControllerAsk request) {
     auto work = [held = std::move(request)](ControllerClient& there) mutable {
         return there.link_->ask(std::move(held));
     };
-    return on(kLinkShard, std::move(work));
+    return on(router().control(), std::move(work));
 }
 
-BrokerEpoch ControllerClient::broker_epoch() const {
-    CHECK(runtime().shard() == kLinkShard, "the link belongs to shard 0");
-    return link_->broker_epoch();
+Task<BrokerEpoch> ControllerClient::broker_epoch() {
+    if (runtime().shard() == router().control()) co_return link_->broker_epoch();
+    auto work = [](ControllerClient& there) { return there.broker_epoch(); };
+    co_return co_await on(router().control(), work);
 }
 
 Task<NodeReport> ControllerClient::report() {
-    if (runtime().shard() == kLinkShard) co_return link_->report();
+    if (runtime().shard() == router().control()) co_return link_->report();
     auto work = [](ControllerClient& there) { return there.report(); };
-    co_return co_await on(kLinkShard, work);
+    co_return co_await on(router().control(), work);
 }
 
 Task<Status> ControllerClient::assign_directories(std::vector<AssignedLog> logs) {
     auto work = [held = std::move(logs)](ControllerClient& there) mutable {
         return there.link_->assign_directories(std::move(held));
     };
-    return on(kLinkShard, std::move(work));
+    return on(router().control(), std::move(work));
 }
 
 Task<Status> ControllerClient::log_moved(AssignedLog log) {
-    if (runtime().shard() != kLinkShard) {
+    if (runtime().shard() != router().control()) {
         auto work = [log](ControllerClient& there) { return there.log_moved(log); };
-        co_return co_await on(kLinkShard, std::move(work));
+        co_return co_await on(router().control(), std::move(work));
     }
     link_->log_moved(log);
     co_return Status();
 }
 
 Task<Status> ControllerClient::recreate_log(PartitionKey key, LeaderEpoch epoch) {
-    if (runtime().shard() != kLinkShard) {
+    if (runtime().shard() != router().control()) {
         auto work = [key, epoch](ControllerClient& there) {
             return there.recreate_log(key, epoch);
         };
-        co_return co_await on(kLinkShard, work);
+        co_return co_await on(router().control(), work);
     }
     link_->recreate_log(key, epoch);
     co_return Status();
 }
 
 Task<Instant> ControllerClient::metadata_valid_until() {
-    if (runtime().shard() == kLinkShard) co_return link_->metadata_valid_until();
+    if (runtime().shard() == router().control()) co_return link_->metadata_valid_until();
     auto work = [](ControllerClient& there) { return there.metadata_valid_until(); };
-    co_return co_await on(kLinkShard, work);
+    co_return co_await on(router().control(), work);
 }
 
 Task<> ControllerClient::refresh_metadata_validity() {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// ControllerClient: requests to the active controller, from any shard. Every call goes to shard 0, where
-// the node's ControllerLink is. A response arrives once this node's metadata includes its effect.
+// ControllerClient: requests to the active controller, from any shard. Every call goes to the control shard,
+// where the node's ControllerLink is. A response arrives once this node's metadata includes its effect.
 #pragma once
 
 #include <utility>
 #include <vector>
 
+#include "ottla/workers.h"
 #include "shard/controller_link.h"
 #include "shard/shard_router.h"
 
@@ -22,7 +23,9 @@ public:
     Task<Result<typename M::Response>> send(M request, controller::Asker caller, int16_t version) {
         auto sending = send_encoded(controller::make_ask(request, std::move(caller), version));
         Result<Buffer> response = co_await std::move(sending);
-        co_return controller::read_answer<M>(std::move(response), version);
+        const bool is_large = response && response->size() > protocol::kLargeMessageBytes;
+        auto decode = [&] { return controller::read_answer<M>(std::move(response), version); };
+        co_return co_await run_on_worker(runtime(), decode, is_large);
     }
     /// As this node itself.
     template <protocol::RequestMessage M>
@@ -33,9 +36,8 @@ public:
     }
     Task<Result<Buffer>> send_encoded(controller::ControllerAsk request);
 
-    /// On shard 0 only.
-    [[nodiscard]] BrokerEpoch broker_epoch() const;
     // The calls of ControllerLink with these names.
+    Task<BrokerEpoch> broker_epoch();
     Task<NodeReport> report();
     Task<Status> assign_directories(std::vector<AssignedLog> logs);
     Task<Status> log_moved(AssignedLog log);

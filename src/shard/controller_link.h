@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // ControllerLink: what a shard wants of the rest of its node when it needs the active controller. Called on
-// shard 0 only. Errors are Kafka's own, not_controller when there is none.
+// the control shard only. Errors are Kafka's own, not_controller when there is none.
 #pragma once
 
 #include <string>

@@ -45,14 +45,19 @@ void Shard::join(std::span<Shard* const> shards,
     storage_events_.connect(watcher);
 }
 
+std::span<const std::unique_ptr<Feature>> Shard::running_features() const {
+    const bool is_data_shard = runtime().shard().value() < router().count();
+    return {features_.data(), is_data_shard ? features_.size() : 1};
+}
+
 void Shard::settings_changed(const Settings& settings) {
     store_.configure(storage_settings(settings, services_.node));
-    for (const auto& feature : features_) feature->on_settings(settings);
+    for (const auto& feature : running_features()) feature->on_settings(settings);
 }
 
 void Shard::publish(metadata::ImagePtr image, metadata::EffectiveSettingsPtr effective) {
     metadata_.apply(std::move(image), std::move(effective));
-    for (const auto& feature : features_) feature->on_metadata(metadata_.image());
+    for (const auto& feature : running_features()) feature->on_metadata(metadata_.image());
     metadata_.wake_waiters();
 }
 
@@ -62,13 +67,13 @@ Task<Status> Shard::show(metadata::ImagePtr image, metadata::EffectiveSettingsPt
 }
 
 Task<Status> Shard::topics_deleted(std::set<std::string> names) {
-    for (const auto& feature : features_) feature->on_topics_deleted(names);
+    for (const auto& feature : running_features()) feature->on_topics_deleted(names);
     co_return Status();
 }
 
 bool Shard::log_opened(const PartitionKey& key, storage::Log& log) {
     if (partitions_.opened(key, log) == nullptr) return false;
-    for (const auto& feature : features_) feature->on_partition_open(key);
+    for (const auto& feature : running_features()) feature->on_partition_open(key);
     return true;
 }
 
@@ -80,14 +85,14 @@ Task<Status> Shard::stop_waiting_for_space() {
 }
 
 Task<> Shard::drain() {
-    for (const auto& feature : features_) co_await feature->drain();
+    for (const auto& feature : running_features()) co_await feature->drain();
 }
 
 Task<Status> Shard::close() {
     const Error why{ErrorCode::not_leader_or_follower, "the broker is stopping"};
-    for (const auto& feature : features_) co_await feature->resign();
+    for (const auto& feature : running_features()) co_await feature->resign();
     co_await partitions_.close(why);
-    for (const auto& feature : features_) co_await feature->stop();
+    for (const auto& feature : running_features()) co_await feature->stop();
     co_await background_.close();
     co_return Status();
 }

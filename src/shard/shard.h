@@ -42,7 +42,7 @@ public:
     }
     /// One that was constructed from `services()`.
     void add(std::unique_ptr<Feature> feature) { features_.push_back(std::move(feature)); }
-    /// `shards`: all of the node by index. `controller` and `watcher` are called on shard 0.
+    /// `shards`: all of the node by index. `controller` and `watcher` are called on the control shard.
     void join(std::span<Shard* const> shards,
               ControllerLink& controller,
               DirectoryWatcher& watcher);
@@ -66,6 +66,8 @@ public:
     Task<> drain();
 
 private:
+    /// The control shard runs only the first feature, the front end. It has the others for their API rows.
+    [[nodiscard]] std::span<const std::unique_ptr<Feature>> running_features() const;
     void settings_changed(const Settings& settings) override;
 
     const Services services_;

@@ -25,25 +25,30 @@ class Sharded;
 
 class ShardRouter {
 public:
-    explicit ShardRouter(Runtime& runtime) : runtime_(runtime) {}
+    explicit ShardRouter(Runtime& runtime) : runtime_(runtime), count_(runtime.shard_count()) {}
     ShardRouter(const ShardRouter&) = delete;
     ShardRouter& operator=(const ShardRouter&) = delete;
 
-    /// `all`: the routers of the node by shard index, this one included.
+    /// `all`: the routers of the node by shard index, this one included. The control shard is the last.
     void connect(std::vector<const ShardRouter*> all) { all_ = std::move(all); }
 
     [[nodiscard]] Runtime& runtime() const { return runtime_; }
-    [[nodiscard]] uint32_t count() const { return static_cast<uint32_t>(all_.size()); }
+    /// The data shards, which own the partitions and the clients' connections.
+    [[nodiscard]] uint32_t count() const { return count_; }
+    [[nodiscard]] uint32_t count_with_control() const { return static_cast<uint32_t>(all_.size()); }
+    /// The shard of the quorum, the controller and the heartbeats (docs/adr/0132).
+    [[nodiscard]] ShardIndex control() const { return ShardIndex{count_with_control() - 1}; }
     [[nodiscard]] ShardIndex owner_of(const PartitionKey& key) const {
         return broker::owner_of(key, count());
     }
     /// Identifies a call to another shard, so that a later call can cancel it. Unique in the process.
-    uint64_t next_ticket() { return ++tickets_ * count() + runtime_.shard().value(); }
+    uint64_t next_ticket() { return ++tickets_ * count_with_control() + runtime_.shard().value(); }
 
 private:
     friend class Sharded;
 
     Runtime& runtime_;
+    const uint32_t count_;
     std::vector<const ShardRouter*> all_;
     std::vector<Sharded*> objects_;
     uint64_t tickets_ = 0;

@@ -37,8 +37,8 @@ StorageEvents::StorageEvents(const Services& services, Gate& background)
                                           "Completed compactions of a partition.")),
       cleaned_bytes_(services.metrics.counter("ottla_log_cleaner_removed_bytes_total",
                                               "Bytes that completed compactions removed.")),
-      cleaning_failures_(services.metrics.counter("ottla_log_cleaner_failures_total",
-                                                  "Compactions that failed.")),
+      cleaning_failures_(
+          services.metrics.counter("ottla_log_cleaner_failures_total", "Compactions that failed.")),
       uncleanable_logs_(services.metrics.gauge("ottla_log_cleaner_uncleanable_partitions",
                                                "Partitions whose last compaction failed.")) {}
 
@@ -124,7 +124,7 @@ void StorageEvents::cleaning_failed(const std::string& what) {
 Task<> StorageEvents::spread_failure(std::string log_dir, Error why) {
     const Gate::Pass inside = background_.enter();
     if (!inside) co_return;
-    for (uint32_t index = 0; index < router().count(); ++index) {
+    for (uint32_t index = 0; index < router().count_with_control(); ++index) {
         auto work = [log_dir, why](StorageEvents& there) {
             return there.take_offline(log_dir, why);
         };
@@ -134,8 +134,8 @@ Task<> StorageEvents::spread_failure(std::string log_dir, Error why) {
 }
 
 Task<Status> StorageEvents::take_offline(std::string log_dir, Error why) {
-    store_.take_offline(log_dir, why);
-    if (runtime().shard() == ShardIndex{0}) watcher_->directory_lost(log_dir, why);
+    if (runtime().shard().value() < router().count()) store_.take_offline(log_dir, why);
+    if (runtime().shard() == router().control()) watcher_->directory_lost(log_dir, why);
     co_return Status();
 }
 

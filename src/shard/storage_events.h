@@ -13,7 +13,7 @@
 
 namespace ottla::broker {
 
-/// Called on shard 0 when a log directory of this node is offline, perhaps more than once.
+/// Called on the control shard when a log directory of this node is offline, perhaps more than once.
 class DirectoryWatcher {
 public:
     virtual void directory_lost(const std::string& log_dir, const Error& why) = 0;

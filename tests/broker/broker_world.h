@@ -100,7 +100,7 @@ protected:
     Status start() {
         server_.start([this](sim::Process& process) {
             auto program = std::make_unique<BrokerProgram>();
-            auto made = make_broker({settings_, process.all_ports(), log_, {}});
+            auto made = make_broker({settings_, process.broker_ports(), log_, {}});
             CHECK(made.has_value(), "the settings are fine");
             program->broker = *std::move(made);
             return program;

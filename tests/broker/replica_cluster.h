@@ -62,7 +62,7 @@ public:
             frontends.push_back(&node::add_features(*all_.back()).frontend);
         }
         for (broker::Shard* const shard : all_) shard->join(all_, *this, *this);
-        partitions_ = std::make_unique<node::PartitionManager>(facts_, all_, log);
+        partitions_ = std::make_unique<node::PartitionManager>(facts_, *all_.front(), log);
         server_ = std::make_unique<server::Server>(*frontends.front());
     }
     ~BareBroker() override { metadata_.leave(*this); }

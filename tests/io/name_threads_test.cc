@@ -36,7 +36,7 @@ protected:
     }
 
     Shards shards_;
-    RuntimeLoop loop_{ShardIndex{0}, shards_, RuntimeLoop::Clock::now(), 1};
+    RuntimeLoop loop_{ShardIndex{0}, shards_, 1, RuntimeLoop::Clock::now(), 1};
     IoHome completions_{loop_};
     std::shared_ptr<Server> server_ = std::make_shared<Server>();
     std::optional<NameThreads> names_;

@@ -440,7 +440,7 @@ TEST_F(BrokerTest, TheOlderNameOfTheNodeIdIsHeldAgainstTheNewOne) {
         Settings settings = settings_;
         if (!older.empty()) (void)settings.set("broker.id", older, Settings::Source::file);
         if (!newer.empty()) (void)settings.set("node.id", newer, Settings::Source::file);
-        return make_broker({settings, server_.all_ports(), log_, {}});
+        return make_broker({settings, server_.broker_ports(), log_, {}});
     };
     const auto refused = with_ids("2", "1");
     ASSERT_FALSE(refused);
@@ -458,7 +458,7 @@ TEST_F(BrokerTest, ASecondProcessOnTheDirectorySaysSo) {
     Settings settings = settings_;
     ASSERT_TRUE(settings.set("listeners", "PLAINTEXT://:9093", Settings::Source::command_line));
     {
-        const auto other = make_broker({settings, second.all_ports(), log_, {}});
+        const auto other = make_broker({settings, second.broker_ports(), log_, {}});
         ASSERT_TRUE(other);
         const Status refused = sim::run(world_, second.runtime(0), test::start_broker(**other));
         ASSERT_FALSE(refused);
@@ -501,7 +501,7 @@ TEST_F(BrokerTest, AKillAtAnyEventOfAStartLeavesANodeThatStarts) {
     for (uint64_t events = 1; events < 400; events += 7) {
         server_.start([this](sim::Process& process) {
             auto program = std::make_unique<test::BrokerProgram>();
-            program->broker = *make_broker({settings_, process.all_ports(), log_, {}});
+            program->broker = *make_broker({settings_, process.broker_ports(), log_, {}});
             return program;
         });
         (void)sim::try_run(world_, server_.runtime(0), test::start_broker(broker()), events);
@@ -529,7 +529,7 @@ TEST(MakeBroker, SettingsThatCannotBeHonouredAreRefusedByName) {
     for (const auto& [name, value] : cases) {
         Settings settings;
         ASSERT_TRUE(settings.set(name, value, Settings::Source::file)) << name;
-        const auto made = make_broker({settings, process.all_ports(), log, {}});
+        const auto made = make_broker({settings, process.broker_ports(), log, {}});
         ASSERT_FALSE(made) << name << "=" << value;
         EXPECT_EQ(made.error().code, ErrorCode::invalid_config);
         EXPECT_FALSE(made.error().detail.empty());

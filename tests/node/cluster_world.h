@@ -68,7 +68,7 @@ protected:
         set("listeners", votes ? "PLAINTEXT://:9092,CONTROLLER://:9093" : "PLAINTEXT://:9092");
         set("min.insync.replicas", "2");
         process(machine).start([&](sim::Process& self) {
-            BrokerParts parts{own, self.all_ports(), log_, faults_};
+            BrokerParts parts{own, self.broker_ports(), log_, faults_};
             parts.host_name = host(machine);
             auto program = std::make_unique<BrokerProgram>();
             program->broker = make_broker(std::move(parts)).value();

@@ -6,6 +6,7 @@
 #include "protocol/api_versions.h"
 #include "protocol/describe_quorum.h"
 #include "protocol/frame.h"
+#include "server/controller_server.h"
 #include "tests/base/manual_runtime.h"
 #include "tests/server/served_shard.h"
 
@@ -219,8 +220,14 @@ class CrowdedControllerListenerTest : public ServedShardTest {
 protected:
     using Streams = std::vector<std::unique_ptr<Stream>>;
 
+    void TearDown() override {
+        bench_.process.kill();
+        controllers_.reset();
+        ServedShardTest::TearDown();
+    }
     void serve() {
-        const auto bound = bench_.run(server_->serve_controllers(office_, {{"CONTROLLER", "", 0}}));
+        controllers_.emplace(*frontend_, office_);
+        const auto bound = bench_.run(controllers_->serve({{"CONTROLLER", "", 0}}));
         ASSERT_TRUE(bound) << bound.error().detail;
         at_ = {"machine", bound->front().endpoint.port};
     }
@@ -244,6 +251,7 @@ protected:
     }
 
     EmptyOffice office_;
+    std::optional<ControllerServer> controllers_;
     Endpoint at_;
 };
 

@@ -22,7 +22,7 @@ protected:
         all_[0] = shard_.get();
         shard_->join(all_, controller_, controller_);
         server_ = std::make_unique<Server>(*frontend_);
-        partitions_ = std::make_unique<node::PartitionManager>(facts_, all_, log_);
+        partitions_ = std::make_unique<node::PartitionManager>(facts_, *shard_, log_);
         const Status opened = bench_.run(open_store());
         ASSERT_TRUE(opened) << opened.error().detail;
         add_topic();

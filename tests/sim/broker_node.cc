@@ -18,7 +18,7 @@ public:
     BrokerProgram(ClusterWorld& world, Process& process, BrokerNode& node)
         : world_(world), process_(process) {
         BrokerParts parts{.settings = world.settings_of(node),
-                          .shards = process.all_ports(),
+                          .shards = process.broker_ports(),
                           .log = node,
                           .faults = world.options.bugs};
         // The console samples the traffic on a timer, which would only add events to every run.

@@ -26,7 +26,7 @@ void Process::start(Factory factory, uint32_t shard_count) {
     now_->boot_offset = std::chrono::milliseconds(static_cast<int64_t>(offset));
     all_shards_.push_back(std::make_unique<Shards>());
     shards_ = all_shards_.back().get();
-    for (uint32_t i = 0; i < shard_count_; ++i) {
+    for (uint32_t i = 0; i <= shard_count_; ++i) {  // The last is the control shard.
         now_->shards.push_back(std::make_unique<SimRuntime>(*now_, i, shard_count_));
         SimRuntime& runtime = *now_->shards.back();
         shards_->files.push_back(std::make_unique<SimFileSystem>(runtime, machine_.disk(), id_));
@@ -72,6 +72,12 @@ Ports Process::ports(uint32_t shard) {
 std::vector<Ports> Process::all_ports() {
     std::vector<Ports> all;
     for (uint32_t i = 0; i < shard_count_; ++i) all.push_back(ports(i));
+    return all;
+}
+
+std::vector<Ports> Process::broker_ports() {
+    std::vector<Ports> all = all_ports();
+    all.push_back(ports(shard_count_));
     return all;
 }
 

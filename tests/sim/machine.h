@@ -55,6 +55,8 @@ public:
     [[nodiscard]] Machine& machine() const { return machine_; }
     Ports ports(uint32_t shard);
     std::vector<Ports> all_ports();
+    /// Those and the control shard's.
+    std::vector<Ports> broker_ports();
     SimRuntime& runtime(uint32_t shard);
     [[nodiscard]] Program* program() const { return program_.get(); }
 

@@ -22,7 +22,7 @@ Incarnation::~Incarnation() = default;
 
 SimRuntime::SimRuntime(Incarnation& home, uint32_t shard, uint32_t shard_count)
     : home_(home), shard_(shard), shard_count_(shard_count) {
-    for (uint32_t i = 0; i < shard_count; ++i) inbox_.emplace_back();
+    for (uint32_t i = 0; i <= shard_count; ++i) inbox_.emplace_back();
 }
 
 SimRuntime::~SimRuntime() { destroy_roots(); }
@@ -43,6 +43,20 @@ void SimRuntime::start_timer(Op& op, Instant deadline) {
     const Duration due = std::max(deadline.since_start - home_.boot_offset, home_.world.now());
     const Duration ticks = (due + kMillisecond - Duration{1}) / kMillisecond * kMillisecond;
     home_.world.schedule_op(due == home_.world.now() ? due : ticks, EventKind::timer, *this, op);
+}
+
+/// The result arrives up to two milliseconds later, so that other work runs in between.
+void SimRuntime::start_work(WorkOp& op) {
+    if (home_.dead) return;
+    op.perform();
+    op.mark_ready();
+    const std::chrono::microseconds took(static_cast<int64_t>(home_.random.between(0, 2000)));
+    home_.world.schedule_op(home_.world.now() + took, EventKind::ready, *this, op);
+}
+
+void SimRuntime::set_hung(bool is_hung) {
+    is_hung_ = is_hung;
+    if (!is_paused()) release_held();
 }
 
 void SimRuntime::cancel(Op& op) noexcept {
@@ -102,7 +116,7 @@ void SimRuntime::schedule_delivery(SimRuntime& target) {
 
 void SimRuntime::deliver(uint32_t from) {
     if (home_.dead || inbox_[from].empty()) return;
-    if (home_.paused) {
+    if (is_paused()) {
         held_messages_.push_back(from);
         return;
     }

@@ -55,12 +55,15 @@ public:
     void start_timer(Op& op, Instant deadline) override;
     void submit(ShardIndex target, Message& message) override;
     void submit_lazily(ShardIndex target, Message& message) override;
+    void start_work(WorkOp& op) override;
     void cancel(Op& op) noexcept override;
+    /// Stops or resumes this shard alone.
+    void set_hung(bool is_hung);
 
     [[nodiscard]] World& world() const { return home_.world; }
     [[nodiscard]] Incarnation& incarnation() const { return home_; }
     [[nodiscard]] bool is_dead() const { return home_.dead; }
-    [[nodiscard]] bool is_paused() const { return home_.paused; }
+    [[nodiscard]] bool is_paused() const { return home_.paused || is_hung_; }
     [[nodiscard]] uint64_t trace_id() const { return home_.process_id * 16 + shard_.value(); }
     /// For the World: the op's turn has come.
     void finish(Op& op);
@@ -84,6 +87,7 @@ private:
     /// One for each message in `inbox_` whose delivery is not scheduled yet.
     std::vector<SimRuntime*> lazy_senders_;
     uint64_t lazy_messages_ = 0;
+    bool is_hung_ = false;
 };
 
 }  // namespace ottla::sim

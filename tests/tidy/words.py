@@ -29,7 +29,8 @@ BANNED = [
     (r"\bstd\s*::\s*atomic\w*\b",
      _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics"),
      "shards share nothing: no atomics outside src/io, buffer counts and metrics"),
-    (r"\bthread_local\b", ("src/base/allocation_cache", "src/io/", "tests/io/"), "pass the object instead"),
+    (r"\bthread_local\b", ("include/ottla/activity.h", "src/base/allocation_cache", "src/io/", "tests/io/"),
+     "pass the object instead"),
     (r"\b(secure_)?getenv\s*\(", _SHELL + ("tests/raft/",), "configuration is read in src/app and passed down"),
     (r"(?<![\w.>:])(?:::)?\s*\b(pread|pwrite|preadv2?|pwritev2?|fsync|fdatasync|ftruncate|fallocate|mmap|munmap|"
      r"epoll_\w+|socket|recvmsg|sendmsg|sendfile|syscall|ioctl|fcntl)\s*\(", _SHELL,

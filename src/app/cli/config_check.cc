@@ -95,9 +95,11 @@ std::map<std::string, std::string> take_invalid(Entries& entries) {
 /// The checks of listeners, quorum, key stores and plugins that a node makes before it starts.
 Status check_node(const Settings& settings, Logger& log) {
     adopt_krb5_conf();
-    io::Backend backend({.shards = 1});
-    BrokerParts parts{
-        .settings = settings, .shards = {backend.ports(ShardIndex{0})}, .log = log, .faults = {}};
+    io::Backend backend({.shards = 1, .is_broker = true});
+    BrokerParts parts{.settings = settings,
+                      .shards = {backend.ports(ShardIndex{0}), backend.ports(ShardIndex{1})},
+                      .log = log,
+                      .faults = {}};
     parts.host_name = machine_name(settings.list(setting::kControllerQuorumBootstrapServers));
     for (const std::string& name : broker::key_files(settings)) {
         if (auto content = read_text_file(name)) parts.key_files.emplace(name, *std::move(content));

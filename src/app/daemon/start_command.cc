@@ -155,7 +155,7 @@ int start_command(Arguments arguments) {
     const Status limited = limit_open_files(configured->settings);
     if (!limited) return fail_start(limited.error(), configured->settings, *log);
     const uint32_t shards = shard_count(configured->settings);
-    io::BackendOptions options{.shards = shards};
+    io::BackendOptions options{.shards = shards, .is_broker = true};
     const uint64_t allowed = io::memory_limit();
     const int64_t asked = configured->settings.number(setting::kOttlaMemoryBytes);
     const broker::MemoryPlan plan = broker::plan_memory(asked, allowed, shards);
@@ -173,7 +173,7 @@ int start_command(Arguments arguments) {
         if (content) parts.key_files.emplace(name, *std::move(content));
     }
     parts.key_renewal = &backend;
-    for (uint32_t i = 0; i < shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
+    for (uint32_t i = 0; i <= shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
     parts.external_auth = &backend.external_auth();
     auto broker = make_broker(std::move(parts));
     if (!broker) return fail_start(broker.error(), configured->settings, *log);

@@ -53,6 +53,9 @@ constexpr Setting kProcessRows[] = {
      "The maximum number of open files and connections; 0 uses the hard limit (ulimit -Hn). "
      "Segment files get 256 plus half of what exceeds 4096, and the least recently used are "
      "closed. A limit of 4096 allows more than 3000 connections."},
+    {kOttlaShardTimeoutMs, int32, "5000", "0..", kStatic,
+     "If a shard does not respond for this long, a broker that shares an ISR with another asks to "
+     "be fenced until it does. 0 disables the check."},
     {kOttlaShards, int32, "0", "0..64", kStatic,
      "The number of threads that own partitions and connections; 0 means one per core that the CPU "
      "affinity and the cgroup quota allow, at most 8."},

@@ -13,6 +13,7 @@ inline constexpr NumberKey kNodeId{"node.id"};
 inline constexpr FlagKey kOttlaCoreDumps{"ottla.core.dumps"};
 inline constexpr NumberKey kOttlaMemoryBytes{"ottla.memory.bytes"};
 inline constexpr NumberKey kOttlaOpenFiles{"ottla.open.files"};
+inline constexpr NumberKey kOttlaShardTimeoutMs{"ottla.shard.timeout.ms"};
 inline constexpr NumberKey kOttlaShards{"ottla.shards"};
 inline constexpr ListKey kProcessRoles{"process.roles"};
 

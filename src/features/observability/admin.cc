@@ -113,7 +113,7 @@ void Admin::add_routes(http::Router& router) {
 
 /// A shard that is stuck never answers, and so does this page: the probe gives up.
 Task<http::Response> Admin::live(http::Request /*request*/) {
-    for (uint32_t index = 0; index < router_.count(); ++index) {
+    for (uint32_t index = 0; index < router_.count_with_control(); ++index) {
         auto asking = monitor_.on(ShardIndex{index}, answer_at_all);
         (void)co_await std::move(asking);
     }
@@ -129,13 +129,10 @@ Task<http::Response> Admin::ready(http::Request /*request*/) {
 }
 
 Task<Health> Admin::view_health() {
-    Health health{.phase = node_view_.phase(),
-                  .active_controller = node_view_.active_controller(),
-                  .is_broker = node_.is_broker};
+    Health health = co_await node_view_.health();
+    health.is_broker = node_.is_broker;
     const metadata::Broker* const self = metadata_.image().broker(node_.id);
     health.is_fenced = self == nullptr || self->fenced || monitor_.is_withdrawn();
-    health.listeners_without_keys = node_view_.listeners_without_keys();
-    health.address_problems = node_view_.address_problems();
     auto counting = view_cluster();
     health.cluster = co_await std::move(counting);
     co_return health;
@@ -181,11 +178,12 @@ Task<std::vector<Admin::Disk>> Admin::view_disks() {
     co_return disks;
 }
 
-void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
+void Admin::add_cluster(const Health& health, Exposition& out) const {
+    const ClusterView& cluster = health.cluster;
     const auto gauge = [&out](std::string_view name, std::string_view help, int64_t value) {
         out.gauge(name, help, static_cast<double>(value));
     };
-    const BrokerId active = node_view_.active_controller();
+    const BrokerId active = health.active_controller;
     // Without a controller, failures do not reach the metadata.
     const auto current = [&](std::string_view name, std::string_view help, int64_t value) {
         out.gauge(name, help, active == kNoBroker ? std::nan("") : static_cast<double>(value));
@@ -218,7 +216,7 @@ void Admin::add_cluster(const ClusterView& cluster, Exposition& out) const {
 }
 
 Task<std::vector<ShardView>> Admin::add_node(Exposition& out) {
-    for (uint32_t index = 0; index < router_.count(); ++index) {
+    for (uint32_t index = 0; index < router_.count_with_control(); ++index) {
         out.add(monitor_.instance_on(ShardIndex{index}).metrics());
     }
     auto asking = view_health();
@@ -227,7 +225,7 @@ Task<std::vector<ShardView>> Admin::add_node(Exposition& out) {
               label("version", version()));
     out.gauge("ottla_ready", "1 while /health/ready reports that the node is ready.",
               health.why_not_ready().empty() ? 1 : 0);
-    add_cluster(health.cluster, out);
+    add_cluster(health, out);
     auto looking = view_shards();
     std::vector<ShardView> shards = co_await std::move(looking);
     add_shards(shards, out);

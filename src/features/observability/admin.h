@@ -29,9 +29,8 @@ namespace ottla::admin {
 class NodeView {
 public:
     [[nodiscard]] virtual Phase phase() const = 0;
-    [[nodiscard]] virtual BrokerId active_controller() const = 0;
-    [[nodiscard]] virtual std::vector<std::string> listeners_without_keys() const = 0;
-    [[nodiscard]] virtual std::vector<std::string> address_problems() const = 0;
+    /// With the phase, the active controller, and the problems of listeners and addresses.
+    virtual Task<Health> health() const = 0;
 
 protected:
     ~NodeView() = default;
@@ -65,7 +64,7 @@ private:
     Task<Health> view_health();
     Task<std::vector<ShardView>> view_shards();
     Task<std::vector<Disk>> view_disks();
-    void add_cluster(const ClusterView& cluster, Exposition& out) const;
+    void add_cluster(const Health& health, Exposition& out) const;
 
     Runtime& runtime_;
     FileSystem& files_;

@@ -5,6 +5,7 @@
 
 #include "base/process_stats.h"
 #include "config/node_facts.h"
+#include "ottla/log.h"
 #include "protocol/api_table.h"
 #include "server/connection_memory.h"
 #include "server/request_counters.h"
@@ -104,14 +105,22 @@ void add_api_counts(const server::ApiCounts& apis, Exposition& out) {
     }
 }
 
-void add_loop(uint32_t shard, const LoopStats& loop, Exposition& out) {
-    const std::string labels = label("shard", std::to_string(shard));
+void add_loop(const std::string& shard, const LoopStats& loop, Exposition& out) {
+    const std::string labels = label("shard", shard);
     out.counter("ottla_event_loop_busy_seconds_total", "Time that a shard worked, in seconds.",
                 seconds(loop.busy), labels);
     out.counter("ottla_event_loop_stalls_total", "Times that a shard served nothing for 100 ms.",
                 static_cast<double>(loop.stalls), labels);
     out.counter("ottla_event_loop_stall_seconds_total", "Duration of a shard's stalls, in seconds.",
                 seconds(loop.stalled), labels);
+    for (const auto& [activity, steps] : loop.long_steps) {
+        const std::string named = labels + "," + label("activity", activity);
+        out.counter("ottla_event_loop_long_steps_total", "Steps that took over 10 ms of CPU time.",
+                    static_cast<double>(steps.count), named);
+        out.gauge("ottla_event_loop_longest_step_seconds",
+                  "CPU time of the longest of these steps, in seconds.", seconds(steps.longest),
+                  named);
+    }
 }
 
 /// With the names that Prometheus' client libraries use.
@@ -134,12 +143,15 @@ void add_process(const ProcessUsage& usage, WallTime started, Exposition& out) {
 
 Task<> add_server_metrics(server::Frontend& frontend, WallTime started, Exposition& out) {
     const broker::NodeFacts& node = frontend.services().node;
-    for (uint32_t shard = 0; shard < frontend.router().count(); ++shard) {
+    for (uint32_t shard = 0; shard < frontend.router().count_with_control(); ++shard) {
         ServerSnapshot snapshot = co_await frontend.on(ShardIndex{shard}, snapshot_of);
         add_api_counts(snapshot.apis, out);
         add_denials(snapshot.apis, out);
         add_failed_logins(node, snapshot.apis, out);
-        if (snapshot.loop) add_loop(shard, *snapshot.loop, out);
+        const bool is_control = shard == frontend.router().count();
+        if (snapshot.loop)
+            add_loop(is_control ? "control" : std::to_string(shard), *snapshot.loop, out);
+        if (is_control) continue;  // It does not use the clients' budgets.
         for (const BudgetUse& budget : snapshot.budgets) {
             out.gauge("ottla_memory_used_bytes", "Memory of a budget that is in use, in bytes.",
                       static_cast<double>(budget.used), label("budget", budget.name));
@@ -150,6 +162,9 @@ Task<> add_server_metrics(server::Frontend& frontend, WallTime started, Expositi
     if (const ProcessStats* stats = process_stats(frontend.runtime())) {
         add_process(stats->process_usage(), started, out);
     }
+    out.counter("ottla_log_lines_dropped_total",
+                "Log lines dropped because standard error did not keep up.",
+                static_cast<double>(frontend.services().log.dropped_lines()));
     const std::string_view roles =
         !node.is_broker ? "controller" : (node.is_controller ? "broker,controller" : "broker");
     out.gauge("ottla_node_info", "Always 1; the labels identify this node.", 1,

@@ -20,7 +20,8 @@ Task<Result<int64_t>> ProducerIdAllocator::next() {
 Task<Result<ProducerIdAllocator::Block>> ProducerIdAllocator::allocate_block() {
     protocol::AllocateProducerIdsRequest request;
     request.broker_id = node_.id.value();
-    request.broker_epoch = controller_.broker_epoch().value();
+    const BrokerEpoch epoch = co_await controller_.broker_epoch();
+    request.broker_epoch = epoch.value();
     CO_TRY(const auto response, co_await controller_.send(request));
     if (response.error_code != 0) co_return fail(static_cast<ErrorCode>(response.error_code), {});
     co_return Block{response.producer_id_start, response.producer_id_len};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The entrance of storage/directory: start, recovery and clean stop of a log directory.
 //
-// LogDirectory: one entry of log.dirs as the process sees it, owned by shard 0. It holds `.lock`,
+// LogDirectory: one entry of log.dirs as the process sees it, owned by the control shard. It holds `.lock`,
 // knows meta.properties, replays what the journals hold that the segments lack, and writes the
 // checkpoint files.
 //

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // LogStore: the logs of one shard, over all log directories: their journals, flushers and files.
 //
-// Life: LogDirectory::open on shard 0 for every directory (lock, replay), resolve_interrupted_moves
+// Life: LogDirectory::open on the control shard for every directory (lock, replay), resolve_interrupted_moves
 // over all of them; then on every shard LogStore::open, and open_log for each found log
-// that the shard owns; then requests. Stop: close() on every shard, then LogDirectory::close on shard 0
+// that the shard owns; then requests. Stop: close() on every shard, then LogDirectory::close on the control shard
 // (checkpoints, clean-shutdown file, guard).
 //
 // Invariants: names are unique per shard; a create, roll, truncation or deletion is in the
