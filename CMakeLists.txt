@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(ottla VERSION 0.2.0 LANGUAGES CXX)
+project(ottla VERSION 0.3.0 LANGUAGES CXX)
 
 include(cmake/compiler.cmake)
 include(cmake/dependencies.cmake)
