@@ -11,7 +11,7 @@ ottla_module(app PROTOCOL COLD
         kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc)
 # The users of yaml-cpp and spdlog.
 ottla_module(app_libraries EXCEPTIONS UNOPTIMIZED
-    UNIT common/yaml.cc daemon/console_log.cc
+    UNIT common/yaml.cc daemon/console_log.cc daemon/log_queue.cc
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
 ottla_module(app_commands PROTOCOL UNOPTIMIZED
     UNIT cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc cli/audit_command.cc

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one place that includes spdlog.
 #include "app/daemon/console_log.h"
 
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <condition_variable>
@@ -12,6 +10,7 @@
 #include <thread>
 
 #include "app/daemon/log_floods.h"
+#include "app/daemon/log_queue.h"
 #include "base/java_text.h"
 #include "base/json_string.h"
 #include "base/printable.h"
@@ -22,16 +21,6 @@ namespace ottla::app {
 
 namespace {
 
-spdlog::level::level_enum level_of(LogLevel level) {
-    switch (level) {
-        case LogLevel::debug: return spdlog::level::debug;
-        case LogLevel::info: return spdlog::level::info;
-        case LogLevel::warning: return spdlog::level::warn;
-        case LogLevel::error: return spdlog::level::err;
-    }
-    return spdlog::level::err;
-}
-
 Instant now() { return {std::chrono::steady_clock::now().time_since_epoch()}; }
 
 /// By LogLevel.
@@ -40,17 +29,13 @@ constexpr std::array<std::string_view, 4> kLevelNames{"debug", "info", "warn", "
 class ConsoleLog final : public ServerLog {
 public:
     explicit ConsoleLog(const Settings& settings)
-        : log_("ottla", std::make_shared<spdlog::sinks::stderr_sink_mt>()),
-          is_json_(settings.text(setting::kOttlaLogFormat) == "json") {
+        : is_json_(settings.text(setting::kOttlaLogFormat) == "json"),
+          queue_(is_json_ ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})"
+                          : "%Y-%m-%dT%H:%M:%S.%eZ %L %v") {
         const std::string level = ascii_lower(settings.text(setting::kOttlaLogLevel));
         threshold_ =
             static_cast<LogLevel>(std::ranges::find(kLevelNames, level) - kLevelNames.begin());
-        log_.set_pattern(
-            is_json_ ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})" : "%Y-%m-%dT%H:%M:%S.%eZ %L %v",
-            spdlog::pattern_time_type::utc);
-        log_.set_level(spdlog::level::trace);  // `threshold_` decides.
-        log_.flush_on(spdlog::level::trace);
-        summing_up_ = io::start_thread("ottla-log", io::ThreadKind::bulk,
+        summing_up_ = io::start_thread("ottla-floods", io::ThreadKind::bulk,
                                        [this] { sum_up(stop_.get_token()); });
     }
     ~ConsoleLog() override {
@@ -67,11 +52,19 @@ public:
         if (admitted) put({level, *admitted});
         if (!was_any && floods_.is_any()) flood_began_.notify_one();
     }
-    void announce(std::string_view line) override { put({LogLevel::info, printable(line)}); }
+    void announce(std::string_view line) override {
+        const std::scoped_lock lock(mutex_);
+        put({LogLevel::info, printable(line)}, true);
+    }
     void conclude(std::string_view line) override {
         const std::scoped_lock lock(mutex_);
         put_all(std::exchange(floods_, {}).end());
-        announce(line);
+        put({LogLevel::info, printable(line)}, true);
+    }
+    bool flush() override { return queue_.drain(); }
+    [[nodiscard]] uint64_t dropped_lines() const override {
+        const std::scoped_lock lock(mutex_);
+        return drops_;
     }
     [[nodiscard]] LogLevel threshold() const override {
         const std::scoped_lock lock(mutex_);
@@ -83,13 +76,22 @@ public:
     }
 
 private:
-    void put(const LogFloods::Line& line) {
-        const std::string text = is_json_
-                                     ? fmt::format(R"("level":"{}","message":{})",
-                                                   kLevelNames.at(std::to_underlying(line.level)),
-                                                   json_string(line.text))
-                                     : line.text;
-        log_.log(level_of(line.level), spdlog::string_view_t(text.data(), text.size()));
+    bool push(const LogFloods::Line& line, bool is_important) {
+        if (!is_json_) return queue_.push(line.level, line.text, is_important);
+        const std::string members =
+            fmt::format(R"("level":"{}","message":{})",
+                        kLevelNames.at(std::to_underlying(line.level)), json_string(line.text));
+        return queue_.push(line.level, members, is_important);
+    }
+    void put(const LogFloods::Line& line, bool is_announcement = false) {
+        if (reported_drops_ != drops_ && queue_.has_capacity()) {
+            const uint64_t count = drops_ - std::exchange(reported_drops_, drops_);
+            push({LogLevel::warning,
+                  fmt::format("dropped {} log lines, because standard error did not keep up",
+                              count)},
+                 true);
+        }
+        if (!push(line, is_announcement || line.level == LogLevel::error)) ++drops_;
     }
     void put_all(const std::vector<LogFloods::Line>& lines) {
         for (const LogFloods::Line& line : lines) put(line);
@@ -104,12 +106,14 @@ private:
         }
     }
 
-    spdlog::logger log_;
     const bool is_json_;
+    LogQueue queue_;
     mutable std::mutex mutex_;
     std::condition_variable_any flood_began_;
     LogFloods floods_;                       ///< under mutex_
     LogLevel threshold_ = LogLevel::info;  ///< under mutex_
+    uint64_t drops_ = 0;                   ///< under mutex_
+    uint64_t reported_drops_ = 0;          ///< under mutex_
     std::stop_source stop_;
     io::Thread summing_up_;
 };

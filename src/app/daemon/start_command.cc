@@ -77,8 +77,8 @@ void warn_of_settings_without_effect(const Configured& configured, Logger& log) 
 }
 
 /// Returns the exit code. A JSON log has no lines of another format.
-int fail_start(const Error& why, const Settings& settings, Logger& log) {
-    if (settings.text(setting::kOttlaLogFormat) != "json") return complain(why);
+int fail_start(const Error& why, const Settings& settings, ServerLog& log) {
+    if (settings.text(setting::kOttlaLogFormat) != "json" && log.flush()) return complain(why);
     log.write(LogLevel::error, "failed to start: " + why.detail);
     return why.code == ErrorCode::invalid_argument ? 2 : 1;
 }
