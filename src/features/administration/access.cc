@@ -6,8 +6,10 @@
 #include "controller/acls.h"
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
+#include "ottla/workers.h"
 #include "protocol/metadata_records.h"
 #include "server/common.h"
+#include "server/long_list.h"
 
 namespace ottla::server {
 
@@ -51,7 +53,9 @@ Task<typename Request::Response> alter_acls(Context context, Request request) {
 Task<protocol::DescribeAclsResponse> handle_describe_acls(Context context,
                                                           protocol::DescribeAclsRequest request) {
     if (context.access().authorizer() != nullptr) {
-        co_return controller::describe_acls(context.image(), request);
+        const metadata::ImagePtr image = context.services().metadata.image_pointer();
+        auto describe = [&] { return controller::describe_acls(*image, request); };
+        co_return co_await run_on_worker(context.runtime(), describe);
     }
     co_return controller::refuse(
         request, {ErrorCode::security_disabled, "No Authorizer is configured on the broker"});
@@ -86,7 +90,9 @@ Task<DescribeUserScramCredentialsResponse> handle_describe_user_scram_credential
             times[user.first] = 1;
     }
     DescribeUserScramCredentialsResponse response;
+    LongList list(context, response, response.results);
     for (const auto& [user, count] : times) {
+        if (list.is_slice_over()) co_await list.end_slice();
         if (count == 1) {
             response.results.push_back(describe_user(context, user));
             continue;

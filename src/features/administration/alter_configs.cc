@@ -9,6 +9,7 @@
 #include "base/listener_settings.h"
 #include "base/printable.h"
 #include "base/settings/logs.h"
+#include "base/time_slice.h"
 #include "config/cordoned.h"
 #include "controller/refusal.h"
 #include "features/administration/administration.h"
@@ -193,7 +194,9 @@ Task<typename Request::Response> alter(AdminContext context, Request request) {
     Request rest;
     rest.validate_only = request.validate_only;
     std::vector<size_t> places;
+    TimeSlice slice(context.runtime());
     for (const auto& resource : request.resources) {
+        if (slice.is_over()) co_await slice.yield();
         auto& answer = response.responses.emplace_back();
         answer.resource_type = resource.resource_type;
         answer.resource_name = resource.resource_name;
@@ -218,10 +221,12 @@ Task<typename Request::Response> alter(AdminContext context, Request request) {
     // The controller answers in an order of its own: what it refused comes last.
     std::map<std::pair<int8_t, std::string_view>, size_t> results;
     for (size_t i = 0; answered && i < answered->responses.size(); ++i) {
+        if (slice.is_over()) co_await slice.yield();
         const auto& result = answered->responses[i];
         results.insert({{result.resource_type, result.resource_name}, i});
     }
     for (size_t i = 0; i < places.size(); ++i) {
+        if (slice.is_over()) co_await slice.yield();
         auto& answer = response.responses[places[i]];
         const auto result = results.find({answer.resource_type, answer.resource_name});
         if (!answered) {

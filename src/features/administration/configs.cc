@@ -14,6 +14,7 @@
 #include "features/administration/apis.h"
 #include "features/administration/loggers.h"
 #include "server/common.h"
+#include "server/long_list.h"
 #include "server/repeats.h"
 
 namespace ottla::server {
@@ -147,9 +148,13 @@ void describe_topic_setting(const Context& context,
     finish_config(answer, setting, request, std::move(synonyms));
 }
 
+/// By setting: its description for a topic that does not override it. A request computes each once.
+using TopicDefaults = std::map<std::string_view, ConfigAnswer>;
+
 void describe_topic(const Context& context,
                     const DescribeConfigsRequest& request,
                     const Resource& resource,
+                    TopicDefaults& defaults,
                     ResourceAnswer& answer) {
     if (!is_valid_topic_name(resource.resource_name)) {
         refuse_resource(answer, ErrorCode::invalid_topic_exception,
@@ -165,7 +170,14 @@ void describe_topic(const Context& context,
         context.image().config(metadata::ResourceType::topic, resource.resource_name);
     for (const Setting& setting : topic_settings()) {
         if (!is_wanted(resource, setting.name)) continue;
-        describe_topic_setting(context, request, setting, overrides, answer.configs.emplace_back());
+        if (overrides.contains(setting.name)) {
+            describe_topic_setting(context, request, setting, overrides,
+                                   answer.configs.emplace_back());
+            continue;
+        }
+        const auto [known, is_new] = defaults.try_emplace(setting.name);
+        if (is_new) describe_topic_setting(context, request, setting, {}, known->second);
+        answer.configs.push_back(known->second);
     }
 }
 
@@ -301,7 +313,10 @@ Task<DescribeConfigsResponse> handle_describe_configs(Context context,
     DescribeConfigsResponse response;
     Repeats<std::pair<int8_t, std::string_view>> repeats;
     size_t of_any_name = 0;
+    TopicDefaults defaults;
+    LongList list(context, response, response.results);
     for (const Resource& resource : request.resources) {
+        if (list.is_slice_over()) co_await list.end_slice();
         if (repeats.is_too_often({resource.resource_type, resource.resource_name})) continue;
         ResourceAnswer& answer = response.results.emplace_back();
         answer.resource_type = resource.resource_type;
@@ -324,7 +339,7 @@ Task<DescribeConfigsResponse> handle_describe_configs(Context context,
         }
         switch (type) {
             case metadata::ResourceType::topic:
-                describe_topic(context, request, resource, answer);
+                describe_topic(context, request, resource, defaults, answer);
                 break;
             case metadata::ResourceType::broker:
                 describe_broker(context, request, resource, answer);

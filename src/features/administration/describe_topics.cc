@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/settings/requests.h"
+#include "base/time_slice.h"
 #include "config/topic_config.h"
 #include "controller/placement.h"
 #include "features/administration/apis.h"
@@ -129,7 +130,9 @@ Task<DescribeTopicPartitionsResponse> handle_describe_topic_partitions(
     const std::string from = request.cursor ? request.cursor->topic_name : "";
     const int32_t from_partition = request.cursor ? request.cursor->partition_index : 0;
     std::set<std::string> names;
+    TimeSlice slice(context.runtime());
     for (const auto& topic : request.topics) {
+        if (slice.is_over()) co_await slice.yield();
         if (topic.name >= from) names.insert(topic.name);
     }
     const bool lost_its_place = request.cursor && !request.topics.empty() && !names.contains(from);
@@ -152,6 +155,7 @@ Task<DescribeTopicPartitionsResponse> handle_describe_topic_partitions(
         co_return page.finish();
     }
     for (const std::string& name : names) {
+        if (slice.is_over()) co_await slice.yield();
         if (!may_see(name)) {
             if (!page.add_hidden(name)) break;
             continue;

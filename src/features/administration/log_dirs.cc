@@ -6,9 +6,11 @@
 #include <set>
 #include <tuple>
 
+#include "base/time_slice.h"
 #include "config/cordoned.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
+#include "ottla/workers.h"
 #include "server/by_owner.h"
 #include "server/common.h"
 #include "shard/requested_moves.h"
@@ -33,7 +35,9 @@ Task<std::vector<ErrorCode>> move_on_owner(broker::Administration& owner,
                                            std::vector<AlterItem> items) {
     std::vector<ErrorCode> codes;
     codes.reserve(items.size());
+    TimeSlice slice(owner.runtime());
     for (const AlterItem& item : items) {
+        if (slice.is_over()) co_await slice.yield();
         const ErrorCode code = co_await owner.log_moves().alter(item.key, item.log_dir);
         codes.push_back(code);
     }
@@ -119,19 +123,19 @@ Wanted wanted_by(const DescribeLogDirsRequest& request) {
     return wanted;
 }
 
-void describe_logs(DirectoryPicture& picture,
-                   const Wanted& wanted,
-                   DescribeLogDirsResponse::DescribeLogDirsResult& result) {
-    std::ranges::sort(picture.logs, {},
+auto describe_logs(std::vector<storage::LogUse> logs, const Wanted& wanted) {
+    decltype(DescribeLogDirsResponse::DescribeLogDirsResult::topics) topics;
+    std::ranges::sort(logs, {},
                       [](const storage::LogUse& log) { return std::tie(log.name, log.is_copy); });
-    for (const storage::LogUse& log : picture.logs) {
+    for (const storage::LogUse& log : logs) {
         if (wanted && !wanted->contains(log.name)) continue;
-        if (result.topics.empty() || result.topics.back().name != log.name.topic) {
-            result.topics.emplace_back().name = log.name.topic;
+        if (topics.empty() || topics.back().name != log.name.topic) {
+            topics.emplace_back().name = log.name.topic;
         }
-        result.topics.back().partitions.push_back(
+        topics.back().partitions.push_back(
             {log.name.partition.value(), static_cast<int64_t>(log.bytes), log.lag, log.is_copy});
     }
+    return topics;
 }
 
 }  // namespace
@@ -151,7 +155,8 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
                                                        DescribeLogDirsRequest request) {
     constexpr int16_t kWithSpace = 4;
     DescribeLogDirsResponse response;
-    const Wanted wanted = wanted_by(request);
+    auto collect = [&request] { return wanted_by(request); };
+    const Wanted wanted = co_await run_on_worker(context.runtime(), collect);
     std::map<std::string, DirectoryPicture> all = co_await picture_of_all(context);
     for (auto& [path, picture] : all) {
         DescribeLogDirsResponse::DescribeLogDirsResult result;
@@ -162,7 +167,8 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
             response.results.push_back(std::move(result));
             continue;
         }
-        describe_logs(picture, wanted, result);
+        auto describe = [&] { return describe_logs(std::move(picture.logs), wanted); };
+        result.topics = co_await run_on_worker(context.runtime(), describe);
         if (context.version() >= kWithSpace) {
             const auto space = co_await context.services().ports.files.space(path);
             if (space && space->size != 0) {

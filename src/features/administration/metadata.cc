@@ -6,6 +6,7 @@
 #include "features/administration/apis.h"
 #include "features/administration/failover.h"
 #include "server/common.h"
+#include "server/long_list.h"
 #include "shard/topic_creator.h"
 
 namespace ottla::server {
@@ -29,6 +30,7 @@ bool wants_all_topics(int16_t version, const MetadataRequest& request) {
 }
 
 PartitionAnswer describe(const Context& context,
+                         const metadata::MetadataImage& image,
                          PartitionIndex index,
                          const metadata::Partition& partition) {
     PartitionAnswer answer;
@@ -37,9 +39,9 @@ PartitionAnswer describe(const Context& context,
     answer.leader_epoch = partition.leader_epoch.value();
     answer.replica_nodes = numbers(partition.replicas);
     answer.isr_nodes = numbers(partition.isr);
-    answer.offline_replicas = controller::offline_replicas(context.image(), partition);
-    const metadata::Broker* leader = context.image().broker(partition.leader);
-    const bool alive = leader != nullptr && context.image().is_alive(partition.leader);
+    answer.offline_replicas = controller::offline_replicas(image, partition);
+    const metadata::Broker* leader = image.broker(partition.leader);
+    const bool alive = leader != nullptr && image.is_alive(partition.leader);
     if (!alive) {
         answer.error_code = to_wire(ErrorCode::leader_not_available);
         answer.leader_id = kNoBroker.value();
@@ -73,13 +75,16 @@ bool may_create(const Context& context, std::string_view topic) {
            context.may(security::Operation::create, security::ResourceType::topic, topic);
 }
 
-TopicAnswer describe(const Context& context, const metadata::Topic& topic, bool with_operations) {
+TopicAnswer describe(const Context& context,
+                     const metadata::MetadataImage& image,
+                     const metadata::Topic& topic,
+                     bool with_operations) {
     TopicAnswer answer;
     answer.name = topic.name;
     answer.topic_id = topic.id;
     answer.is_internal = broker::is_internal_topic(topic.name);
     for (const auto& [index, partition] : topic.partitions) {
-        answer.partitions.push_back(describe(context, index, *partition));
+        answer.partitions.push_back(describe(context, image, index, *partition));
     }
     if (with_operations) {
         answer.topic_authorized_operations =
@@ -117,13 +122,14 @@ TopicAnswer missing_by_name(const Context& context,
 }
 
 TopicAnswer find_topic(const Context& context,
+                       const metadata::MetadataImage& image,
                        const MetadataRequest& request,
                        const MetadataRequest::MetadataRequestTopic& wanted) {
     const bool with_operations = request.include_topic_authorized_operations;
     if (!wanted.topic_id.is_zero()) {
-        const metadata::TopicPtr topic = context.image().topic(wanted.topic_id);
+        const metadata::TopicPtr topic = image.topic(wanted.topic_id);
         if (topic && !may_see_topic(context, topic->name)) return hidden({}, wanted.topic_id);
-        if (topic) return describe(context, *topic, with_operations);
+        if (topic) return describe(context, image, *topic, with_operations);
         TopicAnswer answer;
         answer.topic_id = wanted.topic_id;
         answer.error_code = to_wire(ErrorCode::unknown_topic_id);
@@ -131,8 +137,8 @@ TopicAnswer find_topic(const Context& context,
     }
     const std::string name = wanted.name.value_or("");
     if (!may_see_topic(context, name)) return hidden(name, {});
-    const metadata::TopicPtr topic = context.image().topic(name);
-    if (topic) return describe(context, *topic, with_operations);
+    const metadata::TopicPtr topic = image.topic(name);
+    if (topic) return describe(context, image, *topic, with_operations);
     return missing_by_name(context, request, name);
 }
 
@@ -158,7 +164,11 @@ MetadataResponse refuse_all(const MetadataRequest& request) {
 
 /// Kafka says that a topic which the request creates is unknown (trap 18). Some consumers do not ask
 /// again, and are left without partitions.
-Task<> describe_created(Context context, std::vector<TopicAnswer>& answers, bool with_operations) {
+/// Returns the image that the topics then show.
+Task<metadata::ImagePtr> describe_created(Context context,
+                                          metadata::ImagePtr image,
+                                          std::vector<TopicAnswer>& answers,
+                                          bool with_operations) {
     const auto is_missing = [](const TopicAnswer& answer) {
         return answer.error_code == to_wire(ErrorCode::unknown_topic_or_partition);
     };
@@ -166,15 +176,19 @@ Task<> describe_created(Context context, std::vector<TopicAnswer>& answers, bool
     for (const TopicAnswer& answer : answers) {
         if (is_missing(answer) && !answer.is_internal) names.push_back(*answer.name);
     }
-    if (names.empty()) co_return;
+    if (names.empty()) co_return image;
     (void)co_await context.services().topic_creator.wait_for(std::move(names));
     // The other topics too, so that the whole response shows one image.
+    image = context.services().metadata.image_pointer();
+    TimeSlice slice(context.runtime());
     for (TopicAnswer& answer : answers) {
+        if (slice.is_over()) co_await slice.yield();
         if (answer.error_code != 0 && !is_missing(answer)) continue;
-        const metadata::TopicPtr topic = is_missing(answer) ? context.image().topic(*answer.name)
-                                                            : context.image().topic(answer.topic_id);
-        if (topic) answer = describe(context, *topic, with_operations);
+        const metadata::TopicPtr topic =
+            is_missing(answer) ? image->topic(*answer.name) : image->topic(answer.topic_id);
+        if (topic) answer = describe(context, *image, *topic, with_operations);
     }
+    co_return image;
 }
 
 }  // namespace
@@ -184,26 +198,31 @@ Task<MetadataResponse> handle_metadata(AdminContext context, MetadataRequest req
     if (asks_too_much(version, request)) co_return refuse_all(request);
     const std::vector<BrokerId> just_lost = co_await wait_for_election(context);
     MetadataResponse response;
+    metadata::ImagePtr image = context.services().metadata.image_pointer();
     if (wants_all_topics(version, request)) {
-        for (const auto& [name, topic] : context.image().topics) {
+        LongList list(context, response, response.topics);
+        for (const auto& [name, topic] : image->topics) {
+            if (list.is_slice_over()) co_await list.end_slice();
             if (!may_see_topic(context, name, Audited::never)) continue;
             response.topics.push_back(
-                describe(context, *topic, request.include_topic_authorized_operations));
+                describe(context, *image, *topic, request.include_topic_authorized_operations));
         }
     } else {
         // Once each: else a small request could ask for an answer of any size.
         std::set<std::pair<Uuid, std::string>> seen;
+        TimeSlice slice(context.runtime());
         for (const auto& wanted : *request.topics) {
+            if (slice.is_over()) co_await slice.yield();
             const std::string name = wanted.topic_id.is_zero() ? wanted.name.value_or("") : "";
             if (!seen.emplace(wanted.topic_id, name).second) continue;
-            response.topics.push_back(find_topic(context, request, wanted));
+            response.topics.push_back(find_topic(context, *image, request, wanted));
         }
         if (allows_creation(context, request)) {
-            co_await describe_created(context, response.topics,
-                                      request.include_topic_authorized_operations);
+            image = co_await describe_created(context, image, response.topics,
+                                              request.include_topic_authorized_operations);
         }
     }
-    for (const auto& [id, broker] : context.image().brokers) {
+    for (const auto& [id, broker] : image->brokers) {
         if (broker->fenced && std::ranges::count(just_lost, id) == 0) continue;
         const auto endpoint = endpoint_for(context, *broker);
         if (!endpoint) continue;

@@ -8,6 +8,7 @@
 #include "controller/refusal.h"
 #include "features/administration/apis.h"
 #include "server/common.h"
+#include "server/long_list.h"
 
 namespace ottla::server {
 
@@ -53,35 +54,30 @@ void log_deletions(const Context& context, const protocol::DeleteTopicsResponse&
                 fmt::format("deleted topic {1}, requested by {0}", client_of(context), topics));
 }
 
-void log_creations(const Context& context, const protocol::CreateTopicsResponse& response) {
-    for (const auto& result : response.topics) {
-        if (result.error_code != 0) continue;
-        // Responses before version 5 do not have the size.
-        const metadata::TopicPtr topic = context.image().topic(result.name);
-        const metadata::Partition* const first =
-            topic ? topic->partition(PartitionIndex{0}) : nullptr;
-        const std::string size =
-            first == nullptr ? ""
-                             : fmt::format(" with {} partition(s) and replication factor {}",
-                                           topic->partitions.size(), first->replicas.size());
-        context.log(LogLevel::info, fmt::format("created topic {}{}, requested by {}",
-                                                quoted(result.name), size, client_of(context)));
-    }
+using CreatedTopic = protocol::CreateTopicsResponse::CreatableTopicResult;
+
+void log_creation(const Context& context, const CreatedTopic& result) {
+    // Responses before version 5 do not have the size.
+    const metadata::TopicPtr topic = context.image().topic(result.name);
+    const metadata::Partition* const first = topic ? topic->partition(PartitionIndex{0}) : nullptr;
+    const std::string size = first == nullptr
+                                 ? ""
+                                 : fmt::format(" with {} partition(s) and replication factor {}",
+                                               topic->partitions.size(), first->replicas.size());
+    context.log(LogLevel::info, fmt::format("created topic {}{}, requested by {}",
+                                            quoted(result.name), size, client_of(context)));
 }
 
 /// Trap 23: what a new topic is like is told to who may see its settings.
-void hide_details(const Context& context, protocol::CreateTopicsResponse& response) {
-    for (auto& result : response.topics) {
-        const bool may_see =
-            context.may(security::Operation::describe_configs, security::ResourceType::topic,
-                        result.name, Audited::never);
-        if (!result.configs) result.configs.emplace();
-        if (result.error_code != 0 || may_see) continue;
-        result.topic_config_error_code = to_wire(ErrorCode::topic_authorization_failed);
-        result.num_partitions = -1;
-        result.replication_factor = -1;
-        result.configs->clear();
-    }
+void hide_details(const Context& context, CreatedTopic& result) {
+    const bool may_see = context.may(security::Operation::describe_configs,
+                                     security::ResourceType::topic, result.name, Audited::never);
+    if (!result.configs) result.configs.emplace();
+    if (result.error_code != 0 || may_see) return;
+    result.topic_config_error_code = to_wire(ErrorCode::topic_authorization_failed);
+    result.num_partitions = -1;
+    result.replication_factor = -1;
+    result.configs->clear();
 }
 
 }  // namespace
@@ -89,12 +85,18 @@ void hide_details(const Context& context, protocol::CreateTopicsResponse& respon
 Task<protocol::CreateTopicsResponse> handle_create_topics(Context context,
                                                           protocol::CreateTopicsRequest request) {
     auto creating = context.ask_controller(request);
-    const auto answer = co_await std::move(creating);
+    auto answer = co_await std::move(creating);
     protocol::CreateTopicsResponse response =
-        answer ? *answer : controller::refuse(request, answer.error());
-    if (!request.validate_only) log_creations(context, response);
-    hide_details(context, response);
+        answer ? *std::move(answer) : controller::refuse(request, answer.error());
     log_refusals(context, "create topic", response.topics);
+    std::vector<CreatedTopic> results = std::exchange(response.topics, {});
+    LongList list(context, response, response.topics);
+    for (CreatedTopic& result : results) {
+        if (list.is_slice_over()) co_await list.end_slice();
+        if (!request.validate_only && result.error_code == 0) log_creation(context, result);
+        hide_details(context, result);
+        response.topics.push_back(std::move(result));
+    }
     co_return response;
 }
 
@@ -108,9 +110,9 @@ Task<protocol::DeleteTopicsResponse> handle_delete_topics(Context context,
                                                "(delete.topic.enable=false)."});
     }
     auto deleting = context.ask_controller(request);
-    const auto answer = co_await std::move(deleting);
+    auto answer = co_await std::move(deleting);
     protocol::DeleteTopicsResponse response =
-        answer ? *answer : controller::refuse(request, answer.error());
+        answer ? *std::move(answer) : controller::refuse(request, answer.error());
     log_refusals(context, "delete topic", response.responses);
     log_deletions(context, response);
     co_return response;
