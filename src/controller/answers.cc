@@ -70,7 +70,7 @@ Decision<protocol::BrokerHeartbeatResponse> decide_one(
     const BrokerId id{request.broker_id};
     const BrokerEpoch epoch{request.broker_epoch};
     // On the wire it is the last offset that the broker acts on, not the one behind.
-    const Offset applied = Offset{request.current_metadata_offset} + 1;
+    const Offset applied = Offset{std::min(request.current_metadata_offset, INT64_MAX - 1)} + 1;
     controller.sessions().heard(id, epoch,
                                 {.applied = applied,
                                  .connected = at.asker.connected,
@@ -214,32 +214,35 @@ Result<EncodedDecision> decide_encoded(Controller& controller,
                            decision.atomic};
 }
 
+enum class RequestKind : uint8_t { from_node, administration, administration_with_sessions };
+
 struct Row {
     ApiKey key;
+    RequestKind kind;
     Result<EncodedDecision> (*decide)(Controller&, const ControllerAsk&, const Circumstances&);
 };
 
 template <class Request>
-constexpr Row row() {
-    return {Request::kApiKey, &decide_encoded<Request>};
+constexpr Row row(RequestKind kind = RequestKind::administration) {
+    return {Request::kApiKey, kind, &decide_encoded<Request>};
 }
 
 constexpr Row kRows[] = {
     row<protocol::CreateTopicsRequest>(),
     row<protocol::DeleteTopicsRequest>(),
-    row<protocol::BrokerRegistrationRequest>(),
-    row<protocol::BrokerHeartbeatRequest>(),
-    row<protocol::AlterPartitionRequest>(),
-    row<protocol::AllocateProducerIdsRequest>(),
-    row<protocol::ControllerRegistrationRequest>(),
-    row<protocol::AssignReplicasToDirsRequest>(),
-    row<protocol::UnregisterBrokerRequest>(),
+    row<protocol::BrokerRegistrationRequest>(RequestKind::from_node),
+    row<protocol::BrokerHeartbeatRequest>(RequestKind::from_node),
+    row<protocol::AlterPartitionRequest>(RequestKind::from_node),
+    row<protocol::AllocateProducerIdsRequest>(RequestKind::from_node),
+    row<protocol::ControllerRegistrationRequest>(RequestKind::from_node),
+    row<protocol::AssignReplicasToDirsRequest>(RequestKind::from_node),
+    row<protocol::UnregisterBrokerRequest>(RequestKind::administration_with_sessions),
     row<protocol::UnregisterControllerRequest>(),
     row<protocol::IncrementalAlterConfigsRequest>(),
     row<protocol::AlterConfigsRequest>(),
     row<protocol::CreatePartitionsRequest>(),
-    row<protocol::ElectLeadersRequest>(),
-    row<protocol::AlterPartitionReassignmentsRequest>(),
+    row<protocol::ElectLeadersRequest>(RequestKind::administration_with_sessions),
+    row<protocol::AlterPartitionReassignmentsRequest>(RequestKind::administration_with_sessions),
     row<protocol::ListPartitionReassignmentsRequest>(),
     row<protocol::UpdateFeaturesRequest>(),
     row<protocol::AlterClientQuotasRequest>(),
@@ -248,7 +251,16 @@ constexpr Row kRows[] = {
     row<protocol::AlterUserScramCredentialsRequest>(),
 };
 
+RequestKind request_kind(ApiKey key) {
+    const Row* const found = std::ranges::find(kRows, key, &Row::key);
+    return found == std::end(kRows) ? RequestKind::administration : found->kind;
+}
+
 }  // namespace
+
+bool is_from_nodes(ApiKey key) { return request_kind(key) == RequestKind::from_node; }
+
+bool uses_sessions(ApiKey key) { return request_kind(key) != RequestKind::administration; }
 
 Result<EncodedDecision> decide(Controller& controller,
                                const ControllerAsk& ask,
@@ -256,7 +268,7 @@ Result<EncodedDecision> decide(Controller& controller,
                                IdSource& ids,
                                MutationQuotas& quotas,
                                Instant now) {
-    controller.sessions().advance(now);
+    if (uses_sessions(ask.key)) controller.sessions().advance(now);
     for (const Row& one : kRows) {
         if (one.key == ask.key) {
             return one.decide(controller, ask,

@@ -28,6 +28,11 @@ struct EncodedDecision {
     bool atomic = true;
 };
 
+/// Whether only brokers and controllers send this request, for themselves.
+bool is_from_nodes(protocol::ApiKey key);
+/// If not, `decide` only reads the controller's image and settings.
+bool uses_sessions(protocol::ApiKey key);
+
 /// `next_offset`: where the first record will stand. `quotas`: what clients may change now. What a heartbeat says of
 /// its broker is kept in the controller's sessions. Errors: unsupported_version for what the controller is not asked,
 /// malformed.

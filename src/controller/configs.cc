@@ -301,9 +301,11 @@ void forget_eligible(const MetadataImage& image, MetadataRecords& records) {
             config.resource_type == static_cast<int8_t>(metadata::ResourceType::topic);
         forgotten.emplace_back(
             protocol::ClearElrRecord{of_topic ? config.resource_name : std::string()});
-        for (const auto& [name, topic] : image.topics) {
-            if (!of_topic || name == config.resource_name) restore_leaderless(*topic, forgotten);
+        if (of_topic) {
+            restore_leaderless(*image.topic(config.resource_name), forgotten);
+            continue;
         }
+        for (const auto& [name, topic] : image.topics) restore_leaderless(*topic, forgotten);
     }
     std::ranges::move(forgotten, std::back_inserter(records));
 }

@@ -81,6 +81,8 @@ public:
         Offset next_offset) const;
     [[nodiscard]] Decision<protocol::BrokerHeartbeatResponse> heartbeat(
         const protocol::BrokerHeartbeatRequest& request) const;
+    /// The broker is known to be alive, and this heartbeat needs no record.
+    [[nodiscard]] bool changes_nothing(const protocol::BrokerHeartbeatRequest& request) const;
     /// Fences one broker that was silent too long; nothing if there is none.
     [[nodiscard]] std::vector<protocol::MetadataRecord> fence_silent() const;
     /// Somebody's heartbeats are waited for: whoever holds the time has to look every BrokerSessions::kTurn.
@@ -106,6 +108,17 @@ public:
                   Offset end,
                   LeaderEpoch epoch,
                   WallTime timestamp);
+
+    /// `replay` in two steps, of which the long one changes nothing.
+    struct Transition {
+        metadata::ImagePtr image;
+        metadata::MetadataChanges changes;
+    };
+    [[nodiscard]] Result<Transition> prepare(std::span<const protocol::MetadataRecord> records,
+                                             Offset end,
+                                             LeaderEpoch epoch,
+                                             WallTime timestamp) const;
+    void adopt(const Transition& transition);
 
 private:
     using NewTopic = protocol::CreateTopicsRequest::CreatableTopic;

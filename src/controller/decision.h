@@ -15,7 +15,7 @@ template <class Response>
 struct Decision {
     std::vector<protocol::MetadataRecord> records;
     Response response;
-    /// All records in one batch, or the prefix that a crash leaves makes sense by itself.
+    /// The records take effect together (decision_batches.h). Otherwise any prefix that a crash leaves makes sense.
     bool atomic = true;
 };
 

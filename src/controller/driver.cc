@@ -8,11 +8,9 @@
 #include "base/interval.h"
 #include "base/printable.h"
 #include "base/settings/quorum.h"
-#include "base/settings/quotas.h"
 #include "base/settings/sasl.h"
 #include "base/uuid.h"
 #include "controller/broker_news.h"
-#include "controller/delegation_tokens.h"
 #include "controller/event_counters.h"
 #include "controller/feature_updates.h"
 #include "controller/permits.h"
@@ -21,29 +19,18 @@
 #include "metadata/changes.h"
 #include "metadata/features.h"
 #include "ottla/check.h"
+#include "ottla/workers.h"
 #include "raft/description.h"
 #include "raft/snapshot.h"
 
 namespace ottla::controller {
 namespace {
 
-/// Of a snapshot, before others get their turn.
-constexpr size_t kRecordsInTurn = 1000;
+constexpr size_t kRecordsPerSnapshotBatch = 1000;
+/// A few hundred records, or a few milliseconds.
+constexpr size_t kMaxInlineReplayBytes = 16UZ * 1024;
 /// How long a start asks one leader how far it is, before it looks again who leads.
 constexpr Duration kCatchUpRound = std::chrono::seconds(1);
-
-RateWindows quota_windows(const Settings& settings) {
-    return {
-        .count = settings.number(setting::kControllerQuotaWindowNum),
-        .span = std::chrono::seconds(settings.number(setting::kControllerQuotaWindowSizeSeconds))};
-}
-
-std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk& ask) {
-    if (ask.key != protocol::ApiKey::broker_heartbeat) return std::nullopt;
-    auto request = protocol::decode<protocol::BrokerHeartbeatRequest>(ask.body, ask.version);
-    if (!request) return std::nullopt;
-    return *std::move(request);
-}
 
 /// Shows the judge what is found before anything of it is changed.
 class Inspector final : public raft::LogInspector {
@@ -57,6 +44,17 @@ public:
 private:
     FoundMetadata& judge_;
 };
+
+Buffer encode_image(const raft::SnapshotHead& head, const metadata::MetadataImage& image) {
+    raft::SnapshotEncoder encoder(head);
+    std::vector<raft::VersionedRecord> some;
+    for (const protocol::MetadataRecord& record : metadata::records_of(image)) {
+        some.push_back({record, metadata::record_version(record, image.metadata_version())});
+        if (some.size() == kRecordsPerSnapshotBatch) encoder.add(std::exchange(some, {}));
+    }
+    encoder.add(some);
+    return encoder.finish();
+}
 
 Buffer standby_response(int16_t version) {
     const protocol::BrokerHeartbeatResponse standby{
@@ -73,11 +71,11 @@ ControllerDriver::ControllerDriver(Ports ports,
       options_(std::move(options)),
       listener_(listener),
       controller_(options_.cluster_id, options_.settings, options_.raft.faults),
-      quotas_(quota_windows(options_.settings)),
       access_(options_.settings),
       published_(std::make_shared<metadata::MetadataImage>()),
       delta_(*published_),
       last_snapshot_(ports.runtime.now()),
+      replayed_(ports.runtime),
       leadership_changed_(ports.runtime),
       brokers_changed_(ports.runtime),
       gate_(ports.runtime) {}
@@ -92,6 +90,8 @@ Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports por
     auto opening = raft::RaftDriver::open(ports, raft_options, *driver, &inspector);
     CO_TRY(driver->raft_, co_await std::move(opening));
     CO_TRY_STATUS(driver->found_.accept(driver->options_.bootstrap));
+    driver->proposer_.emplace(ports.runtime, driver->controller_, *driver->raft_,
+                              driver->options_.settings, raft_options.faults);
     co_return driver;
 }
 
@@ -107,7 +107,11 @@ Task<Status> ControllerDriver::start() {
         // This node may have been elected meanwhile; then it is ready when its controller is.
         if (caught_up && !raft_->is_leader()) {
             // If the snapshot has everything, the first fetch may not have come back to publish it.
-            if (begins_with_snapshot_) this->caught_up();
+            if (begins_with_snapshot_ && !is_replaying_) this->caught_up();
+            if (begins_with_snapshot_) {
+                co_await replayed_.wait();
+                continue;
+            }
             co_return Status();
         }
         if (!caught_up && caught_up.error().code == ErrorCode::not_controller) break;
@@ -157,7 +161,7 @@ Task<> ControllerDriver::take_office(raft::Proposed own) {
 Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
     CO_TRY_STATUS(co_await raft_->wait_committed(own));
     CO_TRY_STATUS(co_await abort_open_transaction());
-    controller_.load(*published_);
+    CO_TRY_STATUS(co_await proposer_->load(published_, own.epoch));
     const Instant now = ports_.runtime.now();
     controller_.sessions().advance(now);
     controller_.sessions().begin_term(*published_, raft_->raft().silent_leader());
@@ -169,34 +173,37 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
     } else {
         CO_TRY_STATUS(add_first_users(records));
     }
-    CO_TRY(const raft::Proposed levels, propose(records));
-    co_return co_await raft_->wait_committed(levels);
+    CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
+    co_return co_await raft_->wait_committed(raft_->proposed());
 }
 
 Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {
     Offset log_end = kNoOffset;
     Instant idle_since;
     while (is_active() && office_ == term) {
+        const Result<bool> has_proposed = co_await proposer_->maintain(upkeep_, term);
+        if (has_proposed ? *has_proposed : has_proposed.error().code == ErrorCode::not_controller) {
+            co_await ports_.runtime.yield();
+            continue;
+        }
+        if (!has_proposed && options_.raft.log != nullptr) {
+            options_.raft.log->write(LogLevel::error, "the controller's periodic work failed: " +
+                                                          has_proposed.error().detail);
+        }
         const Instant now = ports_.runtime.now();
-        controller_.sessions().advance(now);
-        controller_.sessions().quorum_heard(raft_->raft().majority_heard(now));
-        std::vector<protocol::MetadataRecord> records = upkeep_.next(controller_, now);
         const Offset end = raft_->raft().log_end();
         if (std::exchange(log_end, end) != end) idle_since = now;
         const std::optional<Duration> max_idle = max_idle_interval();
-        if (records.empty() && max_idle && now - idle_since >= *max_idle) {
+        if (max_idle && now - idle_since >= *max_idle) {
             idle_since = now;
-            if (committed_end_ == end) records.emplace_back(protocol::NoOpRecord{});
-        }
-        if (records.empty()) {
-            const Instant due = std::min(upkeep_.due(controller_, now),
-                                         max_idle ? idle_since + *max_idle : kNever);
-            auto news = brokers_changed_.wait();
-            (void)co_await with_deadline(ports_.runtime, news, due);
+            std::vector<protocol::MetadataRecord> no_op{protocol::NoOpRecord{}};
+            if (committed_end_ == end) (void)co_await proposer_->propose(std::move(no_op), term);
             continue;
         }
-        if (!propose(records)) co_return;
-        co_await ports_.runtime.yield();
+        const Instant due =
+            std::min(upkeep_.due(controller_, now), max_idle ? idle_since + *max_idle : kNever);
+        auto news = brokers_changed_.wait();
+        (void)co_await with_deadline(ports_.runtime, news, due);
     }
 }
 
@@ -260,7 +267,7 @@ Status ControllerDriver::add_first_users(std::vector<protocol::MetadataRecord>& 
 
 /// A leader before us died between a Begin and its End; nothing behind it would ever be seen.
 Task<Status> ControllerDriver::abort_open_transaction() {
-    if (!delta_->in_transaction()) co_return Status();
+    if (!is_in_transaction_) co_return Status();
     const raft::Raft& raft = raft_->raft();
     const std::vector<raft::VersionedRecord> abort{
         {protocol::AbortTransactionRecord{"the leader changed"}, 0}};
@@ -290,26 +297,6 @@ Uuid ControllerDriver::next_id() {
 Status ControllerDriver::require_active() const {
     if (is_active()) return {};
     return fail(ErrorCode::not_controller, "this node is not the active controller");
-}
-
-Result<raft::Proposed> ControllerDriver::propose(
-    const std::vector<protocol::MetadataRecord>& records) {
-    const WallTime now = ports_.runtime.wall_time();
-    const int16_t level = controller_.image().metadata_version();
-    for (size_t at = 0; at < records.size(); at += kMaxRecordsPerRequest) {
-        const size_t count = std::min(kMaxRecordsPerRequest, records.size() - at);
-        const std::span<const protocol::MetadataRecord> some(records.data() + at, count);
-        std::vector<raft::VersionedRecord> versioned;
-        for (const protocol::MetadataRecord& record : some) {
-            versioned.push_back({record, metadata::record_version(record, level)});
-        }
-        const raft::Raft& raft = raft_->raft();
-        TRY(const raft::Proposed here,
-            raft_->propose(raft::encode_batch(raft.log_end(), raft.epoch(), now, versioned)));
-        const Status replayed = controller_.replay(some, here.end, here.epoch, now);
-        CHECK(replayed, "what was decided can be replayed");
-    }
-    return raft_->proposed();
 }
 
 /// Who votes, and how far they are: the one question that the log answers, and not what stands in it.
@@ -368,44 +355,20 @@ Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
         if (refusal) co_return *std::move(refusal);
         CO_TRY_STATUS(require_active());
     }
-    quotas_.follow(*published_);
-    CO_TRY(EncodedDecision decision,
-           is_about_tokens(key)
-               ? decide_token(controller_, permitted.ask, next_id(), ports_.runtime.wall_time())
-               : decide(controller_, permitted.ask, raft_->raft().log_end(), *this, quotas_,
-                        ports_.runtime.now()));
-    CHECK(!decision.atomic || decision.records.size() <= kMaxRecordsPerRequest,
-          "an atomic decision fits into one batch");
-    CO_TRY(const raft::Proposed end, propose(decision.records));
-    const Status committed = co_await hold_response(permitted.ask, end);
-    if (committed) co_return permitted.complete(std::move(decision.answer));
+    Result<Buffer> response = co_await proposer_->serve(permitted.ask, *office_);
+    if (response) co_return permitted.complete(*std::move(response));
     // Without the standby's flag the broker would stop its heartbeats to this controller.
     if (!is_active() && note_heartbeat(permitted.ask)) {
         co_return standby_response(permitted.ask.version);
     }
-    // The next leader may commit it all the same.
-    const bool proposed = !decision.records.empty();
-    co_return fail(proposed ? ErrorCode::request_timed_out : committed.error().code,
-                   committed.error().detail);
-}
-
-/// Waits for the commit. A broker sends its next heartbeat only after the response, so that time is not its silence.
-Task<Status> ControllerDriver::hold_response(const ControllerAsk& ask, raft::Proposed end) {
-    const auto heartbeat = heartbeat_in(ask);
-    if (!heartbeat) co_return co_await raft_->wait_committed(end);
-    const BrokerId id{heartbeat->broker_id};
-    const BrokerEpoch epoch{heartbeat->broker_epoch};
-    controller_.sessions().hold_response(id, epoch);
-    const Status committed = co_await raft_->wait_committed(end);
-    controller_.sessions().advance(ports_.runtime.now());
-    controller_.sessions().release_response(id, epoch);
-    co_return committed;
+    co_return response;
 }
 
 // The committed log.
 
 Status ControllerDriver::load_snapshot(const raft::SnapshotId& id, const raft::Snapshot& snapshot) {
     delta_.emplace(metadata::MetadataImage{});
+    is_in_transaction_ = false;
     begins_with_snapshot_ = true;
     bootstrap_ = {};
     if (id.end == Offset{0}) {
@@ -419,36 +382,48 @@ Status ControllerDriver::load_snapshot(const raft::SnapshotId& id, const raft::S
     return {};
 }
 
-Status ControllerDriver::replay_committed(const Buffer& batch) {
-    const BatchView view{batch.span()};
-    if (!view.is_control()) {
-        TRY(const auto records, raft::decode_batch(view));
-        for (const auto& record : bootstrap_.replay_before(records)) {
-            TRY_STATUS(delta_->replay(record));
-        }
-        for (const protocol::MetadataRecord& record : records) TRY_STATUS(delta_->replay(record));
-    }
-    new_bytes_ += static_cast<int64_t>(batch.size());
-    committed_end_ = view.offset_end();
-    committed_epoch_ = view.leader_epoch();
-    committed_timestamp_ = view.max_timestamp();
+Status ControllerDriver::replay_batch(const BatchView& batch) {
+    if (batch.is_control()) return {};
+    TRY(const auto records, raft::decode_batch(batch));
+    for (const auto& record : bootstrap_.replay_before(records)) TRY_STATUS(delta_->replay(record));
+    for (const protocol::MetadataRecord& record : records) TRY_STATUS(delta_->replay(record));
     return {};
 }
 
-Status ControllerDriver::committed(std::span<const Buffer> batches) {
+Status ControllerDriver::replay_committed(std::span<const Buffer> batches) {
+    for (const Buffer& batch : batches) {
+        const BatchView view{batch.span()};
+        const Status done = replay_batch(view);
+        if (done) continue;
+        return fail(done.error().code,
+                    fmt::format("metadata log, batch at offset {}: {}", view.base_offset().value(),
+                                done.error().detail));
+    }
+    return {};
+}
+
+Task<Status> ControllerDriver::committed(std::span<const Buffer> batches) {
     if (options_.raft.witness != nullptr) {
         options_.raft.witness->metadata_committed(options_.raft.self.id, batches);
     }
-    for (const Buffer& batch : batches) {
-        const Status done = replay_committed(batch);
-        if (!done) {
-            return fail(
-                done.error().code,
-                fmt::format("metadata log, batch at offset {}: {}",
-                            BatchView{batch.span()}.base_offset().value(), done.error().detail));
-        }
-    }
-    return {};
+    size_t bytes = 0;
+    for (const Buffer& batch : batches) bytes += batch.size();
+    // The end of a transaction applies all of its records.
+    const bool is_long = bytes > kMaxInlineReplayBytes || is_in_transaction_ ||
+                         options_.raft.faults.small_metadata_batches;
+    auto replay = [this, batches] { return replay_committed(batches); };
+    is_replaying_ = true;
+    const Status replayed = co_await run_on_worker(ports_.runtime, replay, is_long);
+    is_replaying_ = false;
+    replayed_.notify_all();
+    CO_TRY_STATUS(replayed);
+    const BatchView last{batches.back().span()};
+    is_in_transaction_ = delta_->in_transaction();
+    new_bytes_ += static_cast<int64_t>(bytes);
+    committed_end_ = last.offset_end();
+    committed_epoch_ = last.leader_epoch();
+    committed_timestamp_ = last.max_timestamp();
+    co_return Status();
 }
 
 void ControllerDriver::caught_up() {
@@ -480,7 +455,7 @@ void ControllerDriver::tell_of_brokers(const metadata::MetadataImage& before,
 /// the next start reads nothing twice.
 void ControllerDriver::consider_snapshot() {
     const SnapshotRule& rule = options_.snapshots;
-    if (taking_snapshot_ || new_bytes_ == 0 || delta_->in_transaction()) return;
+    if (taking_snapshot_ || new_bytes_ == 0 || is_in_transaction_) return;
     const Duration since = ports_.runtime.now() - last_snapshot_;
     const bool large = rule.bytes > 0 && new_bytes_ >= rule.bytes;
     const bool late = rule.interval > Duration{0} && since >= rule.interval;
@@ -513,17 +488,9 @@ Task<Status> ControllerDriver::store_snapshot(metadata::ImagePtr image) {
     head.kraft_version = image->kraft_version;
     const raft::VoterSet* const voters = raft_->raft().quorum().voters_before(image->end);
     if (image->kraft_version > 0 && voters != nullptr) head.voters = *voters;
-    raft::SnapshotEncoder encoder(head);
-    const std::vector<protocol::MetadataRecord> records = metadata::records_of(*image);
-    std::vector<raft::VersionedRecord> some;
-    for (const protocol::MetadataRecord& record : records) {
-        some.push_back({record, metadata::record_version(record, image->metadata_version())});
-        if (some.size() < kRecordsInTurn) continue;
-        encoder.add(std::exchange(some, {}));
-        co_await ports_.runtime.yield();
-    }
-    encoder.add(some);
-    co_return co_await raft_->store_snapshot(head.id, encoder.finish());
+    auto encode = [&] { return encode_image(head, *image); };
+    Buffer content = co_await run_on_worker(ports_.runtime, encode);
+    co_return co_await raft_->store_snapshot(head.id, std::move(content));
 }
 
 void ControllerDriver::failed(const Error& why) {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // ControllerDriver: the controller on the control shard, between handlers and the metadata log.
 //
-//   request -> decide -> encode -> raft propose -> replay     in one turn, without a wait
-//           -> wait until committed -> answer
+//   request -> authorize -> Proposer: decide, propose, wait until committed -> response
 //   committed batches -> MetadataDelta -> image -> MetadataListener
 //
 // The controller's own image runs ahead of the published one by what is proposed and not yet
@@ -31,7 +30,7 @@
 #include "controller/answers.h"
 #include "controller/bootstrap_snapshot.h"
 #include "controller/found_metadata.h"
-#include "controller/mutation_quotas.h"
+#include "controller/proposer.h"
 #include "controller/upkeep.h"
 #include "metadata/delta.h"
 #include "ottla/ports.h"
@@ -81,7 +80,7 @@ struct ControllerOptions {
     EventCounters* events = nullptr;
 };
 
-class ControllerDriver final : public raft::RaftListener, private IdSource {
+class ControllerDriver final : public raft::RaftListener {
 public:
     /// Loads the log; nothing is led or published before start(). `listener` outlives it.
     static Task<Result<std::unique_ptr<ControllerDriver>>> open(Ports ports,
@@ -99,7 +98,7 @@ public:
         return raft_->metadata_end();
     }
 
-    /// What the active controller answers. Decided at once, in the order of the calls; the answer comes
+    /// What the active controller answers. Decided in turn (proposer.h); the answer comes
     /// when everything that it depends on is committed. Errors: not_controller, and request_timed_out when
     /// this node ceased to lead before that: then nobody can tell whether it was carried out.
     Task<Result<Buffer>> answer(ControllerAsk ask);
@@ -140,14 +139,16 @@ public:
 
     // raft::RaftListener
     Status load_snapshot(const raft::SnapshotId& id, const raft::Snapshot& snapshot) override;
-    Status committed(std::span<const Buffer> batches) override;
+    Task<Status> committed(std::span<const Buffer> batches) override;
     void caught_up() override;
     void leadership_changed(const raft::Leadership& now) override;
     void failed(const Error& why) override;
 
 private:
     ControllerDriver(Ports ports, ControllerOptions options, MetadataListener& listener);
-    Status replay_committed(const Buffer& batch);
+    /// These two use only `delta_` and `bootstrap_`, and may run on a worker thread.
+    Status replay_committed(std::span<const Buffer> batches);
+    Status replay_batch(const BatchView& batch);
     void tell_of_brokers(const metadata::MetadataImage& before,
                          const metadata::MetadataChanges& changes) const;
     void consider_snapshot();
@@ -159,22 +160,19 @@ private:
     Task<> look_after_brokers(LeaderEpoch term);
     [[nodiscard]] std::optional<Duration> max_idle_interval() const;
     bool note_heartbeat(const ControllerAsk& ask);
-    Task<Status> hold_response(const ControllerAsk& ask, raft::Proposed end);
     Status add_first_users(std::vector<protocol::MetadataRecord>& records);
     [[nodiscard]] Result<Buffer> describe_quorum(const ControllerAsk& ask) const;
     /// The refusal, if an update of features wants more than the quorum can.
     Task<Result<std::optional<Buffer>>> raise_kraft_version(ControllerAsk ask);
-    Uuid next_id() override;
+    Uuid next_id();
     Status require_active() const;
-    /// Proposes records in as few batches as may be and replays them; what to wait for.
-    Result<raft::Proposed> propose(const std::vector<protocol::MetadataRecord>& records);
 
     Ports ports_;
     ControllerOptions options_;
     MetadataListener& listener_;
     std::unique_ptr<raft::RaftDriver> raft_;
     Controller controller_;
-    MutationQuotas quotas_;
+    std::optional<Proposer> proposer_;
     Upkeep upkeep_;
     AccessRules access_;
     FoundMetadata found_;
@@ -182,6 +180,9 @@ private:
     metadata::ImagePtr published_;
     /// Committed records since published_, or since the snapshot that made it void.
     std::optional<metadata::MetadataDelta> delta_;
+    /// A worker may be changing `delta_`.
+    bool is_replaying_ = false;
+    bool is_in_transaction_ = false;
     bool begins_with_snapshot_ = false;
     Offset committed_end_{0};
     LeaderEpoch committed_epoch_{0};
@@ -193,6 +194,7 @@ private:
     /// The epoch in which this controller is active, as far as this node still leads it.
     std::optional<LeaderEpoch> office_;
     std::optional<Error> failure_;
+    Event replayed_;
     Event leadership_changed_;
     /// Something that the upkeep may have to do with.
     Event brokers_changed_;

@@ -124,6 +124,12 @@ Decision<BrokerHeartbeatResponse> Controller::heartbeat(
     return decision;
 }
 
+bool Controller::changes_nothing(const BrokerHeartbeatRequest& request) const {
+    const auto known = registered(request.broker_id, request.broker_epoch);
+    return known && sessions_.is_heard(**known) && !request.want_shut_down &&
+           heartbeat(request).records.empty();
+}
+
 std::vector<protocol::MetadataRecord> Controller::fence_silent() const {
     Records records;
     for (const auto& [id, broker] : image_.brokers) {

@@ -98,8 +98,16 @@ Controller::TopicResult Controller::create_topic(const NewTopic& topic,
         set_error(failure, named.error());
         return failure;
     }
-    Result<Records> made = new_topic_records(topic, id);
-    if (made && records.size() + made->size() > kMaxRecordsPerRequest) {
+    // Placing partitions only to refuse them would let a small request take minutes.
+    const int64_t partitions = topic.num_partitions == kUseDefault && topic.assignments.empty()
+                                   ? settings().number(setting::kNumPartitions)
+                                   : topic.num_partitions;
+    const bool cannot_fit =
+        std::cmp_less_equal(partitions, kMaxRecordsPerRequest) &&
+        std::cmp_greater_equal(std::ssize(records) + std::ssize(topic.configs) + partitions,
+                               kMaxRecordsPerRequest);
+    Result<Records> made = cannot_fit ? Records() : new_topic_records(topic, id);
+    if (cannot_fit || (made && records.size() + made->size() > kMaxRecordsPerRequest)) {
         made = fail(ErrorCode::policy_violation,
                     fmt::format("Cannot create more than {} partitions and configs in a single "
                                 "request.",
@@ -242,6 +250,7 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
     const bool enabled = settings().flag(setting::kDeleteTopicEnable);
 
     Decision<DeleteTopicsResponse> decision;
+    decision.atomic = false;
     // A topic that is named more than once, in whichever way, is not deleted and has one answer.
     const auto key_of = [this](const DeleteTopicsRequest::DeleteTopicState& one) {
         const metadata::TopicPtr named =
@@ -299,25 +308,39 @@ Status Controller::replay(std::span<const protocol::MetadataRecord> records,
                           Offset end,
                           LeaderEpoch epoch,
                           WallTime timestamp) {
+    TRY(const Transition transition, prepare(records, end, epoch, timestamp));
+    adopt(transition);
+    return {};
+}
+
+Result<Controller::Transition> Controller::prepare(
+    std::span<const protocol::MetadataRecord> records,
+    Offset end,
+    LeaderEpoch epoch,
+    WallTime timestamp) const {
     metadata::MetadataDelta delta(image_);
     for (const protocol::MetadataRecord& record : records) TRY_STATUS(delta.replay(record));
-    for (const metadata::TopicChange& change : delta.changes().topics) {
+    return Transition{delta.finish(end, epoch, timestamp), delta.changes()};
+}
+
+void Controller::adopt(const Transition& transition) {
+    for (const metadata::TopicChange& change : transition.changes.topics) {
+        if (change.before && change.after) continue;
         const std::string metric = metric_name((change.after ? change.after : change.before)->name);
         std::set<std::string>& names = collisions_[metric];
         if (change.before != nullptr) names.erase(change.before->name);
         if (change.after != nullptr) names.insert(change.after->name);
         if (names.empty()) collisions_.erase(metric);
     }
-    for (const protocol::MetadataRecord& record : records) {
-        const auto* const fresh = std::get_if<protocol::RegisterBrokerRecord>(&record);
-        const metadata::Broker* const known =
-            fresh == nullptr ? nullptr : image_.broker(BrokerId{fresh->broker_id});
-        if (known == nullptr || known->incarnation == fresh->incarnation_id) continue;
-        replaced_incarnations_[known->id] = known->incarnation;
+    for (const BrokerId id : transition.changes.brokers) {
+        const metadata::Broker* const known = image_.broker(id);
+        const metadata::Broker* const fresh = transition.image->broker(id);
+        if (known == nullptr || fresh == nullptr || known->incarnation == fresh->incarnation)
+            continue;
+        replaced_incarnations_[id] = known->incarnation;
     }
-    image_ = *delta.finish(end, epoch, timestamp);
-    if (effective_.are_touched_by(delta.changes().configs)) effective_ = effective_.at(image_);
-    return {};
+    image_ = *transition.image;
+    if (effective_.are_touched_by(transition.changes.configs)) effective_ = effective_.at(image_);
 }
 
 }  // namespace ottla::controller

@@ -283,8 +283,9 @@ Status MetadataDelta::replay_one(const protocol::ClearElrRecord& record) {
             fmt::format("a record clears the ELR of unknown topic '{}'", record.topic_name));
     }
     const auto topics = after_.topics;
-    for (const auto& [name, topic] : topics) {
-        if (!record.topic_name.empty() && name != record.topic_name) continue;
+    for (auto at = topics.lower_bound(record.topic_name); at != topics.end(); ++at) {
+        const auto& [name, topic] = *at;
+        if (!record.topic_name.empty() && name != record.topic_name) break;
         for (const auto& [index, partition] : topic->partitions) {
             if (partition->eligible.empty() && partition->last_known_eligible.empty()) continue;
             protocol::PartitionChangeRecord change;
@@ -332,10 +333,10 @@ MetadataChanges MetadataDelta::changes() const {
     return changes;
 }
 
-MetadataDelta MetadataDelta::next_delta(const MetadataImage& published) const {
+MetadataDelta MetadataDelta::next_delta(const MetadataImage& published) {
     MetadataDelta next(published);
     next.in_transaction_ = in_transaction_;
-    next.held_ = held_;
+    next.held_ = std::move(held_);
     return next;
 }
 

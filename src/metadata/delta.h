@@ -67,8 +67,8 @@ public:
     [[nodiscard]] bool in_transaction() const { return in_transaction_; }
     [[nodiscard]] MetadataChanges changes() const;
 
-    /// A delta over `published`, the image that finish() gave, with the open transaction if any.
-    [[nodiscard]] MetadataDelta next_delta(const MetadataImage& published) const;
+    /// A delta over `published`, the image that finish() gave. It takes over the open transaction, if any.
+    [[nodiscard]] MetadataDelta next_delta(const MetadataImage& published);
 
 private:
     Status apply(const protocol::MetadataRecord& record);

@@ -328,7 +328,9 @@ Task<Status> RaftDriver::apply(Offset end) {
             }
             if (batches.empty()) break;  // The rest of a batch is not committed yet.
         }
-        CO_TRY_STATUS(listener_.committed(batches));
+        busy_since_ = kNever;  // A long replay is no sign of a stuck disk.
+        CO_TRY_STATUS(co_await listener_.committed(batches));
+        busy_since_ = ports_.runtime.now();
         applied_ = BatchView{batches.back().span()}.offset_end();
     }
     if (applied_ > Offset{0}) founding_.committed();

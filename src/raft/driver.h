@@ -47,7 +47,7 @@ public:
     /// node was too far behind and got one from the leader: what was given before is void then.
     virtual Status load_snapshot(const SnapshotId& id, const Snapshot& snapshot) = 0;
     /// Control batches included. An error is final, as a failed sync is.
-    virtual Status committed(std::span<const Buffer> batches) = 0;
+    virtual Task<Status> committed(std::span<const Buffer> batches) = 0;
     /// Everything that is committed has been given: a good moment to publish.
     virtual void caught_up() = 0;
     /// The leader of the quorum is another one now, or there is none. Behind the quorum-state that says so.

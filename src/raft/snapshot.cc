@@ -30,6 +30,30 @@ bool read_digits(std::string_view text, Number& number) {
     return error == std::errc{} && end == text.data() + text.size() && number >= 0;
 }
 
+std::vector<Buffer> values_of(const std::vector<VersionedRecord>& records) {
+    std::vector<Buffer> values;
+    values.reserve(records.size());
+    for (const VersionedRecord& one : records) {
+        values.push_back(protocol::encode_metadata_record(one.record, one.version));
+    }
+    return values;
+}
+
+Buffer batch_of(Offset base,
+                LeaderEpoch epoch,
+                WallTime timestamp,
+                std::span<const Buffer> values) {
+    Codecs codecs;
+    BatchOptions options;
+    options.base_offset = base;
+    options.leader_epoch = epoch;
+    BatchBuilder builder(codecs, options);
+    for (const Buffer& value : values) builder.append(timestamp, std::nullopt, value.span());
+    auto batch = builder.finish();
+    CHECK(batch, "an uncompressed batch can be built");
+    return *std::move(batch);
+}
+
 }  // namespace
 
 std::string snapshot_file_name(const SnapshotId& id) {
@@ -53,18 +77,27 @@ Buffer encode_batch(Offset base,
                     LeaderEpoch epoch,
                     WallTime timestamp,
                     const std::vector<VersionedRecord>& records) {
-    Codecs codecs;
-    BatchOptions options;
-    options.base_offset = base;
-    options.leader_epoch = epoch;
-    BatchBuilder builder(codecs, options);
-    for (const VersionedRecord& one : records) {
-        const Buffer value = protocol::encode_metadata_record(one.record, one.version);
-        builder.append(timestamp, std::nullopt, value.span());
+    return batch_of(base, epoch, timestamp, values_of(records));
+}
+
+std::vector<Buffer> encode_batches(Offset base,
+                                   LeaderEpoch epoch,
+                                   WallTime timestamp,
+                                   std::span<const Buffer> values,
+                                   BatchLimits limits) {
+    std::vector<Buffer> batches;
+    while (!values.empty()) {
+        size_t count = 1;
+        size_t bytes = values.front().size();
+        for (; count < std::min(values.size(), limits.records); ++count) {
+            bytes += values[count].size();
+            if (bytes > limits.bytes) break;
+        }
+        batches.push_back(batch_of(base, epoch, timestamp, values.first(count)));
+        base = base + static_cast<int64_t>(count);
+        values = values.subspan(count);
     }
-    auto batch = builder.finish();
-    CHECK(batch, "an uncompressed batch can be built");
-    return *std::move(batch);
+    return batches;
 }
 
 Result<std::vector<protocol::MetadataRecord>> decode_batch(const BatchView& batch) {
@@ -105,8 +138,9 @@ SnapshotEncoder::SnapshotEncoder(const SnapshotHead& head) : id_(head.id), now_(
 }
 
 void SnapshotEncoder::add(const std::vector<VersionedRecord>& records) {
-    if (records.empty()) return;
-    file_.append(encode_batch(next_, id_.epoch, now_, records));
+    for (Buffer& batch : encode_batches(next_, id_.epoch, now_, values_of(records), {})) {
+        file_.append(std::move(batch));
+    }
     next_ = next_ + static_cast<int64_t>(records.size());
 }
 

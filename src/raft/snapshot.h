@@ -55,6 +55,17 @@ Buffer encode_batch(Offset base,
                     LeaderEpoch epoch,
                     WallTime timestamp,
                     const std::vector<VersionedRecord>& records);
+struct BatchLimits {
+    size_t records = 10'000;
+    /// Of the records' values. Kafka reads no batch above 8 MiB.
+    size_t bytes = 4UZ * 1024 * 1024;
+};
+/// As few consecutive batches as the limits allow, from encoded records. A batch has at least one record.
+std::vector<Buffer> encode_batches(Offset base,
+                                   LeaderEpoch epoch,
+                                   WallTime timestamp,
+                                   std::span<const Buffer> values,
+                                   BatchLimits limits);
 /// The metadata records of a data batch, plain or compressed.
 Result<std::vector<protocol::MetadataRecord>> decode_batch(const BatchView& batch);
 
@@ -67,11 +78,11 @@ struct SnapshotHead {
     std::optional<VoterSet> voters;
 };
 
-/// A snapshot piece by piece, for who must not be busy for long.
+/// A snapshot piece by piece.
 class SnapshotEncoder {
 public:
     explicit SnapshotEncoder(const SnapshotHead& head);
-    /// One batch: some thousand records at most.
+    /// Begins a new batch.
     void add(const std::vector<VersionedRecord>& records);
     /// The whole file.
     Buffer finish();

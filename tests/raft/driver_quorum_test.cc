@@ -25,12 +25,12 @@ struct Member final : RaftListener {
         ++snapshots;
         return {};
     }
-    Status committed(std::span<const Buffer> batches) override {
+    Task<Status> committed(std::span<const Buffer> batches) override {
         for (const Buffer& batch : batches) {
             EXPECT_EQ(BatchView{batch.span()}.base_offset(), applied);
             applied = BatchView{batch.span()}.offset_end();
         }
-        return {};
+        co_return Status();
     }
     void caught_up() override {}
     void leadership_changed(const Leadership& now) override { leadership = now; }

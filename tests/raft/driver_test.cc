@@ -14,7 +14,7 @@ const std::string kDirectory = "/data/__cluster_metadata-0";
 class Quiet final : public RaftListener {
 public:
     Status load_snapshot(const SnapshotId&, const Snapshot&) override { return {}; }
-    Status committed(std::span<const Buffer>) override { return {}; }
+    Task<Status> committed(std::span<const Buffer>) override { co_return Status(); }
     void caught_up() override {}
     void leadership_changed(const Leadership&) override {}
     void failed(const Error&) override {}

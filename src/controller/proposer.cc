@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/proposer.h"
+
+#include "base/settings/quotas.h"
+#include "base/uuid.h"
+#include "controller/decision_batches.h"
+#include "controller/delegation_tokens.h"
+#include "ottla/workers.h"
+#include "security/crypto.h"
+
+namespace ottla::controller {
+namespace {
+
+RateWindows quota_windows(const Settings& settings) {
+    return {
+        .count = settings.number(setting::kControllerQuotaWindowNum),
+        .span = std::chrono::seconds(settings.number(setting::kControllerQuotaWindowSizeSeconds))};
+}
+
+/// Any number of random ids from one seed, because a worker thread must not use the runtime.
+class DerivedIds final : public IdSource {
+public:
+    explicit DerivedIds(Runtime& runtime) {
+        state_[0] = runtime.random();
+        state_[1] = runtime.random();
+    }
+    Uuid next_id() override {
+        ++state_[2];
+        const std::string hash =
+            security::digest(security::Hash::sha256, as_text(std::as_bytes(std::span(state_))));
+        std::array<uint64_t, 2> words{};
+        std::memcpy(words.data(), hash.data(), sizeof(words));
+        return make_uuid(words[0], words[1]);
+    }
+
+private:
+    std::array<uint64_t, 3> state_{};
+};
+
+struct PreparedWrite {
+    std::vector<Buffer> batches;
+    Controller::Transition transition;
+};
+
+Result<PreparedWrite> prepare_write(const Controller& controller,
+                                    std::span<const protocol::MetadataRecord> records,
+                                    const DecisionOptions& options) {
+    TRY(std::vector<Buffer> batches, encode_decision(records, options));
+    const Offset end = BatchView{batches.back().span()}.offset_end();
+    auto transition = controller.prepare(records, end, options.epoch, options.timestamp);
+    DCHECK(transition, "what was decided can be replayed");
+    if (!transition) return fail(ErrorCode::unknown_server_error, transition.error().detail);
+    return PreparedWrite{std::move(batches), *std::move(transition)};
+}
+
+}  // namespace
+
+std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk& request) {
+    if (request.key != protocol::ApiKey::broker_heartbeat) return std::nullopt;
+    auto decoded =
+        protocol::decode<protocol::BrokerHeartbeatRequest>(request.body, request.version);
+    if (!decoded) return std::nullopt;
+    return *std::move(decoded);
+}
+
+Proposer::Proposer(Runtime& runtime,
+                   Controller& controller,
+                   raft::RaftDriver& raft,
+                   const Settings& settings,
+                   const TestFaults& faults)
+    : runtime_(runtime),
+      controller_(controller),
+      raft_(raft),
+      quotas_(quota_windows(settings)),
+      lock_(runtime, 1),
+      administration_lock_(runtime, 1) {
+    if (faults.small_metadata_batches) limits_.records = max_inline_records_ = 2;
+}
+
+Status Proposer::check_leader(LeaderEpoch epoch) const {
+    if (raft_.is_leader() && raft_.raft().epoch() == epoch) return {};
+    return fail(ErrorCode::not_controller, "this node is not the active controller");
+}
+
+Task<Status> Proposer::load(metadata::ImagePtr committed, LeaderEpoch epoch) {
+    (void)co_await lock_.take(1);
+    const Status leads = check_leader(epoch);
+    if (leads) controller_.load(*committed);
+    lock_.give_back(1);
+    co_return leads;
+}
+
+Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
+    if (auto heartbeat = heartbeat_in(request)) {
+        co_return co_await serve_heartbeat(std::move(request), *std::move(heartbeat), epoch);
+    }
+    const bool is_administration = !is_from_nodes(request.key);
+    if (is_administration) (void)co_await administration_lock_.take(1);
+    (void)co_await lock_.take(1);
+    quotas_.follow(controller_.image());
+    Result<EncodedDecision> decision = co_await decide_request(request, epoch);
+    Status written;
+    if (decision) written = co_await write(*decision, epoch);
+    lock_.give_back(1);
+    if (is_administration) administration_lock_.give_back(1);
+    co_return co_await wait_for_commit(std::move(decision), std::move(written));
+}
+
+/// A broker sends its next heartbeat only after the response, so the time that it waits here is not silence.
+Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
+                                               protocol::BrokerHeartbeatRequest heartbeat,
+                                               LeaderEpoch epoch) {
+    BrokerSessions& sessions = controller_.sessions();
+    const BrokerId broker{heartbeat.broker_id};
+    const BrokerEpoch broker_epoch{heartbeat.broker_epoch};
+    const auto release = [&] {
+        sessions.advance(runtime_.now());
+        sessions.release_response(broker, broker_epoch);
+    };
+    sessions.advance(runtime_.now());
+    bool has_lock = lock_.try_take(1);
+    if (!has_lock && !controller_.changes_nothing(heartbeat)) {
+        sessions.hold_response(broker, broker_epoch);
+        (void)co_await lock_.take(1);
+        has_lock = true;
+        release();
+    }
+    Result<EncodedDecision> decision = co_await decide_request(request, epoch);
+    CHECK(has_lock || !decision || decision->records.empty(), "only the lock's holder writes");
+    sessions.hold_response(broker, broker_epoch);
+    Status written;
+    if (decision) written = co_await write(*decision, epoch);
+    if (has_lock) lock_.give_back(1);
+    Result<Buffer> response = co_await wait_for_commit(std::move(decision), std::move(written));
+    release();
+    co_return response;
+}
+
+Task<Result<bool>> Proposer::maintain(Upkeep& upkeep, LeaderEpoch epoch) {
+    (void)co_await lock_.take(1);
+    EncodedDecision step{.atomic = false};
+    if (check_leader(epoch)) {
+        const Instant now = runtime_.now();
+        controller_.sessions().advance(now);
+        controller_.sessions().quorum_heard(raft_.raft().majority_heard(now));
+        step.records = upkeep.next(controller_, now);
+    }
+    const Status written = co_await write(step, epoch);
+    lock_.give_back(1);
+    CO_TRY_STATUS(written);
+    co_return !step.records.empty();
+}
+
+Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch) {
+    const EncodedDecision decision{.records = std::move(records), .atomic = false};
+    (void)co_await lock_.take(1);
+    const Status written = co_await write(decision, epoch);
+    lock_.give_back(1);
+    co_return written;
+}
+
+Task<Result<EncodedDecision>> Proposer::decide_request(const ControllerAsk& request,
+                                                       LeaderEpoch epoch) {
+    CO_TRY_STATUS(check_leader(epoch));
+    DerivedIds ids(runtime_);
+    if (is_about_tokens(request.key)) {
+        co_return decide_token(controller_, request, ids.next_id(), runtime_.wall_time());
+    }
+    auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now()] {
+        return decide(controller_, request, next_offset, ids, quotas_, now);
+    };
+    co_return co_await run_on_worker(runtime_, run, !uses_sessions(request.key));
+}
+
+Task<Status> Proposer::write(const EncodedDecision& decision, LeaderEpoch epoch) {
+    CO_TRY_STATUS(check_leader(epoch));
+    if (decision.records.empty()) co_return Status();
+    const DecisionOptions options{.base = raft_.raft().log_end(),
+                                  .epoch = epoch,
+                                  .timestamp = runtime_.wall_time(),
+                                  .metadata_version = controller_.image().metadata_version(),
+                                  .is_atomic = decision.atomic,
+                                  .limits = limits_};
+    auto prepare = [&] { return prepare_write(controller_, decision.records, options); };
+    const bool is_long = decision.records.size() > max_inline_records_;
+    CO_TRY(PreparedWrite prepared, co_await run_on_worker(runtime_, prepare, is_long));
+    // The first batch is refused if the epoch has ended or the voters have changed meanwhile.
+    for (Buffer& batch : prepared.batches) CO_TRY_STATUS(raft_.propose(std::move(batch)));
+    controller_.adopt(prepared.transition);
+    co_return Status();
+}
+
+Task<Result<Buffer>> Proposer::wait_for_commit(Result<EncodedDecision> decision, Status written) {
+    if (!decision) co_return std::unexpected(decision.error());
+    CO_TRY_STATUS(written);
+    const bool has_proposed = !std::exchange(decision->records, {}).empty();
+    const Status committed = co_await raft_.wait_committed(raft_.proposed());
+    if (committed) co_return std::move(decision->answer);
+    // The next leader may still commit the records.
+    co_return fail(has_proposed ? ErrorCode::request_timed_out : committed.error().code,
+                   committed.error().detail);
+}
+
+}  // namespace ottla::controller

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Proposer: the one writer of the active controller. It decides requests in turn, proposes their records to the
+// quorum and advances the controller's image. The long parts run on a worker thread, so the control shard goes on
+// serving the quorum and heartbeats.
+//
+// Invariants:
+//   - The image changes only under the lock, so a worker may read it while its caller holds the lock.
+//     A worker never uses the broker sessions, which change at any time.
+//   - Records are replayed before they are proposed, so the log gets none that a node could not apply.
+//   - All batches of a decision are proposed in one step.
+//   - A broker's request waits for at most one administrative request, and a heartbeat that changes nothing
+//     for none.
+// Belongs to the control shard.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "controller/answers.h"
+#include "controller/upkeep.h"
+#include "ottla/sync.h"
+#include "raft/driver.h"
+
+namespace ottla::controller {
+
+/// Nothing for another request, or a malformed one.
+std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk& request);
+
+/// Every call fails with not_controller, and has proposed nothing, unless this node leads `epoch`.
+class Proposer {
+public:
+    Proposer(Runtime& runtime,
+             Controller& controller,
+             raft::RaftDriver& raft,
+             const Settings& settings,
+             const TestFaults& faults);
+
+    /// Waits until no work of an earlier epoch is left, and gives the controller this image.
+    Task<Status> load(metadata::ImagePtr committed, LeaderEpoch epoch);
+    /// Returns the response once what it depends on is committed. request_timed_out: records were proposed, and
+    /// this node lost the leadership.
+    Task<Result<Buffer>> serve(ControllerAsk request, LeaderEpoch epoch);
+    /// Proposes the next step of `upkeep`. False: there is nothing to do.
+    Task<Result<bool>> maintain(Upkeep& upkeep, LeaderEpoch epoch);
+    /// For records that no other decision can invalidate.
+    Task<Status> propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch);
+
+private:
+    [[nodiscard]] Status check_leader(LeaderEpoch epoch) const;
+    Task<Result<Buffer>> serve_heartbeat(ControllerAsk request,
+                                         protocol::BrokerHeartbeatRequest heartbeat,
+                                         LeaderEpoch epoch);
+    Task<Result<EncodedDecision>> decide_request(const ControllerAsk& request, LeaderEpoch epoch);
+    /// Under the lock.
+    Task<Status> write(const EncodedDecision& decision, LeaderEpoch epoch);
+    Task<Result<Buffer>> wait_for_commit(Result<EncodedDecision> decision, Status written);
+
+    Runtime& runtime_;
+    Controller& controller_;
+    raft::RaftDriver& raft_;
+    MutationQuotas quotas_;
+    raft::BatchLimits limits_;
+    /// A decision with more records is encoded and replayed by a worker.
+    size_t max_inline_records_ = 256;
+    Budget lock_;
+    /// Taken before `lock_`.
+    Budget administration_lock_;
+};
+
+}  // namespace ottla::controller
