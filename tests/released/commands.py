@@ -3,6 +3,7 @@
 
 import base64
 import json
+import os
 import re
 import shlex
 import socket
@@ -17,7 +18,16 @@ from harness import free_port
 USAGE_ERROR = 2
 JSON_TYPES = {str: "string", int: "number", float: "number", bool: "boolean", list: "array", dict: "object"}
 KAFKA_TOOLS = ["topics", "configs", "acls", "consumer-groups", "delegation-tokens", "broker-api-versions", "cluster"]
+KAFKA_TOOLS += ["console-producer", "console-consumer", "console-share-consumer", "producer-perf-test", "log-dirs"]
+KAFKA_TOOLS += ["consumer-perf-test", "groups", "share-groups", "streams-groups", "transactions", "storage", "features"]
+KAFKA_TOOLS += ["leader-election", "reassign-partitions", "metadata-quorum", "get-offsets", "delete-records"]
 FILES = {
+    "plan.yaml": "topics:\n  - {name: applied, partitions: 1, configs: {retention.ms: 100000}}\n",
+    "records.jsonl": '{"key": "k", "value": "v", "partition": 0}\n',
+    "partitions.json": '{"version": 1, "partitions": [{"topic": "tools", "partition": 0, "offset": 1}]}',
+    "topics.json": '{"version": 1, "topics": [{"topic": "tools"}]}',
+    "moves.json": '{"version": 1, "partitions": [{"topic": "tools", "partition": 0, "replicas": [1]}]}',
+    "format.properties": "node.id=1\nlog.dirs=formatted\n",
     "lines": "k1:one\nk2:two\n",
     "password": "a-password\n",
     "audit.key": "audit-key",
@@ -125,7 +135,10 @@ class Shell:
         if "--when-ready" in words:
             return self.run_node(words)
         stdin = (self.directory / source).read_bytes() if source else b""
-        done = subprocess.run(words, executable=OTTLA, input=stdin, capture_output=True, cwd=self.directory, timeout=60)
+        env = os.environ | {"XDG_CONFIG_HOME": str(self.directory)}  # For profiles.
+        done = subprocess.run(
+            words, executable=OTTLA, input=stdin, capture_output=True, cwd=self.directory, env=env, timeout=60
+        )
         is_json = "--output json" in command and done.returncode != USAGE_ERROR
         if is_json and done.returncode == 0 and words[1:3] == ["token", "create"]:
             token = json.loads(done.stdout)[0]
@@ -180,7 +193,9 @@ def documented_flags():
     for verb, text in texts.items():
         if verb.startswith("kafka-") and not text.startswith(f"usage: {verb}"):
             continue
-        yield from ((verb, flag) for flag in ["-", *re.findall(r"--[a-z][a-z-]*", text)])
+        # Examples, and the help of `profile`, also show flags of other verbs.
+        own = text.partition("\nExamples:")[0].replace("the profile of --profile", "")
+        yield from ((verb, flag) for flag in ["-", *re.findall(r"--[a-z][a-z-]*", own)])
 
 
 def accepted_flags(entries):

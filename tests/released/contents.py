@@ -18,6 +18,7 @@ cluster ID | topic NAME ID | partition TOPIC INDEX REPLICAS LOG_START LAST_STABL
 record TOPIC PARTITION OFFSET committed|aborted|open TIMESTAMP KEY VALUE HEADERS PRODUCER_ID
 config RESOURCE_TYPE RESOURCE NAME VALUE | quota ENTITY NAME VALUE
 group ID TYPE STATE | member GROUP ID ASSIGNMENT | offset GROUP TOPIC PARTITION OFFSET METADATA
+share-offset GROUP TOPIC PARTITION START_OFFSET
 transaction ID STATE PRODUCER_ID | open-transaction ID PRODUCER_ID EPOCH DEADLINE_MS
 user NAME MECHANISM ITERATIONS | login USER right|wrong ERROR_CODE | fetch USER TOPIC ERROR_CODE
 acl RESOURCE_TYPE PATTERN_TYPE RESOURCE PRINCIPAL HOST OPERATION PERMISSION"""
@@ -34,6 +35,8 @@ def password(user):
 def word(value):
     if isinstance(value, list):
         return ",".join(map(word, value)) or "-"
+    if isinstance(value, bytes) and len(value) > 1000:
+        return "sha256:" + hashlib.sha256(value).hexdigest()
     return "-" if value in (None, "", b"") else value.decode() if isinstance(value, bytes) else str(value)
 
 
@@ -140,7 +143,7 @@ def member_lines(cluster, name, kind):
             rows = member["assignment"]["topic_partitions"]
             assigned = [f"{row['topic_name']}-{index}" for row in rows for index in sorted(row["partitions"])]
             yield line("member", name, member["member_id"], assigned)
-    else:
+    elif kind == "classic":
         for member in cluster.call("DescribeGroups", 5, {"groups": [name]}, coordinator)["groups"][0]["members"]:
             yield line("member", name, member["member_id"], member["member_assignment"].hex())
 
@@ -152,12 +155,21 @@ def offset_lines(cluster, name):
             yield line("offset", name, topic["name"], row["partition_index"], row["committed_offset"], row["metadata"])
 
 
+def share_offset_lines(cluster, name):
+    request = {"groups": [{"group_id": name, "topics": None}]}
+    response = cluster.call("DescribeShareGroupOffsets", 0, request, cluster.coordinator(name))
+    for topic in response["groups"][0]["topics"]:
+        for row in topic["partitions"]:
+            yield line("share-offset", name, topic["topic_name"], row["partition_index"], row["start_offset"])
+
+
 def group_lines(cluster):
     """A group without members and offsets is left out: it may be removed at any time."""
     for node in cluster.nodes:
         for group in cluster.call("ListGroups", 5, {}, node.number)["groups"]:
             name, kind = group["group_id"], group["group_type"].lower()
-            if details := [*member_lines(cluster, name, kind), *offset_lines(cluster, name)]:
+            offsets = share_offset_lines if kind == "share" else offset_lines
+            if details := [*member_lines(cluster, name, kind), *offsets(cluster, name)]:
                 yield from [line("group", name, kind, group["group_state"]), *details]
 
 

@@ -28,6 +28,7 @@ SETTINGS = [
     f"transactional.id.expiration.ms={INT32_MAX}",
     "offsets.topic.num.partitions=3",
     "transaction.state.log.num.partitions=3",
+    "share.coordinator.state.topic.num.partitions=3",
     "group.initial.rebalance.delay.ms=0",
     "auto.create.topics.enable=false",
 ]
@@ -97,6 +98,7 @@ class Deployment(contextlib.ExitStack):
                 f"admin.listener={host}:{node.ports['http']}",
                 f"offsets.topic.replication.factor={self.replicas}",
                 f"transaction.state.log.replication.factor={self.replicas}",
+                f"share.coordinator.state.topic.replication.factor={self.replicas}",
                 *SETTINGS,
                 *([] if basic else SECURITY),
                 *([f"controller.quorum.voters={voters}"] if count > 1 and not dynamic else []),

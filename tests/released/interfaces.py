@@ -14,7 +14,7 @@ from workload import Workload
 API_NAMES = {api.key: name for name, api in APIS.items()}
 RESOURCES = {"broker": (4, "1"), "topic": (2, "orders"), "group": (32, "simple"), "client-metrics": (16, "none")}
 DEFAULT_SOURCE = 5
-ROUTES = ["/health/live", "/health/ready", "/metrics", "/no-such-page"]
+ROUTES = ["/health/live", "/health/ready", "/metrics", "/", "/no-such-page"]
 # For the commands and metrics of TLS, the audit log, delegation tokens, hanging transactions and elections.
 OPTIONAL_FEATURES = [
     "ssl.keystore.location=node.pem",

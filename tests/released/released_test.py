@@ -180,7 +180,7 @@ class FeatureLevels(unittest.TestCase):
     def test_share_and_streams_groups_can_be_enabled_once_every_node_is_upgraded(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         count = archive.unpack(archive.HERE / "78792b5/three-nodes-stopped.tar.xz", directory)
-        cluster = Deployment(directory, count, "share.coordinator.state.topic.num.partitions=3")
+        cluster = Deployment(directory, count)
         last = cluster.nodes.pop()  # Its registration is still that of the release.
         self.enterContext(cluster)
         server = f"--bootstrap-server={cluster.host}:{cluster.nodes[0].port}"

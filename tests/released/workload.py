@@ -6,7 +6,8 @@ import struct
 
 import contents
 from deployment import INT32_MAX, TRANSACTION, eventually, expect
-from messages import Codec
+from group_members import ShareMember, StreamsMember, counting_topology
+from messages import APIS, Codec
 from record_codecs import gzip
 from wire import record, seal
 
@@ -86,6 +87,8 @@ class Workload:
             "CreateAcls": self.acls,
             "AlterClientQuotas": self.quotas,
             "EndTxn": self.transactions,
+            "ShareFetch": self.share_group,
+            "StreamsGroupHeartbeat": self.streams_group,
         }
         for api, step in steps.items():
             if api in self.apis:
@@ -158,6 +161,23 @@ class Workload:
         self.cluster.call("ConsumerGroupHeartbeat", 1, request, self.cluster.coordinator("consumer"))
         commit(self.cluster, "consumer", 8, "member-1", request["member_epoch"])
 
+    def call_for_member(self, api, fields):
+        if api in ("ShareFetch", "ShareAcknowledge"):
+            node = self.cluster.leader("orders", 0)
+        else:
+            node = self.cluster.coordinator(fields["group_id"]) if "group_id" in fields else 1
+        return self.cluster.call(api, APIS[api].versions[1], fields, node)
+
+    def share_group(self):
+        """It has accepted the first three records of orders-0."""
+        member = ShareMember(self.call_for_member, "queue", "orders").work()
+        member.in_session("ShareAcknowledge", [{"first_offset": 0, "last_offset": 0, "acknowledge_types": [1]}])
+        member.leave()
+
+    def streams_group(self):
+        topology = counting_topology("streams", "orders")
+        StreamsMember(self.call_for_member, "streams", topology).stable().commit("orders", 6).leave()
+
     def users(self):
         for user, (number, digest) in contents.USERS.items():
             salt = f"salt-of-{user}".encode()
@@ -218,6 +238,9 @@ class Workload:
 
     def write_last(self):
         """What a kill right afterwards leaves in the journal alone."""
+        if "ShareFetch" in self.apis:  # The same release has journal 2, in which large batches bypass the journal.
+            for number in range(4):
+                self.write("indexed", 0, [(None, b"large-%d " % number * 10_000)])
         if "OffsetCommit" in self.apis:
             commit(self.cluster, "simple", 4)
         self.write("last", 0, [(b"k%d" % number, LAST_VALUE) for number in range(3)])
