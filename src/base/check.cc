@@ -2,7 +2,6 @@
 #include "ottla/check.h"
 
 #include <poll.h>
-#include <unistd.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -12,7 +11,7 @@ namespace ottla {
 void check_failed(const char* condition, const char* file, int line, const char* why) {
     // A full pipe must not keep the process alive.
     constexpr int kTimeoutMs = 2000;
-    pollfd output{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+    pollfd output{.fd = ::fileno(stderr), .events = POLLOUT, .revents = 0};
     if (::poll(&output, 1, kTimeoutMs) != 0) {
         std::fprintf(stderr, "CHECK failed at %s:%d: %s (%s)\n", file, line, condition, why);
         std::fflush(stderr);

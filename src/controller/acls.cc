@@ -90,6 +90,44 @@ DeleteAclsResponse::DeleteAclsMatchingAcl matching(const AccessControlEntryRecor
     return told;
 }
 
+/// Of one DeleteAcls request. Filters may overlap, so its response can list an ACL several times.
+constexpr size_t kMaxListedAcls = 10 * kMaxRecordsPerRequest;
+constexpr size_t kMaxAclComparisons = 20'000'000;
+
+/// Narrows down the ACLs that a filter can match.
+class AclCandidates {
+public:
+    using Records = std::vector<const AccessControlEntryRecord*>;
+
+    explicit AclCandidates(const metadata::MetadataImage& image) {
+        for (const auto& [id, record] : image.acls) {
+            all_.push_back(record.get());
+            by_name_[record->resource_name].push_back(record.get());
+            by_principal_[record->principal].push_back(record.get());
+        }
+    }
+    [[nodiscard]] const Records& of(const security::AclFilter& filter) const {
+        const bool has_exact_name = filter.name && filter.pattern != security::PatternType::match;
+        const Records& named = has_exact_name ? listed_in(by_name_, *filter.name) : all_;
+        const Records& owned =
+            filter.principal ? listed_in(by_principal_, *filter.principal) : all_;
+        return named.size() < owned.size() ? named : owned;
+    }
+
+private:
+    using Index = std::map<std::string_view, Records>;
+
+    [[nodiscard]] const Records& listed_in(const Index& index, std::string_view key) const {
+        const auto found = index.find(key);
+        return found == index.end() ? none_ : found->second;
+    }
+
+    Records all_;
+    Records none_;
+    Index by_name_;
+    Index by_principal_;
+};
+
 }  // namespace
 
 Decision<CreateAclsResponse> create_acls(const metadata::MetadataImage& image,
@@ -126,6 +164,9 @@ Decision<DeleteAclsResponse> delete_acls(const metadata::MetadataImage& image,
                                          const DeleteAclsRequest& request) {
     Decision<DeleteAclsResponse> decision;
     std::set<Uuid> removed;
+    const AclCandidates candidates(image);
+    size_t compared = 0;
+    size_t listed = 0;
     for (const auto& wanted : request.filters) {
         auto& result = decision.response.filter_results.emplace_back();
         const security::AclFilter filter = filter_of(wanted);
@@ -134,10 +175,19 @@ Decision<DeleteAclsResponse> delete_acls(const metadata::MetadataImage& image,
             result.error_message = good.error().detail;
             continue;
         }
-        for (const auto& [id, record] : image.acls) {
+        for (const AccessControlEntryRecord* const record : candidates.of(filter)) {
+            ++compared;
             if (!filter.matches(acl_of(*record))) continue;
+            ++listed;
             result.matching_acls.push_back(matching(*record));
-            removed.insert(id);
+            removed.insert(record->id);
+        }
+        if (removed.size() > kMaxRecordsPerRequest) break;
+        if (listed > kMaxListedAcls || compared > kMaxAclComparisons) {
+            return {{},
+                    refuse(request,
+                           {ErrorCode::invalid_request,
+                            "The filters cover too many acls: send fewer or narrower filters."})};
         }
     }
     if (removed.size() > kMaxRecordsPerRequest) {

@@ -26,8 +26,9 @@ constexpr int8_t kPreferred = 0;
 constexpr int8_t kUnclean = 1;
 
 /// How many the topic gets, if that is a number of partitions that it can have.
-Result<int32_t> additional_partitions(
-    const metadata::Topic& topic, const CreatePartitionsRequest::CreatePartitionsTopic& wanted) {
+Result<int32_t> additional_partitions(const metadata::Topic& topic,
+                                      const CreatePartitionsRequest::CreatePartitionsTopic& wanted,
+                                      size_t max_records) {
     const auto count = static_cast<int32_t>(topic.partitions.size());
     if (wanted.count == count) {
         return fail(ErrorCode::invalid_partitions,
@@ -46,7 +47,7 @@ Result<int32_t> additional_partitions(
                                 "assignment(s) were specified.",
                                 additional, wanted.assignments->size()));
     }
-    if (static_cast<size_t>(additional) > kMaxRecordsPerRequest) {
+    if (static_cast<size_t>(additional) > max_records) {
         return fail(ErrorCode::policy_violation,
                     fmt::format("Cannot create more than {} partitions in a single request.",
                                 kMaxRecordsPerRequest));
@@ -54,9 +55,9 @@ Result<int32_t> additional_partitions(
     return additional;
 }
 
-Result<MetadataRecords> new_partitions(
-    const metadata::MetadataImage& image,
-    const CreatePartitionsRequest::CreatePartitionsTopic& wanted) {
+Result<MetadataRecords> new_partitions(const metadata::MetadataImage& image,
+                                       const CreatePartitionsRequest::CreatePartitionsTopic& wanted,
+                                       size_t max_records) {
     const metadata::TopicPtr topic = image.topic(wanted.name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,
@@ -67,7 +68,7 @@ Result<MetadataRecords> new_partitions(
                     fmt::format("Topic {} has no partition to take the replication factor from.",
                                 quoted(wanted.name)));
     }
-    TRY(const int32_t additional, additional_partitions(*topic, wanted));
+    TRY(const int32_t additional, additional_partitions(*topic, wanted, max_records));
     const auto first = static_cast<int32_t>(topic->partitions.size());
     const size_t replicas = topic->partitions.begin()->second->replicas.size();
     std::vector<NewPartition> placed;
@@ -102,12 +103,8 @@ Decision<CreatePartitionsResponse> create_partitions(const metadata::MetadataIma
         const size_t count = std::exchange(times[topic.name], 0);
         if (count == 0) continue;  // Answered once.
         Result<MetadataRecords> made = fail(ErrorCode::invalid_request, "Duplicate topic name.");
-        if (count == 1) made = new_partitions(image, topic);
-        if (made && decision.records.size() + made->size() > kMaxRecordsPerRequest) {
-            made = fail(ErrorCode::policy_violation,
-                        fmt::format("Cannot create more than {} partitions in a single request.",
-                                    kMaxRecordsPerRequest));
-        }
+        const size_t max_records = kMaxRecordsPerRequest - decision.records.size();
+        if (count == 1) made = new_partitions(image, topic, max_records);
         auto& result = decision.response.results.emplace_back();
         result.name = topic.name;
         if (made) {

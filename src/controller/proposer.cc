@@ -37,6 +37,14 @@ private:
     std::array<uint64_t, 3> state_{};
 };
 
+/// Clients create single topics in bursts. Decided in place, a burst shares one sync.
+bool is_for_worker(const ControllerAsk& request) {
+    constexpr size_t kSmallRequestBytes = 512;
+    const bool is_small_creation =
+        request.key == protocol::ApiKey::create_topics && request.body.size() <= kSmallRequestBytes;
+    return !is_small_creation && !uses_sessions(request.key);
+}
+
 struct PreparedWrite {
     std::vector<Buffer> batches;
     Controller::Transition transition;
@@ -136,14 +144,14 @@ Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
     co_return response;
 }
 
-Task<Result<bool>> Proposer::maintain(Upkeep& upkeep, LeaderEpoch epoch) {
+Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
     (void)co_await lock_.take(1);
     EncodedDecision step{.atomic = false};
     if (check_leader(epoch)) {
         const Instant now = runtime_.now();
         controller_.sessions().advance(now);
         controller_.sessions().quorum_heard(raft_.raft().majority_heard(now));
-        step.records = upkeep.next(controller_, now);
+        step.records = maintenance.next(controller_, now);
     }
     const Status written = co_await write(step, epoch);
     lock_.give_back(1);
@@ -169,7 +177,7 @@ Task<Result<EncodedDecision>> Proposer::decide_request(const ControllerAsk& requ
     auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now()] {
         return decide(controller_, request, next_offset, ids, quotas_, now);
     };
-    co_return co_await run_on_worker(runtime_, run, !uses_sessions(request.key));
+    co_return co_await run_on_worker(runtime_, run, is_for_worker(request));
 }
 
 Task<Status> Proposer::write(const EncodedDecision& decision, LeaderEpoch epoch) {

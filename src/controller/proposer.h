@@ -40,8 +40,8 @@ public:
     /// Returns the response once what it depends on is committed. request_timed_out: records were proposed, and
     /// this node lost the leadership.
     Task<Result<Buffer>> serve(ControllerAsk request, LeaderEpoch epoch);
-    /// Proposes the next step of `upkeep`. False: there is nothing to do.
-    Task<Result<bool>> maintain(Upkeep& upkeep, LeaderEpoch epoch);
+    /// Proposes the next step of `maintenance`. False: there is nothing to do.
+    Task<Result<bool>> maintain(Upkeep& maintenance, LeaderEpoch epoch);
     /// For records that no other decision can invalidate.
     Task<Status> propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch);
 

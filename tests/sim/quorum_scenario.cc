@@ -28,6 +28,8 @@ ClusterOptions options_of(const ScenarioOptions& options) {
                            .verbose = options.verbose};
     cluster.wrong_settings = draw_timeouts(Random(options.seed).fork(hash_of("timeouts")));
     set_bug(cluster.bugs, options.bug);
+    cluster.bugs.small_metadata_batches =
+        Random(options.seed).fork(hash_of("batches")).below(2) == 0;
     cluster.bugs.ignore_unchanged_isr = Random(options.seed).fork(hash_of("kafka")).below(2) == 0;
     for (const WrongSetting& wrong : kWrongSettings) {
         if (options.bug == wrong.bug) cluster.wrong_settings.emplace_back(wrong.name, wrong.value);

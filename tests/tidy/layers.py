@@ -44,7 +44,9 @@ EXTRA = {
     "src/raft/metadata_": {"storage"},
     "src/raft/format": {"storage"},
     "src/audit/file_sink": {"storage"},
+    "src/controller/decision_batches": {"raft"},
     "src/controller/driver": {"raft"},
+    "src/controller/proposer": {"raft"},
 }
 
 # Third-party headers and the only places that may include them (path prefixes).
@@ -57,7 +59,7 @@ THIRD_PARTY = {
     "openssl/": ("src/io/", "src/base/base64.cc", "src/security/", "tests/io/certificate_name_test"),
     "sasl/": ("src/io/gssapi_session",),
     "gssapi/": ("src/io/gssapi_session",),
-    "spdlog/": ("src/app/daemon/console_log",),
+    "spdlog/": ("src/app/daemon/log_queue",),
     "yaml-cpp/": ("src/app/common/yaml",),
     "zstd": ("src/records/codec", "tests/records/"),
     "lz4": ("src/records/codec", "tests/records/"),
@@ -79,6 +81,8 @@ IMPURE = {
         "stop_token", "random", "iostream", "fstream", "filesystem", "regex", "unistd.h", "fcntl.h",
         "pthread.h", "signal.h", "csignal", "poll.h", "netdb.h", "dirent.h", "ctime", "time.h")
 }
+# A failed CHECK must not block on a full standard error.
+IMPURE["poll.h"] += ("src/base/check.cc",)
 IMPURE["atomic"] = _OUTER + ("include/ottla/buffer.h", "src/base/metrics",
                              "include/ottla/metrics.h")
 IMPURE["sys/auxv.h"] = ("src/base/crc32c.cc",)  # It asks which instructions the processor has.
