@@ -10,6 +10,7 @@
 #include "base/settings/requests.h"
 #include "config/descriptors.h"
 #include "metadata/quota_rules.h"
+#include "ottla/workers.h"
 
 namespace ottla::server {
 
@@ -24,6 +25,15 @@ constexpr int64_t kMostUnauthenticated = 1024;
 /// None of them is closed for a newer one sooner: when thousands of clients reconnect at once, the rest waits.
 constexpr Duration kLoginGrace = 2s;
 constexpr Duration kLoginPoll = 10ms;
+/// How often a login with TLS and SCRAM waits for a worker thread.
+constexpr int kLoginSteps = 5;
+
+Task<Duration> worker_queue_time(Runtime& runtime) {
+    const Instant began = runtime.now();
+    auto nothing = [] { return true; };
+    (void)co_await run_on_worker(runtime, nothing);
+    co_return runtime.now() - began;
+}
 
 /// On the shard that counts connections.
 Task<Result<Duration>> place_for(const broker::MetadataView& view,
@@ -237,6 +247,7 @@ size_t ShardServer::most_unauthenticated(std::string_view listener) const {
 /// Returns when there is room for one more. `ids`: oldest first, also some that have logged in or gone since.
 Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids, size_t most) {
     bool is_reported = false;
+    std::optional<Duration> own_delay;
     while (ids.size() >= most && !stopping_) {
         std::erase_if(ids, [this](uint64_t id) {
             const auto found = connections_.find(id);
@@ -247,8 +258,14 @@ Task<> ShardServer::limit_unauthenticated(std::deque<uint64_t>& ids, size_t most
             frontend_.services().limits.reached(broker::Limit::unauthenticated_connections, most);
         }
         Connection& oldest = *connections_.at(ids.front()).connection;
-        if (runtime_.now() < oldest.session().since + kLoginGrace) {
+        if (runtime_.now() < oldest.session().since + kLoginGrace + own_delay.value_or(0s)) {
             (void)co_await runtime_.sleep_for(kLoginPoll);
+            continue;
+        }
+        // Closing logins that wait for our own workers would keep a storm of reconnects going.
+        if (!own_delay) {
+            const Duration queued = co_await worker_queue_time(runtime_);
+            own_delay = kLoginSteps * queued;
             continue;
         }
         frontend_.services().log.write(
