@@ -231,7 +231,9 @@ int Backend::run(Task<int> main) {
     RuntimeLoop& loop = *world.loops.front();
     loop.step(Duration::zero());  // The clock: main starts now, not when we were constructed.
     std::optional<int> result;
-    loop.spawn(run_main(std::move(main), result));
+    name_activity(StepMonitor::kStartAndStop);
+    loop.spawn(run_main(std::move(main), result), StepMonitor::kStartAndStop);
+    loop.steps().end_step();
     while (!result) loop.step(kNoLimit);
     for (const auto& shard : world.shards) shard->loop.deliver(*shard);
     world.run_until_quiet();

@@ -34,6 +34,7 @@ void StepMonitor::measure(Duration now, bool has_slept) {
     if (cpu <= LongStepCount::kThreshold && !was_blocked) return;
 
     const std::string_view activity = without_source_root(thread_activity.of_step);
+    if (activity == kStartAndStop) return;
     if (cpu > LongStepCount::kThreshold) {
         LongStepCount& steps = long_steps_[activity];
         ++steps.count;

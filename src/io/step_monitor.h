@@ -18,6 +18,8 @@ namespace ottla::io {
 class StepMonitor {
 public:
     using Warn = std::function<void(const std::string&)>;
+    /// The steps of this activity delay no client, and are not reported.
+    static constexpr const char* kStartAndStop = "start and stop";
 
     /// Steps that are long enough for a stall are logged as steps of `thread`.
     void log_to(Warn warn, std::string thread) {

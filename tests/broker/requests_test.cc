@@ -186,7 +186,10 @@ TEST_F(FetchRules, ADeletionEndsALongPollAndNothingIsReadAfterwards) {
     EXPECT_EQ(delete_topic(*raw_, "t"), 0);
     const auto response = decoded<FetchResponse>(run(waiting->receive()), 13, 5);
     EXPECT_LT(world_.now() - before, 5s);
+    // The first shard that drops its partition ends the poll. The other may still have its own.
+    EXPECT_TRUE(at(response, 0).error_code != 0 || at(response, 1).error_code != 0);
     for (const auto& partition : response.responses.at(0).partitions) {
+        if (partition.error_code == 0) continue;
         // Whichever it saw first: no leader here any more, or no such topic.
         EXPECT_TRUE(partition.error_code == 6 || partition.error_code == 100)
             << partition.error_code;

@@ -281,8 +281,9 @@ TEST_F(CrowdedControllerListenerTest, AdministratorsThatFillItMakeRoomForOtherNo
 TEST_F(CrowdedControllerListenerTest, AnAddressHasItsLimitThereToo) {
     Settings settings;
     ASSERT_TRUE(settings.set("max.connections.per.ip", "1", Settings::Source::file));
-    server_->settings_changed(settings);
     serve();
+    shard_->publish(shard_->services().metadata.image_pointer(),
+                    std::make_shared<const metadata::EffectiveSettings>(settings, facts_.id));
     const auto first = connect();
     EXPECT_TRUE(ask<protocol::ApiVersionsRequest>(*first));
     const auto second = connect();
