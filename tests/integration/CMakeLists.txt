@@ -1,6 +1,7 @@
 # Real clients against the real binary; Debian packages only (kcat, python3).
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
-foreach(name records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
+foreach(name extreme_requests extreme_settings large_decisions unread_log
+        records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
         start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics console
         health runbooks listeners placement free_ports)
@@ -10,3 +11,4 @@ foreach(name records_commands apply doctor help group_types kafka_tools moves sh
         SKIP_REGULAR_EXPRESSION "\nOK \\(skipped="
         ENVIRONMENT "OTTLA=$<TARGET_FILE:ottla>;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
+set_tests_properties(integration_extreme_requests PROPERTIES TIMEOUT 900)

@@ -192,7 +192,7 @@ class Limits(unittest.TestCase):
                     wire.receive()
                     served += 1
             self.assertGreater(served, 3000)
-        self.assertTrue(any("limit open_files reached" in line for line in broker.lines))
+        broker.wait_for_log("limit open_files reached")
 
     def test_max_connections_per_ip_closes_the_surplus_at_once(self):
         with Broker("max.connections.per.ip=50", "max.connections.per.ip.overrides=127.0.0.1:2") as broker:
@@ -218,7 +218,7 @@ class Limits(unittest.TestCase):
             for wire in inside:
                 wire.close()
         # Its lines are all here only once it has ended.
-        self.assertTrue(any("max.connections.per.ip" in line for line in broker.lines))
+        broker.wait_for_log("max.connections.per.ip")
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ class Group:
     """Below our own group, or at the top; `peak` is what its processes had at most."""
 
     def __init__(self, limit, name="memory"):
+        self.tasks = None
         problem = "no memory controller"
         for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
             _, controllers, path = line.split(":", 2)
@@ -33,9 +34,20 @@ class Group:
     def peak(self):
         return int((self.path / self.names[1]).read_text())
 
+    def limit_tasks(self, count):
+        """Version 1 counts threads in a hierarchy of its own."""
+        if self.names[0] != "memory.max":
+            lines = pathlib.Path("/proc/self/cgroup").read_text().splitlines()
+            own = next(line.split(":", 2)[2] for line in lines if ":pids:" in line)
+            self.tasks = pathlib.Path("/sys/fs/cgroup/pids", own.lstrip("/"), self.path.name)
+            self.tasks.mkdir()
+        ((self.tasks or self.path) / "pids.max").write_text(str(count))
+
     def remove(self):
-        self.path.rmdir()
+        for path in filter(None, (self.path, self.tasks)):
+            path.rmdir()
 
     def inside(self, words):
         """The command that runs `words` as a process of the group."""
-        return ["sh", "-c", f'echo $$ > {self.path}/cgroup.procs && exec "$@"', "sh", *words]
+        joins = "".join(f"echo $$ > {path}/cgroup.procs && " for path in filter(None, (self.path, self.tasks)))
+        return ["sh", "-c", joins + 'exec "$@"', "sh", *words]

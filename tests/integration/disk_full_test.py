@@ -92,7 +92,7 @@ class DiskFull(unittest.TestCase):
             self.expect_a_word_for_who_waits(broker, "gone")
             cli(broker, "topic", "delete", "gone")
             self.wait_until_it_writes(broker, "kept")
-            self.assertIn("rejects writes", "".join(broker.lines))
+            broker.wait_for_log("rejects writes")
             self.expect_all(broker, "kept")
             self.assertGreater(self.fill(broker, "kept"), 50)
             for how in ("kill", "stop", "kill"):
@@ -131,7 +131,7 @@ class DiskFull(unittest.TestCase):
             self.take_all(thief)
             with self.assertRaisesRegex(AssertionError, "ended with 1"):
                 broker.stop()
-            self.assertIn("the shutdown was not clean", "".join(broker.lines))
+            broker.wait_for_log("the shutdown was not clean")
             self.assertTrue(os.path.isdir(os.path.join(broker.data, ".ottla")), "the guard is gone")
             os.unlink(thief)
             broker.start()

@@ -71,7 +71,7 @@ class GroupCommands(unittest.TestCase):
             self.assertIn('ottla_group_rebalances_total{group="g",cause="member_left"} 1\n', metrics)
             self.assertIn('ottla_group_rebalances_total{group="new",cause="member_joined"} 5\n', metrics)
             broker.stop()
-            self.assertIn(f"group g: rebalancing after generation 0 because {classic[0]['detail']}", "".join(broker.lines))
+            broker.wait_for_log(f"group g: rebalancing after generation 0 because {classic[0]['detail']}")
 
     def test_a_member_that_is_asked_to_end_leaves_its_group(self):
         with Broker(*SETTINGS) as broker:

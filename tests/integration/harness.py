@@ -10,6 +10,7 @@ import signal
 import subprocess
 import tempfile
 import threading
+import time
 
 from free_ports import free_port
 
@@ -80,6 +81,13 @@ class Broker:
                 ready.set()
         ended.set()
         ready.set()
+
+    def wait_for_log(self, text):
+        """A line is written by a thread of its own, so it can arrive after the response that it is about."""
+        deadline = time.monotonic() + 30
+        while not any(text in line for line in self.lines):
+            assert time.monotonic() < deadline, f"'{text}' is not logged"
+            time.sleep(0.01)
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)

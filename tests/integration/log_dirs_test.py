@@ -68,7 +68,7 @@ class LogDirs(unittest.TestCase):
                 for partition in here:
                     self.assertEqual(self.write(broker, partition), 0)
             self.expect_all(broker, here)
-            self.assertIn("is offline", "".join(broker.lines))
+            broker.wait_for_log("is offline")
             broker.kill()
             os.rename(second + ".gone", second)
             for shards, how in [(1, "kill"), (4, "stop"), (2, "kill")]:

@@ -119,7 +119,7 @@ class ShareDelivery(unittest.TestCase):
         consumer = Consumer(self.group())
         consumer.poll()
         self.broker.stop()
-        self.assertIn("unfinished records after 50 ms", "".join(self.broker.lines))
+        self.broker.wait_for_log("unfinished records after 50 ms")
 
     def test_latest_is_resolved_once(self):
         group = self.group(start=-1)
