@@ -70,6 +70,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} found corrupt files: check its disk"
+      - alert: OttlaCompactionFails
+        expr: ottla_log_cleaner_uncleanable_partitions > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot compact {{ $value }} partition(s), so they keep growing"
       - alert: OttlaCertificateEnds
         expr: (ottla_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}

@@ -201,6 +201,24 @@ class Runbooks(unittest.TestCase):
         recording.record(62)
         recording.expect_quiet("OttlaDamageFound")
 
+    def test_the_cleaner_cannot_create_its_file(self):
+        node = self.node("log.cleaner.backoff.ms=100", "log.cleanup.policy=compact", "log.roll.ms=1")
+        cli(node, "topic", "create", "t", "--partitions", "1")
+        recording = self.watch(node)
+        recording.expect_quiet("OttlaCompactionFails")
+        cli(node, "produce", "t", "--key-separator", ":", stdin=b"k:1\nk:2\n")
+        obstacle = pathlib.Path(node.data, "t-0", f"{0:020}.log.cleaned")
+        wait_until(obstacle.parent.exists)
+        obstacle.mkdir()
+        cli(node, "produce", "t", "--key-separator", ":", stdin=b"k:3\n")
+        wait_until(lambda: any("failed to compact t-0" in line for line in node.lines))
+        recording.record(12)
+        recording.expect("OttlaCompactionFails")
+        obstacle.rmdir()
+        wait_until(lambda: total(node, "ottla_log_cleaner_removed_bytes_total") > 0)
+        recording.record(2)
+        recording.expect_quiet("OttlaCompactionFails")
+
     def test_records_are_too_large(self):
         node = self.node()
         cli(node, "topic", "create", "t", "--config", "max.message.bytes=100")

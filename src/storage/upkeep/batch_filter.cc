@@ -129,12 +129,17 @@ bool BatchFilter::is_last_of_producer(const BatchView& batch) const {
     return batch.is_control() && batch.producer_epoch() == last.epoch;
 }
 
+bool BatchFilter::is_expired(const BatchView& batch) const {
+    const auto horizon = batch.delete_horizon();
+    return may_purge_ && horizon && *horizon <= rules_.now;
+}
+
 BatchFilter::Judgement BatchFilter::judge(const BatchView& batch) {
     Judgement judgement;
     if (batch.is_control()) {
         const bool discard = transactions_.may_discard(batch);
-        const auto horizon = batch.delete_horizon();
-        judgement.discard_records = discard && horizon && *horizon <= rules_.now;
+        judgement.discard_records = discard && is_expired(batch);
+        if (judgement.discard_records) purged_end_ = batch.offset_end();
         judgement.marker_of_nothing = discard;
     } else {
         judgement.discard_records = transactions_.is_aborted(batch);
@@ -148,20 +153,21 @@ BatchFilter::Judgement BatchFilter::judge(const BatchView& batch) {
     return judgement;
 }
 
-bool BatchFilter::stays(const BatchView& batch, const Record& record) const {
+bool BatchFilter::stays(const BatchView& batch, const Record& record) {
     const Offset offset = batch.base_offset() + record.offset_delta;
     if (batch.is_control() || offset >= rules_.map_end) return true;
     if (!record.key) return false;
     const auto newest = newest_.find(*record.key);
     if (newest && offset < *newest) return false;
-    const auto horizon = batch.delete_horizon();
-    return record.value || !horizon || rules_.now < *horizon;
+    if (record.value || !is_expired(batch)) return true;
+    purged_end_ = batch.offset_end();
+    return false;
 }
 
 Status BatchFilter::keep_records(const BatchView& batch,
                                  std::span<const std::byte> plain,
                                  std::optional<WallTime> horizon,
-                                 Kept& kept) const {
+                                 Kept& kept) {
     RecordIterator records(batch, plain);
     Record record;
     size_t position = 0;

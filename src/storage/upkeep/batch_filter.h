@@ -94,6 +94,10 @@ public:
     /// nothing.
     Status filter(const BatchView& batch, GrowingBuffer& out);
     [[nodiscard]] CleanedTransactions& transactions() { return transactions_; }
+    /// While false, tombstones and markers stay although their delete horizon has passed.
+    void allow_purges(bool allows) { may_purge_ = allows; }
+    /// The end of the last batch that lost one of those since the previous call.
+    std::optional<Offset> take_purged_end() { return std::exchange(purged_end_, std::nullopt); }
 
 private:
     enum class WhenEmpty : uint8_t { keep, keep_for_leader_epoch, drop };
@@ -112,11 +116,12 @@ private:
 
     [[nodiscard]] Judgement judge(const BatchView& batch);
     [[nodiscard]] bool is_last_of_producer(const BatchView& batch) const;
-    [[nodiscard]] bool stays(const BatchView& batch, const Record& record) const;
+    [[nodiscard]] bool is_expired(const BatchView& batch) const;
+    [[nodiscard]] bool stays(const BatchView& batch, const Record& record);
     Status keep_records(const BatchView& batch,
                         std::span<const std::byte> plain,
                         std::optional<WallTime> horizon,
-                        Kept& kept) const;
+                        Kept& kept);
     Status write(const BatchView& batch,
                  const Kept& kept,
                  std::optional<WallTime> horizon,
@@ -128,6 +133,8 @@ private:
     const CleaningRules rules_;
     Codecs& codecs_;
     CleanedTransactions transactions_;
+    bool may_purge_ = true;
+    std::optional<Offset> purged_end_;
     /// The highest so far. No epoch ends where epoch 0 begins, so its first batch may go.
     LeaderEpoch leader_epoch_{0};
 };

@@ -93,7 +93,7 @@ std::vector<SegmentGroup> group_segments(const LogConfig& rules,
         times += next.time_index_bytes;
         const Offset next_end = end_of(segments, i, first_uncleanable);
         const bool fits = !groups.empty() && bytes <= most_bytes && offsets <= most_index &&
-                          times <= most_index &&
+                          times <= most_index && i - groups.back().first < kMaxSegmentsPerGroup &&
                           next_end - 1 - segments[groups.back().first].base <=
                               std::numeric_limits<int32_t>::max();
         if (fits) {

@@ -58,6 +58,9 @@ struct CleaningPlan {
 
 CleaningPlan plan_cleaning(const LogConfig& rules, const CleanerFacts& log);
 
+/// A swap holds the files of all its segments open. Later cleanings merge the results further.
+inline constexpr size_t kMaxSegmentsPerGroup = 32;
+
 /// Neighbours that become one segment: [first, last) of the segments.
 struct SegmentGroup {
     size_t first = 0;

@@ -21,6 +21,7 @@ namespace {
 constexpr size_t kTurnBytes = 64UZ * 1024;
 /// Looked at before others get their turn.
 constexpr size_t kLogsInTurn = 256;
+constexpr uint32_t kMaxBackoffDoublings = 4;
 constexpr size_t kMostDecompressed = 256UZ * 1024 * 1024;
 
 CleanerFacts facts_of(const LogParts& log, std::vector<CleanerSegment>& segments) {
@@ -62,6 +63,17 @@ ActiveProducers active_producers(const LogParts& log,
     return active;
 }
 
+CleaningPlan plan_of(const LogParts* log) {
+    if (log == nullptr || !log->config.compacts || !log->usable()) return {};
+    if (log->move.is_copy || log->move.current != nullptr) return {};
+    std::vector<CleanerSegment> segments;
+    return plan_cleaning(log->config, facts_of(*log, segments));
+}
+
+std::string partition_name(const LogParts& log) {
+    return fmt::format("{}-{}", log.identity.name.topic, log.identity.name.partition.value());
+}
+
 Error given_up(const LogParts& log) {
     return {ErrorCode::cancelled, fmt::format("{}: log cleaning was aborted", log.identity.path)};
 }
@@ -86,7 +98,7 @@ struct LogCleaner::Cleaning {
     /// Behind the last batch whose keys are in the map.
     Offset end{0};
     bool full = false;
-    /// As they were when it began.
+    /// As they were when it began; null once rewritten.
     std::vector<std::shared_ptr<Segment>> held;
     uint64_t cuts = 0;
     /// The last data batch of each producer in what the first pass read.
@@ -95,6 +107,9 @@ struct LogCleaner::Cleaning {
     std::optional<BatchFilter> filter;
     GrowingBuffer out;
     bool changed = false;
+    /// Of the groups that are done, before and after.
+    uint64_t old_bytes = 0;
+    uint64_t new_bytes = 0;
     /// Of the segment that is being made.
     std::optional<HeadSummer> heads;
 };
@@ -105,49 +120,77 @@ Task<> LogCleaner::run() {
     const Gate::Pass inside = home_.gate().enter();
     for (;;) {
         const bool goes_on = co_await home_.rest(home_.settings().cleaner_backoff, changed_);
-        if (!goes_on) co_return;
-        resting_.clear();
+        if (!goes_on) break;
         bool more = home_.settings().cleaner_enabled;
         while (more && !home_.error() && !home_.gate().is_closed()) {
             more = co_await clean_dirtiest();
         }
     }
+    while (!retries_.empty()) forget_retry(retries_.begin()->first);
+}
+
+Task<> LogCleaner::find_due_logs() {
+    for (auto at = retries_.begin(); at != retries_.end();) {
+        const uint64_t instance = (at++)->first;
+        if (home_.find(instance) == nullptr) forget_retry(instance);
+    }
+    std::vector<std::pair<int64_t, uint64_t>> by_dirty_ratio;
+    size_t looked_at = 0;
+    for (const uint64_t instance : home_.instances()) {
+        if (++looked_at % kLogsInTurn == 0) co_await home_.runtime().yield();
+        const CleaningPlan plan = plan_of(home_.find(instance));
+        const auto retry = retries_.find(instance);
+        if (!plan.due) {
+            forget_retry(instance);
+        } else if (retry == retries_.end() || retry->second.at <= home_.runtime().now()) {
+            by_dirty_ratio.emplace_back(plan.dirty_millionths, instance);
+        }
+    }
+    std::ranges::sort(by_dirty_ratio);
+    for (const auto& [ratio, instance] : by_dirty_ratio) due_.push_back(instance);
 }
 
 Task<bool> LogCleaner::clean_dirtiest() {
-    LogParts* dirtiest = nullptr;
-    CleaningPlan best;
-    std::optional<uint64_t> chosen;
-    size_t looked_at = 0;
-    for (const uint64_t instance : home_.instances()) {
-        if (++looked_at % kLogsInTurn == 0) {
-            co_await home_.runtime().yield();
-            dirtiest = chosen ? home_.find(*chosen) : nullptr;
-        }
-        LogParts* log = home_.find(instance);
-        const bool moves = log != nullptr && (log->move.is_copy || log->move.current != nullptr);
-        if (log == nullptr || moves || !log->config.compacts || log->cleaning.failure) continue;
-        if (!log->usable()) continue;
-        std::vector<CleanerSegment> segments;
-        const CleanerFacts facts = facts_of(*log, segments);
-        const CleaningPlan plan = plan_cleaning(log->config, facts);
-        const bool better = dirtiest == nullptr || plan.dirty_millionths > best.dirty_millionths;
-        if (!plan.due || !better || resting_.contains(instance)) continue;
-        dirtiest = log;
-        chosen = instance;
-        best = plan;
-    }
-    if (dirtiest == nullptr) co_return false;
-    const Gate::Pass user = dirtiest->users.enter();
+    if (due_.empty()) co_await find_due_logs();
+    if (due_.empty()) co_return false;
+    LogParts* const log = home_.find(due_.back());
+    due_.pop_back();
+    const CleaningPlan plan = plan_of(log);
+    if (!plan.due) co_return true;
+    const Gate::Pass user = log->users.enter();
     if (!user) co_return false;
-    const Status done = co_await clean(*dirtiest, best);
-    if (done) co_return true;
-    resting_.insert(dirtiest->identity.instance);
-    const ErrorCode why = done.error().code;
-    const bool may_get_better = why == ErrorCode::cancelled || why == ErrorCode::no_space ||
-                                why == ErrorCode::offset_out_of_range;  // Retention was quicker.
-    if (!may_get_better) dirtiest->cleaning.failure = done.error();
+    const Status done = co_await clean(*log, plan);
+    note_outcome(*log, done);
     co_return true;
+}
+
+void LogCleaner::note_outcome(LogParts& log, const Status& outcome) {
+    if (outcome) return forget_retry(log.identity.instance);
+    Retry& retry = retries_[log.identity.instance];
+    const ErrorCode code = outcome.error().code;
+    // offset_out_of_range: retention was quicker.
+    const bool was_aborted = code == ErrorCode::cancelled ||
+                             code == ErrorCode::offset_out_of_range || !log.usable();
+    const Duration base = std::clamp<Duration>(home_.settings().cleaner_backoff,
+                                               std::chrono::milliseconds(1), std::chrono::hours(1));
+    const Duration backoff = base * (1U << std::min(retry.failures, kMaxBackoffDoublings));
+    retry.at = home_.runtime().now() + backoff;
+    if (was_aborted) return;
+    log.cleaning.failure = outcome.error();
+    ++retry.failures;
+    StoreObserver* const observer = home_.observer();
+    if (observer == nullptr) return;
+    if (retry.failures == 1) observer->uncleanable_logs_changed(1);
+    observer->cleaning_failed(fmt::format("failed to compact {}, retrying in {} ms: {}",
+                                          partition_name(log), backoff / std::chrono::milliseconds(1),
+                                          outcome.error().detail));
+}
+
+void LogCleaner::forget_retry(uint64_t instance) {
+    const auto retry = retries_.extract(instance);
+    if (retry.empty() || retry.mapped().failures == 0) return;
+    if (LogParts* const log = home_.find(instance)) log->cleaning.failure.reset();
+    if (home_.observer() != nullptr) home_.observer()->uncleanable_logs_changed(-1);
 }
 
 Task<Status> LogCleaner::give_way(LogParts& log, size_t bytes) {
@@ -167,6 +210,7 @@ Task<> LogCleaner::slow_down(size_t bytes) {
 }
 
 Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
+    const Instant began = home_.runtime().now();
     KeyHash secret;
     secret.high = home_.runtime().random();
     secret.low = home_.runtime().random();
@@ -190,9 +234,22 @@ Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
     cleaning.filter.emplace(cleaning.newest, cleaning.producers, rules, home_.codecs());
     const std::vector<SegmentGroup> groups =
         group_segments(log.config, segments, cleaning.end, plan.first_uncleanable);
-    for (const SegmentGroup& group : groups) CO_TRY_STATUS(co_await rewrite(cleaning, group));
+    for (const SegmentGroup& group : groups) {
+        CO_TRY_STATUS(co_await rewrite(cleaning, group));
+        // A replaced file takes disk space for as long as it is open.
+        for (size_t i = group.first; i < group.last; ++i)
+            cleaning.old_bytes += std::exchange(cleaning.held[i], nullptr)->size();
+    }
     log.cleaning.end = cleaning.end;
     home_.checkpointer().note_dirty(log);
+    if (StoreObserver* const observer = home_.observer()) {
+        observer->log_cleaned(
+            fmt::format("compacted {} up to offset {} from {} to {} bytes in {} ms",
+                        partition_name(log), cleaning.end.value(), cleaning.old_bytes,
+                        cleaning.new_bytes,
+                        (home_.runtime().now() - began) / std::chrono::milliseconds(1)),
+            cleaning.old_bytes - std::min(cleaning.old_bytes, cleaning.new_bytes));
+    }
     co_return Status();
 }
 
@@ -276,12 +333,14 @@ Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
                                            home_.runtime().wall_time(), &home_.open_files());
     fresh->set_extension(std::string(kCleanedSuffix));
     cleaning.heads.emplace(base);
+    cleaning.filter->allow_purges(log.observer == nullptr || log.observer->may_purge());
     cleaning.changed = group.last - group.first > 1;
     Status written;
     for (size_t i = group.first; i < group.last && written; ++i) {
         written = co_await copy(cleaning, i, *fresh);
     }
     if (written) written = co_await write_out(cleaning, *fresh);
+    cleaning.new_bytes += fresh->size();
     if (written && cleaning.changed) {
         auto made = co_await fresh->file(true);
         if (!made) written = std::unexpected(made.error());
@@ -370,9 +429,14 @@ Task<Status> LogCleaner::swap_in(Cleaning& cleaning,
     LogParts& log = cleaning.log;
     // Their readers need them still when other files have the names.
     std::vector<IndexPin> pins;
+    // An error is harmless here. In the middle of the swap it would take the directory offline.
+    std::vector<std::shared_ptr<File>> files;
     for (size_t i = group.first; i < group.last; ++i) {
         CO_TRY(IndexPin pin, co_await log.indexes.ensure(cleaning.held[i]));
         pins.push_back(std::move(pin));
+        if (!log.segments.holds(*cleaning.held[i])) co_return std::unexpected(given_up(log));
+        CO_TRY(std::shared_ptr<File> file, co_await cleaning.held[i]->file(false));
+        files.push_back(std::move(file));
     }
     CO_TRY_STATUS(co_await log.shape.take(1));
     Status done = co_await log.lane.take();
@@ -426,6 +490,8 @@ Task<Status> LogCleaner::put_in_place(Cleaning& cleaning,
     }
     // Before anybody reads it: what it was made of can be compared with nothing any more.
     co_await write_sums(cleaning, *fresh);
+    const std::optional<Offset> purged_end = cleaning.filter->take_purged_end();
+    if (purged_end && log.observer != nullptr) log.observer->purged(*purged_end);
     const Status replaced = co_await log.lane.replace_segments({first, last}, fresh);
     if (!replaced) {
         // Its files are the log's now: whoever called must not remove them.

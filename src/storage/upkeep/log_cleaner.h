@@ -13,12 +13,15 @@
 // only closed, checkpointed segments; a journal entry says before each swap that no older append to
 // them may be replayed. Truncation and a swap exclude each other; whoever changed the log meanwhile
 // wins, and the cleaning is given up; so it is when the log begins to move to another directory, whose
-// copy might have a record already and never see the tombstone that took it. A damaged batch takes the log out of cleaning, by name.
+// copy might have a record already and never see the tombstone that took it.
+//
+// Replaced segments are closed after each swap, so a cleaning needs disk space for one new segment. A cleaning that
+// fails is reported and retried with backoff.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "ottla/sync.h"
@@ -49,6 +52,15 @@ public:
 private:
     struct Cleaning;
 
+    struct Retry {
+        Instant at;
+        /// In a row; an aborted cleaning does not count.
+        uint32_t failures = 0;
+    };
+
+    Task<> find_due_logs();
+    void note_outcome(LogParts& log, const Status& outcome);
+    void forget_retry(uint64_t instance);
     Task<Status> clean(LogParts& log, CleaningPlan plan);
     /// Adds the aborted transactions of the segment at `index` to `transactions`.
     Task<Result<SegmentReader>> open_reader(Cleaning& cleaning,
@@ -72,8 +84,9 @@ private:
     ShardDirectory& home_;
     Event changed_;
     uint64_t swaps_ = 0;
-    /// Logs whose cleaning failed, until the next round.
-    std::set<uint64_t> resting_;
+    /// The logs that were due at the last scan and have not been tried yet, the dirtiest last.
+    std::vector<uint64_t> due_;
+    std::map<uint64_t, Retry> retries_;
 };
 
 }  // namespace ottla::storage

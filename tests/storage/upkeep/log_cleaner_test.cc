@@ -263,6 +263,49 @@ TEST(LogCleaner, ADamagedBatchStopsTheCleaningOfItsLogAndKeepsItAsItIs) {
     EXPECT_TRUE(bench.names(".cleaned").empty());
 }
 
+TEST(LogCleaner, AFailedCleaningIsReportedAndRetried) {
+    struct Watched : CleanerBench {
+        void cleaning_failed(const std::string& what) override { failures.push_back(what); }
+        void uncleanable_logs_changed(int64_t delta) override { deltas.push_back(delta); }
+        void log_cleaned(const std::string&, uint64_t bytes) override { removed += bytes; }
+        virtual ~Watched() = default;
+        std::vector<std::string> failures;
+        std::vector<int64_t> deltas;
+        uint64_t removed = 0;
+    } bench;
+    bench.start();
+    for (int i = 0; i < 2; ++i) bench.bench.disk().plan({.of_file = false, .path = ".log.cleaned"});
+    Log& log = bench.create("t");
+    bench.fill(log, 200, 10);
+    const uint64_t before = log.size_bytes();
+    bench.run_for(std::chrono::seconds(2));
+    ASSERT_EQ(bench.failures.size(), 2U);
+    EXPECT_TRUE(bench.failures[0].contains("t-0")) << bench.failures[0];
+    EXPECT_EQ(bench.deltas, (std::vector<int64_t>{1, -1}));
+    EXPECT_LT(log.size_bytes() * 4, before);
+    EXPECT_EQ(bench.removed, before - log.size_bytes());
+    EXPECT_EQ(bench.read(log).table, bench.wanted);
+}
+
+TEST(LogCleaner, AReplacedSegmentIsClosedBeforeTheNextOneIsRewritten) {
+    CleanerBench bench;
+    bench.config.compacts = false;
+    bench.start();
+    Log& log = bench.create("t");
+    bench.fill(log, 400, 10);
+    bench.wait();
+    const auto& segments = log.parts().segments;
+    const std::vector<std::weak_ptr<Segment>> old(segments.begin(), segments.end());
+    bench.config.compacts = true;
+    log.configure(bench.config);
+    for (int i = 0; i < 1000; ++i) {
+        bench.run_for(std::chrono::milliseconds(1));
+        const auto closed = std::ranges::count_if(old, [](const auto& one) { return one.expired(); });
+        ASSERT_GE(static_cast<uint64_t>(closed) + 1, bench.swaps(log));
+    }
+    EXPECT_GT(bench.swaps(log), 40U);
+}
+
 TEST(LogCleaner, AReaderInTheMiddleOfAnOldSegmentReadsOn) {
     CleanerBench bench;
     bench.start();
