@@ -131,6 +131,7 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
                                     std::vector<raft::VersionedRecord> first_records) {
     raft::FormatOptions options;
     options.beginning = beginning;
+    options.has_static_voters = !facts_.settings.list(setting::kControllerQuorumVoters).empty();
     if (are_new()) options.cluster_id = std::move(cluster_id);
     options.metadata_dir = directories_.front()->path();
     options.node = facts_.id;

@@ -93,12 +93,20 @@ Task<Result<bool>> holds_metadata(FileSystem& files, std::string folder) {
     co_return false;
 }
 
-Task<Status> write_checkpoints(Ports ports, std::string directory, Uuid id, FormatOptions options) {
+Task<Status> write_bootstrap(Ports ports,
+                             std::string directory,
+                             std::vector<VersionedRecord> records) {
     SnapshotWriting bootstrap;
     bootstrap.now = ports.runtime.wall_time();
-    bootstrap.records = options.features;
-    CO_TRY_STATUS(co_await storage::replace_file(
-        ports.files, storage::join_path(directory, kBootstrapFile), encode_snapshot(bootstrap)));
+    bootstrap.records = std::move(records);
+    co_return co_await storage::replace_file(
+        ports.files, storage::join_path(directory, kBootstrapFile), encode_snapshot(bootstrap));
+}
+
+Task<Status> create_metadata_folder(Ports ports,
+                                    std::string directory,
+                                    Uuid id,
+                                    FormatOptions options) {
     const std::string folder = storage::join_path(directory, kMetadataFolder);
     const Status made = co_await ports.files.make_directory(folder);
     if (!made && made.error().code != ErrorCode::already_exists) co_return made;
@@ -106,8 +114,8 @@ Task<Status> write_checkpoints(Ports ports, std::string directory, Uuid id, Form
     if (options.beginning != Beginning::alone) co_return Status();
 
     SnapshotWriting first;
-    first.now = bootstrap.now;
-    first.last_contained_timestamp = bootstrap.now;
+    first.now = ports.runtime.wall_time();
+    first.last_contained_timestamp = first.now;
     first.kraft_version = kMaxKraftVersion;
     Voter self;
     self.key = {options.node, id};
@@ -228,18 +236,26 @@ Task<Result<NodeIdentity>> format_if_empty(Ports ports,
                         home.path()));
     }
     identity.metadata_log = storage::join_path(home.path(), kMetadataFolder);
-    CO_TRY(identity.formatted_now,
+    CO_TRY(identity.bootstrap, co_await read_bootstrap(ports.files, home.path()));
+    const bool has_bootstrap = !identity.bootstrap.empty();
+    if (has_bootstrap && options.has_static_voters && options.beginning == Beginning::alone)
+        options.beginning = Beginning::with_others;
+    CO_TRY(const bool is_incomplete,
            co_await must_write_checkpoints(ports, directories, home.path(), options.beginning));
+    identity.formatted_now = is_incomplete && !has_bootstrap;
     if (identity.formatted_now) {
+        CO_TRY_STATUS(co_await write_bootstrap(ports, home.path(), options.features));
+        CO_TRY(identity.bootstrap, co_await read_bootstrap(ports.files, home.path()));
+    }
+    if (is_incomplete) {
         CO_TRY_STATUS(
-            co_await write_checkpoints(ports, home.path(), home.meta()->directory_id, options));
+            co_await create_metadata_folder(ports, home.path(), home.meta()->directory_id, options));
     } else {
         // A killed process may have renamed a snapshot or quorum-state without syncing the folder.
         CO_TRY_STATUS(co_await ports.files.sync_directory(identity.metadata_log));
     }
     identity.cluster_id = *options.cluster_id;
     identity.directory_id = home.meta()->directory_id;
-    CO_TRY(identity.bootstrap, co_await read_bootstrap(ports.files, home.path()));
     co_return identity;
 }
 

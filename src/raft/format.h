@@ -11,6 +11,9 @@
 // found one together, each with the same cluster id and list of voters (kraft.version 0: the list stays in the
 // configuration); everybody else joins, and has learned the cluster's id before it comes here.
 //
+// A bootstrap.checkpoint that exists is kept: for a static quorum, it and meta.properties are all that `kafka-storage
+// format` writes before Kafka 4.4. Such a quorum stays static, also with one voter.
+//
 // Files appear in this order for the metadata directory, then the others, each durable before the next: a
 // crash anywhere leaves something that the next start recognises and completes. An empty directory
 // that was added to a formatted node joins it, once the metadata log says that it replaces none.
@@ -45,6 +48,8 @@ struct FormatOptions {
     std::string metadata_dir;
     BrokerId node = kNoBroker;
     Beginning beginning = Beginning::alone;
+    /// controller.quorum.voters is set.
+    bool has_static_voters = false;
     /// As configured or learned; else the one that is found, else, for who begins alone, a random one.
     std::optional<std::string> cluster_id;
     /// Where this node's controller listeners are: part of its entry in the voter set.

@@ -170,6 +170,28 @@ TEST(Format, ADirectoryFormattedToJoinOthersFoundsNoCluster) {
     EXPECT_TRUE(bench.bench.run(bench.ports().files.list(identity->metadata_log))->empty());
 }
 
+/// Before Kafka 4.4, `kafka-storage format` creates no metadata folder for a static quorum.
+TEST(Format, ABootstrapCheckpointWithoutAMetadataFolderIsKept) {
+    for (const Beginning beginning : {Beginning::alone, Beginning::with_others, Beginning::joins}) {
+        QuorumBench bench(14);
+        bench.format.beginning = Beginning::with_others;
+        bench.format.has_static_voters = true;
+        bench.format.cluster_id = "MkU3OEVBNTcwNTJENDM2Qg";
+        bench.format.features.push_back({protocol::UserScramCredentialRecord{.name = "admin"}, 0});
+        const auto formatted = format_only(bench);
+        ASSERT_TRUE(formatted);
+        bench.kill();
+        ASSERT_TRUE(bench.bench.disk().remove_directory(formatted->metadata_log));
+        bench.format.features.pop_back();
+        bench.format.beginning = beginning;
+        const auto started = format_only(bench);
+        ASSERT_TRUE(started) << started.error().detail;
+        EXPECT_FALSE(started->formatted_now);
+        EXPECT_TRUE(started->bootstrap == formatted->bootstrap);
+        EXPECT_TRUE(bench.bench.disk().list(started->metadata_log)->empty()) << "it stays static";
+    }
+}
+
 TEST(Format, AMetadataDirectoryThatIsEmptyAmongOthersIsRefused) {
     QuorumBench bench(6);
     bench.start();
