@@ -12,6 +12,8 @@ namespace ottla::broker {
 
 namespace {
 
+constexpr Duration kLoadPurgeDelay = std::chrono::seconds(10);
+
 Error not_here() {
     return {ErrorCode::not_leader_or_follower, "this broker does not host the partition"};
 }
@@ -44,6 +46,10 @@ size_t StatePartition::max_batch_bytes() const {
 Task<Result<Buffer>> StatePartition::read(Offset from, size_t max_bytes) {
     replication::Partition* partition = find();
     if (partition == nullptr) co_return std::unexpected(not_here());
+    // A load that has read a record needs its tombstone too.
+    const Instant until = runtime_.now() + kLoadPurgeDelay;
+    if (partition->log().size_bytes() > max_bytes && !partition->purges().are_deferred(until))
+        partition->purges().defer_until(until);
     replication::FetchAsk ask;
     ask.from = from;
     ask.max_bytes = max_bytes;

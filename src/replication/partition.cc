@@ -61,11 +61,13 @@ void Partition::lead() {
     const ReplicaSet::OwnLog log{log_.log_end(), log_.durable_end(), high_watermark()};
     act(replicas_.lead(leadership_, config_.min_in_sync, log, runtime_.now()));
     if (begins) committed_waiters_.release(replicas_.high_watermark());
+    if (replicas_.has_full_isr()) purges_.defer_until(Instant{});
 }
 
 void Partition::follow() {
     replicas_.resign();
     leaders_high_watermark_ = Offset{0};
+    purges_.defer_until(Instant{});
     const Error why{ErrorCode::not_leader_or_follower,
                     "another broker is now the leader of this partition"};
     committed_waiters_.fail(why, high_watermark());
@@ -322,6 +324,7 @@ void Partition::log_failed(storage::Log&, const Error& why) {
     committed_waiters_.fail(told, high_watermark());
     deleted_waiters_.fail(told, log_.log_start());
     watches_.stir();
+    if (log_.is_offline()) tell_link(&ReplicaLink::follower_moved);
 }
 
 }  // namespace ottla::replication

@@ -17,6 +17,9 @@ constexpr int64_t kEarliestLocal = -4;
 constexpr int64_t kLatestTiered = -5;
 constexpr int64_t kEarliestPendingUpload = -6;
 
+/// After the last fetch of a follower that catches up. A throttle or other partitions may delay its next one.
+constexpr Duration kPurgeDelay = std::chrono::minutes(10);
+
 Error not_available() {
     return {ErrorCode::offset_not_available,
             "the high watermark of the new leader has not caught up yet"};
@@ -119,7 +122,17 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
     const bool is_told = answer.has_other_word();
     const bool wants_data = ask.max_bytes > 0 || ask.at_least_one;
     if (is_told || ask.from >= answer.readable_end || !wants_data) co_return answer;
-    Result<storage::CommittedSlice> slice = co_await read(ask, answer.readable_end);
+    const bool is_follower = ask.replica > kNoBroker;
+    const bool catches_up = is_follower && config_.log.compacts &&
+                            std::ranges::count(leadership_.in_sync_replicas, ask.replica) == 0;
+    if (catches_up) purges_.defer_until(runtime_.now() + kPurgeDelay);
+    PurgeInfo purges;
+    Result<storage::CommittedSlice> slice;
+    do {  // What a follower is told about purges has to describe the records that it gets.
+        purges = purges_.info(ask.from);
+        slice = co_await read(ask, answer.readable_end);
+    } while (is_follower && purges.count != purges_.info(ask.from).count);
+    if (is_follower) answer.purges = {catches_up && purges.is_intact, purges.count};
     if (!slice) {
         // Another replica takes over from a damaged one (repair.h): an error after which clients look for the leader.
         const bool moves =

@@ -93,6 +93,8 @@ protocol::FetchResponse::PartitionData& add_partition(protocol::FetchResponse& r
     data.last_stable_offset = result.last_stable_offset.value();
     data.log_start_offset = result.log_start.value();
     data.records = std::move(result.records);
+    data.ottla_is_intact = result.purges.is_intact;
+    data.ottla_purge_count = result.purges.count;
     data.preferred_read_replica = result.preferred.value();
     if (result.diverging)
         data.diverging_epoch = {result.diverging->epoch.value(), result.diverging->end.value()};

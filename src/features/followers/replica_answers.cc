@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/node_facts.h"
+#include "features/followers/continuation.h"
 #include "features/followers/replica_fetcher.h"
 #include "features/followers/replicas.h"
 #include "ottla/fan_out.h"
@@ -30,10 +31,23 @@ constexpr size_t kLogsAtOnce = 16;  ///< that are cut
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 
+bool is_isr_member(const replication::Partition& partition, BrokerId replica) {
+    return std::ranges::count(partition.leadership().in_sync_replicas, replica) != 0;
+}
+
 /// After an unclean election the leader may write offsets that were deleted here, and a log's start never goes back.
-bool needs_new_log(replication::Partition& partition, BrokerId self, Offset common_end) {
-    return common_end < partition.log().log_start() &&
-           std::ranges::count(partition.leadership().in_sync_replicas, self) == 0;
+/// Nor does a truncation bring back the values that compaction replaced with the truncated ones.
+bool needs_new_log(replication::Partition& partition, BrokerId self, storage::EpochEnd leaders) {
+    if (is_isr_member(partition, self)) return false;
+    const storage::Log& log = partition.log();
+    const Offset own_end = log.end_offset_for_epoch(leaders.epoch).end;
+    const Offset common_end = own_end == kNoOffset ? leaders.end : std::min(own_end, leaders.end);
+    return leaders.end < log.log_start() ||
+           (log.config().compacts && common_end < partition.high_watermark());
+}
+
+replication::PurgeInfo purges_of(const FetchResponse::PartitionData& data) {
+    return {.is_intact = data.ottla_is_intact, .count = data.ottla_purge_count};
 }
 
 }  // namespace
@@ -94,7 +108,7 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     }
     const LeaderEpoch epoch = asked->current_epoch;
     if (data.records && !data.records->empty()) {
-        take_records(key, *partition, data);
+        if (!take_records(key, *partition, data)) return;
     } else {
         followed_[key].rest = {};
     }
@@ -104,22 +118,59 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     }
 }
 
-void ReplicaFetcher::take_records(const PartitionKey& key,
+bool ReplicaFetcher::accepts(const PartitionKey& key,
+                             replication::Partition& partition,
+                             Offset from,
+                             const Buffer& records,
+                             replication::PurgeInfo purges) {
+    const storage::Log& log = partition.log();
+    std::optional<int32_t>& copied_at = followed_[key].copied_at_purge_count;
+    const bool is_empty = log.log_end() == log.log_start() && !log.first_open_transaction();
+    if (is_empty || from > log.log_end()) copied_at = purges.count;
+    if (node_.faults.ignore_purges) purges.is_intact = true;
+    const Continuation continuation =
+        check_continuation({log.log_start(), from, copied_at}, records.span(), purges);
+    if (continuation.conflict.empty()) {
+        if (continuation.purged_end) partition.purged(*continuation.purged_end);
+        return true;
+    }
+    rest(key, replicas_.fetcher_settings().max_backoff);
+    // It lacks committed records, so metadata that shows it in the ISR is about to change.
+    if (!is_isr_member(partition, node_.id))
+        runtime_.spawn(replicate_again(key, std::string(continuation.conflict)));
+    return false;
+}
+
+Task<> ReplicaFetcher::replicate_again(PartitionKey key, std::string why) {
+    const Gate::Pass inside = inside_.enter();
+    if (!inside) co_return;
+    replication::Partition& partition = *find(key);
+    log_.write(LogLevel::warning,
+               fmt::format("deleting {} to replicate it again: {}", partition.log().path(), why));
+    leave(key);
+    (void)co_await controller_.recreate_log(key, partition.leadership().epoch);
+}
+
+bool ReplicaFetcher::take_records(const PartitionKey& key,
                                   replication::Partition& partition,
                                   Data& data) {
     const LeaderEpoch epoch = partition.leadership().epoch;
     replicas_.fetched(partition, data.records->size());
-    const Status taken = partition.append_as_follower(epoch, data.records->flatten());
+    const Buffer records = data.records->flatten();
     data.records.reset();
+    if (!accepts(key, partition, partition.log().log_end(), records, purges_of(data))) return false;
+    const Status taken = partition.append_as_follower(epoch, records);
     session_.rests(key);
     if (!taken && taken.error().code != ErrorCode::would_block) {
         complain(key, fmt::format("failed to append the records fetched from leader {} to {}: {}",
                                   leader_.value(), partition.log().path(), taken.error().detail));
-        return rest(key, replicas_.fetcher_settings().max_backoff);
+        rest(key, replicas_.fetcher_settings().max_backoff);
+        return true;
     }
     followed_[key].rest = {};
     news_.insert(key);
     if (!taken) rest(key, kRoomRest);
+    return true;
 }
 
 void ReplicaFetcher::complain(const PartitionKey& key, std::string_view what) {
@@ -157,13 +208,11 @@ Task<> ReplicaFetcher::part(std::vector<Parting> partings) {
 Task<Status> ReplicaFetcher::part_one(const Parting& parting) {
     replication::Partition* const partition = find(parting.key);
     if (partition != nullptr && partition->leadership().epoch == parting.epoch &&
-        needs_new_log(*partition, node_.id, parting.leaders.end)) {
-        log_.write(LogLevel::warning,
-                   fmt::format("deleting {} to replicate it again: it diverges from the leader at "
-                               "offset {}, before its own log start offset",
-                               partition->log().path(), parting.leaders.end.value()));
-        leave(parting.key);
-        co_return co_await controller_.recreate_log(parting.key, parting.epoch);
+        needs_new_log(*partition, node_.id, parting.leaders)) {
+        co_await replicate_again(parting.key,
+                                 "it diverges from the leader at records that it has already "
+                                 "deleted or may have compacted");
+        co_return Status();
     }
     if (partition != nullptr) {
         const Offset before = partition->log().log_end();
@@ -272,16 +321,30 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
     if (!answer) co_return Status();
     CO_TRY(FetchResponse response, *std::move(answer));
     std::vector<Anew> found;
+    std::vector<PartitionKey> left_out;
     for (auto& topic : response.responses) {
         for (Data& data : topic.partitions) {
             const auto one = by_key.find({topic.topic_id, PartitionIndex{data.partition_index}});
             if (one == by_key.end() || data.error_code != 0) continue;
             if (data.records) one->second->records = data.records->flatten();
-            found.push_back(std::move(*one->second));
+            one->second->purges = purges_of(data);
+            // Only the first batch tells where the log has to begin, unless the start is known to be
+            // between two batches. A size limit or a throttle may have left it out.
+            BatchCursor cursor(one->second->records.span());
+            if (cursor.next() == BatchStep::batch ||
+                Offset{data.high_watermark} == one->second->start) {
+                found.push_back(std::move(*one->second));
+            } else {
+                left_out.push_back(one->first);
+            }
             by_key.erase(one);
         }
     }
-    if (!found.empty()) runtime_.spawn(begin_anew(std::move(found)));
+    if (found.empty()) co_return Status();
+    runtime_.spawn(begin_anew(std::move(found)));
+    for (const PartitionKey& key : left_out) {
+        if (followed_.contains(key)) rest(key, kFirstRest);
+    }
     co_return Status();
 }
 
@@ -295,7 +358,10 @@ Task<> ReplicaFetcher::begin_anew(std::vector<Anew> ones) {
 
 Task<Status> ReplicaFetcher::begin_one(Anew& one) {
     replication::Partition* const partition = find(one.key);
-    if (partition != nullptr) {
+    const bool is_current = partition != nullptr && followed_.contains(one.key) &&
+                            partition->leadership().epoch == one.epoch;
+    if (is_current && accepts(one.key, *partition, one.start, one.records, one.purges)) {
+        replicas_.fetched(*partition, one.records.size());
         log_.write(LogLevel::info,
                    fmt::format("fully truncated {} to restart at offset {}: the leader has deleted "
                                "all earlier records",

@@ -67,7 +67,13 @@ void ReplicaFetcher::follow(const PartitionKey& key) {
 void ReplicaFetcher::leave(const PartitionKey& key) {
     if (followed_.erase(key) == 0) return;
     news_.insert(key);
-    if (pending_.erase(key) != 0 && pending_.empty()) changed_.notify_all();
+    if (pending_.contains(key)) end_pending(key);
+}
+
+/// A slow or failed disk keeps its partitions pending, so the others wait for them only until `patience_`.
+void ReplicaFetcher::end_pending(const PartitionKey& key) {
+    const bool was_pending = pending_.erase(key) != 0;
+    if (!was_pending || pending_.empty() || runtime_.now() >= patience_) changed_.notify_all();
 }
 
 void ReplicaFetcher::moved(const PartitionKey& key) {
@@ -77,8 +83,7 @@ void ReplicaFetcher::moved(const PartitionKey& key) {
         session_.is_wanted(key, partition->position()))
         return;
     news_.insert(key);
-    const bool was_pending = pending_.erase(key) != 0;
-    if (!was_pending || pending_.empty()) changed_.notify_all();
+    end_pending(key);
 }
 
 void ReplicaFetcher::look_again() {
@@ -273,10 +278,11 @@ Task<std::optional<ReplicaFetcher::Answer>> ReplicaFetcher::ask(FetchRequest req
 /// stay there for good.
 void ReplicaFetcher::repeat_out_of_sync() {
     repeat_at_ = kNever;
-    for (const auto& [key, followed] : followed_) {
+    for (auto& [key, followed] : followed_) {
         const replication::Partition* const partition = find(key);
         if (partition == nullptr) continue;
         if (std::ranges::count(partition->leadership().in_sync_replicas, node_.id) > 0) {
+            followed.copied_at_purge_count.reset();
             continue;
         }
         session_.repeat(key);

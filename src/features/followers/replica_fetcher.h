@@ -25,6 +25,7 @@
 #include "features/followers/fetch_connections.h"
 #include "features/followers/replica_session.h"
 #include "ottla/sync.h"
+#include "replication/purges.h"
 #include "shard/services.h"
 #include "storage/segment/leader_epochs.h"
 
@@ -63,6 +64,8 @@ private:
         /// A cut or a new beginning is queued. Asked for meanwhile, it would get a second one, which would take
         /// away what it has fetched and reported behind the first.
         bool is_reshaping = false;
+        /// See FollowerLog. It is forgotten once the replica is in sync, because not every leader counts purges.
+        std::optional<int32_t> copied_at_purge_count;
     };
     /// What the leader said about where a log parts from its own.
     struct Parting {
@@ -76,6 +79,7 @@ private:
         LeaderEpoch epoch;
         Offset start;
         Buffer records;
+        replication::PurgeInfo purges{};
     };
     using Answer = Result<protocol::FetchResponse>;
     using Data = protocol::FetchResponse::PartitionData;
@@ -83,6 +87,8 @@ private:
     Task<> run();
     Task<> wait_for_news(Instant until);
     void take_news();
+    /// The partition no longer waits for its disk.
+    void end_pending(const PartitionKey& key);
     void look_at(const PartitionKey& key);
     [[nodiscard]] Instant next_end_of_rest() const;
 
@@ -101,7 +107,16 @@ private:
     // replica_answers.cc
     void take(protocol::FetchResponse response);
     void take_one(const PartitionKey& key, Data& data);
-    void take_records(const PartitionKey& key, replication::Partition& partition, Data& data);
+    /// False if the records do not continue the log.
+    bool take_records(const PartitionKey& key, replication::Partition& partition, Data& data);
+    /// Whether `records`, fetched from `from`, may be appended. If not, the log is replicated again.
+    bool accepts(const PartitionKey& key,
+                 replication::Partition& partition,
+                 Offset from,
+                 const Buffer& records,
+                 replication::PurgeInfo purges);
+    /// Has the node replace the log with an empty one.
+    Task<> replicate_again(PartitionKey key, std::string why);
     /// Once, until the partition goes on.
     void complain(const PartitionKey& key, std::string_view what);
     void rest(const PartitionKey& key, Duration longest);
