@@ -151,13 +151,13 @@ Result<std::vector<NewPartition>> place_replicas(const metadata::MetadataImage& 
         partition.replicas.push_back(turns[leader]);
         if (wanted > 1) {
             const uint64_t round = (start + index) / turns.size();
-            add_replicas(image, followers(turns, leader, round), wanted, partition.replicas);
+            std::vector<BrokerId> candidates = followers(turns, leader, round);
+            for (size_t i = 0; i < fenced.size(); ++i)
+                candidates.push_back(fenced[(start + index + i) % fenced.size()]);
+            add_replicas(image, candidates, wanted, partition.replicas);
         }
-        partition.isr = partition.replicas;
-        if (partition.replicas.size() < wanted) {
-            std::vector<BrokerId> rest = fenced;
-            std::ranges::rotate(rest, rest.begin() + static_cast<int64_t>(index % rest.size()));
-            add_replicas(image, rest, wanted, partition.replicas);
+        for (const BrokerId replica : partition.replicas) {
+            if (is_active(image, replica)) partition.isr.push_back(replica);
         }
         placed.push_back(std::move(partition));
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which brokers get the replicas of new partitions. Live brokers take turns as leader, one rack after the other; the
 // other replicas of a partition go to the racks that have the fewest of it, and within them at a distance that
-// grows with every round, so that the partitions of a failed broker spread over all others. Fenced brokers get
-// replicas only when the live ones do not suffice, and never lead (Kafka's own rule).
+// grows with every round, so that the partitions of a failed broker spread over all others. A fenced broker gets a
+// replica only if no live one is left in an equally good rack, because the placement outlasts the outage. It never leads.
 //
 //   racks a: 1 2   b: 3 4   turns 1 3 2 4   partitions  1 3 | 3 1 | 2 4 | 4 2 | 1 4 | ...
 // pure

@@ -249,6 +249,31 @@ TEST(Placement, EveryRackHasAReplicaBeforeOneHasTwo) {
     }
 }
 
+TEST(Placement, ARackThatIsDownGetsAReplicaBeforeAnotherGetsTwo) {
+    metadata::MetadataImage image = brokers({1, 2, 3, 4}, {5, 6});
+    for (int32_t id = 1; id <= 6; ++id) {
+        auto broker = std::make_shared<metadata::Broker>(*image.broker(BrokerId{id}));
+        broker->rack = std::to_string((id + 1) / 2);
+        image.brokers = image.brokers.with(broker->id, broker);
+    }
+    std::map<BrokerId, int> counts;
+    for (const int16_t replicas : std::vector<int16_t>{2, 3}) {
+        const auto placed = place_replicas(image, 12, replicas, 3);
+        ASSERT_TRUE(placed);
+        for (const NewPartition& one : *placed) {
+            std::set<std::string> racks;
+            for (BrokerId replica : one.replicas) {
+                racks.insert(*image.broker(replica)->rack);
+                ++counts[replica];
+            }
+            EXPECT_EQ(std::ssize(racks), replicas);
+            EXPECT_EQ(one.isr, std::vector(one.replicas.begin(), one.replicas.begin() + 2));
+        }
+    }
+    EXPECT_EQ(counts[BrokerId{5}], 6);
+    EXPECT_EQ(counts[BrokerId{6}], 6);
+}
+
 TEST(Placement, FencedBrokersOnlyFillUp) {
     const auto placed = place_replicas(brokers({1, 2}, {3, 4}), 4, 4, 1);
     ASSERT_TRUE(placed);
