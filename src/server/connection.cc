@@ -324,6 +324,11 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
         CO_TRY_STATUS(co_await pass_entry_gate());
     }
     CO_TRY_STATUS(co_await wait_for_turn({.request = &*request}));
+    if (request->is_metered) {
+        request->throttle = co_await services_.dispatcher.charge(session_, *request);
+        if (closing_) co_return fail(ErrorCode::cancelled, "the connection is closing");
+        paused_until_ = std::max(paused_until_, services_.runtime.now() + request->throttle);
+    }
     Charge charge;
     if (!answers_.empty() || bytes > kFreeRequestBytes) {
         charge = {&services_.memory.requests(request->request_class), bytes + kRequestOverhead};

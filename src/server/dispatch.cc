@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "server/charge.h"
 #include "server/classify.h"
 #include "server/connection_apis.h"
 #include "server/request_counters.h"
@@ -42,6 +43,8 @@ Result<Request> Dispatch::admit(const Session& session, Buffer frame) {
     request.body = frame.slice(reader.position(), reader.remaining());
     request.request_class = class_of(session, request.api->key, version, request.body.span());
     set_order(request, office_ != nullptr);
+    request.is_metered = request.pipeline != Pipeline::other &&
+                         !frontend_.services().metadata.image().client_quotas.empty();
     return request;
 }
 
@@ -63,6 +66,25 @@ broker::RequestClass Dispatch::classify(const Session& session, std::span<const 
     return class_of(session, key, reader.int16(), {});
 }
 
+/// Only pipelined requests need this. For the others, the response comes before the next request starts.
+Task<Duration> Dispatch::charge(Session& session, const Request& request) {
+    const Context context(frontend_, session, request.header, *request.api, office_);
+    Duration pause{};
+    auto bytes = quota_of(context, metadata::QuotaType::produced_bytes);
+    if (bytes && request.api->key == protocol::ApiKey::produce) {
+        pause = co_await server::charge(context, metadata::QuotaType::produced_bytes, *std::move(bytes),
+                                        static_cast<double>(request.body.size()));
+    }
+    // Its own time is not known yet, but a client that is over the quota gets no whole pipeline for each pause.
+    auto time = request_quota_of(context);
+    if (time && request.pipeline != Pipeline::produce_without_acks) {
+        const Duration owed =
+            co_await server::charge(context, metadata::QuotaType::request_time, *std::move(time), 0);
+        pause = std::max(pause, owed);
+    }
+    co_return pause;
+}
+
 Task<Answer> Dispatch::serve(Session& session, Request request) {
     name_activity(request.api->name);
     Context context(frontend_, session, request.header, *request.api, office_);
@@ -74,6 +96,7 @@ Task<Answer> Dispatch::serve(Session& session, Request request) {
                                                 *std::move(quota))
                            : request.api->serve(context, std::move(request.body));
     Answer answer = co_await std::move(answering);
+    throttle(answer, request.api->key, context.version(), request.throttle);
     traffic_.answered(*request.api, frontend_.runtime().now() - began, asked, answer.frame.size());
     if (answer.pause > Duration())
         frontend_.counters().count_throttling(request.api->key, answer.pause);

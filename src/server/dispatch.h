@@ -22,6 +22,7 @@ public:
 
     Result<Request> admit(const Session& session, Buffer frame) override;
     broker::RequestClass classify(const Session& session, std::span<const std::byte> head) override;
+    Task<Duration> charge(Session& session, const Request& request) override;
     Task<Answer> serve(Session& session, Request request) override;
     void handshake_failed(const Session& session) override;
     void left(const Session& session) override;

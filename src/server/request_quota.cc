@@ -44,6 +44,12 @@ std::optional<metadata::QuotaShare> request_quota_of(const Context& context) {
     return quota_of(context, QuotaType::request_time);
 }
 
+void throttle(Answer& answer, protocol::ApiKey key, int16_t version, Duration pause) {
+    if (pause <= answer.pause) return;
+    answer.pause = pause;
+    if (!answer.frame.empty()) answer.frame = with_throttle_time(answer.frame, key, version, pause);
+}
+
 Task<Answer> serve_within_quota(Context context,
                                 const ApiHandler& api,
                                 Buffer body,
@@ -59,9 +65,7 @@ Task<Answer> serve_within_quota(Context context,
     auto charging = charge(context, QuotaType::request_time, std::move(share), percent_seconds);
     const Duration pause = co_await std::move(charging);
     // With acks=0 there is no answer to carry the time, and Kafka does not pause such a producer.
-    if (pause <= answer.pause || answer.frame.empty()) co_return answer;
-    answer.pause = pause;
-    answer.frame = with_throttle_time(answer.frame, api.key, context.version(), pause);
+    if (!answer.frame.empty()) throttle(answer, api.key, context.version(), pause);
     co_return answer;
 }
 

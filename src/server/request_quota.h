@@ -12,6 +12,9 @@ namespace ottla::server {
 /// Nothing when the client has no such quota or the request is exempt.
 std::optional<metadata::QuotaShare> request_quota_of(const Context& context);
 
+/// Raises the throttle time of a response to at least `pause`.
+void throttle(Answer& answer, protocol::ApiKey key, int16_t version, Duration pause);
+
 /// Serves the request and charges its time to `share`.
 Task<Answer> serve_within_quota(Context context,
                                 const ApiHandler& api,

@@ -43,6 +43,27 @@ TEST_F(QuotaRequestsTest, AProducerPausesForAsLongAsItWasTold) {
     EXPECT_GE(world_.now() - before + 100ms, std::chrono::milliseconds(pause));
 }
 
+TEST_F(QuotaRequestsTest, PipelinedRequestsDoNotOvershootTheByteRate) {
+    limit("producer_byte_rate", 1000);
+    for (const int16_t acks : std::vector<int16_t>{-1, 0}) {
+        const Uuid id = create_topic(*raw_, "t" + std::to_string(acks), 1);
+        const auto request = produce_request(13, "", id, 0, batch_of({std::string(6000, 'x')}), acks);
+        Chain frames;
+        for (int32_t i = 0; i < 8; ++i) frames.append(protocol::request_frame(i, "raw", 13, request));
+        const auto producer = client();
+        ASSERT_TRUE(run(producer->send(Chain(frames.flatten()))));
+        const auto stored = [&] {
+            const auto response = ask(*raw_, 13, fetch_request(13, "", id, {{0, 0}}));
+            return response.responses.at(0).partitions.at(0).high_watermark;
+        };
+        world_.run_for(1s);
+        EXPECT_EQ(stored(), 2) << "the second one exceeds the burst of ten seconds";
+        world_.run_for(70s);
+        EXPECT_EQ(stored(), 8);
+        producer->close();
+    }
+}
+
 TEST_F(QuotaRequestsTest, TopicsBeyondTheRateOfChangesAreRefused) {
     limit("controller_mutation_rate", 1);
     const auto create = [this](const std::string& name, int16_t version) {

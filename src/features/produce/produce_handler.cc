@@ -10,7 +10,6 @@
 #include "features/produce/produce.h"
 #include "server/api_row.h"
 #include "server/by_owner.h"
-#include "server/charge.h"
 #include "server/common.h"
 #include "server/leader_hints.h"
 #include "server/request_counters.h"
@@ -253,19 +252,12 @@ Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest requ
 }
 
 Task<Answer> serve_produce(Context context, Buffer body) {
-    const auto bytes = static_cast<double>(body.size());
     auto request = decode_body<ProduceRequest>(std::move(body), context.version());
     if (!request) co_return Answer::closing(request.error().detail);
     const bool answered = request->acks != 0;
     auto producing = handle_produce(ProduceContext(context), *std::move(request));
     ProduceResponse response = co_await std::move(producing);
     Answer answer;
-    if (auto share = quota_of(context, metadata::QuotaType::produced_bytes)) {
-        auto charging =
-            charge(context, metadata::QuotaType::produced_bytes, *std::move(share), bytes);
-        answer.pause = co_await std::move(charging);
-        response.throttle_time_ms = to_milliseconds(answer.pause);
-    }
     if (answered) {
         answer.frame =
             protocol::response_frame(context.header.correlation_id, context.version(), response);
