@@ -46,8 +46,8 @@ struct GroupActivity {
 class GroupReporter {
 public:
     /// Appends what the loaded coordinators of this shard have.
-    virtual void report(std::vector<GroupPosition>& positions,
-                        std::vector<GroupRebalances>& rebalances) const = 0;
+    virtual Task<> report(std::vector<GroupPosition>& positions,
+                          std::vector<GroupRebalances>& rebalances) const = 0;
     /// The share and streams groups of this shard, and the share partitions that it leads. If the
     /// share coordinators take more than a second, the positions are those of an earlier call.
     [[nodiscard]] virtual Task<GroupActivity> activity() const = 0;

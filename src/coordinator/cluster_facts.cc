@@ -17,6 +17,9 @@ namespace {
 /// Clients choose expressions: when more names than these are kept for them, all are matched anew.
 constexpr size_t kMaxMatched = 100'000;
 
+/// Outdated hashes are recognised when they are used. Pruning only frees their memory.
+constexpr uint64_t kVersionsPerPruning = 256;
+
 /// Kafka hashes topics with XXH3 over little-endian numbers; a string is its UTF-16 units and their count.
 class HashInput {
 public:
@@ -56,6 +59,7 @@ void ClusterFacts::see(const metadata::MetadataImage& image) {
     if (is_same) return;
     ++topics_version_;
     last_change_ = last_offset();
+    if (topics_version_ % kVersionsPerPruning != 0) return;
     std::erase_if(hashes_, [this](const auto& entry) {
         return image_.topic(entry.first) != entry.second.topic;
     });
@@ -96,11 +100,9 @@ int64_t ClusterFacts::hash_of(const std::set<std::string>& topics) {
     for (const std::string& name : topics) {
         const metadata::TopicPtr topic = image_.topic(name);
         if (!topic) continue;
-        auto known = hashes_.find(name);
-        if (known == hashes_.end()) {
-            known = hashes_.emplace(name, TopicHash{topic, hash_of_topic(*topic)}).first;
-        }
-        input.int64(static_cast<uint64_t>(known->second.hash));
+        TopicHash& known = hashes_[name];
+        if (known.topic != topic) known = {topic, hash_of_topic(*topic)};
+        input.int64(static_cast<uint64_t>(known.hash));
         is_empty = false;
     }
     return is_empty ? 0 : input.hash();
@@ -116,9 +118,11 @@ Result<std::set<std::string>> ClusterFacts::matching(const std::string& expressi
     for (const auto& [name, topic] : image_.topics) {
         if (pattern.matches(name)) matches.topics.insert(name);
     }
-    size_t kept = matches.topics.size();
-    for (const auto& [other, its] : matches_) kept += its.topics.size() + 1;
-    if (kept > kMaxMatched) matches_.clear();
+    if (matched_ + matches.topics.size() > kMaxMatched) {
+        matches_.clear();
+        matched_ = 0;
+    }
+    matched_ += matches.topics.size() + 1;
     return matches_.insert_or_assign(expression, std::move(matches)).first->second.topics;
 }
 

@@ -92,6 +92,8 @@ private:
     const TopicAccess* access_ = nullptr;
     std::map<std::string, TopicHash, std::less<>> hashes_;
     std::map<std::string, Matches, std::less<>> matches_;
+    /// The names and expressions that were put into `matches_` since it was last cleared.
+    size_t matched_ = 0;
 };
 
 }  // namespace ottla::coordinator

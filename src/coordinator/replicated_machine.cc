@@ -9,7 +9,9 @@ namespace ottla::coordinator {
 
 namespace {
 
-constexpr size_t kPieceBytes = 1024UZ * 1024;
+/// Of the log, replayed in one step.
+constexpr size_t kPieceBytes = 256UZ * 1024;
+constexpr size_t kWritesPerYield = 64;
 /// How long a load waits before it asks a log again that could not be read.
 constexpr Duration kReadAgain = std::chrono::seconds(1);
 
@@ -57,11 +59,7 @@ void ReplicatedMachine::AnswerOp::start() {
     }
 }
 
-void ReplicatedMachine::cancel(Op& op) noexcept {
-    const auto found = std::ranges::find_if(
-        waiting_, [&op](const auto& entry) { return static_cast<Op*>(entry.second) == &op; });
-    if (found != waiting_.end()) forget(found->first);
-}
+void ReplicatedMachine::cancel(Op& op) noexcept { forget(static_cast<AnswerOp&>(op).ticket); }
 
 void ReplicatedMachine::forget(Ticket ticket) {
     answer(ticket, fail(ErrorCode::cancelled, "the request was abandoned by its caller"));
@@ -89,6 +87,7 @@ Task<Result<Answer>> ReplicatedMachine::serve(Ticket ticket, Input& input) {
     const Gate::Pass inside = gate_.enter();
     CO_TRY_STATUS(check_serving());
     AnswerOp answered(*this);
+    answered.ticket = ticket;
     const bool is_first = waiting_.emplace(ticket, &answered).second;
     CHECK(is_first, "a ticket names one request");
     auto taking = take_input(ticket, input);
@@ -117,7 +116,9 @@ Task<> ReplicatedMachine::perform(Effects effects) {
         for (const std::string& note : effects.notes) log(LogLevel::info, note);
         for (Reply& reply : effects.replies) release(std::move(reply));
         Effects more;
+        size_t written = 0;
         for (Write& write : effects.writes) {
+            if (++written % kWritesPerYield == 0) co_await runtime_.yield();
             auto appending = append(std::move(write), more);
             co_await std::move(appending);
         }
@@ -172,8 +173,9 @@ Task<Result<Offset>> ReplicatedMachine::append_records(const Write& write) {
     const size_t count = write.records.size();
     Offset end{0};
     for (size_t first = 0; first < count;) {
-        const size_t last =
-            write.atomic ? count : batch_end(write.records, first, log_.max_batch_bytes());
+        if (first != 0) co_await runtime_.yield();
+        const size_t max_bytes = std::min(log_.max_batch_bytes(), kPieceBytes);
+        const size_t last = write.atomic ? count : batch_end(write.records, first, max_bytes);
         auto appending = append_batch(write, first, last);
         CO_TRY(const Offset base, co_await std::move(appending));
         end = base + static_cast<int64_t>(last - first);
@@ -198,8 +200,8 @@ Task<Result<Offset>> ReplicatedMachine::append_batch(const Write& write,
                                                      size_t first,
                                                      size_t last) {
     const std::span records(write.records.data() + first, last - first);
-    CO_TRY(const Buffer batch,
-           build_batch(records, write, runtime_.wall_time(), codecs_, terms_.codec));
+    const WallTime now = runtime_.wall_time();
+    CO_TRY(const Buffer batch, build_batch(records, write, now, codecs_, terms_.codec));
     Result<Offset> base = log_.append(terms_.epoch, batch);
     while (!base && base.error().code == ErrorCode::would_block) {
         auto waiting = log_.wait_for_room();
@@ -208,7 +210,7 @@ Task<Result<Offset>> ReplicatedMachine::append_batch(const Write& write,
     }
     if (!base || write.id != 0) co_return base;
     for (size_t i = 0; i < records.size(); ++i) {
-        const RecordPlace place{*base + static_cast<int64_t>(i), write.transaction};
+        const RecordPlace place{*base + static_cast<int64_t>(i), write.transaction, now};
         const Status replayed = machine_.replay(place, records[i]);
         CHECK(replayed.has_value(), "a machine reads what it wrote");
     }

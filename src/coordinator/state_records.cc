@@ -51,7 +51,7 @@ Status replay_batch(
             if (record.value) state.value = keep(piece, *record.value);
             const ProducerId transaction =
                 batch.is_transactional() ? batch.producer_id() : kNoProducer;
-            done = machine.replay({at, transaction}, state);
+            done = machine.replay({at, transaction, record.timestamp}, state);
         }
         if (!done) {
             return fail(done.error().code,

@@ -330,5 +330,14 @@ TEST_F(GroupRequestsTest, AClientThatGoesAwayLeavesNoQuestionBehind) {
     ASSERT_TRUE(start());
 }
 
+/// It covers coordinator/gather.
+TEST_F(GroupRequestsTest, ThousandsOfGroupsAreDescribedInTheOrderOfTheRequest) {
+    protocol::DescribeGroupsRequest request;
+    for (int i = 0; i < 2000; ++i) request.groups.push_back("group-" + std::to_string(i));
+    std::vector<std::string> described;
+    for (const auto& group : put(5, request).groups) described.push_back(group.group_id);
+    EXPECT_EQ(described, request.groups);
+}
+
 }  // namespace
 }  // namespace ottla

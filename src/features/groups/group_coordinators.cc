@@ -203,22 +203,30 @@ Task<Status> GroupCoordinators::end_transaction(PartitionKey key, TransactionMar
     co_return Status();
 }
 
-void GroupCoordinators::report(std::vector<GroupPosition>& positions,
-                               std::vector<GroupRebalances>& rebalances) const {
-    for (const auto& [key, one] : all()) {
-        if (!one->state.is_serving()) continue;
-        const auto& groups = static_cast<const coordinator::Groups&>(*one->machine);
-        for (auto& [group, cause, count] : groups.rebalance_counts()) {
-            rebalances.push_back({std::move(group), cause, count});
-        }
-        groups.offsets().for_each_group([&](const std::string& group, const auto& topics) {
-            for (const auto& [topic, partitions] : topics) {
-                for (const auto& [index, committed] : partitions) {
-                    positions.push_back(
-                        {group, topic, PartitionIndex{index}, Offset{committed.offset}});
-                }
+Task<> GroupCoordinators::report(std::vector<GroupPosition>& positions,
+                                 std::vector<GroupRebalances>& rebalances) const {
+    for (const PartitionKey& key : led()) {
+        for (std::optional<std::string> next = ""; next;) {
+            const auto one = all().find(key);
+            if (one == all().end() || !one->second->state.is_serving()) break;
+            const auto& groups = static_cast<const coordinator::Groups&>(*one->second->machine);
+            if (next->empty()) {
+                for (auto& [group, cause, count] : groups.rebalance_counts())
+                    rebalances.push_back({std::move(group), cause, count});
             }
-        });
+            const size_t slice_end = positions.size() + coordinator::PeriodicWalk::kSlice;
+            const auto add = [&](const std::string& group, const auto& topics) {
+                for (const auto& [topic, partitions] : topics) {
+                    for (const auto& [index, committed] : partitions) {
+                        positions.push_back(
+                            {group, topic, PartitionIndex{index}, Offset{committed.offset}});
+                    }
+                }
+                return positions.size() < slice_end;
+            };
+            next = groups.offsets().visit_from(*next, add);
+            co_await runtime().yield();
+        }
     }
 }
 

@@ -23,9 +23,7 @@ class ShareStateDriver;
 
 coordinator::GroupSettings group_settings(const Settings& settings);
 
-class GroupCoordinators final : public Coordinators,
-                                public GroupReporter,
-                                private MarkerWriter {
+class GroupCoordinators final : public Coordinators, public GroupReporter, private MarkerWriter {
 public:
     GroupCoordinators(const Services& services,
                       server::Frontend& frontend,
@@ -41,8 +39,8 @@ public:
     void on_topics_deleted(const std::set<std::string>& names) override;
     Task<> stop() override;
 
-    void report(std::vector<GroupPosition>& positions,
-                std::vector<GroupRebalances>& rebalances) const override;
+    Task<> report(std::vector<GroupPosition>& positions,
+                  std::vector<GroupRebalances>& rebalances) const override;
     [[nodiscard]] Task<GroupActivity> activity() const override;
 
     [[nodiscard]] ShareStateDriver& share_state() const { return *share_state_; }

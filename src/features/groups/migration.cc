@@ -101,6 +101,8 @@ Result<std::vector<StateRecord>> downgraded(const ConsumerGroup& group,
                                             WallTime now) {
     ClassicGroup classic(group.id(), now);
     for (const auto& [id, member] : group.members()) {
+        if (member.told.instance_id && classic.member_of_instance(*member.told.instance_id))
+            return fail(ErrorCode::fenced_instance_id, "two members have the same instance id");
         classic.add(to_classic(member), "consumer", std::nullopt);
     }
     // Joins see to it, but these members may have come from any log.

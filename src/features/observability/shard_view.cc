@@ -45,7 +45,7 @@ Task<ShardView> ShardMonitor::view() {
         co_await runtime().yield();
         at = all.upper_bound(key);  // They come and go meanwhile.
     }
-    groups_.report(view.positions, view.rebalances);
+    co_await groups_.report(view.positions, view.rebalances);
     co_return view;
 }
 

@@ -197,9 +197,11 @@ Task<Status> Produce::append_entering(EnteringAppends::Place place,
     }
     auto admitting = transactions_.admit(options.transaction, producer, std::move(keys));
     const std::vector<Admission> admissions = co_await std::move(admitting);
+    std::map<PartitionKey, ErrorCode> codes;
+    for (const Admission& admission : admissions) codes.emplace(admission.key, admission.code);
     for (const EnteringItem& one : entering) {
-        const auto admission = std::ranges::find(admissions, one.item.key, &Admission::key);
-        ErrorCode code = admission == admissions.end() ? ErrorCode::none : admission->code;
+        const auto admission = codes.find(one.item.key);
+        ErrorCode code = admission == codes.end() ? ErrorCode::none : admission->second;
         const BatchView batch(one.item.records->span());
         if (batch.producer_id() != producer.id) code = ErrorCode::invalid_producer_id_mapping;
         if (code != ErrorCode::none) {

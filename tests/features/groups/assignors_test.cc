@@ -178,5 +178,22 @@ TEST(Assignors, AreFoundByTheirNames) {
     EXPECT_EQ(find_assignor("sticky"), nullptr);
 }
 
+TEST(Assignors, ACommonSubscriptionToManyTopicsIsSpreadEvenly) {
+    std::set<Uuid> topics;
+    PartitionCounts counts;
+    for (size_t i = 0; i < 20'000; ++i) {
+        Uuid id = topic(i);
+        id.bytes[14] = static_cast<uint8_t>(i / 256);
+        topics.insert(id);
+        counts[id] = 1;
+    }
+    const Assignment none;
+    std::vector<Subscriber> members;
+    for (int i = 0; i < 1000; ++i) members.push_back({fmt::format("{:04}", i), {}, &topics, &none});
+    const Targets targets = assign_uniform(members, counts);
+    for (const Subscriber& one : members) EXPECT_EQ(targets.at(one.member).size(), 20U);
+    EXPECT_EQ(assign_range(members, counts).at("0000").size(), 20'000U);
+}
+
 }  // namespace
 }  // namespace ottla::coordinator

@@ -6,6 +6,7 @@
 
 #include "base/settings/groups.h"
 #include "controller/refusal.h"
+#include "coordinator/gather.h"
 #include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "server/common.h"
@@ -115,11 +116,9 @@ Task<ConsumerGroupDescribeResponse> handle_consumer_group_describe(
         co_return response;
     }
     Repeats<std::string>().thin_out(request.group_ids);
-    std::vector<Task<DescribedGroup>> asked;
-    for (const std::string& group : request.group_ids) {
-        asked.push_back(describe_one(context, group));
-    }
-    auto all = when_all(context.runtime(), std::move(asked));
+    auto all = coordinator::gather<DescribedGroup>(
+        context.runtime(), std::move(request.group_ids),
+        [context](std::string one) { return describe_one(context, std::move(one)); });
     response.groups = co_await std::move(all);
     for (DescribedGroup& group : response.groups) {
         const bool tells = request.include_authorized_operations && group.error_code == 0;

@@ -3,6 +3,7 @@
 // coordinates; clients ask all brokers.
 #include <fmt/format.h>
 
+#include "coordinator/gather.h"
 #include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
 #include "server/common.h"
@@ -37,6 +38,7 @@ Task<Result<Listed>> list_shard(broker::GroupCoordinators& local, ListGroupsRequ
         if (!some && some.error().code == ErrorCode::not_coordinator) continue;
         if (!some) co_return std::unexpected(std::move(some).error());
         listed.insert(listed.end(), some->begin(), some->end());
+        if (!some->empty()) co_await local.runtime().yield();
     }
     co_return listed;
 }
@@ -119,9 +121,9 @@ Task<ListGroupsResponse> handle_list_groups(GroupContext context, ListGroupsRequ
 Task<DescribeGroupsResponse> handle_describe_groups(GroupContext context,
                                                     protocol::DescribeGroupsRequest request) {
     Repeats<std::string>().thin_out(request.groups);
-    std::vector<Task<DescribeGroupsResponse::DescribedGroup>> asked;
-    for (const std::string& group : request.groups) asked.push_back(describe_one(context, group));
-    auto all = when_all(context.runtime(), std::move(asked));
+    auto all = coordinator::gather<DescribeGroupsResponse::DescribedGroup>(
+        context.runtime(), std::move(request.groups),
+        [context](std::string one) { return describe_one(context, std::move(one)); });
     DescribeGroupsResponse response;
     response.groups = co_await std::move(all);
     for (auto& group : response.groups) {
@@ -137,9 +139,9 @@ Task<DescribeGroupsResponse> handle_describe_groups(GroupContext context,
 Task<DeleteGroupsResponse> handle_delete_groups(GroupContext context,
                                                 protocol::DeleteGroupsRequest request) {
     const std::set<std::string> names(request.groups_names.begin(), request.groups_names.end());
-    std::vector<Task<DeleteGroupsResponse::DeletableGroupResult>> asked;
-    for (const std::string& group : names) asked.push_back(delete_one(context, group));
-    auto all = when_all(context.runtime(), std::move(asked));
+    auto all = coordinator::gather<DeleteGroupsResponse::DeletableGroupResult>(
+        context.runtime(), std::vector(names.begin(), names.end()),
+        [context](std::string one) { return delete_one(context, std::move(one)); });
     DeleteGroupsResponse response;
     response.results = co_await std::move(all);
     co_return response;

@@ -2,6 +2,7 @@
 // How far groups have read: OffsetCommit, OffsetFetch, OffsetDelete. Coordinators know topics by name;
 // from version 10 on clients know them by id, which is translated here with this shard's metadata.
 #include "config/internal_topic_names.h"
+#include "coordinator/gather.h"
 #include "coordinator/leadership_check.h"
 #include "features/groups/handlers/apis.h"
 #include "features/groups/handlers/coordinator_call.h"
@@ -184,7 +185,7 @@ Task<OffsetCommitResponse> handle_offset_commit(GroupContext context, OffsetComm
 Task<OffsetFetchResponse> handle_offset_fetch(GroupContext context, OffsetFetchRequest request) {
     const int16_t version = context.version();
     if (version < kFirstWithGroups) to_groups(request);
-    std::vector<Task<FetchedGroup>> fetches;
+    std::vector<OffsetsAsked> fetches;
     std::vector<Refused> refused;
     Repeats<std::string> repeats;
     for (auto& group : request.groups) {
@@ -194,9 +195,11 @@ Task<OffsetFetchResponse> handle_offset_fetch(GroupContext context, OffsetFetchR
         if (group.topics) thin_out_partitions(*group.topics);
         OffsetsAsked asked{group.group_id, std::move(group.topics), request.require_stable,
                            group.member_id, group.member_epoch};
-        fetches.push_back(fetch_group(context, std::move(asked)));
+        fetches.push_back(std::move(asked));
     }
-    auto all = when_all(context.runtime(), std::move(fetches));
+    auto all = coordinator::gather<FetchedGroup>(
+        context.runtime(), std::move(fetches),
+        [context](OffsetsAsked one) { return fetch_group(context, std::move(one)); });
     std::vector<FetchedGroup> groups = co_await std::move(all);
     for (size_t i = 0; i < groups.size(); ++i) {
         // Of who asked for all topics, too.

@@ -149,6 +149,10 @@ Offset GroupOffsets::changed(const std::string& group) const {
 std::set<std::string> GroupOffsets::readers_of(const std::set<std::string>& topics) const {
     std::set<std::string> readers;
     const auto reads = [&topics](const ByTopic& read) {
+        if (read.size() < topics.size()) {
+            return std::ranges::any_of(
+                read, [&topics](const auto& topic) { return topics.contains(topic.first); });
+        }
         return std::ranges::any_of(topics,
                                    [&read](const auto& topic) { return read.contains(topic); });
     };

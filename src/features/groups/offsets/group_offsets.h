@@ -51,12 +51,21 @@ public:
     void remove(const RecordPlace& place, const protocol::OffsetCommitKey& key);
     void end_transaction(const RecordPlace& marker, bool committed);
 
-    /// f(const std::string& group, const ByTopic&) for every group that has any.
+    /// Calls f(group, const ByTopic&) for the groups from `first` on, until it returns false. Returns the next
+    /// group, if there is one.
     template <class F>
-    void for_each_group(F f) const {
-        for (const auto& [group, offsets] : groups_) {
-            if (!offsets.topics.empty()) f(group, offsets.topics);
+    std::optional<std::string> visit_from(const std::string& first, F f) const {
+        bool goes_on = true;
+        for (auto at = groups_.lower_bound(first); at != groups_.end(); ++at) {
+            if (!goes_on) return at->first;
+            goes_on = f(at->first, at->second.topics);
         }
+        return std::nullopt;
+    }
+    /// For a group with offsets: since when it has not subscribed to a topic. Kept by expiry, in memory only.
+    using UnreadSince = std::map<std::string, WallTime, std::less<>>;
+    [[nodiscard]] UnreadSince& unread_since(const std::string& group) {
+        return groups_.at(group).unread_since;
     }
     /// Null when the group has none.
     [[nodiscard]] const ByTopic* of(const std::string& group) const;
@@ -79,6 +88,7 @@ private:
     struct OfGroup {
         ByTopic topics;
         Offset changed;
+        UnreadSince unread_since;
     };
     struct Transaction {
         std::map<std::string, ByTopic, std::less<>> groups;

@@ -3,6 +3,7 @@
 // and WriteTxnMarkers, which is also how coordinators of other brokers have their markers written here.
 #include "controller/refusal.h"
 #include "coordinator/errors.h"
+#include "coordinator/gather.h"
 #include "coordinator/topic_pattern.h"
 #include "features/transactions/handlers/apis.h"
 #include "features/transactions/transaction_calls.h"
@@ -47,6 +48,7 @@ Task<Result<Listed>> list_shard(broker::TransactionCoordinators& local,
         if (!some && some.error().code == ErrorCode::not_coordinator) continue;
         if (!some) co_return std::unexpected(std::move(some).error());
         listed.insert(listed.end(), some->begin(), some->end());
+        if (!some->empty()) co_await local.runtime().yield();
     }
     co_return listed;
 }
@@ -157,11 +159,9 @@ Task<ListTransactionsResponse> handle_list_transactions(TransactionContext conte
 Task<DescribeTransactionsResponse> handle_describe_transactions(
     TransactionContext context, DescribeTransactionsRequest request) {
     Repeats<std::string>().thin_out(request.transactional_ids);
-    std::vector<Task<DescribeTransactionsResponse::TransactionState>> asked;
-    for (const std::string& id : request.transactional_ids) {
-        asked.push_back(describe_one(context, id));
-    }
-    auto all = when_all(context.runtime(), std::move(asked));
+    auto all = coordinator::gather<DescribeTransactionsResponse::TransactionState>(
+        context.runtime(), std::move(request.transactional_ids),
+        [context](std::string one) { return describe_one(context, std::move(one)); });
     DescribeTransactionsResponse response;
     response.transaction_states = co_await std::move(all);
     co_return response;

@@ -4,6 +4,7 @@
 // features/transactions/state/transaction_rules.h.
 #include "config/internal_topic_names.h"
 #include "config/topic_config.h"
+#include "coordinator/gather.h"
 #include "coordinator/java_string.h"
 #include "features/transactions/handlers/apis.h"
 #include "features/transactions/state/transaction_rules.h"
@@ -135,11 +136,9 @@ Task<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(TransactionContext
         co_return response;
     }
     context.exempt_from_request_quota();
-    std::vector<Task<TransactionResult>> asked;
-    for (Transaction& one : request.transactions) {
-        asked.push_back(add_partitions(context, std::move(one)));
-    }
-    auto all = when_all(context.runtime(), std::move(asked));
+    auto all = coordinator::gather<TransactionResult>(
+        context.runtime(), std::move(request.transactions),
+        [context](Transaction one) { return add_partitions(context, std::move(one)); });
     response.results_by_transaction = co_await std::move(all);
     co_return response;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What administrators ask: which transactions there are, and what is in them.
 #include <algorithm>
+#include <set>
 
 #include "features/transactions/state/transactions.h"
 
@@ -33,13 +34,15 @@ void Transactions::describe(Ticket ticket, const std::vector<std::string>& ids, 
 }
 
 void Transactions::list(Ticket ticket, const ListTransactionsRequest& request, Turn turn) const {
+    const std::set<std::string_view> states(request.state_filters.begin(),
+                                            request.state_filters.end());
+    std::vector<int64_t> producers = request.producer_id_filters;
+    std::ranges::sort(producers);
     const auto is_asked = [&](const Transaction& one) {
-        const auto& states = request.state_filters;
-        const auto& producers = request.producer_id_filters;
         const int64_t age = turn.moment.wall.value() - one.started.value();
-        return (states.empty() || std::ranges::find(states, name_of(one.state)) != states.end()) &&
+        return (states.empty() || states.contains(name_of(one.state))) &&
                (producers.empty() ||
-                std::ranges::find(producers, one.producer.id.value()) != producers.end()) &&
+                std::ranges::binary_search(producers, one.producer.id.value())) &&
                (request.duration_filter < 0 || age > request.duration_filter);
     };
     std::vector<ListTransactionsResponse::TransactionState> listed;
