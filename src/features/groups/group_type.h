@@ -52,8 +52,10 @@ struct GroupSummary {
 struct OffsetRetention {
     /// False if it is unknown which topics the group reads.
     bool may_expire = false;
-    /// The retention counts from here instead of from each commit.
-    std::optional<WallTime> empty_since;
+    /// When its members or subscriptions last changed. A topic that it does not read now may have
+    /// been read until then.
+    WallTime changed_at = kNoTimestamp;
+    bool is_empty = false;
     /// The group is deleted with its last offset.
     bool is_removable = false;
 };

@@ -41,6 +41,7 @@ public:
         Group& group = groups_[id];
         group.id = id;
         group.changed = place.offset + 1;
+        group.changed_at = place.timestamp;
         return group.replay(type, record);
     }
 

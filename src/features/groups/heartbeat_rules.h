@@ -26,6 +26,7 @@ struct GroupEpochs {
     WallTime assigned_at{0};
     /// The end of its last record. A response about the group waits until that is committed.
     Offset changed{0};
+    WallTime changed_at{0};
     RebalanceCauses causes;
 
     /// The target assignment is outdated, and at least `interval_ms` old (KIP-1263).

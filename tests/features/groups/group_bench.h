@@ -111,7 +111,9 @@ public:
 
 private:
     void replay(size_t index) {
-        EXPECT_TRUE(groups->replay({Offset{static_cast<int64_t>(index)}}, log[index]));
+        const WallTime written = written_at_.try_emplace(index, now_.wall).first->second;
+        EXPECT_TRUE(groups->replay({Offset{static_cast<int64_t>(index)}, kNoProducer, written},
+                                   log[index]));
     }
 
     void perform(Effects effects) {
@@ -136,6 +138,7 @@ private:
     metadata::MetadataImage image_;
     Moment now_{Instant{std::chrono::hours(1)}, WallTime{1'000'000'000'000}};
     std::vector<Reply> replies_;
+    std::map<size_t, WallTime> written_at_;
 };
 
 }  // namespace ottla::coordinator

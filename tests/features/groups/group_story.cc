@@ -408,7 +408,8 @@ void GroupStory::keep(Write write) {
     Effects later;
     for (const StateRecord& record : write.records) {
         say("write " + in_words(record));
-        const RecordPlace place{Offset{static_cast<int64_t>(log_.size())}, write.transaction};
+        const RecordPlace place{Offset{static_cast<int64_t>(log_.size())}, write.transaction,
+                                moment_.wall};
         log_.push_back({place, record});
         if (write.id == 0) {
             EXPECT_TRUE(groups_->replay(place, record));

@@ -284,8 +284,20 @@ TEST_F(StreamsScenario, ItKeepsTheOffsetsOfAnEmptyClassicGroupAndExpiresWithThem
     EXPECT_EQ(delete_group(), ErrorCode::non_empty_group);
     pass(settings.offsets_retention_ms);
     EXPECT_NE(groups->offsets().find("g", "in", 0), nullptr);
+    ASSERT_EQ(state(), "Empty");
+    pass(settings.offsets_retention_ms - settings.offsets_check_interval_ms);
+    reload();
+    EXPECT_NE(groups->offsets().find("g", "in", 0), nullptr);
     pass(settings.offsets_check_interval_ms);
     EXPECT_TRUE(compacted().empty());
+}
+
+/// A request passes the decoder's limit for arrays if it has enough other bytes.
+TEST_F(StreamsScenario, ATopologyThatIsDenserThanARequestMayBeIsReplayed) {
+    topology.subtopologies.front().source_topics.assign(200'000, "in");
+    EXPECT_EQ(beat("a"), "2: 0_0 0_1");
+    reload();
+    EXPECT_EQ(beat("a"), "2: 0_0 0_1");
 }
 
 TEST_F(StreamsScenario, KafkasFieldsAboutTopologyDescriptionsAreCarriedOver) {

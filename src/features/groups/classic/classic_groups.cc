@@ -21,9 +21,8 @@ OffsetRetention retention_of(const ClassicGroup& group) {
     OffsetRetention retention;
     retention.may_expire = !group.protocol_type() || is_empty || is_subscribed;
     // A group's offsets live as long as it is used, and then for the whole retention.
-    if (group.protocol_type() && is_empty && group.state_since() != kNoTimestamp) {
-        retention.empty_since = group.state_since();
-    }
+    retention.changed_at = group.state_since();
+    retention.is_empty = is_empty;
     // A client that was given a member id a moment ago is about to join.
     retention.is_removable = is_empty && !group.has_pending();
     return retention;

@@ -153,6 +153,7 @@ void ConsumerGroup::disown(const ConsumerMember& member) {
 
 Status ConsumerGroup::replay(const RecordPlace& place, int16_t type, const StateRecord& record) {
     changed_ = place.offset + 1;
+    changed_at_ = place.timestamp;
     switch (type) {
         case protocol::ConsumerGroupMetadataKey::kRecordType: return replay_group(record);
         case protocol::ConsumerGroupPartitionMetadataKey::kRecordType:

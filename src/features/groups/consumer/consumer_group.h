@@ -112,6 +112,7 @@ public:
 
     /// Behind the last record that changed it: what is told about it waits until that is committed.
     [[nodiscard]] Offset changed() const { return changed_; }
+    [[nodiscard]] WallTime changed_at() const { return changed_at_; }
     /// The version of ClusterFacts' topics that its metadata hash was last compared with; no part of the records.
     uint64_t topics_seen = 0;
     RebalanceCauses causes;
@@ -145,6 +146,7 @@ private:
     Subscribers expression_subscribers_;
     Subscribers subscribers_;
     Offset changed_{0};
+    WallTime changed_at_{0};
 };
 
 /// Puts what the member subscribes to into these counts (1), or takes it out (-1).

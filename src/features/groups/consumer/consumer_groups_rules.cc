@@ -139,7 +139,11 @@ void ConsumerGroups::visit_slice(PeriodicWalk& walk,
                                  Duration interval,
                                  GroupVisitor& visitor) const {
     walk.take_slice(now, interval, groups_, [&](const std::string& id, const ConsumerGroup& group) {
-        return visitor.visit(id, {.may_expire = true, .is_removable = group.members().empty()});
+        const bool is_empty = group.members().empty();
+        return visitor.visit(id, {.may_expire = true,
+                                  .changed_at = group.changed_at(),
+                                  .is_empty = is_empty,
+                                  .is_removable = is_empty});
     });
 }
 

@@ -262,10 +262,10 @@ void Groups::topics_deleted(const std::set<std::string>& topics, Turn turn) {
     forget_deleted_share_topics(turn);
     Write write{.atomic = false};
     for (const std::string& group : offsets_.readers_of(topics)) {
-        std::vector<StateRecord> all;
         std::set<std::pair<std::string, int32_t>> gone = offsets_.open_partitions(group);
         if (const GroupOffsets::ByTopic* read = offsets_.of(group)) {
             for (const auto& [topic, partitions] : *read) {
+                if (!topics.contains(topic)) continue;
                 for (const auto& [partition, offset] : partitions) gone.emplace(topic, partition);
             }
         }
@@ -295,33 +295,41 @@ public:
         bool has_offsets = offsets_.has_open(group);
         const GroupOffsets::ByTopic none;
         const GroupOffsets::ByTopic* topics = offsets_.of(group);
+        GroupOffsets::UnreadSince unread;
         for (const auto& [topic, partitions] : topics == nullptr ? none : *topics) {
             visited += partitions.size();
             if (!retention.may_expire || type_.reads_topic(group, topic)) {
                 has_offsets = true;
                 continue;
             }
+            // While the group has members, its rebalances must not restart the time of a topic that it gave up.
+            WallTime since = retention.changed_at;
+            if (!retention.is_empty) {
+                since = offsets_.unread_since(group).try_emplace(topic, since).first->second;
+                unread.emplace(topic, since);
+            }
             for (const auto& [partition, offset] : partitions) {
-                if (is_expired(offset, retention) && !offsets_.has_open(group, topic, partition)) {
+                if (is_expired(offset, since) && !offsets_.has_open(group, topic, partition)) {
                     tombstones_.push_back(offset_tombstone(group, topic, partition));
                 } else {
                     has_offsets = true;
                 }
             }
         }
+        if (topics != nullptr && retention.may_expire)
+            offsets_.unread_since(group) = std::move(unread);
         if (!has_offsets && retention.is_removable) type_.add_tombstones(group, tombstones_);
         return visited;
     }
 
 private:
-    [[nodiscard]] bool is_expired(const CommittedOffset& offset,
-                                  const OffsetRetention& retention) const {
+    [[nodiscard]] bool is_expired(const CommittedOffset& offset, WallTime unread_since) const {
         if (offset.expires_at) return now_ >= *offset.expires_at;
-        const WallTime since = retention.empty_since.value_or(offset.committed_at);
+        const WallTime since = std::max(unread_since, offset.committed_at);
         return now_.value() - since.value() >= retention_ms_;
     }
 
-    const GroupOffsets& offsets_;
+    GroupOffsets& offsets_;
     const int64_t retention_ms_;
     const GroupType& type_;
     const WallTime now_;
