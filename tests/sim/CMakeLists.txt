@@ -16,6 +16,7 @@ ottla_units(ottla_simulator
     UNIT quorum_scenario.cc storage_program.cc workload_chain.cc workload_reader.cc workload_vandal.cc
     UNIT storage_points.cc storage_world.cc
     UNIT workload_streams.cc
+    UNIT replica_comparison.cc workload_expiry.cc
     UNIT share_history.cc workload_share.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc
@@ -47,7 +48,7 @@ add_test(NAME sim_storage COMMAND ottla_sim --scenario storage --seeds 151..600 
 add_test(NAME sim_points COMMAND ottla_sim --scenario points --seeds 5 --quiet)
 add_test(NAME sim_transaction_points COMMAND ottla_sim --scenario transaction-points --seeds 3 --quiet)
 set_tests_properties(sim sim_storage sim_points sim_transaction_points PROPERTIES LABELS sim TIMEOUT 1500)
-foreach(scenario quorum quorum-groups quorum-share quorum-streams quorum-transactions fencing)
+foreach(scenario quorum quorum-expiry quorum-groups quorum-share quorum-streams quorum-transactions fencing)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
@@ -66,6 +67,7 @@ endfunction()
 ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     move-drops-request)
 ottla_finds_bugs(quorum-streams assign-unreleased-task ignore-task-process commit-old-generation)
+ottla_finds_bugs(quorum-expiry ignore-purges)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
 ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections

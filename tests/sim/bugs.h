@@ -34,6 +34,12 @@ inline constexpr std::array kTransactionBugs = {
     PlantedBug{"admit-unasked", &TestFaults::admit_unasked},
 };
 
+/// Of replicas of compacted logs: the quorum-expiry scenario finds them.
+inline constexpr std::array kExpiryBugs = {
+    PlantedBug{"ignore-purges", &TestFaults::ignore_purges},
+};
+inline constexpr std::array kExpiryBugNames = {kExpiryBugs[0].name};
+
 /// Of share partitions: the quorum-share scenario finds them.
 inline constexpr std::array kShareBugs = {
     PlantedBug{"confirm-share-ack-early", &TestFaults::confirm_share_ack_early},
@@ -161,6 +167,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
     for (const PlantedBug& bug : kShareBugs) plant(bug);
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
     for (const PlantedBug& bug : kReplicationBugs) plant(bug);
+    for (const PlantedBug& bug : kExpiryBugs) plant(bug);
     for (const PlantedBug& bug : kRaftBugs) plant(bug);
     for (const PlantedBug& bug : kControllerBugs) plant(bug);
 }

@@ -124,6 +124,12 @@ Duration ClusterFaults::strike_past_timeouts() {
     return lasts;
 }
 
+void ClusterFaults::keep_away(Duration lasts) {
+    constexpr std::array kWays = {Fault::kill, Fault::kill, Fault::pause, Fault::isolate};
+    const Fault fault = kWays.at(random_.below(kWays.size()));
+    begin(fault, *cluster_.brokers()[random_.below(cluster_.brokers().size())], lasts);
+}
+
 void ClusterFaults::delay_requests(Duration lasts) {
     using protocol::ApiKey;
     // AlterPartition several times: a late one matters only together with other faults.

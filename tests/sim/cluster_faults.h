@@ -60,6 +60,8 @@ public:
     void strike_for_long();
     /// Begins a fault that outlasts every timeout; returns how long it lasts.
     Duration strike_past_timeouts();
+    /// One broker is down, paused or cut off for `lasts`.
+    void keep_away(Duration lasts);
     /// All end now: every broker runs, every link is whole.
     void end_all();
 

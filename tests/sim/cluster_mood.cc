@@ -68,6 +68,15 @@ void draw_budgets(Random& random, ClusterMood& mood) {
     }
 }
 
+/// Responses that hold a few batches at most, so that some partitions of a fetch get nothing.
+void draw_fetch_limits(Random& random, ClusterMood& mood) {
+    for (const char* name :
+         {"replica.fetch.max.bytes", "replica.fetch.response.max.bytes", "fetch.max.bytes"}) {
+        const uint64_t bytes = random.between(1024, 20 * mood.record_bytes);
+        if (random.below(3) != 0) mood.broker.emplace_back(name, std::to_string(bytes));
+    }
+}
+
 }  // namespace
 
 ClusterMood draw_mood(Random random) {
@@ -98,6 +107,7 @@ ClusterMood draw_mood(Random random) {
     mood.has_operator = random.below(2) == 0;
     if (random.below(5) == 0) draw_throttles(random, mood);
     if (random.below(3) == 0) draw_budgets(random, mood);
+    if (random.below(3) == 0) draw_fetch_limits(random, mood);
     return mood;
 }
 

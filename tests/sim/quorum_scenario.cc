@@ -9,6 +9,7 @@
 #include "tests/sim/network_mood.h"
 #include "tests/sim/workload.h"
 #include "tests/sim/workload_chain.h"
+#include "tests/sim/workload_expiry.h"
 #include "tests/sim/workload_group.h"
 #include "tests/sim/workload_share.h"
 #include "tests/sim/workload_streams.h"
@@ -21,12 +22,18 @@ Duration draw_span(Random& random, uint64_t low_ms, uint64_t high_ms) {
     return std::chrono::milliseconds(static_cast<int64_t>(random.between(low_ms, high_ms)));
 }
 
+/// Such runs take longer, and end with a comparison of all replicas.
+bool compacts_fast(const ScenarioOptions& options) {
+    return Random(options.seed).fork(hash_of("compaction")).below(3) == 0;
+}
+
 ClusterOptions options_of(const ScenarioOptions& options) {
     ClusterOptions cluster{.seed = options.seed,
                            .layout = draw_layout(Random(options.seed).fork(hash_of("layout"))),
                            .rest = std::chrono::milliseconds(600),
                            .verbose = options.verbose};
     cluster.wrong_settings = draw_timeouts(Random(options.seed).fork(hash_of("timeouts")));
+    if (compacts_fast(options)) add_fast_compaction(cluster);
     set_bug(cluster.bugs, options.bug);
     cluster.bugs.small_metadata_batches =
         Random(options.seed).fork(hash_of("batches")).below(2) == 0;
@@ -105,6 +112,16 @@ void wait_for_calm(ClusterWorld& cluster) {
     }
 }
 
+void compare_replicas(ClusterWorld& cluster) {
+    if (!cluster.failure().empty()) return;
+    start_replica_comparison(cluster);
+    if (!cluster.run_to_end(std::chrono::seconds(600))) {
+        cluster.history.fail("liveness: a replica cannot lead or be read to its end (invariant 11)");
+    }
+    // A read may have found corruption, which is repaired now.
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+}
+
 /// An operator may leave too few replicas or voters for that, and a quorum may not have grown yet.
 bool can_spare_a_node(const ClusterWorld& cluster) {
     return !cluster.mood.has_operator && !cluster.options.layout.has_dynamic_quorum;
@@ -149,6 +166,7 @@ ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options) {
     cluster.start_clients();
     work_under_faults(cluster, faults);
     if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (compacts_fast(options)) compare_replicas(cluster);
     if (cluster.failure().empty() && can_spare_a_node(cluster))
         work_without_a_node(cluster, faults);
     if (cluster.failure().empty()) crash_and_read(cluster);
@@ -163,6 +181,7 @@ ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options) {
     cluster.start_brokers();
     run_streams_workload(cluster, [&] { work_under_faults(cluster, faults); });
     if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (compacts_fast(options)) compare_replicas(cluster);
     return outcome_of(cluster, faults);
 }
 
@@ -178,6 +197,7 @@ ScenarioOutcome run_quorum_groups_scenario(const ScenarioOptions& options) {
     for (uint32_t i = 0; i < consumers; ++i) start_consumer(cluster, consumer_history, i);
     work_under_faults(cluster, faults);
     if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (compacts_fast(options)) compare_replicas(cluster);
     return outcome_of(cluster, faults);
 }
 
@@ -191,6 +211,27 @@ ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options)
     start_chain_reader(cluster, history);
     work_under_faults(cluster, faults);
     if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (compacts_fast(options)) compare_replicas(cluster);
+    return outcome_of(cluster, faults);
+}
+
+ScenarioOutcome run_quorum_expiry_scenario(const ScenarioOptions& options) {
+    ClusterOptions cluster_options = options_of(options);
+    add_fast_compaction(cluster_options);
+    add_fast_expiry(cluster_options);
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    cluster.start_brokers();
+    const Duration before = draw_span(cluster.random, 5'000, 15'000);
+    const Duration away = draw_span(cluster.random, 10'000, 90'000);
+    start_expiry_writer(cluster, before + away + std::chrono::seconds(20));
+    cluster.run_for(before);
+    faults.keep_away(away);
+    // Other faults begin just before it returns, and so meet it while it catches up.
+    cluster.run_for(away - std::chrono::seconds(2));
+    work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+    compare_replicas(cluster);
     return outcome_of(cluster, faults);
 }
 
@@ -204,6 +245,7 @@ ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options) {
     start_share_group(cluster, history);
     work_under_faults(cluster, faults);
     if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (compacts_fast(options)) compare_replicas(cluster);
     return outcome_of(cluster, faults);
 }
 

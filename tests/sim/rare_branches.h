@@ -21,6 +21,7 @@ inline constexpr RareBranch kDiskLostInReassignment{"a disk is lost during a rea
 inline constexpr std::array kRareBranches = {
     RareBranch{"a follower truncates its log", "that the leader does not have"},
     RareBranch{"a follower starts over at the leader's log start", "to restart at offset"},
+    RareBranch{"a follower may have missed a purge", "that this replica never received"},
     RareBranch{"a partition has no leader", "have no leader until"},
     RareBranch{"a log directory goes offline", " is offline: "},
     RareBranch{"writes resume after a full disk", "disk space is available again"},
