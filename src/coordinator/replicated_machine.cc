@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/time_slice.h"
 #include "coordinator/state_records.h"
 
 namespace ottla::coordinator {
@@ -11,7 +12,6 @@ namespace {
 
 /// Of the log, replayed in one step.
 constexpr size_t kPieceBytes = 256UZ * 1024;
-constexpr size_t kWritesPerYield = 64;
 /// How long a load waits before it asks a log again that could not be read.
 constexpr Duration kReadAgain = std::chrono::seconds(1);
 
@@ -116,9 +116,9 @@ Task<> ReplicatedMachine::perform(Effects effects) {
         for (const std::string& note : effects.notes) log(LogLevel::info, note);
         for (Reply& reply : effects.replies) release(std::move(reply));
         Effects more;
-        size_t written = 0;
+        TimeSlice slice(runtime_);
         for (Write& write : effects.writes) {
-            if (++written % kWritesPerYield == 0) co_await runtime_.yield();
+            if (slice.is_over()) co_await slice.yield();
             auto appending = append(std::move(write), more);
             co_await std::move(appending);
         }

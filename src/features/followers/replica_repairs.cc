@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/time_slice.h"
 #include "config/node_facts.h"
 #include "features/followers/directory_assignment.h"
 #include "metadata/directory_ids.h"
@@ -20,7 +21,6 @@ using namespace std::chrono_literals;
 using Step = replication::Repair::Step;
 
 constexpr Duration kTurn = 100ms;
-constexpr size_t kRepairsPerYield = 256;
 /// Of one request; the others have the next turn.
 constexpr size_t kMostGathered = 2000;
 /// Between two attempts, and up to as long again: two damaged replicas should not try at the same moment.
@@ -108,9 +108,9 @@ Task<> ReplicaRepairs::run() {
     const Gate::Pass inside = inside_.enter();
     while (!inside_.is_closed() && !entries_.empty()) {
         (void)co_await runtime_.sleep_for(kTurn);
-        size_t visited = 0;
+        TimeSlice slice(runtime_);
         for (auto at = entries_.begin(); at != entries_.end() && !inside_.is_closed();) {
-            if (++visited % kRepairsPerYield == 0) co_await runtime_.yield();
+            if (slice.is_over()) co_await slice.yield();
             const bool goes_on = co_await advance(at->first, at->second);
             at = goes_on ? std::next(at) : entries_.erase(at);
         }
