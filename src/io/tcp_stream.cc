@@ -353,6 +353,11 @@ void TcpConnection::cancel(Op& op) noexcept {
     network_.runtime.ready(op);
 }
 
+void TcpConnection::limit_receive_window(int bytes) const {
+    if (closed_ || network_.buffers.accepted_receive) return;
+    set_socket_buffer(descriptor_, SO_RCVBUF, bytes);
+}
+
 void TcpConnection::close() {
     if (std::exchange(closed_, true)) return;
     finish_read(closed_error());

@@ -27,6 +27,7 @@
 #include "io/runtime_loop.h"
 #include "io/tcp_send.h"
 #include "io/tls.h"
+#include "ottla/receive_window.h"
 #include "ottla/transport.h"
 
 namespace ottla::io {
@@ -73,6 +74,7 @@ public:
     void start(WriteOp& op);
     void close();
     std::unique_ptr<DetachedStream> detach();
+    void limit_receive_window(int bytes) const;
     void cancel(Op& op) noexcept override;
     [[nodiscard]] const Endpoint& local() const { return local_; }
     [[nodiscard]] const Endpoint& peer() const { return peer_; }
@@ -129,7 +131,7 @@ private:
     bool closed_ = false;
 };
 
-class TcpStream final : public Stream {
+class TcpStream final : public Stream, public ReceiveWindow {
 public:
     explicit TcpStream(std::shared_ptr<TcpConnection> connection)
         : connection_(std::move(connection)) {}
@@ -139,6 +141,7 @@ public:
     void start(WriteOp& op) override { connection_->start(op); }
     void close() override { connection_->close(); }
     std::unique_ptr<DetachedStream> detach() override { return connection_->detach(); }
+    void limit_receive_window(int bytes) override { connection_->limit_receive_window(bytes); }
     const Endpoint& local() const override { return connection_->local(); }
     const Endpoint& peer() const override { return connection_->peer(); }
     std::string peer_principal() const override { return connection_->peer_principal(); }

@@ -2,6 +2,8 @@
 #include "server/connection.h"
 #include "audit/queue.h"
 #include "ottla/check.h"
+#include "ottla/receive_window.h"
+#include "server/client_quotas.h"
 
 #include <fmt/format.h>
 
@@ -18,6 +20,8 @@ constexpr size_t kWriteBytes = 1024UZ * 1024;
 constexpr size_t kLeastQueued = 64UZ * 1024;
 /// A slice smaller than this part of its block is copied when it has to wait.
 constexpr size_t kPinned = 8;
+/// Enough for ApiVersions, SASL and the first request of the authenticated user.
+constexpr uint64_t kOpeningRequests = 8;
 
 /// What a request in progress costs besides its frame: coroutine frames, timers, the response.
 constexpr size_t kRequestOverhead = 8UZ * 1024;
@@ -329,6 +333,7 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
         if (closing_) co_return fail(ErrorCode::cancelled, "the connection is closing");
         paused_until_ = std::max(paused_until_, services_.runtime.now() + request->throttle);
     }
+    if (request->is_metered || first_sequence_ < kOpeningRequests) fit_window_to_quota(*request);
     Charge charge;
     if (!answers_.empty() || bytes > kFreeRequestBytes) {
         charge = {&services_.memory.requests(request->request_class), bytes + kRequestOverhead};
@@ -346,6 +351,20 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
     running_.start(request->flow, request->pipeline);
     services_.runtime.spawn(serve(sequence, *std::move(request), charge));
     co_return Status();
+}
+
+/// A request times out from when it is sent, so the socket must not take more than the quota lets through soon.
+/// A window that was offered cannot be taken back, so a low quota does not wait for the first throttling.
+void Connection::fit_window_to_quota(const Request& request) {
+    constexpr double kKafkaDefaultBytes = 100 * 1024;
+    constexpr double kLargeWindowBytes = 4 * 1024 * 1024;
+    if (services_.quotas == nullptr || is_node_ || session_.is_stranger()) return;
+    const auto quota = services_.quotas->rules().find(
+        metadata::QuotaType::produced_bytes, session_.principal, request.header.client_id.value_or(""));
+    if (!quota || (quota->limit >= kLargeWindowBytes && request.throttle == Duration())) return;
+    const auto bytes = static_cast<int>(std::clamp(quota->limit, kKafkaDefaultBytes, kLargeWindowBytes));
+    if (std::exchange(window_bytes_, bytes) == bytes) return;
+    if (auto* window = dynamic_cast<ReceiveWindow*>(stream_.get())) window->limit_receive_window(bytes);
 }
 
 size_t Connection::max_unsent_bytes() const {

@@ -32,6 +32,10 @@ namespace ottla::audit {
 class Queue;
 }  // namespace ottla::audit
 
+namespace ottla::broker {
+class ClientQuotas;
+}  // namespace ottla::broker
+
 namespace ottla::server {
 
 struct ConnectionLimits {
@@ -61,6 +65,7 @@ struct ConnectionServices {
     audit::Queue* audit = nullptr;  ///< null without an audit log
     MoveGate* moves = nullptr;      ///< null: connections stay on their shard
     TestFaults faults{};
+    const broker::ClientQuotas* quotas = nullptr;  ///< null on a controller listener
 };
 
 /// Decides whether a connection is served, once its first request shows who sends it.
@@ -153,6 +158,7 @@ private:
     };
     Task<Status> wait_for_turn(Next next);
     Task<> wait_out_pause();
+    void fit_window_to_quota(const Request& request);
     Task<Status> take_credit(broker::RequestPool& pool,
                              size_t cost,
                              std::span<const Buffer> following);
@@ -196,6 +202,7 @@ private:
     RunningRequests running_;
     bool closing_ = false;
     Instant paused_until_{};  // by a quota
+    int window_bytes_ = 0;    // 0: chosen by the kernel
     Event changed_;   // the read loop may go on
     Event writable_;  // the write loop may have something
     Gate inside_;

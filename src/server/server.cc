@@ -92,7 +92,9 @@ ShardServer::ShardServer(Frontend& frontend,
       protections_(node_.protections),
       descriptors_(broker::share_descriptors(node_.settings, node_.shard_count)),
       stops_(runtime_),
-      inside_(runtime_) {}
+      inside_(runtime_) {
+    if (!is_for_controllers_) services_.quotas = &frontend_.client_quotas();
+}
 
 Task<Status> ShardServer::serve() {
     for (auto& [listener, keys] : token_keys_) keys->start();

@@ -122,6 +122,23 @@ class BackPressure(unittest.TestCase):
         self.assertGreater(len(reader.receive()[1]), 900_000)
         reader.close()
 
+    def test_a_throttled_producer_cannot_send_far_ahead_of_its_quota(self):
+        rate = 100_000
+        cli(self.broker, "quota", "set", f"producer_byte_rate={rate}", "--client-id", "slow")
+        (producer,) = self.slow_clients(1)
+        records = batch([b"y" * 100_000])
+        producer.queue(0, 7, text(None) + struct.pack(">hii", -1, 30000, 1) + text("other")
+                       + struct.pack(">iii", 1, 0, len(records)) + records, 200)
+        wire = Wire(self.broker.port)
+        self.addCleanup(wire.close)
+        stored = 0
+        while stored < 13:  # The first ten or so are within the quota's window.
+            while producer.push():
+                pass
+            stored = wire.end_offset("other")
+        self.assertLess(producer.sent - stored * len(records), 10 * rate)
+        self.assertLess(stored, 100)
+
     def test_frames_of_100_mb_that_arrive_slowly(self):
         slow = self.slow_clients()
         for one in slow:
