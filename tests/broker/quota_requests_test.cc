@@ -16,11 +16,11 @@ protected:
     }
     void TearDown() override { stop(); }
 
-    /// For every client id; that of this client is "raw".
-    void limit(const std::string& key, double value) {
+    /// By default for every client id; that of this client is "raw".
+    void limit(const std::string& key, double value, const std::optional<std::string>& client_id = {}) {
         protocol::AlterClientQuotasRequest request;
         auto& entry = request.entries.emplace_back();
-        entry.entity.push_back({"client-id", std::nullopt});
+        entry.entity.push_back({"client-id", client_id});
         entry.ops.push_back({key, value, false});
         const auto response = ask(*raw_, 1, request);
         ASSERT_EQ(response.entries.at(0).error_code, 0)
@@ -43,6 +43,23 @@ TEST_F(QuotaRequestsTest, AProducerPausesForAsLongAsItWasTold) {
     EXPECT_GE(world_.now() - before + 100ms, std::chrono::milliseconds(pause));
 }
 
+TEST_F(QuotaRequestsTest, AProducerIsHeardAndThenToldToPause) {
+    const Uuid id = create_topic(*raw_, "t", 1);
+    const auto produce = [&](size_t size) {
+        const auto response =
+            ask(*raw_, 13, produce_request(13, "", id, 0, batch_of({std::string(size, 'x')}), int16_t{1}));
+        EXPECT_EQ(response.responses.at(0).partition_responses.at(0).error_code, 0);
+        return response.throttle_time_ms;
+    };
+    limit("producer_byte_rate", 1000, "other");
+    EXPECT_EQ(produce(50'000), 0);
+    limit("producer_byte_rate", 1000, "raw");
+    EXPECT_EQ(produce(9000), 0);
+    const int32_t pause = produce(6000);
+    EXPECT_GT(pause, 5000);
+    EXPECT_LT(pause, 6000);
+}
+
 TEST_F(QuotaRequestsTest, PipelinedRequestsDoNotOvershootTheByteRate) {
     limit("producer_byte_rate", 1000);
     for (const int16_t acks : std::vector<int16_t>{-1, 0}) {
@@ -52,14 +69,14 @@ TEST_F(QuotaRequestsTest, PipelinedRequestsDoNotOvershootTheByteRate) {
         for (int32_t i = 0; i < 8; ++i) frames.append(protocol::request_frame(i, "raw", 13, request));
         const auto producer = client();
         ASSERT_TRUE(run(producer->send(Chain(frames.flatten()))));
-        const auto stored = [&] {
-            const auto response = ask(*raw_, 13, fetch_request(13, "", id, {{0, 0}}));
+        const auto stored = [&](int64_t from) {
+            const auto response = ask(*raw_, 13, fetch_request(13, "", id, {{0, from}}));
             return response.responses.at(0).partitions.at(0).high_watermark;
         };
         world_.run_for(1s);
-        EXPECT_EQ(stored(), 2) << "the second one exceeds the burst of ten seconds";
+        EXPECT_EQ(stored(2), 2) << "the second one exceeds the burst of ten seconds";
         world_.run_for(70s);
-        EXPECT_EQ(stored(), 8);
+        EXPECT_EQ(stored(8), 8);
         producer->close();
     }
 }

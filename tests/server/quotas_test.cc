@@ -73,17 +73,6 @@ protected:
     void wait(Duration span) { bench_.world.run_for(span); }
 };
 
-TEST_F(QuotasTest, AProducerIsHeardAndThenToldToPause) {
-    EXPECT_EQ(produce(50'000), 0);
-    limit("producer_byte_rate", 1000);
-    EXPECT_EQ(produce(9000), 0);
-    const int32_t pause = produce(6000);
-    EXPECT_GT(pause, 5000);
-    EXPECT_LT(pause, 6000);
-    header_.client_id = "other";
-    EXPECT_EQ(produce(50'000), 0);
-}
-
 TEST_F(QuotasTest, AConsumerGetsNothingWhileItHasToPauseAndMissesNothing) {
     for (int i = 0; i < 3; ++i) (void)produce(4000);
     limit("consumer_byte_rate", 1000);

@@ -8,10 +8,11 @@ namespace {
 class OffsetExpiry : public GroupBench {
 public:
     static constexpr int64_t kRetentionMs = 10'000;
+    static constexpr int64_t kCheckMs = 1000;
 
     OffsetExpiry() {
         settings.offsets_retention_ms = kRetentionMs;
-        settings.offsets_check_interval_ms = 1;
+        settings.offsets_check_interval_ms = kCheckMs;
         reload();
         set_topic("in", 1);
         set_topic("other", 1);
@@ -47,10 +48,10 @@ TEST_F(OffsetExpiry, CountsFromWhenTheGroupBecameEmptyAlsoOnAnotherCoordinator) 
     join("a", "in");
     EXPECT_TRUE(has_offset_after(2 * kRetentionMs));
     leave("a");
-    EXPECT_TRUE(has_offset_after(kRetentionMs - 2));
+    EXPECT_TRUE(has_offset_after(kRetentionMs - 2 * kCheckMs));
     reload();
-    EXPECT_TRUE(has_offset_after(1));
-    EXPECT_FALSE(has_offset_after(1));
+    EXPECT_TRUE(has_offset_after(kCheckMs));
+    EXPECT_FALSE(has_offset_after(kCheckMs));
     EXPECT_TRUE(compacted().empty());
 }
 
@@ -59,18 +60,18 @@ TEST_F(OffsetExpiry, CountsFromWhenTheLastSubscriberLeftWhileOthersRebalance) {
     join("b", "other");
     EXPECT_TRUE(has_offset_after(2 * kRetentionMs));
     leave("a");
-    EXPECT_TRUE(has_offset_after(kRetentionMs - 1));
+    EXPECT_TRUE(has_offset_after(kRetentionMs - kCheckMs));
     join("c", "other");
-    EXPECT_FALSE(has_offset_after(1));
+    EXPECT_FALSE(has_offset_after(kCheckMs));
 }
 
 TEST_F(OffsetExpiry, CountsFromACommitToAnEmptyGroup) {
     join("a", "in");
     leave("a");
-    EXPECT_TRUE(has_offset_after(kRetentionMs - 1));
+    EXPECT_TRUE(has_offset_after(kRetentionMs - kCheckMs));
     commit("", -1, 0);
-    EXPECT_TRUE(has_offset_after(kRetentionMs - 1));
-    EXPECT_FALSE(has_offset_after(1));
+    EXPECT_TRUE(has_offset_after(kRetentionMs - kCheckMs));
+    EXPECT_FALSE(has_offset_after(kCheckMs));
 }
 
 }  // namespace
