@@ -64,13 +64,16 @@ private:
     Task<> verify(TopicPartition partition, std::vector<int32_t> replicas) {
         const std::string name = fmt::format("{}-{}", partition.topic, partition.partition.value());
         bool has_differed = false;
+        Duration term{};
         while (goes_on()) {
-            const Result<std::string> difference = co_await compare(partition, replicas);
+            const Result<std::string> difference = co_await compare(partition, replicas, term);
             if (!difference) {
                 world_.world.note(fmt::format("comparing {} again: {} {}", name,
                                               name_of(difference.error().code),
                                               difference.error().detail));
                 (void)co_await runtime_.sleep_for(std::chrono::seconds(1));
+                // A log start that only one replica knows reaches the others when their idle fetches end.
+                term = std::chrono::seconds(2);
             } else if (difference->empty()) {
                 co_return;
             } else if (std::exchange(has_differed, true)) {
@@ -79,15 +82,22 @@ private:
         }
     }
 
-    Task<Result<std::string>> compare(TopicPartition partition, std::vector<int32_t> replicas) {
+    Task<Result<std::string>> compare(TopicPartition partition,
+                                      std::vector<int32_t> replicas,
+                                      Duration term) {
         ConsumedState previous;
         for (size_t i = 0; i < replicas.size(); ++i) {
             CO_TRY_STATUS(co_await elect_first(partition, replicas));
+            (void)co_await runtime_.sleep_for(term);
             CO_TRY(ConsumedState state, co_await consume(partition));
             CO_TRY(const int32_t leader, co_await leader_of(partition));
             if (leader != replicas.front()) co_return fail(ErrorCode::not_leader_or_follower);
-            if (i > 0 && (state.start != previous.start || state.end != previous.end))
-                co_return fail(ErrorCode::cancelled, "the log has changed");
+            if (i > 0 && (state.start != previous.start || state.end != previous.end)) {
+                co_return fail(
+                    ErrorCode::cancelled,
+                    fmt::format("offsets {} to {} became {} to {}", previous.start.value(),
+                                previous.end.value(), state.start.value(), state.end.value()));
+            }
             const std::string difference = i == 0 ? "" : first_difference(previous, state);
             if (!difference.empty()) {
                 co_return fmt::format("consumers of brokers {} and {} disagree about {}",
