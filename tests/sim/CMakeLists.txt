@@ -148,3 +148,4 @@ ottla_found_by(quorum-transactions 189 a-deposed-coordinator-tells-no-stable-off
 ottla_found_by(quorum-transactions 61200000542 a-deposed-coordinator-fails-no-producer)
 ottla_found_by(quorum 7000000070 a-member-need-not-hold-deleted-records)
 ottla_found_by(quorum-streams 33944200651 a-controller-that-awaits-its-rebuild-lets-others-start)
+ottla_found_by(quorum 5016 a-topic-may-be-created-on-a-disk-that-is-already-lost)

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/uuid.h"
 #include "protocol/codec.h"
 #include "protocol/metadata_frame.h"
 #include "raft/quorum_state.h"
@@ -191,6 +192,17 @@ void ClusterWorld::votes(BrokerId node, LeaderEpoch epoch, BrokerId candidate) {
         node.value(), candidate.value(), epoch.value()));
 }
 
+void ClusterWorld::note_lone_replica(const protocol::PartitionRecord& partition) {
+    has_lone_replica_ = true;
+    for (const auto& node : nodes) {
+        if (node->id != partition.leader) continue;
+        for (const Uuid& directory : partition.directories) {
+            if (std::ranges::count(node->lost_directories, to_string(directory)) != 0)
+                created_on_lost_disk.insert(partition.topic_id);
+        }
+    }
+}
+
 /// Each batch once, when the first node applies it.
 void ClusterWorld::take_metadata(const BatchView& batch) {
     std::vector<protocol::MetadataRecord> all;
@@ -200,7 +212,7 @@ void ClusterWorld::take_metadata(const BatchView& batch) {
         if (!read) continue;
         all.push_back(read->record);
         const auto* const partition = std::get_if<protocol::PartitionRecord>(&read->record);
-        if (partition != nullptr && partition->isr.size() == 1) has_lone_replica_ = true;
+        if (partition != nullptr && partition->isr.size() == 1) note_lone_replica(*partition);
         if (!world.verbose()) continue;
         const std::string text =
             std::visit([&read](const auto& one) { return protocol::to_json(read->version, one); },

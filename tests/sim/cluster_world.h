@@ -108,10 +108,13 @@ public:
     BrokerId quorum_leader = kNoBroker;  ///< the last one that was elected
     uint32_t clients_running = 0;
     std::set<std::string_view> rare_branches;  ///< that were reached, by name
+    /// Topics whose only in-sync replica was gone before they existed. They need an unclean election.
+    std::set<Uuid> created_on_lost_disk;
 
 private:
     bool step();
     void take_metadata(const BatchView& batch);
+    void note_lone_replica(const protocol::PartitionRecord& partition);
     void forget_uncleanly_lost(const WitnessedReplica& replica);
 
     raft::QuorumHistory quorum_;  ///< as it is committed

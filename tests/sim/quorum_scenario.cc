@@ -116,7 +116,8 @@ void compare_replicas(ClusterWorld& cluster) {
     if (!cluster.failure().empty()) return;
     start_replica_comparison(cluster);
     if (!cluster.run_to_end(std::chrono::seconds(600))) {
-        cluster.history.fail("liveness: a replica cannot lead or be read to its end (invariant 11)");
+        cluster.history.fail(
+            "liveness: a replica cannot lead or be read to its end (invariant 11)");
     }
     // A read may have found corruption, which is repaired now.
     if (cluster.failure().empty()) wait_for_calm(cluster);

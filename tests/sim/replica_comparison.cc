@@ -52,6 +52,7 @@ private:
             metadata = co_await ask(request, soon());
         }
         for (const auto& topic : metadata->topics) {
+            if (world_.created_on_lost_disk.contains(topic.topic_id)) continue;
             for (const auto& one : topic.partitions) {
                 co_await verify({topic.name.value_or(""), PartitionIndex{one.partition_index}},
                                 one.replica_nodes);

@@ -32,7 +32,7 @@ private:
             const bool at_once = co_await create(name);
             co_await back_off();
             const Uuid id = co_await expect(name, true, {});
-            co_await use(name);
+            if (!world_.created_on_lost_disk.contains(id)) co_await use(name);
             co_await remove(name);
             co_await back_off();
             // A request that timed out at one broker may still be carried out, behind the deletion.

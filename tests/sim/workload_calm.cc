@@ -40,6 +40,7 @@ private:
         const auto serves = [](const auto& node) { return node->is_serving(); };
         if (!std::ranges::all_of(world_.nodes, serves)) return false;
         for (const auto& topic : metadata.topics) {
+            if (world_.created_on_lost_disk.contains(topic.topic_id)) continue;
             for (const auto& partition : topic.partitions) {
                 const bool is_whole = partition.isr_nodes.size() == partition.replica_nodes.size();
                 if (partition.leader_id >= 0 && is_whole) continue;

@@ -300,7 +300,8 @@ TEST(LogCleaner, AReplacedSegmentIsClosedBeforeTheNextOneIsRewritten) {
     log.configure(bench.config);
     for (int i = 0; i < 1000; ++i) {
         bench.run_for(std::chrono::milliseconds(1));
-        const auto closed = std::ranges::count_if(old, [](const auto& one) { return one.expired(); });
+        const auto closed =
+            std::ranges::count_if(old, [](const auto& one) { return one.expired(); });
         ASSERT_GE(static_cast<uint64_t>(closed) + 1, bench.swaps(log));
     }
     EXPECT_GT(bench.swaps(log), 40U);
