@@ -28,13 +28,17 @@ constexpr int64_t kFewestProvisional = 4;
 
 }  // namespace
 
+size_t log_directory_count(const Settings& settings) {
+    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
+    return std::max<size_t>(settings.list(old_name ? setting::kLogDir : setting::kLogDirs).size(),
+                            1);
+}
+
 Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
     Descriptors shares;
     const int64_t all = settings.number(setting::kOttlaOpenFiles);
     if (all <= 0) return shares;
-    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
-    const auto directories = settings.list(old_name ? setting::kLogDir : setting::kLogDirs).size();
-    const auto journals = static_cast<int64_t>(std::max<size_t>(directories, 1)) * int64_t{shards};
+    const auto journals = static_cast<int64_t>(log_directory_count(settings)) * int64_t{shards};
     const int64_t left = all - kReserve - kForEachJournal * journals;
     const int64_t for_segments =
         std::max(std::min(left / 4, kFirstSegments), (left - kFirstConnections) / 2);
@@ -51,7 +55,13 @@ Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
                                     std::max<int64_t>(left / 16 / shards, 0));
     const int64_t uncounted =
         shares.controller_connections + (provisional + queued + kOutgoing) * shards;
-    const int64_t connections = left - segments * journals;
+    const int64_t mapped =
+        std::clamp<int64_t>(left / 128, 0, static_cast<int64_t>(shares.mapped_files));
+    shares.mapped_files = static_cast<size_t>(mapped);
+    // For files that are being read, or wait to be closed.
+    const int64_t in_use = left > kFirstConnections ? mapped : 0;
+    shares.files = static_cast<size_t>((segments + kForEachJournal) * journals + in_use);
+    const int64_t connections = left - segments * journals - mapped - in_use;
     shares.connections = std::max<int64_t>(connections - std::min(uncounted, connections / 2), 1);
     return shares;
 }

@@ -14,12 +14,17 @@ namespace ottla::broker {
 struct Descriptors {
     /// Segment files of one shard in one log directory.
     size_t segments = 512;
-    /// Of the whole process.
+    /// Of the whole process: all open files, and those that responses are sent from with sendfile.
+    size_t files = SIZE_MAX;
+    size_t mapped_files = 1024;
     int64_t connections = INT32_MAX;
     int64_t controller_connections = 1000;
     /// Of each shard: connections that are held without a slot (server/server.h).
     size_t provisional = 100;
 };
+
+/// At least 1.
+size_t log_directory_count(const Settings& settings);
 
 /// Without a number (tests, simulation) the defaults.
 Descriptors share_descriptors(const Settings& settings, uint32_t shards);

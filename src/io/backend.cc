@@ -129,7 +129,7 @@ struct Backend::World {
     const RuntimeLoop::Clock::time_point origin = RuntimeLoop::Clock::now();
     Shards loops;
     std::vector<std::unique_ptr<Shard>> shards;
-    std::shared_ptr<LockTable> locks = std::make_shared<LockTable>();
+    std::shared_ptr<ProcessFiles> files = std::make_shared<ProcessFiles>(options.files);
     std::unique_ptr<IoThreads> threads = std::make_unique<IoThreads>();
     std::optional<IoQueue> workers;
     std::optional<IoQueue> control_workers;
@@ -153,7 +153,7 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
     acceptors.emplace(options.warn);
     signals.emplace(*loops.front());
     for (auto& shard : shards) {
-        shard->files.emplace(*threads, shard->home, locks, options.files);
+        shard->files.emplace(*threads, shard->home, files, options.files);
         shard->transport.emplace(shard->network, *acceptors, contexts, names, shard->home,
                                  shard == shards.front() ? options.warn : nullptr);
     }

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "ottla/check.h"
 #include "ottla/file.h"
 
 namespace ottla::io {
@@ -15,7 +14,7 @@ Block* BlockPool::create_block() {
     if (!shape_.is_huge) return Block::create(shape_.block_bytes, shape_.alignment, this);
     void* const mapped = ::mmap(nullptr, 2 * kHugePageBytes, PROT_READ | PROT_WRITE,
                                 MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    CHECK(mapped != MAP_FAILED, "there is address space for a block");
+    if (mapped == MAP_FAILED) return nullptr;
     auto* const begin = static_cast<std::byte*>(mapped);
     const size_t lead = -reinterpret_cast<uintptr_t>(mapped) % kHugePageBytes;
     if (lead != 0) ::munmap(begin, lead);
@@ -33,7 +32,9 @@ BlockRef BlockPool::take() {
     users_.fetch_add(1, std::memory_order_relaxed);
     if (kept_ == nullptr) kept_ = returned_.exchange(nullptr, std::memory_order_acquire);
     if (kept_ == nullptr) {
-        return BlockRef::adopt(create_block());
+        if (Block* const block = create_block()) return BlockRef::adopt(block);
+        users_.fetch_sub(1, std::memory_order_relaxed);
+        return make_block(shape_.block_bytes, kDirectAlignment);
     }
     free_.fetch_sub(1, std::memory_order_relaxed);
     Block* block = std::exchange(kept_, kept_->next_in_pool);

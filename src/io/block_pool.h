@@ -30,6 +30,7 @@ public:
 
     BlockRef take();
     void take_back(Block* block) noexcept override;
+    [[nodiscard]] size_t in_use() const { return users_.load(std::memory_order_relaxed) - 1; }
     [[nodiscard]] size_t block_bytes() const { return shape_.block_bytes; }
 
 private:

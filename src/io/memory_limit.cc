@@ -36,7 +36,7 @@ uint64_t memory_limit(const MemorySources& sources) {
     uint64_t least = sources.physical_bytes != 0 ? sources.physical_bytes : physical_memory();
     for (const std::string& directory :
          control_group_directories(sources.membership, sources.groups, "memory")) {
-        for (const char* name : {"/memory.max", "/memory.limit_in_bytes"}) {
+        for (const char* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
             least = std::min(least, limit_in(directory + name).value_or(least));
         }
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How much memory this process may use: the least of the machine's and of what its control group and
-// the groups above it allow (version 2: memory.max; version 1: memory.limit_in_bytes). Read once, at
+// the groups above it allow (version 2: memory.max and memory.high; version 1: memory.limit_in_bytes). Read once, at
 // start; nothing of it is an error, since the machine's own memory is always known. And what a process does that
 // has little of it.
 #pragma once

@@ -61,7 +61,12 @@ struct NameThreads::State {
 
     void work() {
         std::unique_lock lock(mutex);
-        while (!queued.empty()) {
+        while (!queued.empty() || (threads == 1 && !is_closed)) {
+            if (queued.empty()) {
+                has_idle_thread = true;
+                woken.wait(lock, [this] { return !has_idle_thread || is_closed; });
+                continue;
+            }
             const std::string name = std::move(queued.front());
             queued.pop_front();
             lock.unlock();
@@ -80,6 +85,9 @@ struct NameThreads::State {
     std::set<std::string> pending;
     std::deque<std::string> queued;
     size_t threads = 0;
+    bool has_idle_thread = false;
+    bool is_closed = false;
+    std::condition_variable woken;
 };
 
 NameThreads::NameThreads(Lookup lookup) : state_(std::make_shared<State>()) {
@@ -88,6 +96,8 @@ NameThreads::NameThreads(Lookup lookup) : state_(std::make_shared<State>()) {
 
 NameThreads::~NameThreads() {
     const std::lock_guard lock(state_->mutex);
+    state_->is_closed = true;
+    state_->woken.notify_all();
     state_->subscribers.clear();
     state_->queued.clear();
 }
@@ -108,6 +118,7 @@ void NameThreads::start(const std::string& name) {
     }
     state_->pending.insert(name);
     state_->queued.push_back(name);
+    if (std::exchange(state_->has_idle_thread, false)) return state_->woken.notify_one();
     if (state_->threads == kMaxThreads) return;
     auto thread =
         Thread::start("ottla-names", ThreadKind::prompt, [state = state_] { state->work(); });

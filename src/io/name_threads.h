@@ -2,8 +2,9 @@
 // NameThreads: runs getaddrinfo for a process, each name on a thread of its own, so that a name whose lookup hangs
 // delays no other. Shards that ask for a name at the same time share one lookup, and every shard gets every result.
 //
-// At most kMaxThreads lookups run at once and kMaxQueued wait; beyond that a lookup fails. Threads exist only while
-// there is work. They are detached, because getaddrinfo cannot be interrupted: the destructor does not wait for them.
+// At most kMaxThreads lookups run at once and kMaxQueued wait; beyond that a lookup fails. One thread stays when
+// there is no work, because a limit on tasks might not allow another.
+// They are detached, because getaddrinfo cannot be interrupted: the destructor does not wait for them.
 #pragma once
 
 #include <functional>

@@ -2,6 +2,8 @@
 // What the broker's settings choose about sockets and files (BackendOptions).
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 
 namespace ottla::io {
@@ -20,6 +22,9 @@ struct FileSystemOptions {
     bool uses_huge_pages = false;
     /// See commit_priority.h.
     bool reads_yield_to_commits = true;
+    /// Descriptors of the process: for open files, and for those that responses are sent from.
+    size_t max_open_files = SIZE_MAX;
+    size_t max_mapped_files = 1024;
 };
 
 }  // namespace ottla::io

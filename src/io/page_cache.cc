@@ -69,9 +69,9 @@ std::optional<uint64_t> count_pages(int descriptor,
 
 }  // namespace
 
-bool is_cached(int descriptor, uint64_t position, size_t length, CacheQuestion how) {
+std::optional<bool> is_cached(int descriptor, uint64_t position, size_t length, CacheQuestion how) {
     struct stat about{};
-    if (::fstat(descriptor, &about) != 0) return false;
+    if (::fstat(descriptor, &about) != 0) return std::nullopt;
     const uint64_t end =
         std::min<uint64_t>(position + length, static_cast<uint64_t>(about.st_size));
     if (position >= end) return true;
@@ -79,7 +79,8 @@ bool is_cached(int descriptor, uint64_t position, size_t length, CacheQuestion h
     const uint64_t begin = position / page * page;
     const uint64_t pages_end = (end + page - 1) / page * page;
     const auto pages = count_pages(descriptor, begin, pages_end, how);
-    return pages && *pages == (pages_end - begin) / page;
+    if (!pages) return std::nullopt;
+    return *pages == (pages_end - begin) / page;
 }
 
 }  // namespace ottla::io

@@ -2,9 +2,9 @@
 #include "io/posix_error.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <cstdlib>
 #include <system_error>
 
@@ -14,7 +14,18 @@ namespace {
 std::string words(int error) { return std::generic_category().message(error); }
 }  // namespace
 
+bool is_shortage(int error) {
+    return error == EMFILE || error == ENFILE || error == ENOMEM || error == ENOBUFS ||
+           error == EAGAIN;
+}
+
+bool is_unsupported(int error) {
+    return error == ENOSYS || error == EOPNOTSUPP || error == EPERM || error == EACCES ||
+           error == EINVAL;
+}
+
 ErrorCode code_of_file_error(int error) {
+    if (is_shortage(error)) return ErrorCode::would_block;
     switch (error) {
         case ENOSPC:
         case EDQUOT:
@@ -50,7 +61,8 @@ Error socket_error(std::string_view doing, int error) {
 }
 
 void exit_at_startup(std::string_view why) {
-    std::fputs(fmt::format("ottla: {}\n", why).c_str(), stderr);
+    const std::string line = fmt::format("ottla: {}\n", why);
+    [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, line.data(), line.size());
     std::_Exit(1);
 }
 

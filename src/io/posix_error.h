@@ -8,6 +8,11 @@
 
 namespace ottla::io {
 
+/// The process or the kernel lacks descriptors or memory for now.
+bool is_shortage(int error);
+/// The kernel, the file system or a sandbox does not offer the call.
+bool is_unsupported(int error);
+/// would_block for a shortage.
 ErrorCode code_of_file_error(int error);
 /// "open /data/t-0/x.log: No space left on device".
 Error file_error(std::string_view doing, std::string_view path, int error);

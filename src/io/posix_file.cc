@@ -2,7 +2,6 @@
 #include "io/posix_file.h"
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -34,31 +33,15 @@ constexpr size_t kDiskStep = 288 * 1024;  // A mebibyte and what ColdRead adds t
 /// A staged write that has to copy more does so on its thread, through the thread's own memory.
 constexpr size_t kMaxCopiedBytes = 96UZ * 1024;
 
-/// The mapping behind a Buffer of File::map_cached. It owns itself.
-class MappedRange final : public BlockHome {
-public:
-    MappedRange(std::shared_ptr<const int> descriptor, uint64_t position)
-        : descriptor_(std::move(descriptor)), origin_{*descriptor_, position} {}
-    void take_back(Block* block) noexcept override {
-        ::munmap(block->data(), block->capacity());
-        Block::destroy(block);
-        delete this;
-    }
-    [[nodiscard]] const FileOrigin* file_origin() const noexcept override { return &origin_; }
-
-private:
-    const std::shared_ptr<const int> descriptor_;
-    const FileOrigin origin_;
-};
-
 class CloseJob final : public IoJob {
 public:
-    CloseJob(IoHome& home, int descriptor) : IoJob(home), descriptor_(descriptor) {}
-    void perform(IoScratch&) override { ::close(descriptor_); }
+    CloseJob(IoHome& home, ChargedDescriptor descriptor)
+        : IoJob(home), descriptor_(std::move(descriptor)) {}
+    void perform(IoScratch&) override { descriptor_.close(); }
     void come_home() override {}
 
 private:
-    int descriptor_;
+    ChargedDescriptor descriptor_;
 };
 
 bool is_multiple(uint64_t value) { return value % kDirectAlignment == 0; }
@@ -70,7 +53,9 @@ std::optional<Chain> without_staging(const FileOp& op) {
 
 }  // namespace
 
-PosixFile::~PosixFile() { queues_.closing.push(std::make_unique<CloseJob>(home_, descriptor_)); }
+PosixFile::~PosixFile() {
+    queues_.closing.push(std::make_unique<CloseJob>(home_, std::move(owned_)));
+}
 
 Status PosixFile::failure(std::string_view doing, int error) const {
     return std::unexpected(file_error(doing, path_, error));
@@ -94,15 +79,18 @@ void PosixFile::start(FileOp& op) {
               "a read fits its block");
     }
     op.begin(*this);
+    if (op.kind == FileOp::Kind::truncate) known_size_ = 0;
     if (moves && direct_ && !is_aligned(op)) {
         op.set_error({ErrorCode::invalid_argument, path_ + ": unaligned direct I/O"});
         op.complete_inline();
     } else if (moves && op.length == 0 && !op.then_sync) {
         op.complete_inline();
     } else if (!start_on_ring(op)) {
-        start_job(queue_of(op), home_, op, *this);
+        submit(op);
     }
 }
+
+void PosixFile::submit(FileOp& op) { start_job(queue_of(op), home_, op, *this); }
 
 /// A write on its way through the ring. It owns itself.
 class PosixFile::RingWrite final : public WriteRing::Write {
@@ -123,9 +111,7 @@ public:
         const bool is_whole = std::cmp_equal(result, op_.length);
         // A thread repeats what was refused or cut short, and finds out why. Any other error may be
         // that of the sync, which is never repeated.
-        if (!is_whole && (result >= 0 || is_refusal(-result))) {
-            return start_job(file_.queue_of(op_), file_.home_, op_, file_);
-        }
+        if (!is_whole && (result >= 0 || is_refusal(-result))) return file_.submit(op_);
         if (is_whole) {
             op_.transferred = op_.length;
         } else {
@@ -136,9 +122,8 @@ public:
 
 private:
     static bool is_refusal(int error) {
-        constexpr std::array kRefusals = {EAGAIN, EINTR,  ECANCELED, EINVAL, EOPNOTSUPP,
-                                          ENOMEM, ENOSPC, EDQUOT,    EFBIG};
-        return std::ranges::count(kRefusals, error) != 0;
+        return is_shortage(error) || is_unsupported(error) || error == EINTR ||
+               error == ECANCELED || code_of_file_error(error) == ErrorCode::no_space;
     }
 
     PosixFile& file_;
@@ -147,9 +132,20 @@ private:
     std::vector<iovec> vectors_;
 };
 
+/// Other descriptors truncate a segment, so its size is looked up each time.
+bool PosixFile::lies_within_file(const FileOp& op) {
+    const uint64_t end = op.position + op.length;
+    if (is_journal_ && end <= known_size_) return true;
+    struct statx about{};
+    const int flags = AT_EMPTY_PATH | AT_STATX_DONT_SYNC;
+    known_size_ = ::statx(descriptor_, "", flags, STATX_SIZE, &about) == 0 ? about.stx_size : 0;
+    return end <= known_size_;
+}
+
 bool PosixFile::start_on_ring(FileOp& op) {
     const WriteRing* const ring = queues_.ring;
     if (!op.syncs_only_itself || !direct_ || ring == nullptr || !ring->has_capacity()) return false;
+    if (!lies_within_file(op)) return false;
     std::optional<Chain> aligned = without_staging(op);
     if (!aligned || aligned->empty() || aligned->pieces().size() > kPiecesPerCall) return false;
     op.owner_word = 0;
@@ -162,11 +158,32 @@ IoQueue& PosixFile::queue_of(const FileOp& op) const {
 }
 
 void PosixFile::cancel(Op& op) noexcept {
-    if (op.owner_word == 0) return;  // The ring has it.
     cancel_job<FileOp, PosixFile>(queue_of(static_cast<FileOp&>(op)), op);
 }
 
 Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
+    const bool is_direct_io = direct_ && (op.kind != FileOp::Kind::allocate || is_journal_);
+    Status done = attempt(op, scratch);
+    if (done || !is_direct_io || done.error().code != ErrorCode::invalid_argument) return done;
+    // The disk has larger sectors than kDirectAlignment, or takes no direct I/O after all.
+    if (::fcntl(descriptor_, F_SETFL, 0) != 0) return done;
+    direct_ = false;
+    return attempt(op, scratch);
+}
+
+Status PosixFile::truncate(const FileOp& op) const {
+    if (op.cuts_mapped) {
+        const int error = process_.mapped().prepare_truncation(descriptor_, identity_, op.length);
+        if (error != 0) return failure("truncate", error);
+    }
+    while (::ftruncate(descriptor_, to_off(op.length)) != 0) {
+        if (errno != EINTR) return failure("truncate", errno);
+    }
+    return {};
+}
+
+Status PosixFile::attempt(FileOp& op, IoScratch& scratch) {
+    op.transferred = 0;
     switch (op.kind) {
         case FileOp::Kind::read: return read(op);
         case FileOp::Kind::write: {
@@ -183,11 +200,7 @@ Status PosixFile::perform(FileOp& op, IoScratch& scratch) {
             return written;
         }
         case FileOp::Kind::allocate: return allocate(op.position, op.length);
-        case FileOp::Kind::truncate:
-            while (::ftruncate(descriptor_, to_off(op.length)) != 0) {
-                if (errno != EINTR) return failure("truncate", errno);
-            }
-            return {};
+        case FileOp::Kind::truncate: return truncate(op);
         case FileOp::Kind::sync: return sync();
         case FileOp::Kind::check: return check();
     }
@@ -222,7 +235,8 @@ Status PosixFile::read(FileOp& op) const {
 
 Status PosixFile::read_bytes(FileOp& op) const {
     const bool may_pass = !direct_ && op.length >= kLeastPastCache && is_aligned(op);
-    if (may_pass && !is_cached(descriptor_, op.position, op.length) && read_uncached(op)) return {};
+    const bool is_on_disk = may_pass && is_cached(descriptor_, op.position, op.length) == false;
+    if (is_on_disk && read_uncached(op)) return {};
     return read_through(descriptor_, direct_ ? ReadSource::disk_direct : ReadSource::cache, op);
 }
 
@@ -334,7 +348,10 @@ Status PosixFile::write_staged(FileOp& op, std::span<std::byte> staging) const {
 Status PosixFile::allocate(uint64_t position, uint64_t length) const {
     if (length == 0) return {};
     while (::fallocate(descriptor_, 0, to_off(position), to_off(length)) != 0) {
-        if (errno == EOPNOTSUPP) return write_zeros(position, length);
+        if (is_unsupported(errno)) {
+            if (is_journal_) return write_zeros(position, length);
+            return fail(ErrorCode::invalid_argument, file_error("allocate", path_, errno).detail);
+        }
         if (errno != EINTR) return failure("allocate", errno);
     }
     return {};
@@ -362,29 +379,15 @@ Status PosixFile::write_zeros(uint64_t position, uint64_t length) const {
 }
 
 Result<Buffer> PosixFile::map_cached(uint64_t position, size_t length) {
-    if (!is_cached(descriptor_, position, length)) return fail(ErrorCode::would_block);
-    std::shared_ptr<const int> sending = sending_descriptor_.lock();
-    if (!sending) {
-        const int copy = ::fcntl(descriptor_, F_DUPFD_CLOEXEC, 0);
-        if (copy < 0) return fail(ErrorCode::would_block);
-        sending.reset(new int(copy), [](const int* descriptor) {
-            ::close(*descriptor);
-            delete descriptor;
-        });
-        sending_descriptor_ = sending;
-    }
-    const size_t lead = position % static_cast<size_t>(::getpagesize());
-    void* const mapped =
-        ::mmap(nullptr, lead + length, PROT_READ, MAP_SHARED, *sending, to_off(position - lead));
-    if (mapped == MAP_FAILED) return fail(ErrorCode::would_block);
-    auto* const range = new MappedRange(std::move(sending), position - lead);
-    Block* const block = Block::borrow({static_cast<std::byte*>(mapped), lead + length}, *range);
-    return Buffer{BlockRef::adopt(block), lead, length};
+    if (is_cached(descriptor_, position, length) != true) return fail(ErrorCode::would_block);
+    std::optional<Buffer> mapped = process_.mapped().map(descriptor_, identity_, position, length);
+    if (!mapped) return fail(ErrorCode::would_block);
+    return *std::move(mapped);
 }
 
 Result<size_t> PosixFile::read_cached(uint64_t position, std::span<std::byte> into) {
     CHECK(!direct_, "a direct file has no cache");
-    if (!is_cached(descriptor_, position, into.size())) return fail(ErrorCode::would_block);
+    if (is_cached(descriptor_, position, into.size()) == false) return fail(ErrorCode::would_block);
     size_t done = 0;
     while (done < into.size()) {
         const iovec vector{into.data() + done, into.size() - done};
@@ -394,7 +397,7 @@ Result<size_t> PosixFile::read_cached(uint64_t position, std::span<std::byte> in
             done += static_cast<size_t>(count);
         } else if (count == 0) {
             break;
-        } else if (errno == EAGAIN || errno == EOPNOTSUPP || errno == ENOSYS) {
+        } else if (is_shortage(errno) || is_unsupported(errno)) {
             return fail(ErrorCode::would_block);
         } else if (errno != EINTR) {
             return std::unexpected(file_error("read", path_, errno));

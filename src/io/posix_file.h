@@ -6,32 +6,44 @@
 // Large aligned reads of a buffered file whose bytes are not all in the page cache go past it, through a
 // descriptor that lives for the one read: a consumer that reads everything then neither evicts what others use
 // nor has the kernel read ahead of it, which queues megabytes at the disk in front of the journal.
-// Direct writes that sync only themselves go through the shard's io_uring, if it has one.
-// Where fallocate is missing, `allocate` writes zeros from the end of the file on: then holes inside
-// it stay unreserved.
+// Direct writes that sync only themselves go through the shard's io_uring, if it has one, unless they extend
+// the file: before Linux 6.1.64 and 6.7, ext4 did not sync the new size of such a write.
+// Where fallocate is missing, `allocate` writes zeros from the end of a journal file on.
 #pragma once
 
 
+#include <atomic>
+
 #include "io/io_threads.h"
+#include "io/process_files.h"
 #include "io/write_ring.h"
 #include "ottla/file.h"
 
 namespace ottla::io {
 
-/// Completes the Op of a file when its call is done.
+/// Completes the Op of a file when its call is done. A call that met a shortage is submitted again.
 template <class Operation, class Doer>
 class OpJob final : public IoJob {
 public:
     OpJob(IoHome& home, Operation& op, Doer& doer)
         : IoJob(home), runtime_(home.loop()), op_(op), doer_(doer) {}
     void perform(IoScratch& scratch) override { status_ = doer_.perform(op_, scratch); }
-    void come_home() override { finish(); }
+    void come_home() override {
+        if (status_ || status_.error().code != ErrorCode::would_block) return finish();
+        op_.owner_word = 0;
+        runtime_.spawn(retry(runtime_, op_, doer_));
+    }
     void finish_cancelled() {
         status_ = fail(ErrorCode::cancelled);
         finish();
     }
 
 private:
+    static Task<> retry(Runtime& runtime, Operation& op, Doer& doer) {
+        doer.process().report_shortage(runtime.now());
+        (void)co_await runtime.sleep_for(ProcessFiles::kRetryInterval);
+        doer.submit(op);
+    }
     void finish() {
         op_.owner_word = 0;
         if (!status_) op_.set_error(std::move(status_).error());
@@ -53,6 +65,7 @@ void start_job(IoQueue& queue, IoHome& home, Operation& op, Doer& doer) {
 }
 template <class Operation, class Doer>
 void cancel_job(IoQueue& queue, Op& op) noexcept {
+    if (op.owner_word == 0) return;  // The ring has it, or it is about to be repeated.
     auto* job = reinterpret_cast<OpJob<Operation, Doer>*>(static_cast<uintptr_t>(op.owner_word));
     if (const auto taken_back = queue.take_back(*job); taken_back) job->finish_cancelled();
 }
@@ -69,17 +82,23 @@ public:
         bool stages_in_huge_pages = false;
     };
     struct Opened {
-        int descriptor = -1;
+        ChargedDescriptor descriptor;
+        FileIdentity identity;
         uint64_t size = 0;
         bool direct = false;
+        bool is_journal = false;
     };
-    PosixFile(Opened opened, std::string path, Queues queues, IoHome& home)
-        : descriptor_(opened.descriptor),
+    PosixFile(Opened opened, std::string path, Queues queues, IoHome& home, ProcessFiles& process)
+        : owned_(std::move(opened.descriptor)),
+          descriptor_(owned_.get()),
+          identity_(opened.identity),
           path_(std::move(path)),
           opened_size_(opened.size),
           direct_(opened.direct),
+          is_journal_(opened.is_journal),
           queues_(queues),
-          home_(home) {}
+          home_(home),
+          process_(process) {}
     ~PosixFile() override;
     void start(FileOp& op) override;
     void cancel(Op& op) noexcept override;
@@ -90,6 +109,9 @@ public:
 
     /// The call itself, on an I/O thread.
     Status perform(FileOp& op, IoScratch& scratch);
+    /// For OpJob.
+    void submit(FileOp& op);
+    [[nodiscard]] ProcessFiles& process() const { return process_; }
 
 private:
     class RingWrite;
@@ -97,6 +119,9 @@ private:
 
     /// False: it is for the threads.
     bool start_on_ring(FileOp& op);
+    [[nodiscard]] bool lies_within_file(const FileOp& op);
+    Status attempt(FileOp& op, IoScratch& scratch);
+    Status truncate(const FileOp& op) const;
     Status write_direct(FileOp& op, IoScratch& scratch) const;
     Status read(FileOp& op) const;
     [[nodiscard]] Status read_bytes(FileOp& op) const;
@@ -114,14 +139,18 @@ private:
     [[nodiscard]] bool is_aligned(const FileOp& op) const;
     [[nodiscard]] Status failure(std::string_view doing, int error) const;
 
+    ChargedDescriptor owned_;
     const int descriptor_;
+    const FileIdentity identity_;
     const std::string path_;
     const uint64_t opened_size_;
-    const bool direct_;
-    /// A second descriptor, for as long as ranges of the file are being sent.
-    std::weak_ptr<const int> sending_descriptor_;
+    std::atomic<bool> direct_;
+    const bool is_journal_;
+    /// As last seen by lies_within_file.
+    uint64_t known_size_ = 0;
     Queues queues_;
     IoHome& home_;
+    ProcessFiles& process_;
 };
 
 }  // namespace ottla::io

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,13 +22,16 @@ namespace {
 constexpr mode_t kFileMode = 0644;
 constexpr mode_t kDirectoryMode = 0755;
 /// A fetch of a mebibyte and what ColdRead and alignment add, for as many reads as are usually on their way
-/// or on the way out. Smaller ones than an eighth of it the heap serves as well.
+/// or on the way out. The heap serves further reads, and those that would leave a quarter of a block unused.
 constexpr BlockPool::Shape kReadBlocks{
     .block_bytes = 1152UZ * 1024, .alignment = kDirectAlignment, .kept = 4};
 constexpr BlockPool::Shape kHugeReadBlocks{
-    .block_bytes = kReadBlocks.block_bytes, .kept = 16, .is_huge = true};
+    .block_bytes = kHugePageBytes, .kept = 16, .is_huge = true};
 /// The journal keeps its own spare blocks.
 constexpr BlockPool::Shape kWriteBlocks{.block_bytes = kHugePageBytes, .kept = 0, .is_huge = true};
+
+/// So long an open waits for other files to be closed before it exceeds the budget.
+constexpr auto kMaxBudgetWait = std::chrono::milliseconds(250);
 
 Status path_failure(std::string_view doing, std::string_view path) {
     return std::unexpected(file_error(doing, path, errno));
@@ -85,39 +89,62 @@ bool is_directory(DIR* directory, const dirent& entry) {
     return ::fstatat(::dirfd(directory), entry.d_name, &about, 0) == 0 && S_ISDIR(about.st_mode);
 }
 
-Status list_names(FileSystemOp& op) {
-    const std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(op.path.c_str()), &::closedir);
-    if (!directory) return path_failure("list", op.path);
+Status list_names(const std::string& path, std::vector<DirectoryEntry>& entries) {
+    entries.clear();
+    const std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(path.c_str()), &::closedir);
+    if (!directory) return path_failure("list", path);
     while (true) {
         errno = 0;
         const dirent* entry = ::readdir(directory.get());
         if (entry == nullptr) break;
         std::string name = entry->d_name;
         if (name == "." || name == "..") continue;
-        op.entries.push_back({std::move(name), is_directory(directory.get(), *entry)});
+        entries.push_back({std::move(name), is_directory(directory.get(), *entry)});
     }
-    if (errno != 0) return path_failure("list", op.path);
-    std::ranges::sort(op.entries);
+    if (errno != 0) return path_failure("list", path);
+    std::ranges::sort(entries);
     return {};
 }
 
 Status sync_names(const std::string& path) {
     const Descriptor directory(path, O_RDONLY | O_DIRECTORY);
     if (!directory.is_open()) return path_failure("open", path);
-    if (::fsync(directory.get()) != 0) return path_failure("sync", path);
+    // EINVAL: the file system has no such call for directories, as SMB has not.
+    if (::fsync(directory.get()) != 0 && errno != EINVAL) return path_failure("sync", path);
     return {};
 }
 
-Status sync_file_system(const std::string& path) {
+/// Lock files are left out, because closing one would release its lock.
+Status sync_tree(const std::string& path, LockTable& locks) {
+    struct stat about{};
+    if (::stat(path.c_str(), &about) != 0) return path_failure("status", path);
+    if (S_ISREG(about.st_mode) && !locks.has({about.st_dev, about.st_ino})) {
+        const Descriptor file(path, O_RDONLY);
+        if (!file.is_open()) return path_failure("open", path);
+        if (::fdatasync(file.get()) == 0) return {};
+        return fail(ErrorCode::io_error, file_error("sync", path, errno).detail);
+    }
+    if (!S_ISDIR(about.st_mode) || path.ends_with("/lost+found")) return {};
+    std::vector<DirectoryEntry> entries;
+    TRY_STATUS(list_names(path, entries));
+    for (const DirectoryEntry& entry : entries) {
+        const Status synced = sync_tree(path + "/" + entry.name, locks);
+        if (!synced && synced.error().code != ErrorCode::not_found) return synced;
+    }
+    return sync_names(path);
+}
+
+Status sync_file_system(const std::string& path, LockTable& locks) {
     const Descriptor any(path, O_RDONLY);
     if (!any.is_open()) return path_failure("open", path);
-    if (::syncfs(any.get()) != 0) return path_failure("sync the file system of", path);
-    return {};
+    if (::syncfs(any.get()) == 0) return {};
+    if (!is_unsupported(errno)) return path_failure("sync the file system of", path);
+    return ::syscall(SYS_sync) == 0 ? Status() : sync_tree(path, locks);
 }
 
 Status space_of(FileSystemOp& op) {
     struct statvfs about{};
-    if (::statvfs(op.path.c_str(), &about) != 0 && errno != ENOSYS) {
+    if (::statvfs(op.path.c_str(), &about) != 0 && !is_unsupported(errno)) {
         return path_failure("get the free space of", op.path);
     }
     op.space.size = uint64_t{about.f_blocks} * about.f_frsize;
@@ -155,42 +182,45 @@ Status check_file(const std::string& path) {
 
 class PosixFileLock final : public FileLock {
 public:
-    PosixFileLock(int descriptor, LockTable::Identity identity, std::shared_ptr<LockTable> table)
-        : descriptor_(descriptor), identity_(identity), table_(std::move(table)) {}
+    PosixFileLock(int descriptor, FileIdentity identity, std::shared_ptr<ProcessFiles> process)
+        : descriptor_(descriptor), identity_(identity), process_(std::move(process)) {}
     ~PosixFileLock() override {
         ::close(descriptor_);
-        table_->remove(identity_);
+        process_->locks().remove(identity_);
     }
 
 private:
     int descriptor_;
-    LockTable::Identity identity_;
-    std::shared_ptr<LockTable> table_;
+    FileIdentity identity_;
+    std::shared_ptr<ProcessFiles> process_;
 };
 
 }  // namespace
 
 PosixFileSystem::PosixFileSystem(IoThreads& threads,
                                  IoHome& home,
-                                 std::shared_ptr<LockTable> locks,
+                                 std::shared_ptr<ProcessFiles> process,
                                  FileSystemOptions options)
     : threads_(threads),
       home_(home),
-      locks_(std::move(locks)),
+      process_(std::move(process)),
       read_blocks_(
           BlockPool::create(options.uses_huge_pages ? kHugeReadBlocks : kReadBlocks)),
       write_blocks_(BlockPool::create(kWriteBlocks)),
       may_create_ring_(options.uses_io_uring),
       reads_yield_(options.reads_yield_to_commits),
-      uses_huge_pages_(options.uses_huge_pages) {}
+      uses_huge_pages_(options.uses_huge_pages) {
+    process_->subscribe(*this, home);
+}
 
 BlockRef PosixFileSystem::write_block(size_t bytes) {
     return bytes == kHugePageBytes ? write_blocks_->take() : make_block(bytes, kDirectAlignment);
 }
 
 BlockRef PosixFileSystem::read_block(size_t bytes) {
-    const bool fits = bytes <= kReadBlocks.block_bytes && bytes >= kReadBlocks.block_bytes / 8;
-    return fits ? read_blocks_->take() : make_block(bytes);
+    const bool fits = bytes <= kReadBlocks.block_bytes && bytes >= kReadBlocks.block_bytes / 4 * 3;
+    const bool is_exhausted = uses_huge_pages_ && read_blocks_->in_use() >= kHugeReadBlocks.kept;
+    return fits && !is_exhausted ? read_blocks_->take() : make_block(bytes);
 }
 
 void PosixFileSystem::start(FileSystemOp& op) {
@@ -198,6 +228,10 @@ void PosixFileSystem::start(FileSystemOp& op) {
     if (op.options.lane != IoLane::bulk && std::exchange(may_create_ring_, false)) {
         ring_ = WriteRing::create(home_.loop().reactor());
     }
+    submit(op);
+}
+
+void PosixFileSystem::submit(FileSystemOp& op) {
     start_job(queue_for(threads_, op.path), home_, op, *this);
 }
 
@@ -211,20 +245,20 @@ Status PosixFileSystem::perform(FileSystemOp& op, IoScratch&) {
     switch (op.kind) {
         case FileSystemOp::Kind::open: return open(op);
         case FileSystemOp::Kind::status: return status_of(op);
-        case FileSystemOp::Kind::list: return list_names(op);
+        case FileSystemOp::Kind::list: return list_names(op.path, op.entries);
         case FileSystemOp::Kind::make_directory:
             if (::mkdir(path, kDirectoryMode) == 0) return {};
             return path_failure("create directory", op.path);
         case FileSystemOp::Kind::remove_directory:
             if (::rmdir(path) == 0) return {};
-            if (errno != ENOENT) errno = ENOTEMPTY;  // EEXIST and ENOTDIR say the same here.
+            if (errno == EEXIST || errno == ENOTDIR) errno = ENOTEMPTY;
             return path_failure("remove directory", op.path);
         case FileSystemOp::Kind::rename:
             return ::rename(path, op.to.c_str()) == 0 ? Status() : path_failure("rename", op.path);
         case FileSystemOp::Kind::unlink:
             return ::unlink(path) == 0 ? Status() : path_failure("unlink", op.path);
         case FileSystemOp::Kind::sync_directory: return sync_names(op.path);
-        case FileSystemOp::Kind::sync_all: return sync_file_system(op.path);
+        case FileSystemOp::Kind::sync_all: return sync_file_system(op.path, process_->locks());
         case FileSystemOp::Kind::space: return space_of(op);
         case FileSystemOp::Kind::lock: return lock(op);
         case FileSystemOp::Kind::put: return put_file(op);
@@ -240,6 +274,11 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     if (options.create) flags |= O_CREAT;
     if (options.create && options.exclusive) flags |= O_EXCL;
     if (options.truncate) flags |= O_TRUNC;
+    const bool journal = options.lane != IoLane::bulk;
+    IoQueue& lane = journal ? threads_.journal(home_.loop().shard()) : queue_for(threads_, op.path);
+    const bool is_urgent = options.lane == IoLane::journal || &lane == &threads_.metadata();
+    auto charge = process_->descriptors().try_charge(is_urgent ? Duration() : kMaxBudgetWait);
+    if (!charge) return fail(ErrorCode::would_block);
     Descriptor opened(op.path, flags | kWithoutWaiting);
     if (!opened.is_open()) return path_failure("open", op.path);
     struct stat about{};
@@ -251,13 +290,15 @@ Status PosixFileSystem::open(FileSystemOp& op) {
     // Set afterwards: open(O_CREAT | O_DIRECT) creates the file even where it then refuses
     // O_DIRECT.
     const bool direct = options.direct && ::fcntl(opened.get(), F_SETFL, O_DIRECT) == 0;
-    const bool journal = options.lane != IoLane::bulk;
-    IoQueue& lane = journal ? threads_.journal(home_.loop().shard()) : queue_for(threads_, op.path);
     IoQueue& reading = &lane == &threads_.bulk() ? threads_.reads() : lane;
-    const PosixFile::Opened file{opened.release(), static_cast<uint64_t>(about.st_size), direct};
+    PosixFile::Opened file{.descriptor = {opened.release(), std::move(charge)},
+                           .identity = {about.st_dev, about.st_ino},
+                           .size = static_cast<uint64_t>(about.st_size),
+                           .direct = direct,
+                           .is_journal = options.lane == IoLane::journal};
     const PosixFile::Queues queues{lane, reading, threads_.bulk(), threads_.priority(),
                                    journal ? ring_.get() : nullptr, reads_yield_, uses_huge_pages_};
-    op.file = std::make_unique<PosixFile>(file, op.path, queues, home_);
+    op.file = std::make_unique<PosixFile>(std::move(file), op.path, queues, home_, *process_);
     return {};
 }
 
@@ -266,7 +307,8 @@ Status PosixFileSystem::lock(FileSystemOp& op) {
         return fail(ErrorCode::locked, fmt::format("{}: {} holds the lock", op.path, who));
     };
     struct stat about{};
-    if (::stat(op.path.c_str(), &about) == 0 && locks_->has({about.st_dev, about.st_ino})) {
+    if (::stat(op.path.c_str(), &about) == 0 &&
+        process_->locks().has({about.st_dev, about.st_ino})) {
         return held("this process");
     }
     Descriptor file(op.path, O_RDWR | O_CREAT);
@@ -282,9 +324,9 @@ Status PosixFileSystem::lock(FileSystemOp& op) {
     // Its last holder may have removed it since it was opened: the lock of a name that is gone keeps nobody out.
     if (::fstat(file.get(), &about) != 0) return path_failure("status", op.path);
     if (about.st_nlink == 0) return held("another process, which is exiting,");
-    const LockTable::Identity identity{about.st_dev, about.st_ino};
-    CHECK(locks_->add(identity), "the table knows every lock of this process");
-    op.file_lock = std::make_unique<PosixFileLock>(file.release(), identity, locks_);
+    const FileIdentity identity{about.st_dev, about.st_ino};
+    CHECK(process_->locks().add(identity), "the table knows every lock of this process");
+    op.file_lock = std::make_unique<PosixFileLock>(file.release(), identity, process_);
     return {};
 }
 

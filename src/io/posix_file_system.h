@@ -11,8 +11,6 @@
 #include <sys/types.h>
 
 #include <memory>
-#include <mutex>
-#include <set>
 #include <utility>
 
 #include "io/block_pool.h"
@@ -21,32 +19,11 @@
 
 namespace ottla::io {
 
-class LockTable {
-public:
-    using Identity = std::pair<dev_t, ino_t>;
-    bool add(Identity file) {
-        const std::lock_guard lock(mutex_);
-        return held_.insert(file).second;
-    }
-    void remove(Identity file) {
-        const std::lock_guard lock(mutex_);
-        held_.erase(file);
-    }
-    [[nodiscard]] bool has(Identity file) {
-        const std::lock_guard lock(mutex_);
-        return held_.contains(file);
-    }
-
-private:
-    std::mutex mutex_;
-    std::set<Identity> held_;
-};
-
 class PosixFileSystem final : public FileSystem, public OpOwner {
 public:
     PosixFileSystem(IoThreads& threads,
                     IoHome& home,
-                    std::shared_ptr<LockTable> locks,
+                    std::shared_ptr<ProcessFiles> process,
                     FileSystemOptions options);
     void start(FileSystemOp& op) override;
     BlockRef read_block(size_t bytes) override;
@@ -54,6 +31,9 @@ public:
     void cancel(Op& op) noexcept override;
     /// The call itself, on an I/O thread.
     Status perform(FileSystemOp& op, IoScratch& scratch);
+    /// For OpJob.
+    void submit(FileSystemOp& op);
+    [[nodiscard]] ProcessFiles& process() const { return *process_; }
 
 private:
     Status open(FileSystemOp& op);
@@ -61,7 +41,7 @@ private:
 
     IoThreads& threads_;
     IoHome& home_;
-    std::shared_ptr<LockTable> locks_;
+    std::shared_ptr<ProcessFiles> process_;
     BlockPool::Handle read_blocks_;
     BlockPool::Handle write_blocks_;
     bool may_create_ring_;

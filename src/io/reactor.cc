@@ -8,24 +8,33 @@
 #include <cerrno>
 #include <chrono>
 
+#include "io/posix_error.h"
 #include "ottla/check.h"
 
 namespace ottla::io {
 
-Reactor::Reactor() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-    CHECK(epoll_ >= 0, "a process has a descriptor for each of its shards");
-}
+Reactor::Reactor() : epoll_(required_descriptor(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")) {}
 
 Reactor::~Reactor() { ::close(epoll_); }
 
 void Reactor::add(int descriptor, Watcher& watcher, uint32_t events) {
     epoll_event event{.events = events | EPOLLET, .data = {.ptr = &watcher}};
-    const int failed = ::epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &event);
-    CHECK(failed == 0, "epoll takes a fresh descriptor");
+    if (::epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &event) == 0) return;
+    CHECK(errno != EEXIST && errno != EBADF, "epoll is given a fresh descriptor");
+    unregistered_[descriptor] = event;
+}
+
+void Reactor::retry_registrations() {
+    while (!unregistered_.empty()) {
+        auto& [descriptor, event] = *unregistered_.begin();
+        if (::epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &event) != 0) return;
+        unregistered_.erase(unregistered_.begin());
+    }
 }
 
 void Reactor::remove(int descriptor, Watcher& watcher) {
     ::epoll_ctl(epoll_, EPOLL_CTL_DEL, descriptor, nullptr);
+    unregistered_.erase(descriptor);
     watcher.unlink();
     if (interrupted_ == &watcher) interrupted_ = nullptr;
     for (epoll_event& event : undelivered_) {
@@ -63,6 +72,9 @@ int Reactor::wait_for_events(std::optional<Duration> timeout) {
 }
 
 void Reactor::poll(std::optional<Duration> timeout) {
+    constexpr Duration kRetry = std::chrono::milliseconds(10);
+    retry_registrations();
+    if (!unregistered_.empty()) timeout = std::min(timeout.value_or(kRetry), kRetry);
     const int count = wait_for_events(timeout);
     if (count < 0) {
         CHECK(errno == EINTR, "epoll_wait fails only when it is interrupted");

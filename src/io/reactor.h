@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 
@@ -41,6 +42,7 @@ public:
     Reactor(const Reactor&) = delete;
     Reactor& operator=(const Reactor&) = delete;
 
+    /// If the kernel has no room for it (fs.epoll.max_user_watches), events begin once it has.
     void add(int descriptor, Watcher& watcher, uint32_t events = kReadEvents | kWriteEvents);
     /// The watcher gets no callback after this.
     void remove(int descriptor, Watcher& watcher);
@@ -55,9 +57,12 @@ public:
     void poll(std::optional<Duration> timeout);
 
 private:
+    void retry_registrations();
     int wait_for_events(std::optional<Duration> timeout);
 
     const int epoll_;
+    /// What epoll has not accepted yet, by descriptor.
+    std::map<int, epoll_event> unregistered_;
     bool has_precise_timeouts_ = true;
     std::array<epoll_event, 128> events_{};
     std::span<epoll_event> undelivered_;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/tcp_send.h"
 
-#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
+
+#include "io/mapped_files.h"
 
 namespace ottla::io {
 
@@ -27,25 +28,10 @@ void advance(const Pieces& pieces, SendPlace& place, size_t sent) {
     place.of_piece = sent;
 }
 
-const BlockHome::FileOrigin* file_origin_of(const Buffer& piece) {
-    const BlockHome* const home = piece.block()->home();
-    return home == nullptr ? nullptr : home->file_origin();
-}
-
-ssize_t send_from_file(int descriptor, const Buffer& piece, size_t skip, size_t at_most) {
-    const BlockHome::FileOrigin& file = *file_origin_of(piece);
-    auto position =
-        static_cast<off_t>(file.position + skip) + (piece.data() - piece.block()->data());
-    const ssize_t sent =
-        ::sendfile(descriptor, file.descriptor, &position, std::min(piece.size() - skip, at_most));
-    if (sent != 0) return sent;
-    errno = EIO;  // The file was truncated.
-    return -1;
-}
-
 ssize_t send_once(int descriptor, const Pieces& pieces, const SendPlace& place, size_t at_most) {
-    if (file_origin_of(pieces[place.piece]) != nullptr) {
-        return send_from_file(descriptor, pieces[place.piece], place.of_piece, at_most);
+    if (const Buffer& first = pieces[place.piece]; is_mapped(first)) {
+        return send_mapped(descriptor, first, place.of_piece,
+                           std::min(first.size() - place.of_piece, at_most));
     }
     int flags = MSG_DONTWAIT | MSG_NOSIGNAL;
     std::array<iovec, kPiecesPerSend> vectors;
@@ -53,7 +39,7 @@ ssize_t send_once(int descriptor, const Pieces& pieces, const SendPlace& place, 
     size_t bytes = 0;
     for (size_t i = place.piece; i < pieces.size() && count < vectors.size() && bytes < at_most;
          ++i) {
-        if (file_origin_of(pieces[i]) != nullptr) {
+        if (is_mapped(pieces[i])) {
             flags |= MSG_MORE;
             break;
         }

@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <cstdint>
 
+#include "io/posix_error.h"
+
 namespace ottla::io {
 namespace {
 
@@ -37,7 +39,7 @@ int write_back_error(int descriptor) {
             asked = ::sync_file_range(descriptor, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE);
         } while (asked != 0 && errno == EINTR);
         if (asked == 0) return 0;
-        if (errno != ENOSYS && errno != EPERM) return errno;  // Else it is missing, or forbidden.
+        if (!is_unsupported(errno)) return errno;
     }
     return ::fdatasync(descriptor) == 0 ? 0 : errno;
 }

@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "io/posix_error.h"
+
 namespace ottla::io {
 
 namespace {
@@ -83,10 +85,22 @@ void WriteRing::add(int descriptor,
 
 void WriteRing::on_deferred() {
     const long taken = ::syscall(SYS_io_uring_enter, descriptor_, unsubmitted_, 0, 0, nullptr, 0);
-    CHECK(taken >= 0 || errno == EAGAIN || errno == EINTR || errno == ENOMEM || errno == EBUSY,
-          "io_uring refuses requests only for a while");
+    if (taken < 0 && errno != EINTR) {
+        if (!is_shortage(errno) && errno != EBUSY) is_disabled_ = true;
+        return cancel_unsubmitted();
+    }
     unsubmitted_ -= static_cast<uint32_t>(std::max(taken, 0L));
     if (unsubmitted_ != 0) reactor_.defer(*this);
+}
+
+void WriteRing::cancel_unsubmitted() {
+    const auto* const requests = reinterpret_cast<const io_uring_sqe*>(requests_.data());
+    for (; unsubmitted_ != 0; --unsubmitted_) {
+        const uint32_t slot = --word(layout_.sq_off.tail) % layout_.sq_entries;
+        --unfinished_;
+        // NOLINTNEXTLINE(performance-no-int-to-ptr): `add` has stored the pointer there.
+        reinterpret_cast<Write*>(requests[slot].user_data)->completed(-ECANCELED);
+    }
 }
 
 void WriteRing::on_events(uint32_t /*events*/) {
@@ -102,6 +116,7 @@ void WriteRing::on_events(uint32_t /*events*/) {
         auto* const write = reinterpret_cast<Write*>(completion.user_data);
         head.store(++at, std::memory_order_release);
         --unfinished_;
+        if (result == -ECANCELED) is_disabled_ = true;
         write->completed(result);
     }
 }

@@ -34,7 +34,9 @@ public:
     WriteRing& operator=(const WriteRing&) = delete;
     ~WriteRing();
 
-    [[nodiscard]] bool has_capacity() const { return unfinished_ < layout_.sq_entries; }
+    [[nodiscard]] bool has_capacity() const {
+        return !is_disabled_ && unfinished_ < layout_.sq_entries;
+    }
     /// `write`, `pieces` and their bytes have to stay until it has completed.
     void add(int descriptor, uint64_t position, std::span<const iovec> pieces, Write& write);
 
@@ -42,6 +44,7 @@ private:
     WriteRing(Reactor& reactor, int descriptor, const io_uring_params& layout);
     void on_events(uint32_t events) override;
     void on_deferred() override;
+    void cancel_unsubmitted();
     [[nodiscard]] uint32_t& word(uint32_t offset) const;
 
     Reactor& reactor_;
@@ -51,6 +54,8 @@ private:
     std::span<std::byte> requests_;
     uint32_t unsubmitted_ = 0;
     uint32_t unfinished_ = 0;
+    /// The kernel has refused a submission, or a worker thread for a write.
+    bool is_disabled_ = false;
 };
 
 }  // namespace ottla::io

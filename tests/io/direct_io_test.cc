@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Direct writes without staging, through io_uring and through threads; and sending from the page cache.
 #include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
+#include <thread>
 
 #include "io/block_alignment.h"
 #include "tests/io/tcp_pair.h"
@@ -114,9 +120,94 @@ Task<int> sends_from_file(Ports ports, std::string path) {
 }
 
 TEST(DirectIo, AMappedRangeIsSentFromThePageCacheAndATruncatedOneFailsTheWrite) {
-    const TemporaryDirectory directory;
+    const TemporaryDirectory directory("/var/tmp");
     Process process;
     process.run(sends_from_file(process.on(0), directory.file("log")));
+}
+
+/// The truncation goes through another descriptor, as after the file was closed and opened again.
+Task<int> overwrites_mapped(Ports ports, std::string path) {
+    const Buffer content = pattern(20'000, 7);
+    auto file = (co_await ports.files.open(path, {.write = true, .create = true})).value();
+    (void)co_await file->write(0, content);
+    Pair pair = co_await connected(ports);
+    const Buffer unsent = file->map_cached(0, content.size()).value();
+    const Status in_socket = co_await pair.server->write(unsent);
+    EXPECT_TRUE(in_socket);
+    file = (co_await ports.files.open(path, {.write = true})).value();
+    const auto cut = co_await file->truncate_mapped(5000);
+    EXPECT_TRUE(cut);
+    (void)co_await file->write(5000, pattern(30'000, 8));
+    const auto received = co_await read_exactly(*pair.client, content.size());
+    EXPECT_TRUE(received.value() == content);
+    const Status spliced = co_await pair.server->write(unsent);
+    EXPECT_FALSE(spliced);
+    const BlockRef kept = make_block(5000);
+    (void)co_await file->read(0, 5000, kept);
+    EXPECT_TRUE(Buffer(kept, 0, 5000) == content.slice(0, 5000));
+    co_return 0;
+}
+
+TEST(DirectIo, APeerNeverGetsWhatWasWrittenOverAMappedRange) {
+    const TemporaryDirectory directory("/var/tmp");
+    Process process;
+    process.run(overwrites_mapped(process.on(0), directory.file("log")));
+}
+
+struct ClosesOnShortage final : ShortageObserver {
+    void on_shortage() override { file.reset(); }
+    std::unique_ptr<File> file;
+};
+
+Task<int> exhausts_budgets(Ports ports, std::string path) {
+    const OpenOptions options{.write = true, .create = true};
+    ClosesOnShortage first;
+    ports.files.observe(first);
+    first.file = (co_await ports.files.open(path + "1", options)).value();
+    (void)co_await first.file->write(0, pattern(100, 1));
+    Buffer mapped = first.file->map_cached(0, 100).value();
+    const auto second = (co_await ports.files.open(path + "2", options)).value();
+    EXPECT_EQ(first.file, nullptr);
+    (void)co_await second->write(0, pattern(100, 1));
+    EXPECT_FALSE(second->map_cached(0, 100));
+    mapped = Buffer();
+    EXPECT_TRUE(second->map_cached(0, 100));
+    co_return 0;
+}
+
+TEST(DirectIo, FilesAndMappedFilesStayWithinTheirBudgetsOfDescriptors) {
+    const TemporaryDirectory directory("/var/tmp");
+    Backend backend({.files = {.max_open_files = 1, .max_mapped_files = 1}});
+    EXPECT_EQ(backend.run(exhausts_budgets(backend.ports(ShardIndex{0}), directory.file("f"))), 0);
+}
+
+Task<int> extends_without_fdatasync(Ports ports, std::string path) {
+    const OpenOptions options{
+        .write = true, .create = true, .direct = true, .lane = IoLane::commit};
+    const auto file = (co_await ports.files.open(path, options)).value();
+    const auto written =
+        co_await file->write(0, pattern(kDirectAlignment, 1),
+                             {.then_sync = true, .staged = true, .syncs_only_itself = true});
+    EXPECT_FALSE(written);
+    co_return 0;
+}
+
+TEST(DirectIo, ASyncedWriteThatExtendsItsFileDependsOnFdatasync) {
+    const TemporaryDirectory directory;
+    // The filter applies to this thread and those that it starts.
+    std::thread([&directory] {
+        std::array<sock_filter, 4> code = {{
+            BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+            BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fdatasync, 0, 1),
+            BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EIO),
+            BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+        }};
+        const sock_fprog program{code.size(), code.data()};
+        ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+        if (::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) GTEST_SKIP();
+        Process process;
+        process.run(extends_without_fdatasync(process.on(0), directory.file("log")));
+    }).join();
 }
 
 /// The bytes and the end of the stream arrive with one edge.

@@ -43,6 +43,13 @@ TEST(MemoryLimit, TheTightestGroupOnTheWayUpCounts) {
               67'108'864U);
 }
 
+TEST(MemoryLimit, TheLimitAtWhichAGroupIsThrottledCountsToo) {
+    EXPECT_EQ(limit_with({{"cgroup", "0::/a"},
+                          {"groups/a/memory.max", "max"},
+                          {"groups/a/memory.high", "67108864"}}),
+              67'108'864U);
+}
+
 TEST(MemoryLimit, VersionOneIsReadWhereItControlsMemory) {
     EXPECT_EQ(limit_with({{"cgroup", "5:cpu,cpuacct:/x\n4:hugetlb,memory:/x/y\n0::/"},
                           {"groups/memory/memory.limit_in_bytes", "9223372036854771712"},

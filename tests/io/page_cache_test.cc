@@ -35,7 +35,7 @@ public:
     Watcher& operator=(const Watcher&) = delete;
     ~Watcher() { ::close(file_); }
     [[nodiscard]] bool has(size_t position, size_t length) const {
-        const bool told = is_cached(file_, position, length);
+        const bool told = is_cached(file_, position, length).value();
         EXPECT_EQ(is_cached(file_, position, length, CacheQuestion::mincore), told);
         return told;
     }

@@ -15,8 +15,9 @@ namespace ottla::io::test {
 
 class TemporaryDirectory {
 public:
-    TemporaryDirectory() {
-        std::string pattern = "/tmp/ottla-io-XXXXXX";
+    /// /tmp may be a tmpfs, whose files are never sent from the page cache.
+    explicit TemporaryDirectory(const std::string& parent = "/tmp") {
+        std::string pattern = parent + "/ottla-io-XXXXXX";
         path_ = ::mkdtemp(pattern.data());
     }
     TemporaryDirectory(const TemporaryDirectory&) = delete;

@@ -198,7 +198,8 @@ TEST(Descriptors, ALimitOf4096ServesThreeThousandClientsAndIsNeverExceeded) {
     for (const uint32_t shards : {1U, 2U, 4U}) {
         const broker::Descriptors shares = broker::share_descriptors(settings, shards);
         EXPECT_GT(shares.connections, 3100) << "100 of them are kept for peers";
-        const auto files = static_cast<int64_t>((shares.segments + shares.provisional) * shards);
+        const auto files = static_cast<int64_t>(shares.files + shares.mapped_files +
+                                                shares.provisional * shards);
         EXPECT_LT(shares.connections + shares.controller_connections + files, 4096 - 50 * shards);
     }
 }

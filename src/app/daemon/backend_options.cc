@@ -4,6 +4,7 @@
 #include "base/settings/logs.h"
 #include "base/settings/network.h"
 #include "base/settings/replication.h"
+#include "config/descriptors.h"
 
 namespace ottla::app {
 
@@ -30,6 +31,9 @@ void configure_backend(io::BackendOptions& options,
     options.files = {.uses_io_uring = settings.flag(setting::kOttlaIoUringEnable),
                      .uses_huge_pages = plan.uses_huge_pages,
                      .reads_yield_to_commits = settings.flag(setting::kOttlaReadThrottleEnable)};
+    const broker::Descriptors descriptors = broker::share_descriptors(settings, options.shards);
+    options.files.max_open_files = descriptors.files;
+    options.files.max_mapped_files = descriptors.mapped_files;
 }
 
 }  // namespace ottla::app
