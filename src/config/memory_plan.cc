@@ -53,6 +53,7 @@ MemoryPlan plan_memory(int64_t asked, uint64_t allowed, uint32_t shards) {
     // An eighth of the budget, but not more than another wants anyway.
     plan.cleaner_map_bytes = std::clamp(share / 2, kLeastMap, kMostMap);
     plan.index_cache_bytes = std::clamp(share / 8, kLeastIndexes, kMostIndexes);
+    plan.producer_state_bytes = std::max(share / 2, kMebibyte);
     plan.decompressed_bytes = std::clamp(share, kLeastDecompressed, kMostDecompressed);
     const uint64_t received = unknown ? kMostReceived : budget / kReceivePart;
     plan.receive_bytes = std::clamp(received, kLeastReceived, kMostReceived);

@@ -48,10 +48,15 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
     if (reserve >= 0) storage.disk_reserve_bytes = static_cast<uint64_t>(reserve);
     storage.open_files = share_descriptors(settings, facts.shard_count).segments;
     storage.index_cache_bytes = facts.memory.index_cache_bytes;
-    storage.chunk_budget_bytes = facts.memory.hot_tail_bytes;
-    storage.max_tail_bytes = facts.memory.max_tail_bytes;
-    storage.read_ahead_bytes = facts.memory.read_ahead_bytes;
+    storage.producer_state_bytes = facts.memory.producer_state_bytes;
     if (facts.memory.uses_huge_pages) storage.chunk_bytes = kHugePageBytes;
+    // A shard has the following once for each log directory.
+    const size_t directories = log_directory_count(settings);
+    storage.max_tail_bytes =
+        std::max(facts.memory.max_tail_bytes / directories, 2 * storage.chunk_bytes);
+    storage.chunk_budget_bytes = std::min(facts.memory.hot_tail_bytes, storage.max_tail_bytes);
+    storage.read_ahead_bytes = facts.memory.read_ahead_bytes / directories;
+    storage.cold_read_bytes = facts.memory.client_bytes / 2 / directories;
     const int64_t direct_min = settings.number(setting::kOttlaDirectWriteMinBytes);
     if (direct_min > 0) storage.direct_write_min_bytes = static_cast<size_t>(direct_min);
     storage.journal_file_bytes = facts.memory.journal_file_bytes;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "ottla/log.h"
+#include "shard/limit_log.h"
 #include "shard/partition_table.h"
 
 namespace ottla::broker {
@@ -11,6 +12,7 @@ namespace ottla::broker {
 StorageEvents::StorageEvents(const Services& services, Gate& background)
     : Sharded(services.router),
       log_(services.log),
+      limits_(services.limits),
       partitions_(services.partitions),
       store_(services.store),
       background_(background),
@@ -26,6 +28,8 @@ StorageEvents::StorageEvents(const Services& services, Gate& background)
                                                  "Segments that cannot be read at all.")),
       index_bytes_(services.metrics.gauge("ottla_storage_index_bytes",
                                           "Memory used by the indexes of closed segments.")),
+      producer_bytes_(services.metrics.gauge("ottla_producer_state_bytes",
+                                             "Memory used by the state of idempotent producers.")),
       journal_syncs_(services.metrics.histogram("ottla_journal_sync_duration_seconds",
                                                 "Time to write and sync one journal commit.")),
       journal_bytes_(
@@ -40,7 +44,22 @@ StorageEvents::StorageEvents(const Services& services, Gate& background)
       cleaning_failures_(
           services.metrics.counter("ottla_log_cleaner_failures_total", "Compactions that failed.")),
       uncleanable_logs_(services.metrics.gauge("ottla_log_cleaner_uncleanable_partitions",
-                                               "Partitions whose last compaction failed.")) {}
+                                               "Partitions whose last compaction failed.")) {
+    services.ports.files.observe(*this);
+}
+
+/// Every shard is told of the same shortage.
+void StorageEvents::on_shortage() {
+    if (runtime().shard() == ShardIndex{0}) limits_.reached(Limit::file_resources);
+}
+
+void StorageEvents::producer_state_resized(size_t bytes) {
+    producer_bytes_.set(static_cast<int64_t>(bytes));
+}
+
+void StorageEvents::producer_dropped() {
+    limits_.reached(Limit::producer_state, store_.settings().producer_state_bytes);
+}
 
 void StorageEvents::directory_failed(const std::string& log_dir, const Error& why) {
     log_.write(LogLevel::error,

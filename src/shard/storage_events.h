@@ -22,7 +22,9 @@ protected:
     ~DirectoryWatcher() = default;
 };
 
-class StorageEvents final : public Sharded, public storage::StoreObserver {
+class StorageEvents final : public Sharded,
+                            public storage::StoreObserver,
+                            private ShortageObserver {
 public:
     /// `background`: closed when the shard stops.
     StorageEvents(const Services& services, Gate& background);
@@ -43,14 +45,18 @@ public:
     void cleaning_failed(const std::string& what) override;
     void uncleanable_logs_changed(int64_t delta) override { uncleanable_logs_.add(delta); }
     void indexes_take(size_t bytes) override { index_bytes_.set(static_cast<int64_t>(bytes)); }
+    void producer_state_resized(size_t bytes) override;
+    void producer_dropped() override;
 
 private:
+    void on_shortage() override;
     Task<> spread_failure(std::string log_dir, Error why);
     Task<Status> take_offline(std::string log_dir, Error why);
     Task<> report_buffered(std::string log_dir);
     Task<Status> log_buffered(std::string log_dir);
 
     Logger& log_;
+    LimitLog& limits_;
     PartitionTable& partitions_;
     storage::LogStore& store_;
     Gate& background_;
@@ -60,6 +66,7 @@ private:
     Counter& damaged_states_;
     Counter& unreadable_files_;
     Gauge& index_bytes_;
+    Gauge& producer_bytes_;
     Histogram& journal_syncs_;
     Counter& journal_bytes_;
     Counter& direct_bytes_;

@@ -23,6 +23,8 @@ public:
                           .faults = world.options.bugs};
         // The console samples the traffic on a timer, which would only add events to every run.
         (void)parts.settings.set("ottla.console.enable", "false", Settings::Source::file);
+        Random limits = world.world.random_for("descriptors of " + node.host);
+        if (limits.below(4) == 0) node.machine.disk().descriptors.limit = limits.between(8, 24);
         parts.host_name = node.host;
         parts.witness = &world;
         Result<std::unique_ptr<Broker>> made = make_broker(std::move(parts));

@@ -24,6 +24,7 @@ inline constexpr std::array kRareBranches = {
     RareBranch{"a follower may have missed a purge", "that this replica never received"},
     RareBranch{"a partition has no leader", "have no leader until"},
     RareBranch{"a log directory goes offline", " is offline: "},
+    RareBranch{"file operations wait for a descriptor", "limit file_resources reached"},
     RareBranch{"writes resume after a full disk", "disk space is available again"},
     RareBranch{"a replica on a full disk gives way", "offline until disk space is freed"},
     RareBranch{"a controller whose disk hangs resigns", "this node resigns as leader"},

@@ -92,12 +92,34 @@ struct Node {
 };
 using NodeRef = std::shared_ptr<Node>;
 
+/// The disk of one directory fails for good, after so many more operations on it.
+struct DirectoryFailure {
+    std::string path;
+    uint64_t after_operations = 0;
+    bool is_read_only = false;
+};
+
+class SimFileSystem;
+
+/// The open files of a machine. Journals and the metadata log have a reserve, and are not counted.
+struct DescriptorTable {
+    /// At the limit, operations that need a descriptor wait (contract 10).
+    size_t limit = SIZE_MAX;
+    size_t open = 0;
+    uint64_t shortages = 0;
+    Duration next_report{};
+    /// Of the running processes.
+    std::vector<SimFileSystem*> shards;
+};
+
 class SimDisk {
 public:
     SimDisk(uint64_t id, Random random);
 
     DiskFaults faults;
     DiskStrike strike;
+    std::optional<DirectoryFailure> failing_directory;
+    DescriptorTable descriptors;
     /// What was asked for, for tests that count: bytes read of a file, listings of a directory.
     std::map<std::string, uint64_t> read_bytes;
     std::map<std::string, uint64_t> listings;

@@ -26,6 +26,25 @@ bool changes(const FileSystemOp& op) {
            op.kind != Kind::lock;
 }
 
+constexpr Duration kShortageInterval = std::chrono::milliseconds(1);
+
+bool has_reserved_descriptor(const std::string& path, const OpenOptions& options) {
+    return options.lane == IoLane::journal || path.contains("/__cluster_metadata-0");
+}
+
+/// In a step of its own, which a paused process does not take.
+Task<> report_shortage_to(SimFileSystem& files) {
+    co_await files.runtime().yield();
+    files.report_shortage();
+}
+
+bool has_failed(std::optional<DirectoryFailure>& failure, const std::string& path, bool writes) {
+    if (!failure || !path.starts_with(failure->path)) return false;
+    if (failure->after_operations == 0) return writes || !failure->is_read_only;
+    --failure->after_operations;
+    return false;
+}
+
 bool is_aligned(uint64_t value) { return value % kDirectAlignment == 0; }
 
 bool is_aligned(const FileOp& op) {
@@ -51,11 +70,16 @@ public:
         : files_(files),
           node_(std::move(node)),
           options_(options),
-          opened_size_(node_->content.size()) {
+          opened_size_(node_->content.size()),
+          is_counted_(!has_reserved_descriptor(node_->path, options)) {
+        if (is_counted_) ++files.disk_.descriptors.open;
         const bool buffered = files.disk_.faults.direct == DirectIo::opened_buffered;
         if (buffered && options.lane != IoLane::journal) options_.direct = false;
     }
-    ~SimFile() override { files_.disk_.closed(node_); }
+    ~SimFile() override {
+        if (is_counted_) --files_.disk_.descriptors.open;
+        files_.disk_.closed(node_);
+    }
 
     void start(FileOp& op) override {
         const bool refused = files_.disk_.faults.direct == DirectIo::refused && options_.direct &&
@@ -81,6 +105,7 @@ private:
     NodeRef node_;
     OpenOptions options_;
     uint64_t opened_size_;
+    bool is_counted_;
 };
 
 namespace {
@@ -189,6 +214,9 @@ void SimFileSystem::complete_file(uint64_t id) {
 Status SimFileSystem::perform(FileCall& call, FileOp& op, std::optional<ErrorCode> struck) {
     SimDisk& disk = disk_;
     const std::string& path = call.node->path;
+    if (has_failed(disk.failing_directory, path, call.kind != FileOp::Kind::read)) {
+        struck = ErrorCode::io_error;
+    }
     const auto planned = struck ? struck : disk.planned_failure(true, call.kind, {}, path);
     switch (call.kind) {
         case FileOp::Kind::read: {
@@ -280,11 +308,35 @@ Status SimFileSystem::put(FileSystemOp& op, NameCall& call, std::optional<ErrorC
     return written;
 }
 
+bool SimFileSystem::lacks_descriptor(const FileSystemOp& op) {
+    using enum FileSystemOp::Kind;
+    DescriptorTable& table = disk_.descriptors;
+    if (table.open < table.limit || has_reserved_descriptor(op.path, op.options)) return false;
+    const std::array opening = {open, list, put, check, sync_directory, sync_all};
+    if (std::ranges::count(opening, op.kind) == 0) return false;
+    ++table.shortages;
+    if (runtime_.world().now() < table.next_report) return true;
+    table.next_report = runtime_.world().now() + kShortageInterval;
+    for (SimFileSystem* const shard : table.shards) {
+        shard->runtime_.spawn(report_shortage_to(*shard));
+    }
+    return true;
+}
+
+Task<> SimFileSystem::retry_name(uint64_t id) {
+    (void)co_await runtime_.sleep_for(kShortageInterval);
+    complete_name(id);
+}
+
 void SimFileSystem::complete_name(uint64_t id) {
     const auto at = name_calls_.find(id);
     if (at == name_calls_.end() || at->second.op.empty()) return;
     std::optional<ErrorCode> struck;
     const auto& waiting = static_cast<const FileSystemOp&>(at->second.op.front());
+    if (at->second.opened == nullptr && lacks_descriptor(waiting)) {
+        runtime_.spawn(retry_name(id));
+        return;
+    }
     if (changes(waiting)) struck = disk_.count_operation();
     if (disk_.stands_still()) return;
     auto call = name_calls_.extract(at);
@@ -311,6 +363,8 @@ void SimFileSystem::complete_name(uint64_t id) {
 
 Status SimFileSystem::perform(FileSystemOp& op, NameCall& call, std::optional<ErrorCode> struck) {
     using Kind = FileSystemOp::Kind;
+    const bool writes = changes(op) || op.options.write || op.kind == Kind::lock;
+    if (has_failed(disk_.failing_directory, op.path, writes)) struck = ErrorCode::io_error;
     const auto planned = struck ? struck : disk_.planned_failure(false, {}, op.kind, op.path);
     const bool syncs = op.kind == Kind::sync_directory && disk_.faults.sync_error != 0;
     const bool fails = planned || (syncs && disk_.goes_wrong(disk_.faults.sync_error, op.path));
@@ -430,6 +484,7 @@ void SimFileSystem::decide_name(NameCall& call) {
 
 void SimFileSystem::die() {
     dead_ = true;
+    std::erase(disk_.descriptors.shards, this);
     for (auto& [id, call] : file_calls_) {
         if (call.op.empty()) continue;
         if (call.kind == FileOp::Kind::write) {

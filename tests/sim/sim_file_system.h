@@ -20,7 +20,9 @@ namespace ottla::sim {
 class SimFileSystem final : public FileSystem, public OpOwner {
 public:
     SimFileSystem(SimRuntime& runtime, SimDisk& disk, uint64_t lock_holder)
-        : runtime_(runtime), disk_(disk), lock_holder_(lock_holder) {}
+        : runtime_(runtime), disk_(disk), lock_holder_(lock_holder) {
+        disk.descriptors.shards.push_back(this);
+    }
 
     void start(FileSystemOp& op) override;
     void cancel(Op& op) noexcept override;
@@ -52,6 +54,9 @@ private:
     void start_file(FileOp& op, const NodeRef& node, bool direct, bool writable);
     void complete_file(uint64_t id);
     void complete_name(uint64_t id);
+    Task<> retry_name(uint64_t id);
+    /// True if `op` has to wait; then every shard is told.
+    bool lacks_descriptor(const FileSystemOp& op);
     Status perform(FileCall& call, FileOp& op, std::optional<ErrorCode> struck);
     Status perform(FileSystemOp& op, NameCall& call, std::optional<ErrorCode> struck);
     Status change_names(FileSystemOp& op);

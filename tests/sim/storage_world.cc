@@ -81,6 +81,16 @@ void draw_direct_writes(StorageWorld& storage) {
     }
 }
 
+/// Limits that real nodes reach only with many partitions, consumers or producers.
+void draw_resource_limits(StorageWorld& storage) {
+    Random random = storage.world.random_for("resource limits");
+    if (random.below(3) == 0) storage.machine.disk().descriptors.limit = random.between(6, 16);
+    if (random.below(3) == 0) storage.settings.cold_read_bytes = 1;
+    if (random.below(3) != 0) return;
+    storage.settings.catalogue_max_producers = random.below(2);
+    storage.settings.snapshot_bytes_per_producer = random.below(500);
+}
+
 /// Two of three seeds have next to no memory for the indexes of closed segments.
 void draw_indexes(StorageWorld& storage) {
     Random random = storage.world.random_for("indexes");
@@ -151,6 +161,7 @@ StorageWorld::StorageWorld(const StorageOptions& wanted)
       settings(small_settings()) {
     machine.disk().prepare_directory("/data");
     settings.faults = options.bugs;
+    draw_resource_limits(*this);
     for (uint32_t i = 0; i < options.logs; ++i) {
         std::string name = fmt::format("log-{}", i);
         const storage::LogConfig config = config_of(i);

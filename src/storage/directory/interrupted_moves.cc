@@ -29,7 +29,9 @@ Error two_of(const TopicPartition& name, const Place& one, const Place& other) {
 
 }  // namespace
 
-Task<Status> resolve_interrupted_moves(FileSystem& files, std::vector<LogDirectory*> directories) {
+Task<Status> resolve_interrupted_moves(FileSystem& files,
+                                       std::vector<LogDirectory*> directories,
+                                       const LogDirectory** last_used) {
     std::map<TopicPartition, std::vector<Place>> places;
     for (LogDirectory* const directory : directories) {
         for (const FoundLog& log : directory->logs()) {
@@ -40,6 +42,7 @@ Task<Status> resolve_interrupted_moves(FileSystem& files, std::vector<LogDirecto
         if (all.size() < 2) continue;
         for (Place& place : all) {
             const std::string folder = join_path(place.directory->path(), log_directory_name(name));
+            if (last_used != nullptr) *last_used = place.directory;
             CO_TRY(const MoveCount count, co_await count_moves(files, folder));
             place.moves = count.moves;
             place.is_current = count.generation_id == place.directory->served().generation_id;
@@ -54,6 +57,7 @@ Task<Status> resolve_interrupted_moves(FileSystem& files, std::vector<LogDirecto
             }
             // What brought them there is needed no more: the journals would miss the folder that goes.
             for (const Place& place : {all[0], all[i]}) {
+                if (last_used != nullptr) *last_used = place.directory;
                 CO_TRY_STATUS(co_await place.directory->finish_recovery());
             }
             CO_TRY_STATUS(co_await all[i].directory->remove_log(name));

@@ -20,6 +20,9 @@ class LogDirectory;
 
 /// After replay() of every directory, before any is served: each log is in one of them. Directories that have
 /// one that goes finish their recovery first.
-Task<Status> resolve_interrupted_moves(FileSystem& files, std::vector<LogDirectory*> directories);
+/// After an error of a disk, `*last_used` is its directory.
+Task<Status> resolve_interrupted_moves(FileSystem& files,
+                                       std::vector<LogDirectory*> directories,
+                                       const LogDirectory** last_used = nullptr);
 
 }  // namespace ottla::storage

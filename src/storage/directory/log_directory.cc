@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "base/json.h"
+#include "base/time_slice.h"
 #include "base/uuid.h"
 #include "storage/directory/recovery.h"
 #include "storage/journal/journal_replay.h"
@@ -359,7 +360,9 @@ Task<Status> LogDirectory::write_recovered() {
     std::set<uint64_t> replaced = known_.journals();
     for (const auto& [shard, journal_id] : journals_) replaced.insert(journal_id);
     CatalogueWriter writer(served().directory_id, 0, {replaced.begin(), replaced.end()});
+    TimeSlice slice(ports_.runtime);
     for (const FoundLog& log : logs_) {
+        if (slice.is_over()) co_await slice.yield();
         CatalogueEntry entry;
         if (log.entry) entry = *log.entry;
         if (!log.entry && log.epochs) {
@@ -413,7 +416,9 @@ std::vector<LogCheckpoint> LogDirectory::checkpoints_of_found() const {
 /// Directories of deleted logs whose files a crash left.
 Task<Status> LogDirectory::remove_leftovers() {
     CO_TRY(const auto entries, co_await ports_.files.list(path_));
+    TimeSlice slice(ports_.runtime);
     for (const DirectoryEntry& entry : entries) {
+        if (slice.is_over()) co_await slice.yield();
         if (entry.name.starts_with(kDroppedPrefix)) dropped_.insert(file(entry.name));
         const auto name = entry.is_directory ? parse_log_directory(entry.name) : std::nullopt;
         if (!name || name->kind != LogDirectoryKind::deleted) continue;

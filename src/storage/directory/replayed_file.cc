@@ -9,6 +9,7 @@
 namespace ottla::storage {
 
 Task<Status> ReplayedFile::open() {
+    unlink();
     if (file_ != nullptr) co_return Status();
     OpenOptions options;
     options.write = true;
@@ -22,9 +23,11 @@ Task<Status> ReplayedFile::open() {
 
 void ReplayedFile::rest() {
     if (among_.open > among_.most) close();
+    if (file_ != nullptr && !is_linked()) files_.observe(*this);
 }
 
 void ReplayedFile::close() {
+    unlink();
     if (file_ != nullptr) --among_.open;
     file_.reset();
 }
@@ -63,6 +66,7 @@ Task<Status> ReplayedFile::resize(uint64_t size) {
 }
 
 Task<Status> ReplayedFile::check() {
+    unlink();
     if (file_ == nullptr) co_return co_await sync_file(files_, path_, SyncBy::sweep);
     const auto arrived = co_await file_->check();
     if (!arrived) co_return std::unexpected(arrived.error());

@@ -25,7 +25,7 @@ struct ReplayDescriptors {
     size_t open = 0;
 };
 
-class ReplayedFile {
+class ReplayedFile final : private ShortageObserver {
 public:
     ReplayedFile(FileSystem& files, std::string path, ReplayDescriptors& among)
         : files_(files), path_(std::move(path)), among_(among) {}
@@ -35,7 +35,7 @@ public:
 
     /// Makes it if there is none. It is open until the next `rest`.
     Task<Status> open();
-    /// Closed if there are too many.
+    /// Closed if there are too many, now or before the next `open`.
     void rest();
 
     [[nodiscard]] const std::string& path() const { return path_; }
@@ -52,6 +52,7 @@ public:
     Task<Status> check();
 
 private:
+    void on_shortage() override { close(); }
     void close();
     Task<Status> resize(uint64_t size);
 

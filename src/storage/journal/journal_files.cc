@@ -116,7 +116,7 @@ Task<Result<std::unique_ptr<JournalFiles::Slot>>> JournalFiles::make_slot(uint64
 }
 
 Task<Status> JournalFiles::fill_slot(Slot& slot, bool zeroed) {
-    CO_TRY([[maybe_unused]] size_t allocated, co_await slot.file->allocate(0, slot.bytes));
+    if (!zeroed) CO_TRY_STATUS(co_await slot.file->allocate(0, slot.bytes));
     if (zeroed) CO_TRY_STATUS(co_await write_zeros(slot.path, slot.bytes));
     CO_TRY([[maybe_unused]] size_t synced, co_await slot.file->sync());
     co_return co_await files_.sync_directory(directory_);
@@ -130,6 +130,8 @@ Task<Status> JournalFiles::write_zeros(std::string path, uint64_t bytes) {
     options.write = true;
     options.direct = true;
     CO_TRY(const std::unique_ptr<File> file, co_await files_.open(path, options));
+    const auto reserved = co_await file->allocate(0, bytes);
+    if (!reserved && reserved.error().code != ErrorCode::invalid_argument) CO_TRY_STATUS(reserved);
     const BlockRef zeros = make_block(kPiece, kDirectAlignment);
     std::memset(zeros->data(), 0, kPiece);
     for (uint64_t at = 0; at < bytes && !gate_.is_closed(); at += kPiece) {

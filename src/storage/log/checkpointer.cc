@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <span>
 
+#include "base/time_slice.h"
 #include "ottla/fan_out.h"
+#include "storage/log/interim_snapshots.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/shard_directory.h"
 #include "storage/segment/catalogue.h"
@@ -15,8 +17,6 @@ namespace {
 
 /// Of a checkpoint or a clean stop: what each takes is a row of short waits for the I/O threads.
 constexpr size_t kLogsAtOnce = 8;
-/// Of a catalogue, before others have a turn: some 0.1 ms.
-constexpr size_t kEntriesInATurn = 128;
 
 /// A sync that failed is not tried again, also when it is for want of space.
 Status final_status(Status done) {
@@ -108,13 +108,15 @@ void Checkpointer::note_dirty(LogParts& log) {
 
 Task<Status> Checkpointer::sync_dirty() {
     const std::vector<uint64_t> instances = std::exchange(dirty_, {});
+    syncing_ = true;
+    TimeSlice slice(home_.runtime());
     for (const uint64_t instance : instances) {
+        if (slice.is_over()) co_await slice.yield();
         LogParts* const log = home_.find(instance);
         if (log == nullptr) continue;
         log->lists.dirty = false;
         log->ends.begin_checkpoint(end_of_first_unfinished(log->segments));
     }
-    syncing_ = true;
     const Status done = co_await sync_logs(instances);
     syncing_ = false;
     if (!done) dirty_again(instances);
@@ -164,9 +166,11 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
         CO_TRY_STATUS(final_status(co_await files.sync_directory(home_.path())));
     }
     if (home_.error()) co_return std::unexpected(*home_.error());
+    TimeSlice slice(runtime);
     for (const uint64_t instance : instances) {
         LogParts* const log = home_.find(instance);
         if (log != nullptr) log->ends.end_checkpoint();
+        if (slice.is_over()) co_await slice.yield();
     }
     co_return Status();
 }
@@ -198,34 +202,41 @@ Task<Status> Checkpointer::write_catalogue() {
     catalogue_outdated_ = false;
     const Uuid& directory = home_.directory_id();
     CatalogueWriter writer(directory, home_.journal().id());
-    size_t noted = 0;
+    TimeSlice slice(home_.runtime());
+    InterimSnapshots snapshots;
     for (const uint64_t instance : home_.instances()) {
-        const LogParts* const log = home_.find(instance);
-        if (log != nullptr) writer.add(log->entry());
-        if (++noted % kEntriesInATurn == 0) co_await home_.runtime().yield();
+        LogParts* const log = home_.find(instance);
+        if (log == nullptr) continue;
+        const bool took_snapshot = !home_.is_ending() && snapshots.plan(*log);
+        writer.add(log->entry());
+        if (slice.is_over() || took_snapshot) co_await slice.yield();
     }
     Buffer bytes = writer.finish();
     const bool durable = co_await home_.becomes_durable(home_.journal().newest_group());
-    if (!durable) bytes = basic_catalogue();  // A full disk.
+    if (!durable) bytes = co_await basic_catalogue();  // A full disk.
     if (home_.error()) co_return std::unexpected(*home_.error());
     const ShardIndex shard = home_.runtime().shard();
     const std::string path = join_path(home_.path(), catalogue_file_name(shard));
     const Status written = co_await replace_file(home_.files(), path, bytes);
     if (!written) catalogue_outdated_ = true;
-    co_return written;
+    if (!written || !durable) co_return written;
+    co_return co_await snapshots.write(home_);
 }
 
 /// Without pictures it is true whatever the journal loses.
-Buffer Checkpointer::basic_catalogue() const {
+Task<Buffer> Checkpointer::basic_catalogue() const {
+    TimeSlice slice(home_.runtime());
     CatalogueWriter writer(home_.directory_id(), home_.journal().id());
     for (const uint64_t instance : home_.instances()) {
+        if (slice.is_over()) co_await slice.yield();
+        if (home_.find(instance) == nullptr) continue;
         const LogParts& log = *home_.find(instance);
         CatalogueEntry entry = log.basic_entry();
         // The file of the leader epochs says less than the batches, which have to be walked.
         entry.picture_lost = log.epochs.is_file_due();
         writer.add(entry);
     }
-    return writer.finish();
+    co_return writer.finish();
 }
 
 // Clean stop.

@@ -52,7 +52,10 @@ LogSlice slice_of(const Buffer& bytes, const Piece& piece, const Wanted& wanted)
     LogSlice slice;
     slice.next = piece.next;
     slice.first_too_large = piece.end == piece.begin && piece.too_large;
-    slice.bytes.append(bytes.slice(piece.begin, piece.end - piece.begin));
+    // Readers reserve memory for the records, so those must not keep a much larger buffer alive.
+    const Buffer records = bytes.slice(piece.begin, piece.end - piece.begin);
+    const bool is_sparse = records.size() < bytes.size() / 4 * 3;
+    slice.bytes.append(is_sparse ? Buffer::copy_of(records.span()) : records);
     if (slice.bytes.empty()) slice.next = wanted.from;
     return slice;
 }
@@ -136,6 +139,11 @@ Task<Result<LogSlice>> ColdRead::run() {
         const size_t length = std::min<uint64_t>(piece_bytes_, room);
         auto bytes = co_await read_piece(length);
         if (generation_ != log_.segments.generation()) continue;
+        if (!bytes && bytes.error().code == ErrorCode::not_found && log_.cleaning.swapping) {
+            // A shortage has closed the file of a segment that is being replaced (OpenFiles::shed).
+            (void)co_await log_.home.runtime().sleep_for(std::chrono::milliseconds(1));
+            continue;
+        }
         if (!bytes) co_return fail(ErrorCode::kafka_storage_error, bytes.error().detail);
         const bool whole = bytes->size() == length;
         auto taking = take(*std::move(bytes), room, whole);
@@ -152,8 +160,11 @@ Task<Result<LogSlice>> ColdRead::run() {
 Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     const auto walk = std::make_shared<CrcWalk>();
     walk->fills_cache = fills_cache_;
+    Budget& buffers = log_.home.read_buffers();
+    CO_TRY_STATUS(co_await buffers.take(static_cast<int64_t>(length)));
     auto reading = segment_->read(position_, length, walk);
     auto bytes = co_await std::move(reading);
+    buffers.give_back(static_cast<int64_t>(length));
     crc_checked_ = walk->checked();
     came_from_disk_ = walk->came_from_disk;
     co_return bytes;

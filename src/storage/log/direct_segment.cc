@@ -92,8 +92,7 @@ Task<Status> DirectSegment::open() {
     if (!log_.effects.empty() || !segment->has_file() || !has_its_name) co_return Status();
     const OpenOptions options{.write = true, .direct = true, .lane = IoLane::commit};
     auto opened = co_await directory.files().open(segment->log_path(), options);
-    if (!opened)
-        co_return Status();  // For want of descriptors, say: the journal takes its batches.
+    if (!opened) co_return Status();  // The journal takes its batches.
     if (!(*opened)->is_direct()) {
         directory.found_no_direct();
         co_return Status();
@@ -117,9 +116,14 @@ Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
     const Duration pause = now - std::exchange(open_->written_at, now);
     if (pause > log_.home.settings().flush_delay / 4) open_->burst_bytes = 0;
     open_->burst_bytes += run.size();
-    if (run.end > open_->segment->reserved_end()) CO_TRY_STATUS(co_await reserve_for(run, file));
+    if (can_reserve_ && run.end > open_->segment->reserved_end()) {
+        CO_TRY_STATUS(co_await reserve_for(run, file));
+    }
     const bool syncs = !log_.home.settings().faults.journal_outruns_segment;
-    co_return co_await open_->segment->write_and_sync(file, run.begin, std::move(bytes), syncs);
+    const Status written =
+        co_await open_->segment->write_and_sync(file, run.begin, std::move(bytes), syncs);
+    if (!file->is_direct()) log_.home.found_no_direct();
+    co_return written;
 }
 
 /// As much again as the burst has written so far.
@@ -135,7 +139,8 @@ Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file
     const Status reserved =
         co_await open_->segment->reserve_ahead(file, run.begin, run.end + ahead);
     space.release(ahead);
-    co_return reserved;
+    can_reserve_ = reserved || reserved.error().code != ErrorCode::invalid_argument;
+    co_return can_reserve_ ? reserved : Status();
 }
 
 }  // namespace ottla::storage

@@ -71,6 +71,7 @@ private:
     std::unique_ptr<Open> open_;
     Instant large_group_at_ = kNever;
     bool is_requested_ = false;
+    bool can_reserve_ = true;
 };
 
 }  // namespace ottla::storage

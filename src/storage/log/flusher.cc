@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/time_slice.h"
 #include "ottla/fan_out.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/shard_directory.h"
@@ -79,6 +80,7 @@ std::optional<Flusher::Turn> Flusher::next_turn() {
 
 Task<> Flusher::run() {
     const Gate::Pass pass = home_.gate().enter();
+    TimeSlice slice(home_.runtime());
     while (pass && !home_.is_ending()) {
         if (queue_.empty() && ready_.empty()) {
             const Status woken = co_await work_.wait();
@@ -104,6 +106,7 @@ Task<> Flusher::run() {
         if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
         pressed_ = false;
         home_.room_changed().notify_all();
+        if (slice.is_over()) co_await slice.yield();
     }
 }
 
@@ -142,7 +145,10 @@ Task<Status> Flusher::flush_all() {
     Journal& journal = home_.journal();
     CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
     std::vector<uint64_t> instances;
+    TimeSlice slice(home_.runtime());
     for (const uint64_t instance : home_.instances()) {
+        if (slice.is_over()) co_await slice.yield();
+        if (home_.find(instance) == nullptr) continue;
         const LogLane& lane = home_.find(instance)->lane;
         if (lane.has_work() || lane.is_taken()) instances.push_back(instance);
     }

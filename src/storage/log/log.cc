@@ -140,7 +140,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     log.flush.append(entry);
     log.home.space().claim(disk_cost(entry.bytes, reserved));
     note_epoch(log.epochs, stored.leader_epoch(), base, leads);
-    feed_segment(log.producers, stored, segment);
+    feed_segment(log.producers, stored, segment, now);
     log.effects.snapshot_follows(*place.group);
     log.ends.extend(last + 1);
     log.journal.mark(*place.group, log.ends.end(), stored.size());
@@ -221,7 +221,10 @@ Offset Log::noted_high_watermark() const { return parts_->ends.high_watermark();
 
 void Log::expire_producers(WallTime now) {
     parts_->producers.expire_before(
-        WallTime{now.value() - parts_->config.producer_id_expiration_ms});
+        WallTime{now.value() - parts_->config.producer_id_expiration_ms}, now);
+    // Far beyond the default delivery timeouts of clients, so these are the safest to drop.
+    constexpr int64_t kIdleMs = 15LL * 60 * 1000;
+    parts_->producers.drop_idle_before(WallTime{now.value() - kIdleMs});
 }
 
 Offset Log::last_stable_offset() const {

@@ -18,16 +18,16 @@
 namespace ottla::storage {
 namespace {
 
-/// More would make every catalogue long; such a log's are found in a snapshot and its records.
-constexpr size_t kMostProducers = 400;
 /// One that says more of a log is not worth it: the log is read from its files.
 constexpr size_t kMostInlined = 1024UZ * 1024;
 
 /// What the batches behind a picture change.
 class Successor final : public BatchVisitor {
 public:
-    Successor(LogParts& log, Segment& segment)
-        : epochs_(log.epochs.loading()), producers_(log.producers), segment_(segment) {}
+    Successor(LogParts& log, Segment& segment, bool knows_producers)
+        : epochs_(log.epochs.loading()),
+          producers_(knows_producers ? &log.producers : nullptr),
+          segment_(segment) {}
     void visit(const BatchView& batch, uint64_t) override {
         const auto latest = epochs_.latest();
         const LeaderEpoch own = batch.leader_epoch();
@@ -35,14 +35,14 @@ public:
         if (own >= LeaderEpoch{0} && (!latest || latest->epoch < own)) {
             epochs_.assign(own, batch.base_offset());
         }
-        feed_segment(producers_, batch, segment_);
+        if (producers_ != nullptr) feed_segment(*producers_, batch, segment_);
     }
     /// No log does that: one of them is not what was written, and no CRC covers it.
     bool went_back = false;
 
 private:
     LeaderEpochs& epochs_;
-    ProducerState& producers_;
+    ProducerState* producers_;
     Segment& segment_;
 };
 
@@ -87,7 +87,8 @@ CatalogueEntry LogParts::entry() const {
     entry.epochs_changed = epochs.is_file_due();
     entry.snapshots = snapshots.possible(effects.snapshots(), ends.end());
     // While they are rebuilt after a truncation they say too much.
-    if (!snapshots.is_state_outdated() && producers.size() <= kMostProducers) {
+    if (!snapshots.is_state_outdated() &&
+        producers.size() <= home.settings().catalogue_max_producers) {
         entry.producers = producers.image();
     }
     entry.whole = inlined <= kMostInlined;
@@ -109,14 +110,16 @@ Task<Status> drop_segment(LogParts& log) {
 }
 
 /// The bytes of a segment that lie behind the picture, after which the log ends; nothing if there are none.
-Task<Result<std::optional<Offset>>> take_grown(LogParts& log, GrownSegment grown) {
+Task<Result<std::optional<Offset>>> take_grown(LogParts& log,
+                                               GrownSegment grown,
+                                               bool knows_producers) {
     SegmentList& segments = log.segments;
     if (segments.empty() || segments.back()->base() != grown.base) log.add_segment(grown.base);
     const std::shared_ptr<Segment> segment = segments.back();
     if (segment->size() == grown.bytes) co_return std::nullopt;
     if (!segment->has_indexes()) CO_TRY_STATUS(co_await segment->load_indexes());
     const auto latest = log.epochs.table().latest();
-    Successor successor(log, *segment);
+    Successor successor(log, *segment, knows_producers);
     CO_TRY(const SegmentEnd end, co_await segment->catch_up(&successor, grown.bytes));
     if (end.damage) co_return std::unexpected(*end.damage);
     if (successor.went_back) {
@@ -156,7 +159,7 @@ Task<Result<Offset>> load_catalogued(LogParts& log,
         if (at + 1 < bases.size() && bases[at + 1] <= log_start) {
             co_return std::unexpected(misfit(log, "lists a segment that no longer exists"));
         }
-        CO_TRY(const auto end, co_await take_grown(log, one));
+        CO_TRY(const auto end, co_await take_grown(log, one, entry->producers.has_value()));
         log_end = std::max(log_end, end.value_or(log_end));
     }
     if (log.segments.empty()) co_return std::unexpected(misfit(log, "has no remaining segment"));
@@ -171,11 +174,7 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     LeaderEpochs& epochs = log.epochs.loading();
     epochs.restore(entry.epochs);
     if (entry.epochs_changed) log.epochs.file_outdated();
-    if (entry.producers) {
-        CO_TRY_STATUS(log.producers.load_image(*entry.producers));
-    } else if (!entry.grown.empty()) {
-        co_return std::unexpected(misfit(log, "has no producer state for a log that has grown"));
-    }
+    if (entry.producers) CO_TRY_STATUS(log.producers.load_image(*entry.producers));
     // A copy, or a follower that starts over, never gets what the log's start has passed: the marker perhaps.
     if (found.log_start > entry.end && log.producers.first_open_transaction()) {
         co_return std::unexpected(misfit(log,
@@ -202,7 +201,7 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     if (entry.producers) {
         log.producers.note_high_watermark(log.ends.high_watermark());
     } else {
-        CO_TRY_STATUS(co_await rebuild_producers(log));
+        CO_TRY_STATUS(co_await rebuild_producers(log, entry.end));
     }
     std::vector<std::shared_ptr<Segment>> closed;
     for (const auto& segment : log.segments) {

@@ -54,7 +54,9 @@ Task<Status> LogLane::write_run(std::shared_ptr<Segment> segment, FlushRun run, 
         CO_TRY_STATUS(co_await segment->write(run.begin, part_of(bytes, 0, head)));
         bytes = part_of(bytes, head, run.size() - head);
     }
-    co_return co_await segment->write_direct(file, *run.direct_from, std::move(bytes));
+    const Status written = co_await segment->write_direct(file, *run.direct_from, std::move(bytes));
+    if (!file->is_direct()) log_.home.found_no_direct();
+    co_return written;
 }
 
 /// With its first bytes a new segment gets room for all of it, if it is still the one that grows and the
@@ -76,12 +78,12 @@ Task<Result<std::shared_ptr<File>>> LogLane::direct_file_of(std::shared_ptr<Segm
         co_return direct_->file.use();
     }
     close_direct_file();
-    CO_TRY([[maybe_unused]] const auto made, co_await segment->file(true));
+    CO_TRY_STATUS(co_await segment->file(true));
     OpenOptions options;
     options.write = true;
     options.direct = true;
     auto opened = co_await log_.home.files().open(segment->log_path(), options);
-    // Without one, for want of descriptors or whatever, it is written buffered.
+    // Without one it is written buffered.
     if (!opened) co_return nullptr;
     if (!(*opened)->is_direct()) {
         log_.home.found_no_direct();

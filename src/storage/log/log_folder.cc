@@ -35,6 +35,8 @@ Task<Status> LogFolder::make() {
 Task<Status> LogFolder::write_snapshot(Offset offset, Buffer bytes) {
     names_changed_ = true;
     const std::string name = offset_file_name(offset, kSnapshotSuffix);
+    // A torn overwrite would keep the old size, and could not be told from corruption.
+    CO_TRY_STATUS(co_await remove_file(log_.home.files(), log_.path_of(name)));
     note_unsynced(name);
     co_return co_await log_.home.files().put(log_.path_of(name), bytes);
 }
@@ -100,7 +102,15 @@ Task<Status> LogFolder::sync(SyncBy by) {
     }
     if (log_.epochs.take_new_file()) {
         const std::string path = log_.path_of(kLeaderEpochFile);
-        CO_TRY_STATUS(co_await files.rename(path + ".tmp", path));
+        const Status renamed = co_await files.rename(path + ".tmp", path);
+        if (!renamed) {
+            // On a full disk the catalogue has the epochs until a later checkpoint writes the file.
+            const bool can_wait = renamed.error().code == ErrorCode::no_space &&
+                                  !log_.home.is_ending() && !log_.move.is_copy;
+            if (!can_wait) co_return renamed;
+            log_.epochs.file_outdated();
+            log_.home.checkpointer().note_dirty(log_);
+        }
     }
     CO_TRY_STATUS(co_await sync_segments(by));
     const bool changed = names_changed_ || !names.empty() ||

@@ -86,7 +86,7 @@ Task<Status> LogLane::truncate_files(FileEffect& effect) {
     CO_TRY(const FileStatus status, co_await files.status(segment.log_path()));
     // Bytes of batches that were appended since go there after this, in the same lane.
     if (status.size > effect.position) {
-        CO_TRY_STATUS(co_await segment.truncate_file(effect.position));
+        CO_TRY_STATUS(co_await segment.truncate_file(effect.position, /*was_served=*/true));
     }
     co_return Status();
 }

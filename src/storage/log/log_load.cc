@@ -293,13 +293,16 @@ private:
         const std::shared_ptr<Segment> segment = log_.segments.back();
         if (segment->lacks_transactions()) co_return Status();  // Rebuilt: it is known.
         end_ = segment->base();
-        if (segment->size() == 0) co_return Status();
+        const auto& aborted = segment->transaction_index().entries();
+        const Offset last_marker = aborted.empty() ? kNoOffset : aborted.back().last;
+        if (segment->size() == 0 && aborted.empty()) co_return Status();
         CountBatches nothing;
         const OffsetIndex::Entry entry = segment->offset_index().last();
         CO_TRY(const SegmentEnd end,
                co_await segment->walk(entry.position, BatchCursor::Crc::check, nothing));
         end_ = known_end_.value_or(end.offset);
-        if (!end.damage && end.offset > entry.offset && end.offset <= end_) co_return Status();
+        const bool fits = end.offset > std::max(entry.offset, last_marker) && end.offset <= end_;
+        if (!end.damage && fits) co_return Status();
         const size_t last = log_.segments.size() - 1;
         report_rebuild(last,
                        end.damage ? end.damage->detail : "they do not point to a valid batch");

@@ -18,7 +18,7 @@ LogParts::LogParts(LogIdentity who, const LogConfig& settings, ShardDirectory& d
       users(directory.runtime()),
       shape(directory.runtime(), 1),
       flush(directory.settings().faults),
-      producers(directory.settings().faults),
+      producers(directory.settings().faults, directory.producer_budget()),
       snapshots(directory.settings().faults),
       journal(identity, directory.journal()),
       lane(*this),

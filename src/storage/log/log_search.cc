@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "storage/log/log_parts.h"
+#include "storage/log/shard_directory.h"
 
 namespace ottla::storage {
 namespace {
@@ -95,6 +96,7 @@ Task<Status> visit_batches(LogParts& log, Offset from, Offset end, BatchVisitor&
             while (cursor.next() == BatchStep::batch) visitor.visit(cursor.batch(), 0);
         }
         from = slice->next;
+        if (from < end) co_await log.home.runtime().yield();  // Reads from memory never wait.
     }
     co_return Status();
 }

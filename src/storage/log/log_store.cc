@@ -20,6 +20,8 @@ struct StoreParts {
     StorageSettings settings;
     StoreObserver* observer = nullptr;
     IndexCache index_cache{settings.index_cache_bytes, observer};
+    std::shared_ptr<ProducerBudget> producer_budget =
+        std::make_shared<ProducerBudget>(settings.producer_state_bytes, observer);
     std::map<std::string, std::unique_ptr<ShardDirectory>> directories;
     std::map<TopicPartition, std::unique_ptr<Log>> logs;
     std::map<TopicPartition, std::unique_ptr<LogMove>> moves;
@@ -104,7 +106,7 @@ Task<> carry_out(StoreParts& store, LogMove& move) {
 
 LogStore::LogStore(Ports ports, StorageSettings settings, StoreObserver* observer)
     : parts_(std::make_unique<StoreParts>(ports, settings, observer)) {}
-LogStore::~LogStore() = default;
+LogStore::~LogStore() { parts_->producer_budget->stop_reporting(); }
 
 void LogStore::configure(const StorageSettings& settings) {
     StorageSettings& own = parts_->settings;
@@ -136,7 +138,8 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
     for (const ServedDirectory& served : directories) {
         auto directory =
             std::make_unique<ShardDirectory>(parts_->ports, served, parts_->settings, sharing,
-                                             parts_->observer, parts_->index_cache);
+                                             parts_->observer, parts_->index_cache,
+                                             parts_->producer_budget);
         ShardDirectory& opened = *directory;
         parts_->directories.emplace(served.path, std::move(directory));
         CO_TRY_STATUS(co_await opened.open());
@@ -381,7 +384,7 @@ Task<Status> LogStore::close() {
     Status done;
     for (auto& [path, directory] : parts_->directories) {
         const Status closed = co_await directory->close();
-        if (!closed && done) done = closed;
+        if (!closed && done && !directory->was_never_online()) done = closed;
         parts_->closed[path] = checkpoints(path);
     }
     parts_->logs.clear();

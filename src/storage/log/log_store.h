@@ -28,6 +28,7 @@
 #include "storage/log/log_damage.h"
 #include "storage/segment/index_cache.h"
 #include "storage/segment/log_config.h"
+#include "storage/segment/producer_budget.h"
 
 namespace ottla::storage {
 
@@ -87,6 +88,8 @@ struct ServedDirectory {
     Uuid directory_id;
     /// Sums of segments count only in the one they were written in (directory_sums.h).
     Uuid generation_id;
+    /// It could not be opened. It is offline for this run, and `directory_id` may be zero.
+    std::optional<Error> failure;
 };
 
 /// What the checkpoint files of a directory say about one log.
@@ -100,7 +103,7 @@ struct LogCheckpoint {
 };
 
 /// What a shard sees of its directories; the broker tells the other shards that one went offline.
-class StoreObserver : public IndexObserver {
+class StoreObserver : public IndexObserver, public ProducerObserver {
 public:
     virtual void directory_failed(const std::string& log_dir, const Error& why) = 0;
     /// Appends are refused with no_space (kafka_storage_error to clients) until there is room again.

@@ -24,12 +24,12 @@ constexpr uint64_t kScanWindowBytes = 4ULL * 1024 * 1024;
 /// Batches from `from` on change the state, those before it only fill windows.
 class ProducerFeeder final : public BatchVisitor {
 public:
-    ProducerFeeder(const LogParts& log, ProducerState& producers, Offset from)
-        : log_(log), producers_(producers), from_(from) {}
+    ProducerFeeder(const LogParts& log, ProducerState& producers, Offset from, Offset unindexed_from)
+        : log_(log), producers_(producers), from_(from), unindexed_from_(unindexed_from) {}
     void visit(const BatchView& batch, uint64_t) override {
         if (batch.offset_end() > from_) {  // It may begin below the log's start.
             Segment& segment = *log_.segments[log_.segments.index_of(batch.base_offset())];
-            if (segment.lacks_transactions()) {
+            if (segment.lacks_transactions() || batch.base_offset() >= unindexed_from_) {
                 feed_segment(producers_, batch, segment);
             } else {
                 feed_producers(producers_, batch);
@@ -43,6 +43,7 @@ private:
     const LogParts& log_;
     ProducerState& producers_;
     Offset from_;
+    Offset unindexed_from_;
 };
 
 class StateFeeder final : public BatchVisitor {
@@ -141,10 +142,13 @@ ProducerBatch producer_batch(const BatchView& batch) {
 }
 
 std::optional<CompletedTransaction> feed_producers(ProducerState& producers,
-                                                   const BatchView& batch) {
+                                                   const BatchView& batch,
+                                                   WallTime appended_at) {
     if (!batch.has_producer()) return std::nullopt;
+    ProducerBatch header = producer_batch(batch);
+    header.appended_at = appended_at;
     if (!batch.is_control()) {
-        producers.appended(producer_batch(batch));
+        producers.appended(header);
         return std::nullopt;
     }
     RecordIterator records(batch, batch.payload());
@@ -156,24 +160,27 @@ std::optional<CompletedTransaction> feed_producers(ProducerState& producers,
     const auto end = parse_end_transaction(*control);
     if (!end) return std::nullopt;
     const CompletedTransaction done =
-        producers.marker_appended(producer_batch(batch), !end->committed, end->coordinator_epoch);
+        producers.marker_appended(header, !end->committed, end->coordinator_epoch);
     if (done.first == kNoOffset) return std::nullopt;
     return done;
 }
 
-void feed_segment(ProducerState& producers, const BatchView& batch, Segment& segment) {
-    const auto done = feed_producers(producers, batch);
+void feed_segment(ProducerState& producers,
+                  const BatchView& batch,
+                  Segment& segment,
+                  WallTime appended_at) {
+    const auto done = feed_producers(producers, batch, appended_at);
     if (!done || !done->aborted) return;
     const Offset stable = producers.first_open_transaction().value_or(done->last + 1);
     segment.note_aborted({done->producer, done->first, done->last, stable});
 }
 
-Task<Status> rebuild_producers(LogParts& log) {
+Task<Status> rebuild_producers(LogParts& log, Offset unindexed_from) {
     // Until it is complete the old one answers: it says stable of nothing that is not.
-    ProducerState fresh(log.home.settings().faults);
+    ProducerState fresh(log.home.settings().faults, log.home.producer_budget());
     const Offset start = log.ends.start();
     // Segments that were walked have to learn of their aborted transactions too.
-    Offset at_most = log.ends.end();
+    Offset at_most = std::min(log.ends.end(), unindexed_from);
     for (const auto& segment : log.segments) {
         if (segment->lacks_transactions()) at_most = std::min(at_most, segment->base());
     }
@@ -181,7 +188,10 @@ Task<Status> rebuild_producers(LogParts& log) {
     const Offset from = std::max(start, covered);
     Offset look_from = from;
     if (fresh.size() > 0) {
-        CO_TRY(const Offset window, co_await window_start(log, from));
+        // Batches above the high watermark were not acknowledged, so they will be retried.
+        const Offset base = log.segments[log.segments.index_of(from)]->base();
+        const Offset retried = std::min(std::max(log.ends.high_watermark(), base), from);
+        CO_TRY(const Offset window, co_await window_start(log, retried));
         if (log.ends.start() > from) {
             co_return fail(
                 ErrorCode::offset_out_of_range,
@@ -189,7 +199,7 @@ Task<Status> rebuild_producers(LogParts& log) {
         }
         look_from = std::clamp(window, log.ends.start(), from);
     }
-    ProducerFeeder feeder(log, fresh, from);
+    ProducerFeeder feeder(log, fresh, from, unindexed_from);
     CO_TRY_STATUS(co_await visit_batches(log, look_from, log.ends.end(), feeder));
     fresh.note_high_watermark(log.ends.high_watermark());
     log.producers = std::move(fresh);
@@ -205,7 +215,7 @@ Task<Status> rebuild_producers(LogParts& log) {
 }
 
 Task<Result<ProducerState>> producers_at(LogParts& log, Offset base) {
-    ProducerState state(log.home.settings().faults);
+    ProducerState state(log.home.settings().faults, log.home.producer_budget());
     Offset from = log.ends.start();
     const std::vector<Offset> known = log.snapshots.offsets();
     for (size_t i = known.size(); i-- > 0;) {

@@ -20,12 +20,17 @@ ProducerBatch producer_batch(const BatchView& batch);
 /// Data, markers and everything else of a stored batch go where they belong; the transaction that a
 /// marker ended, if it had data here.
 std::optional<CompletedTransaction> feed_producers(ProducerState& producers,
-                                                   const BatchView& batch);
+                                                   const BatchView& batch,
+                                                   WallTime appended_at = kNoTimestamp);
 /// The same, and when a transaction was aborted the index of `segment`, which holds the batch.
-void feed_segment(ProducerState& producers, const BatchView& batch, Segment& segment);
+void feed_segment(ProducerState& producers,
+                  const BatchView& batch,
+                  Segment& segment,
+                  WallTime appended_at = kNoTimestamp);
 
 /// The log's producers are those of its records, and its segments know their aborted transactions.
-Task<Status> rebuild_producers(LogParts& log);
+/// `unindexed_from`: no segment knows the aborted transactions from there on.
+Task<Status> rebuild_producers(LogParts& log, Offset unindexed_from = Offset{INT64_MAX});
 /// Producer state as it was when the record at `base` came.
 Task<Result<ProducerState>> producers_at(LogParts& log, Offset base);
 

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/log/producer_snapshots.h"
 
+#include <utility>
+
 namespace ottla::storage {
 
 std::vector<Offset> ProducerSnapshots::possible(std::vector<Offset> waiting, Offset log_end) const {
     waiting.insert(waiting.end(), offsets_.begin(), offsets_.end());
+    if (planned_ != kNoOffset) waiting.push_back(planned_);
     if (last_comes_) waiting.push_back(log_end);
     std::ranges::sort(waiting);
     const auto doubles = std::ranges::unique(waiting);
@@ -14,6 +17,7 @@ std::vector<Offset> ProducerSnapshots::possible(std::vector<Offset> waiting, Off
 
 std::vector<Offset> ProducerSnapshots::truncate(Offset boundary) {
     state_outdated_ = true;
+    planned_ = kNoOffset;
     std::vector<Offset> gone;
     if (faults_.keep_snapshots_over_truncation) return gone;
     while (!offsets_.empty() && offsets_.back() > boundary) {
@@ -21,6 +25,14 @@ std::vector<Offset> ProducerSnapshots::truncate(Offset boundary) {
         offsets_.pop_back();
     }
     return gone;
+}
+
+bool ProducerSnapshots::add_planned(uint64_t segment_size) {
+    const Offset offset = std::exchange(planned_, kNoOffset);
+    if (offset <= newest()) return false;
+    add(offset);
+    covered_ = segment_size;
+    return true;
 }
 
 }  // namespace ottla::storage

@@ -42,16 +42,30 @@ public:
     /// Those above `boundary`, the newest first: their files have to go. Until state_rebuilt the
     /// state in memory describes what was cut.
     std::vector<Offset> truncate(Offset boundary);
-    void clear() { offsets_.clear(); }
+    void clear() {
+        offsets_.clear();
+        planned_ = kNoOffset;
+    }
 
     [[nodiscard]] bool is_state_outdated() const { return state_outdated_; }
     void state_rebuilt() { state_outdated_ = false; }
+    /// Bytes of the active segment behind the last interim snapshot (interim_snapshots.h).
+    [[nodiscard]] uint64_t uncovered_bytes(Offset segment_base, uint64_t segment_size) const {
+        return segment_size - (newest() > segment_base ? std::min(covered_, segment_size) : 0);
+    }
+    /// An interim snapshot at `offset` is `possible` from now on.
+    void plan(Offset offset) { planned_ = offset; }
+    /// Adds the planned one, which covers `segment_size`. False: a truncation or a newer one came first.
+    bool add_planned(uint64_t segment_size);
+
     /// A clean stop is about to write one at the log's end.
     void expect_last() { last_comes_ = true; }
 
 private:
     const TestFaults faults_;
     std::vector<Offset> offsets_;
+    Offset planned_ = kNoOffset;
+    uint64_t covered_ = 0;
     bool state_outdated_ = false;
     bool last_comes_ = false;
 };

@@ -13,7 +13,8 @@ ShardDirectory::ShardDirectory(Ports ports,
                                const StorageSettings& settings,
                                uint64_t sharing,
                                StoreObserver* observer,
-                               IndexCache& index_cache)
+                               IndexCache& index_cache,
+                               std::shared_ptr<ProducerBudget> producer_budget)
     : ports_(ports),
       served_(std::move(served)),
       settings_(settings),
@@ -28,17 +29,41 @@ ShardDirectory::ShardDirectory(Ports ports,
       read_ahead_(*this),
       open_files_(settings.open_files),
       index_cache_(index_cache),
+      producer_budget_(std::move(producer_budget)),
+      read_buffers_(ports.runtime, static_cast<int64_t>(settings.cold_read_bytes)),
+      shedding_(ports.runtime),
       room_changed_(ports.runtime),
       leaving_(ports.runtime),
       gate_(ports.runtime),
       flusher_(*this),
       checkpointer_(*this),
       space_(*this, sharing),
-      upkeep_(make_upkeep(*this)) {}
+      upkeep_(make_upkeep(*this)) {
+    ports.files.observe(*this);
+}
+
+void ShardDirectory::on_shortage() {
+    if (shedding_.inside() == 0) runtime().spawn(shed_files());
+}
+
+Task<> ShardDirectory::shed_files() {
+    const Gate::Pass pass = shedding_.enter();
+    if (!pass) co_return;
+    const Status shed = co_await open_files_.shed(runtime());
+    if (!shed) fail_with(shed.error());
+}
 
 // Life.
 
-Task<Status> ShardDirectory::open() { co_return co_await space_.look(); }
+Task<Status> ShardDirectory::open() {
+    if (served_.failure) {
+        fail_with(*served_.failure);
+        co_return Status();
+    }
+    const Status looked = co_await space_.look();
+    if (!looked) fail_with(looked.error());
+    co_return Status();
+}
 
 Task<Status> ShardDirectory::begin_writing() {
     if (error_) co_return std::unexpected(*error_);
@@ -112,6 +137,8 @@ Task<Status> ShardDirectory::close() {
     if (done) done = co_await checkpointer_.finish();
     if (!done) fail_with(done.error());
     const Status journal_closed = co_await journal_.close();
+    co_await shedding_.close();
+    open_files_.close_idle();
     if (done && !journal_closed) done = journal_closed;
     co_return done;
 }

@@ -40,16 +40,18 @@
 
 namespace ottla::storage {
 
-class ShardDirectory final : public JournalListener {
+class ShardDirectory final : public JournalListener, private ShortageObserver {
 public:
     ShardDirectory(Ports ports,
                    ServedDirectory served,
                    const StorageSettings& settings,
                    uint64_t sharing,
                    StoreObserver* observer,
-                   IndexCache& index_cache);
+                   IndexCache& index_cache,
+                   std::shared_ptr<ProducerBudget> producer_budget);
 
     /// Logs can be opened, read and appended to, but nothing becomes durable or reaches a file.
+    /// A directory that has failed at startup is offline from here on.
     Task<Status> open();
     /// The journal begins, and everything that works in the background; on a full disk once there
     /// is space.
@@ -67,6 +69,7 @@ public:
     [[nodiscard]] const std::string& path() const { return served_.path; }
     [[nodiscard]] const Uuid& generation_id() const { return served_.generation_id; }
     [[nodiscard]] const Uuid& directory_id() const { return served_.directory_id; }
+    [[nodiscard]] bool was_never_online() const { return served_.failure.has_value(); }
     [[nodiscard]] StoreObserver* observer() const { return observer_; }
 
     [[nodiscard]] Journal& journal() { return journal_; }
@@ -80,6 +83,11 @@ public:
     [[nodiscard]] Codecs& codecs() { return codecs_; }
     [[nodiscard]] OpenFiles& open_files() { return open_files_; }
     [[nodiscard]] IndexCache& index_cache() const { return index_cache_; }
+    [[nodiscard]] const std::shared_ptr<ProducerBudget>& producer_budget() const {
+        return producer_budget_;
+    }
+    /// StorageSettings::cold_read_bytes. Its holders wait for nothing but the disk.
+    [[nodiscard]] Budget& read_buffers() { return read_buffers_; }
 
     // Its logs, by instance.
     uint64_t new_instance() { return runtime().random(); }
@@ -129,6 +137,8 @@ public:
     void journal_stalled(const Error& why) override;
 
 private:
+    void on_shortage() override;
+    Task<> shed_files();
     void start_workers();
     Task<> begin_when_possible();
     void give_up_on_journal();
@@ -144,6 +154,10 @@ private:
     Codecs codecs_;
     OpenFiles open_files_;
     IndexCache& index_cache_;
+    const std::shared_ptr<ProducerBudget> producer_budget_;
+    Budget read_buffers_;
+    /// Stays open longer than `gate_`, because closing needs descriptors too.
+    Gate shedding_;
     std::map<uint64_t, LogParts*> logs_;
     mutable LookupCache<uint64_t, LogParts> found_;
     std::optional<Error> error_;

@@ -5,6 +5,11 @@
 
 namespace ottla::storage {
 
+KeptFile::~KeptFile() {
+    if (shedding_) shedding_->file = nullptr;
+    release();
+}
+
 std::shared_ptr<File> KeptFile::use() {
     update_place();
     return file_;
@@ -19,16 +24,19 @@ void KeptFile::keep(std::shared_ptr<File> file) {
     update_place();
     // This one is held by whoever opened it, or else is the newest of them.
     const std::shared_ptr<File> held = file_;
-    among_->close_idle();
+    among_->close_idle(among_->most);
 }
 
 void KeptFile::update_place() {
     unlink();
-    if (among_ != nullptr && file_ != nullptr && !dirty_ && !pinned_) among_->idle.push_back(*this);
+    if (among_ == nullptr || file_ == nullptr) return;
+    if (pinned_) return among_->pinned.push_back(*this);
+    (dirty_ ? among_->unsynced : among_->idle).push_back(*this);
 }
 
 void KeptFile::note_dirty() {
     dirty_since_ = true;
+    if (shedding_) shedding_->is_outdated = true;
     if (std::exchange(dirty_, true) || among_ == nullptr || file_ == nullptr) return;
     ++among_->dirty;
     update_place();
@@ -38,7 +46,7 @@ void KeptFile::note_synced() {
     if (!std::exchange(dirty_, false) || among_ == nullptr || file_ == nullptr) return;
     --among_->dirty;
     update_place();
-    among_->close_idle();
+    among_->close_idle(among_->most);
 }
 
 void KeptFile::note_swept() {
@@ -48,7 +56,7 @@ void KeptFile::note_swept() {
 
 void KeptFile::pin() {
     pinned_ = true;
-    unlink();
+    update_place();
 }
 
 void KeptFile::release() {
@@ -61,9 +69,9 @@ void KeptFile::release() {
     file_.reset();
 }
 
-void OpenFiles::Files::close_idle() {
+void OpenFiles::Files::close_idle(size_t keep) {
     // Those in use go to the end: whoever uses a file makes it young.
-    for (size_t looks = open - dirty; open > most && !idle.empty() && looks > 0; --looks) {
+    for (size_t looks = open - dirty; open > keep && !idle.empty() && looks > 0; --looks) {
         KeptFile& oldest = idle.pop_front();
         if (oldest.file_.use_count() > 1) {
             idle.push_back(oldest);
@@ -71,6 +79,39 @@ void OpenFiles::Files::close_idle() {
             oldest.release();
         }
     }
+}
+
+Task<Status> OpenFiles::shed(Runtime& runtime) {
+    constexpr size_t kShedFiles = 16;
+    Files& files = *files_;
+    const size_t open_before = files.open;
+    const size_t keep = files.open - std::min(files.open, kShedFiles);
+    files.close_idle(keep);
+    for (size_t looks = files.dirty; looks > 0 && files.open > keep && !files.unsynced.empty();
+         --looks) {
+        KeptFile& oldest = files.unsynced.front();
+        std::shared_ptr<File> file = oldest.use();
+        if (file.use_count() > 2) continue;
+        const std::shared_ptr<KeptFile::Shedding> shedding(
+            new KeptFile::Shedding{Event(runtime), &oldest});
+        oldest.shedding_ = shedding;
+        const auto synced = co_await file->sync();
+        file.reset();
+        shedding->done.notify_all();
+        if (KeptFile* const kept = shedding->file) {
+            kept->shedding_.reset();
+            if (!synced) kept->has_failed_sync_ = true;
+            if (!kept->has_failed_sync_ && !shedding->is_outdated) kept->note_synced();
+        }
+        if (!synced) co_return std::unexpected(synced.error());
+        files.close_idle(keep);
+    }
+    if (files.open < open_before) co_return Status();
+    // The swap that has pinned them may be what waits. Readers then wait for the new segment.
+    files.pinned.for_each([](KeptFile& kept) {
+        if (kept.file_.use_count() == 1) kept.release();
+    });
+    co_return Status();
 }
 
 }  // namespace ottla::storage

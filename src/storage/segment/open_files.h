@@ -7,8 +7,8 @@
 // then, later ones may learn nothing), one that somebody holds by a copy of the pointer (an operation
 // under way), a pinned one (its name is gone, nothing could open it again). Hence the bound can be
 // passed by what is in use; that it is not passed by dirty files is up to the flusher, which asks
-// for a checkpoint when `is_crowded` and makes no more of them dirty when `is_full`. Belongs to one
-// shard.
+// for a checkpoint when `is_crowded` and makes no more of them dirty when `is_full`. When the process
+// is short of descriptors, `shed` closes files early. Belongs to one shard.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 #include <memory>
 
 #include "ottla/file.h"
-#include "ottla/op.h"
+#include "ottla/sync.h"
 
 namespace ottla::storage {
 
@@ -33,19 +33,25 @@ public:
     /// A sync would give back many.
     [[nodiscard]] bool is_crowded() const { return files_->dirty * 2 >= files_->most; }
     [[nodiscard]] bool is_full() const { return files_->dirty >= files_->most; }
+    void close_idle() { files_->close_idle(0); }
+    /// Closes some files that are not in use: clean ones, else dirty ones after a sync, else pinned ones.
+    /// It needs no descriptor and no lane, since their holders may be waiting for it. Fails if a sync does.
+    Task<Status> shed(Runtime& runtime);
 
 private:
     friend class KeptFile;
     /// Shared with the kept files: whoever still reads one may outlive its directory.
     struct Files {
         explicit Files(size_t limit) : most(limit) {}
-        void close_idle();
+        void close_idle(size_t keep);
 
         const size_t most;
         size_t open = 0;
         size_t dirty = 0;
         /// Clean ones, the longest unused first.
         LinkList<KeptFile> idle;
+        LinkList<KeptFile> unsynced;
+        LinkList<KeptFile> pinned;
     };
 
     std::shared_ptr<Files> files_;
@@ -56,13 +62,17 @@ class KeptFile : public Link {
 public:
     /// Null: it stays open until `release`.
     explicit KeptFile(OpenFiles* among) : among_(among == nullptr ? nullptr : among->files_) {}
-    ~KeptFile() { release(); }
+    ~KeptFile();
 
     /// Null while it is closed. Counts as a use.
     [[nodiscard]] std::shared_ptr<File> use();
     /// It was opened. Closes others.
     void keep(std::shared_ptr<File> file);
     [[nodiscard]] bool is_open() const { return file_ != nullptr; }
+
+    /// While OpenFiles::shed syncs it, nobody may use it: only one sync would learn of a failed write.
+    [[nodiscard]] Event* pending_sync() const { return shedding_ ? &shedding_->done : nullptr; }
+    [[nodiscard]] bool has_failed_sync() const { return has_failed_sync_; }
 
     void note_dirty();
     void note_synced();
@@ -76,18 +86,27 @@ public:
     [[nodiscard]] bool is_swept() const { return in_sweep_ && dirty_; }
     void note_swept();
 
-    /// From here on it is closed by `release` only.
+    /// From here on it is closed only by `release`, or in a shortage.
     void pin();
     /// Lets go, dirty or not: nobody needs its bytes any more.
     void release();
 
 private:
+    friend class OpenFiles;
     friend struct OpenFiles::Files;
+    struct Shedding {
+        Event done;
+        /// Null once it is destroyed.
+        KeptFile* file = nullptr;
+        bool is_outdated = false;
+    };
     /// To the end of the idle ones if it is one of them.
     void update_place();
 
     const std::shared_ptr<OpenFiles::Files> among_;
     std::shared_ptr<File> file_;
+    std::shared_ptr<Shedding> shedding_;
+    bool has_failed_sync_ = false;
     bool dirty_ = false;
     bool in_sweep_ = false;
     bool dirty_since_ = false;

@@ -45,7 +45,9 @@ Status ProducerState::load_image(const Buffer& bytes) {
     CompactReader in(bytes);
     for (size_t left = in.count(); left > 0 && in.is_good(); --left) {
         const ProducerId id{in.number(0, kMost)};
-        Producer producer;
+        const auto [place, is_new] = producers_.try_emplace(id);
+        if (!is_new) in.fail();
+        Producer& producer = place->second;
         producer.epoch = in.of<ProducerEpoch>();
         producer.coordinator_epoch = static_cast<int32_t>(in.number(-1, kMostDelta));
         producer.last_timestamp = in.of<WallTime>();
@@ -63,13 +65,15 @@ Status ProducerState::load_image(const Buffer& bytes) {
             producer.transaction_start = open;
             open_transactions_.emplace(open, id);
         }
-        if (in.is_good() && !producers_.emplace(id, producer).second) in.fail();
     }
     for (size_t left = in.count(); left > 0 && in.is_good(); --left) {
         const Offset first{in.number(0, kMost)};
         unreplicated_[first] = Offset{in.number(0, kMost)};
     }
-    if (in.is_good() && in.at_end()) return {};
+    if (in.is_good() && in.at_end()) {
+        finish_loading();
+        return {};
+    }
     clear();
     return fail(ErrorCode::corrupt, "the stored producer state is invalid");
 }

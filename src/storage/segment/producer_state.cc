@@ -181,8 +181,95 @@ void ProducerState::refused(const ProducerBatch& batch) {
     refused_.push_back({batch.producer, batch.epoch, batch.first_sequence});
 }
 
-ProducerState::Producer& ProducerState::producer_at(ProducerId id, ProducerEpoch epoch) {
-    Producer& producer = producers_[id];
+ProducerState::ProducerState(const ProducerState& other)
+    : ProducerState(other.faults_, other.budget_) {
+    *this = other;
+}
+
+ProducerState::ProducerState(ProducerState&& other) noexcept
+    : ProducerState(other.faults_, other.budget_) {
+    *this = std::move(other);
+}
+
+ProducerState& ProducerState::operator=(const ProducerState& other) {
+    if (this == &other) return *this;
+    clear();
+    for (const auto& [id, producer] : other.producers_) {
+        Entry& own = producers_[id];
+        static_cast<Producer&>(own) = producer;
+        own.appended_at = producer.appended_at;
+    }
+    open_transactions_ = other.open_transactions_;
+    unreplicated_ = other.unreplicated_;
+    refused_ = other.refused_;
+    finish_loading();
+    return *this;
+}
+
+ProducerState& ProducerState::operator=(ProducerState&& other) noexcept {
+    producers_ = std::move(other.producers_);
+    by_age_.splice(other.by_age_);
+    open_transactions_ = std::move(other.open_transactions_);
+    unreplicated_ = std::move(other.unreplicated_);
+    refused_ = std::move(other.refused_);
+    other.clear();
+    update_charge();
+    if (budget_) budget_->enforce();
+    return *this;
+}
+
+size_t ProducerState::bytes_per_producer() {
+    constexpr size_t kTreeNodeAndHeapHeader = 48;
+    return sizeof(std::pair<const ProducerId, Entry>) + kTreeNodeAndHeapHeader;
+}
+
+void ProducerState::update_charge() {
+    if (!budget_) return;
+    budget_->update(*this, account_, size() * bytes_per_producer(),
+                    size() - open_transactions_.size());
+}
+
+void ProducerState::note_written(Entry& producer, const ProducerBatch& batch) {
+    producer.last_timestamp = batch.max_timestamp;
+    producer.appended_at = batch.appended_at;
+    producer.unlink();
+    if (!producer.transaction_start) by_age_.push_back(producer);
+    update_charge();
+    if (budget_) budget_->enforce();
+}
+
+void ProducerState::finish_loading() {
+    std::vector<std::pair<Offset, Entry*>> order;
+    for (auto& [id, producer] : producers_) {
+        producer.id = id;
+        if (producer.transaction_start) continue;
+        // Without batches it has none that it could retry.
+        const Window& window = producer.window;
+        order.emplace_back(window.empty() ? kNoOffset : window.newest().last_offset, &producer);
+    }
+    std::ranges::sort(order, {}, [](const auto& one) { return std::pair(one.first, one.second->id); });
+    for (const auto& [offset, producer] : order) by_age_.push_back(*producer);
+    update_charge();
+    if (budget_) budget_->enforce();
+}
+
+void ProducerState::drop_oldest() {
+    const ProducerId oldest = by_age_.front().id;
+    producers_.erase(oldest);
+    update_charge();
+    budget_->count_dropped();
+}
+
+void ProducerState::drop_idle_before(WallTime oldest) {
+    while (account_.droppable > ProducerBudget::kMinProducers && budget_->is_nearly_full() &&
+           by_age_.front().appended_at < oldest) {
+        drop_oldest();
+    }
+}
+
+ProducerState::Entry& ProducerState::producer_at(ProducerId id, ProducerEpoch epoch) {
+    Entry& producer = producers_[id];
+    producer.id = id;
     if (producer.epoch < epoch) {
         producer.epoch = epoch;
         producer.window.clear();
@@ -193,23 +280,23 @@ ProducerState::Producer& ProducerState::producer_at(ProducerId id, ProducerEpoch
 void ProducerState::appended(const ProducerBatch& batch) {
     if (batch.producer == kNoProducer) return;
     std::erase_if(refused_, [&](const Refused& one) { return one.producer == batch.producer; });
-    Producer& producer = producer_at(batch.producer, batch.epoch);
+    Entry& producer = producer_at(batch.producer, batch.epoch);
     producer.window.push(
         {.last_sequence = batch.last_sequence,
-         .last_offset = batch.last_offset,
          .offset_delta = static_cast<int32_t>(batch.last_offset - batch.first_offset),
+         .last_offset = batch.last_offset,
          .timestamp = batch.max_timestamp});
-    producer.last_timestamp = batch.max_timestamp;
     if (batch.transactional && !producer.transaction_start) {
         producer.transaction_start = batch.first_offset;
         open_transactions_.emplace(batch.first_offset, batch.producer);
     }
+    note_written(producer, batch);
 }
 
 CompletedTransaction ProducerState::marker_appended(const ProducerBatch& batch,
                                                     bool aborted,
                                                     int32_t coordinator_epoch) {
-    Producer& producer = producer_at(batch.producer, batch.epoch);
+    Entry& producer = producer_at(batch.producer, batch.epoch);
     CompletedTransaction done{.producer = batch.producer,
                               .first = producer.transaction_start.value_or(kNoOffset),
                               .last = batch.last_offset,
@@ -217,7 +304,7 @@ CompletedTransaction ProducerState::marker_appended(const ProducerBatch& batch,
     if (done.first != kNoOffset) unreplicated_[done.first] = done.last;
     end_transaction(batch.producer, producer);
     producer.coordinator_epoch = coordinator_epoch;
-    producer.last_timestamp = batch.max_timestamp;
+    note_written(producer, batch);
     return done;
 }
 
@@ -232,23 +319,31 @@ void ProducerState::remember_older(const ProducerBatch& batch) {
     if (found == producers_.end() || found->second.epoch != batch.epoch || batch.control) return;
     found->second.window.insert_older(
         {.last_sequence = batch.last_sequence,
-         .last_offset = batch.last_offset,
          .offset_delta = static_cast<int32_t>(batch.last_offset - batch.first_offset),
+         .last_offset = batch.last_offset,
          .timestamp = batch.max_timestamp});
 }
 
-void ProducerState::expire_before(WallTime oldest) {
-    std::erase_if(producers_, [oldest](const auto& entry) {
-        return !entry.second.transaction_start && entry.second.last_timestamp < oldest;
-    });
+void ProducerState::expire_before(WallTime oldest, WallTime now) {
+    for (auto at = producers_.begin(); at != producers_.end();) {
+        Entry& producer = at->second;
+        if (producer.appended_at == kNoTimestamp) {
+            producer.appended_at = std::min(producer.last_timestamp, now);
+        }
+        const bool expires = !producer.transaction_start && producer.appended_at < oldest;
+        at = expires ? producers_.erase(at) : std::next(at);
+    }
+    update_charge();
 }
 
 void ProducerState::forget_below(Offset start) {
     for (auto& [id, producer] : producers_) producer.window.clear();
     while (!open_transactions_.empty() && open_transactions_.begin()->first < start) {
-        producers_.at(open_transactions_.begin()->second).transaction_start.reset();
-        open_transactions_.erase(open_transactions_.begin());
+        Entry& producer = producers_.at(open_transactions_.begin()->second);
+        end_transaction(producer.id, producer);
+        by_age_.push_back(producer);
     }
+    update_charge();
 }
 
 void ProducerState::clear() {
@@ -256,6 +351,7 @@ void ProducerState::clear() {
     open_transactions_.clear();
     unreplicated_.clear();
     refused_.clear();
+    update_charge();
 }
 
 std::optional<Offset> ProducerState::first_open_transaction() const {
@@ -386,8 +482,8 @@ Status ProducerState::load_snapshot(std::span<const std::byte> bytes) {
         producer.coordinator_epoch = load_be<int32_t>(entry + 34);
         if (last_offset >= Offset{0}) {
             producer.window.push({.last_sequence = load_be<int32_t>(entry + 10),
-                                  .last_offset = last_offset,
                                   .offset_delta = load_be<int32_t>(entry + 22),
+                                  .last_offset = last_offset,
                                   .timestamp = producer.last_timestamp});
         }
         const Offset transaction{load_be<int64_t>(entry + 38)};
@@ -396,6 +492,7 @@ Status ProducerState::load_snapshot(std::span<const std::byte> bytes) {
             found.open_transactions_.emplace(transaction, id);
         }
     }
+    found.finish_loading();
     *this = std::move(found);
     return {};
 }

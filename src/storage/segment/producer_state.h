@@ -20,6 +20,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -27,10 +28,12 @@
 #include <vector>
 
 #include "ottla/buffer.h"
+#include "ottla/op.h"
 #include "ottla/result.h"
 #include "ottla/test_faults.h"
 #include "ottla/types.h"
 #include "records/control.h"
+#include "storage/segment/producer_budget.h"
 
 namespace ottla::storage {
 
@@ -45,6 +48,8 @@ struct ProducerBatch {
     WallTime max_timestamp = kNoTimestamp;
     bool transactional = false;
     bool control = false;
+    /// By this broker's clock. Unknown for a batch that is read back from the log.
+    WallTime appended_at = kNoTimestamp;
 };
 
 /// A batch that is stored already: what a retry is answered with (trap 34).
@@ -74,7 +79,14 @@ struct ProducerFacts {
 
 class ProducerState {
 public:
-    explicit ProducerState(TestFaults faults = {}) : faults_(faults) {}
+    /// Without a budget it is unbounded. Assignment replaces the producers and keeps the budget.
+    explicit ProducerState(TestFaults faults = {}, std::shared_ptr<ProducerBudget> budget = nullptr)
+        : faults_(faults), budget_(std::move(budget)) {}
+    ProducerState(const ProducerState& other);
+    ProducerState(ProducerState&& other) noexcept;
+    ProducerState& operator=(const ProducerState& other);
+    ProducerState& operator=(ProducerState&& other) noexcept;
+    ~ProducerState() { clear(); }
 
     /// May a client append this batch? Nothing: append. A DuplicateBatch: answer with that, append
     /// nothing. Errors: out_of_order_sequence_number, invalid_producer_epoch (traps 34, 35).
@@ -103,8 +115,13 @@ public:
     void remember_older(const ProducerBatch& batch);
 
     /// Forgets producers silent since before `oldest` (producer.id.expiration.ms), unless a
-    /// transaction of theirs is open.
-    void expire_before(WallTime oldest);
+    /// transaction of theirs is open. Silence counts from the last append here, or if that is not known,
+    /// from the last timestamp but no later than the first `now`.
+    void expire_before(WallTime oldest, WallTime now = WallTime{INT64_MAX});
+    /// While the budget is nearly full, drops producers that are silent since before `oldest`.
+    void drop_idle_before(WallTime oldest);
+    /// What one producer is charged.
+    [[nodiscard]] static size_t bytes_per_producer();
     void clear();
     /// What is known is older than the log's `start`, and what lay between will not be read. Forgets the open
     /// transactions, whose markers may have been there, and the sequences, which others may have followed.
@@ -150,10 +167,12 @@ public:
     bool operator==(const ProducerState& other) const { return producers_ == other.producers_; }
 
 private:
+    friend class ProducerBudget;
+
     struct StoredBatch {
         int32_t last_sequence = -1;
-        Offset last_offset{};
         int32_t offset_delta = 0;
+        Offset last_offset{};
         WallTime timestamp = kNoTimestamp;
         bool operator==(const StoredBatch&) const = default;
         [[nodiscard]] Offset first_offset() const { return last_offset - offset_delta; }
@@ -179,11 +198,16 @@ private:
     };
     struct Producer {
         ProducerEpoch epoch = kNoProducerEpoch;
-        Window window;
         int32_t coordinator_epoch = -1;
+        Window window;
         WallTime last_timestamp = kNoTimestamp;
         std::optional<Offset> transaction_start;
         bool operator==(const Producer&) const = default;
+    };
+    /// In `by_age_` unless its transaction is open.
+    struct Entry : Link, Producer {
+        ProducerId id = kNoProducer;
+        WallTime appended_at = kNoTimestamp;
     };
 
     /// The next one that is to come; never written to a file, since a restart ends every connection and
@@ -199,11 +223,20 @@ private:
     [[nodiscard]] Result<std::optional<DuplicateBatch>> check_first(
         const ProducerBatch& batch) const;
     [[nodiscard]] static ProducerFacts facts_of(ProducerId id, const Producer& producer);
-    Producer& producer_at(ProducerId id, ProducerEpoch epoch);
+    Entry& producer_at(ProducerId id, ProducerEpoch epoch);
+    /// The producer has written `batch`. Others may be dropped for it.
+    void note_written(Entry& producer, const ProducerBatch& batch);
+    /// After `producers_` was filled: orders them by their last batches, and charges them.
+    void finish_loading();
+    void update_charge();
+    void drop_oldest();
     void end_transaction(ProducerId id, Producer& producer);
 
     TestFaults faults_;
-    std::map<ProducerId, Producer> producers_;
+    std::shared_ptr<ProducerBudget> budget_;
+    ProducerBudget::Account account_;
+    std::map<ProducerId, Entry> producers_;
+    LinkList<Entry> by_age_;
     std::set<std::pair<Offset, ProducerId>> open_transactions_;
     /// Ended, but the marker is not below the high watermark: first offset, marker.
     std::map<Offset, Offset> unreplicated_;

@@ -107,6 +107,10 @@ void Segment::note_append(const BatchView& batch) {
 void Segment::note_found(const BatchView& batch, uint64_t position) {
     CHECK(position >= size_, "batches are found in order");
     size_ = position;
+    if (position > INT32_MAX || batch.last_offset() >= reach()) {
+        size_ += batch.size();  // No index entry can name it.
+        return;
+    }
     note_append(batch);
 }
 
@@ -170,6 +174,8 @@ void Segment::reset_notes() {
 }
 
 Task<Result<std::shared_ptr<File>>> Segment::file(bool create) {
+    while (Event* const synced = file_.pending_sync()) co_await synced->wait();
+    if (file_.has_failed_sync()) co_return fail(ErrorCode::io_error, "failed to sync " + log_path());
     if (file_.is_open()) co_return file_.use();
     if (gone_) co_return fail(ErrorCode::not_found, log_path());
     OpenOptions options;
@@ -184,7 +190,10 @@ Task<Result<std::shared_ptr<File>>> Segment::file(bool create) {
         file_.note_dirty();
     }
     // Somebody may have been quicker; also before a swap took the name and holds the file open.
-    if (file_.is_open()) co_return file_.use();
+    if (file_.is_open()) {
+        if (opened) opened->reset();
+        co_return co_await file(create);
+    }
     if (!opened) co_return std::unexpected(opened.error());
     // Another segment may have taken over the name meanwhile.
     if (gone_) co_return fail(ErrorCode::not_found, log_path());
@@ -234,17 +243,18 @@ Task<Status> Segment::reserve_ahead(std::shared_ptr<File> direct, uint64_t from,
     file_.note_dirty();
     const auto done = co_await direct->allocate(from, to - from);
     if (done && cuts == index_cuts_) reserved_ = to;
-    if (!done && done.error().code == ErrorCode::io_error) co_return std::unexpected(done.error());
+    if (!done && done.error().code != ErrorCode::no_space) co_return std::unexpected(done.error());
     co_return Status();
 }
 
-Task<Status> Segment::truncate_file(uint64_t size) {
+Task<Status> Segment::truncate_file(uint64_t size, bool was_served) {
     CO_TRY(const std::shared_ptr<File> target, co_await file(true));
     file_.note_dirty();
     // An earlier process has trimmed it, but its sync may have failed: the same size again would not be written.
     const bool looks_trimmed = has_tail_ && reserved_ == 0 && target->opened_size() == size;
     if (looks_trimmed) CO_TRY_STATUS(co_await resize_anew(*target, size));
-    const auto done = co_await target->truncate(size);
+    auto truncating = was_served ? target->truncate_mapped(size) : target->truncate(size);
+    const auto done = co_await truncating;
     file_.note_dirty();
     if (!done) co_return std::unexpected(done.error());
     reserved_ = 0;

@@ -144,12 +144,14 @@ public:
                                 Chain bytes,
                                 bool syncs);
     /// Reserves [from, to) through `direct`; the file is allocated up to `from`. A full disk is no error.
+    /// invalid_argument: the file system cannot reserve.
     Task<Status> reserve_ahead(std::shared_ptr<File> direct, uint64_t from, uint64_t to);
     [[nodiscard]] uint64_t reserved_end() const { return reserved_; }
     /// Gives back the room behind its batches, which are all in the file.
     Task<Status> trim();
     [[nodiscard]] bool has_tail() const { return has_tail_; }
-    Task<Status> truncate_file(uint64_t size);
+    /// `was_served`: consumers may have fetched what is cut (File::truncate_mapped).
+    Task<Status> truncate_file(uint64_t size, bool was_served = false);
     /// Room for `bytes` in a file that has none yet; none of it where the disk has not that much to give.
     Task<Status> reserve(uint64_t bytes);
     /// Is the next batch's place, of `bytes`, on the disk already?

@@ -429,14 +429,13 @@ Task<Status> LogCleaner::swap_in(Cleaning& cleaning,
     LogParts& log = cleaning.log;
     // Their readers need them still when other files have the names.
     std::vector<IndexPin> pins;
-    // An error is harmless here. In the middle of the swap it would take the directory offline.
-    std::vector<std::shared_ptr<File>> files;
     for (size_t i = group.first; i < group.last; ++i) {
         CO_TRY(IndexPin pin, co_await log.indexes.ensure(cleaning.held[i]));
         pins.push_back(std::move(pin));
         if (!log.segments.holds(*cleaning.held[i])) co_return std::unexpected(given_up(log));
-        CO_TRY(std::shared_ptr<File> file, co_await cleaning.held[i]->file(false));
-        files.push_back(std::move(file));
+        // An error is harmless here. In the middle of the swap it would take the directory offline.
+        // The file is not held, because opening the next one may have to wait for its descriptor.
+        CO_TRY_STATUS(co_await cleaning.held[i]->file(false));
     }
     CO_TRY_STATUS(co_await log.shape.take(1));
     Status done = co_await log.lane.take();

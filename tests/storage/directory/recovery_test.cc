@@ -485,6 +485,7 @@ TEST(Log, ATruncationThatTheLogStartOvertakesCutsNothing) {
         append_durably(bench, bench.create("t"), {"one", "two", "three"});
         bench.clean_stop();
         // Where the batch lies has to be read.
+        bench.bench.disk().faults.cache_miss = 1'000'000;
         bench.start();
         Log& log = *bench.find("t");
         bench.ports().runtime.spawn(truncate_log(log, Offset{1}));
