@@ -4,6 +4,7 @@
 #include "ottla/check.h"
 #include "ottla/receive_window.h"
 #include "server/client_quotas.h"
+#include "server/held_memory.h"
 
 #include <fmt/format.h>
 
@@ -18,8 +19,6 @@ namespace {
 constexpr size_t kWriteBytes = 1024UZ * 1024;
 /// Answers that one connection may hold while the shard has no memory left for slow clients.
 constexpr size_t kLeastQueued = 64UZ * 1024;
-/// A slice smaller than this part of its block is copied when it has to wait.
-constexpr size_t kPinned = 8;
 /// Enough for ApiVersions, SASL and the first request of the authenticated user.
 constexpr uint64_t kOpeningRequests = 8;
 
@@ -42,16 +41,6 @@ size_t bytes_of(std::span<const Buffer> frames) {
 bool waits_for_other_clients(const Request& request) {
     const auto key = static_cast<protocol::ApiKey>(request.header.request_api_key);
     return key == protocol::ApiKey::join_group || key == protocol::ApiKey::sync_group;
-}
-
-/// Small slices do not hold large blocks (journal chunks) any more.
-Chain compacted(const Chain& chain) {
-    Chain compact;
-    for (const Buffer& piece : chain.pieces()) {
-        const bool pins = piece.size() * kPinned < piece.block()->capacity();
-        compact.append(pins ? Buffer::copy_of(piece.span()) : piece);
-    }
-    return compact;
 }
 
 }  // namespace
@@ -457,11 +446,15 @@ void Connection::put(uint64_t sequence, Answer answer) {
     CHECK(place < answers_.size() && !answers_[place].done, "each request is answered once");
     Slot& slot = answers_[place];
     const bool must_wait = writing_ || sequence != first_sequence_;
-    if (must_wait) answer.frame = compacted(answer.frame);
-    unsent_.hold(unsent_.bytes() + answer.frame.size());
+    // A copy is avoided only while memory is plentiful.
+    const broker::ClientBytes& memory = unsent_.memory();
+    const size_t spare = memory.limit() / 2 - std::min(memory.limit() / 2, memory.held());
+    const size_t held = limit_held_memory(answer.frame, must_wait ? 0 : spare);
+    const size_t unused_bytes = held - answer.frame.size();
+    unsent_.hold(unsent_.bytes() + held);
     if (answer.pause > Duration()) services_.limit_log.reached(Limit::client_quota);
     paused_until_ = std::max(paused_until_, services_.runtime.now() + answer.pause);
-    slot = {std::move(answer), true};
+    slot = {std::move(answer), true, unused_bytes};
     changed_.notify_all();
     if (answers_.front().done) writable_.notify_all();
 }
@@ -487,7 +480,8 @@ Task<> Connection::write_loop() {
 /// Everything that is complete from the front on, together. False: the connection ends here.
 Task<bool> Connection::write_ready() {
     bool last = false;
-    Chain together = take_ready(last);
+    size_t unused_bytes = 0;
+    Chain together = take_ready(last, unused_bytes);
     if (!together.empty()) {
         writing_ = true;
         unsent_.wait_for_client(true);
@@ -496,15 +490,17 @@ Task<bool> Connection::write_ready() {
         unsent_.wait_for_client(false);
         writing_ = false;
         if (!written) co_return false;
+        unsent_.hold(unsent_.bytes() - unused_bytes);
     }
     changed_.notify_all();
     co_return !last;
 }
 
-Chain Connection::take_ready(bool& last) {
+Chain Connection::take_ready(bool& last, size_t& unused_bytes) {
     Chain together;
     while (!last && !answers_.empty() && answers_.front().done && together.size() < kWriteBytes) {
         Answer answer = std::move(answers_.front().answer);
+        unused_bytes += answers_.front().unused_bytes;
         answers_.pop_front();
         ++first_sequence_;
         last = answer.close;

@@ -122,6 +122,8 @@ private:
     struct Slot {
         Answer answer;
         bool done = false;
+        /// What its blocks hold beyond its bytes; charged until it is sent.
+        size_t unused_bytes = 0;
     };
 
     /// Request memory that was taken from a pool.
@@ -167,7 +169,7 @@ private:
     Task<bool> write_ready();
     Task<Status> write(Chain together);
     Task<Status> write_part(Chain part);
-    Chain take_ready(bool& last);
+    Chain take_ready(bool& last, size_t& unused_bytes);
     void evict(const std::string& why) override;
     void say_closing(const std::string& why);
     [[nodiscard]] bool may_start(Next next) const;

@@ -35,16 +35,26 @@ Task<bool> FetchPlanner::read_within_memory(FetchSet& set) {
         const bool has_read = co_await read_small(set);
         if (has_read) co_return true;
     }
-    auto reserving = memory_.reserve(wanted, options_.memory_deadline, &cancellation_.is_set,
-                                     &cancellation_.event);
-    const auto reservation = co_await std::move(reserving);
-    if (!reservation || cancellation_.is_set) co_return false;
-    const size_t kept = std::min(set.progress().found_bytes, limits.max_bytes);
-    enough_bytes_ = std::min(limits.min_bytes, kept + reservation->bytes());
-    const size_t max_bytes =
-        reservation->bytes() >= wanted ? limits.max_bytes - kept : reservation->bytes();
-    co_await set.read(max_bytes, /*may_exceed=*/true);
-    co_return true;
+    // A first batch comes whatever its size. If that is more than there is memory for, the fetch
+    // waits for so much, and reads again.
+    size_t needed = 0;
+    while (true) {
+        auto reserving = memory_.reserve(wanted, options_.memory_deadline, &cancellation_.is_set,
+                                         &cancellation_.event, needed);
+        const auto reservation = co_await std::move(reserving);
+        if (!reservation || cancellation_.is_set) co_return false;
+        const size_t reserved = reservation->bytes();
+        const size_t kept = std::min(set.progress().found_bytes, limits.max_bytes);
+        enough_bytes_ = std::min(limits.min_bytes, kept + reserved);
+        const size_t left = limits.max_bytes - kept;
+        set.set_reserved(reserved);
+        const size_t max_bytes = reserved >= wanted ? left : std::min(left, reserved);
+        co_await set.read(max_bytes, /*may_exceed=*/true);
+        const size_t found = set.progress().found_bytes;
+        const bool fits = found <= reserved || memory_.allows_excess(found - reserved);
+        if (fits || needed != 0 || !set.discard()) co_return true;
+        needed = found;
+    }
 }
 
 Task<bool> FetchPlanner::read_small(FetchSet& set) {
@@ -52,7 +62,9 @@ Task<bool> FetchPlanner::read_small(FetchSet& set) {
     if (!reservation) co_return false;
     limit_log_.reached(Limit::response_memory, memory_.limit());
     enough_bytes_ = std::min(options_.limits.min_bytes, reservation->bytes());
-    co_await set.read(reservation->bytes(), /*may_exceed=*/false);
+    set.set_reserved(reservation->bytes());
+    co_await set.read(std::min(options_.limits.max_bytes, reservation->bytes()),
+                      /*may_exceed=*/false);
     const FetchProgress progress = set.progress();
     co_return progress.found_bytes != 0 || !progress.has_backlog;
 }

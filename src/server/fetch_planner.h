@@ -50,8 +50,12 @@ class FetchSet {
 public:
     /// False if only parking can find something.
     [[nodiscard]] virtual bool needs_read() const = 0;
-    /// The most that the next read can add to a response of at most `max_bytes`.
+    /// The most memory that the next read can take for a response of at most `max_bytes`.
     [[nodiscard]] virtual size_t wanted_bytes(size_t max_bytes) const = 0;
+    /// Before `read`: the memory that is reserved for it.
+    virtual void set_reserved(size_t /*bytes*/) {}
+    /// Drops the records, so that the next read finds them again. False if the set cannot do that.
+    virtual bool discard() { return false; }
     /// Adds at most `max_bytes`. With `may_exceed`, the first batch of the response comes whatever its size.
     virtual Task<> read(size_t max_bytes, bool may_exceed) = 0;
     [[nodiscard]] virtual FetchProgress progress() const = 0;

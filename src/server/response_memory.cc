@@ -15,7 +15,9 @@ constexpr size_t kSharesWhenCrowded = 16;
 /// Small reads pass the queue only while fewer reads than this are in progress.
 constexpr size_t kMaxReads = 64;
 
-size_t smallest_for(size_t wanted) { return std::clamp<size_t>(wanted, 1, kMinReservation); }
+size_t smallest_for(size_t wanted, size_t at_least) {
+    return std::max(std::clamp<size_t>(wanted, 1, kMinReservation), at_least);
+}
 
 }  // namespace
 
@@ -39,14 +41,18 @@ void ResponseMemory::released() {
     if (!waiters_.empty()) waiters_.front().changed.notify_all();
 }
 
-bool ResponseMemory::has_capacity(size_t wanted) const {
-    const bool others_will_release = reservations_ != 0 || waits_for_any_client();
-    return free() >= smallest_for(wanted) || !others_will_release;
+bool ResponseMemory::can_reserve(size_t wanted, size_t at_least) const {
+    return waiters_.empty() && has_capacity(smallest_for(wanted, at_least));
 }
 
-ResponseMemory::Reservation ResponseMemory::share_of(size_t wanted) {
+bool ResponseMemory::has_capacity(size_t smallest) const {
+    const bool others_will_release = reservations_ != 0 || waits_for_any_client();
+    return free() >= smallest || !others_will_release;
+}
+
+ResponseMemory::Reservation ResponseMemory::share_of(size_t wanted, size_t smallest) {
     const size_t share = free() / (free() * 2 > limit() ? kShares : kSharesWhenCrowded);
-    return {*this, std::max(smallest_for(wanted), std::min(share, wanted))};
+    return {*this, std::max(smallest, std::min(share, wanted))};
 }
 
 std::optional<ResponseMemory::Reservation> ResponseMemory::try_reserve_small() {
@@ -54,15 +60,14 @@ std::optional<ResponseMemory::Reservation> ResponseMemory::try_reserve_small() {
     return Reservation(*this, kSmallRead);
 }
 
-Task<std::optional<ResponseMemory::Reservation>> ResponseMemory::reserve(size_t wanted,
-                                                                         Instant deadline,
-                                                                         const bool* gives_up,
-                                                                         Event* interrupt) {
-    if (can_reserve(wanted)) co_return share_of(wanted);
+Task<std::optional<ResponseMemory::Reservation>> ResponseMemory::reserve(
+    size_t wanted, Instant deadline, const bool* gives_up, Event* interrupt, size_t at_least) {
+    const size_t smallest = smallest_for(wanted, at_least);
+    if (can_reserve(wanted, at_least)) co_return share_of(wanted, smallest);
     limits_.reached(Limit::response_memory, limit());
     Waiter self(runtime());
     waiters_.push_back(self);
-    const auto is_served = [&] { return &waiters_.front() == &self && has_capacity(wanted); };
+    const auto is_served = [&] { return &waiters_.front() == &self && has_capacity(smallest); };
     while (!is_served()) {
         // An eviction may be that of this waiter's own connection.
         const Instant next_eviction = evict_stalled();
@@ -76,7 +81,7 @@ Task<std::optional<ResponseMemory::Reservation>> ResponseMemory::reserve(size_t 
     self.unlink();
     released();
     if (!reserves) co_return std::nullopt;
-    co_return share_of(wanted);
+    co_return share_of(wanted, smallest);
 }
 
 }  // namespace ottla::broker

@@ -34,18 +34,21 @@ public:
     ResponseMemory(Runtime& runtime, size_t limit, Duration timeout, LimitLog& limits);
 
     /// `reserve` would not wait.
-    [[nodiscard]] bool can_reserve(size_t wanted) const {
-        return waiters_.empty() && has_capacity(wanted);
+    [[nodiscard]] bool can_reserve(size_t wanted, size_t at_least = 0) const;
+    /// Whether the holder of a reservation may keep `bytes` more than that.
+    [[nodiscard]] bool allows_excess(size_t bytes) const {
+        return bytes <= free() || (reservations_ == 1 && !waits_for_any_client());
     }
     /// kSmallRead bytes beyond the limit, which a socket buffer takes at once. A consumer that keeps up
     /// needs no more, so it does not wait for stalled ones. The read must not exceed it for a first batch.
     std::optional<Reservation> try_reserve_small();
-    /// At least one byte and at most `wanted`. Nothing if `deadline` passes before there is room, or if
+    /// At most `wanted`, but one byte or `at_least`. Nothing if `deadline` passes before there is room, or if
     /// `*gives_up` is true after `interrupt` was notified.
     Task<std::optional<Reservation>> reserve(size_t wanted,
                                              Instant deadline,
                                              const bool* gives_up,
-                                             Event* interrupt);
+                                             Event* interrupt,
+                                             size_t at_least = 0);
 
 private:
     struct Waiter : Link {
@@ -55,8 +58,8 @@ private:
 
     void released() override;
     [[nodiscard]] size_t free() const { return is_full() ? 0 : limit() - held(); }
-    [[nodiscard]] bool has_capacity(size_t wanted) const;
-    Reservation share_of(size_t wanted);
+    [[nodiscard]] bool has_capacity(size_t smallest) const;
+    Reservation share_of(size_t wanted, size_t smallest);
 
     LimitLog& limits_;
     size_t reservations_ = 0;

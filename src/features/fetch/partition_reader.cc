@@ -10,6 +10,9 @@ namespace ottla::broker {
 
 namespace {
 
+/// A response counts as full once so many batches did not fit. Each attempt may be a read from the disk.
+constexpr size_t kMaxMisfits = 2;
+
 replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& position) {
     return {.from = position.from,
             .max_bytes = position.max_bytes,
@@ -49,6 +52,7 @@ Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
     std::vector<replication::FetchAnswer> results;
     results.reserve(wanted.size());
     size_t total = 0;
+    size_t misfits = 0;
     const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
     for (const auto& [key, position] : wanted) {
         replication::Partition* partition = partitions_.find(key);
@@ -57,10 +61,13 @@ Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
             results.push_back({.error = partitions_.why_missing(key).code});
             continue;
         }
-        auto reading = read_one(*partition, caller, position,
-                                max_bytes - std::min(total, max_bytes), total == 0 && may_exceed);
+        const size_t left = misfits == kMaxMisfits ? 0 : max_bytes - std::min(total, max_bytes);
+        auto reading = read_one(*partition, caller, position, left, total == 0 && may_exceed);
         replication::FetchAnswer result = co_await std::move(reading);
         total += result.records.size();
+        if (left != 0 && left < position.max_bytes && result.has_more && result.records.empty()) {
+            ++misfits;
+        }
         results.push_back(std::move(result));
     }
     co_return results;

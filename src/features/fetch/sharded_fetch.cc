@@ -2,8 +2,19 @@
 #include "features/fetch/sharded_fetch.h"
 
 #include <algorithm>
+#include <numeric>
+#include <span>
+
+#include "server/response_memory.h"
 
 namespace ottla::server {
+
+namespace {
+
+/// About the default of message.max.bytes.
+constexpr size_t kUsualMaxBatchBytes = 1024UZ * 1024;
+
+}  // namespace
 
 ShardedFetch::ShardedFetch(const Context& context,
                            broker::PartitionReader& reader,
@@ -20,15 +31,59 @@ ShardedFetch::ShardedFetch(const Context& context,
           "only a fetch without errors waits");
 }
 
-size_t ShardedFetch::wanted_bytes(size_t max_bytes) const {
-    size_t bytes = 0;
+std::vector<size_t> ShardedFetch::wanted_by_shard(size_t max_bytes) const {
+    std::vector<size_t> wanted(reader_.router().count());
     for (const Item& item : items_) {
-        if (item.is_readable) bytes += item.partition.position.max_bytes;
+        if (!item.is_readable || item.is_current) continue;
+        size_t& bytes = wanted[owner_of(item).value()];
+        bytes = std::max<size_t>(std::min(bytes + item.partition.position.max_bytes, max_bytes), 1);
     }
-    return std::min(bytes, max_bytes);
+    return wanted;
 }
 
-// Each shard keeps to the limit by itself. What they found together is held against it afterwards, in the
+size_t ShardedFetch::wanted_bytes(size_t max_bytes) const {
+    const std::vector<size_t> wanted = wanted_by_shard(max_bytes);
+    return std::max(std::reduce(wanted.begin(), wanted.end()), broker::ResponseMemory::kSmallRead);
+}
+
+bool ShardedFetch::discard() {
+    if (caller_.is_follower()) return false;  // Its read was charged to the replication quota.
+    for (Item& item : items_) {
+        if (!item.result.records.empty()) item.is_current = false;
+        item.result.records = Chain();
+    }
+    return true;
+}
+
+Task<> ShardedFetch::read_on_owners(ByOwner<broker::FetchPartition> wanted,
+                                    std::vector<size_t> max_bytes_by_shard,
+                                    bool may_exceed) {
+    auto work = [caller = caller_, limits = std::span(max_bytes_by_shard), may_exceed](
+                    broker::PartitionReader& there, std::vector<broker::FetchPartition> some) {
+        const size_t max_bytes = limits[there.runtime().shard().value()];
+        return there.read(caller, std::move(some), max_bytes, may_exceed);
+    };
+    auto reading = ask<replication::FetchAnswer>(context_, reader_, std::move(wanted), work);
+    auto results = co_await std::move(reading);
+    for (auto& [place, result] : results) items_[place.partition].result = std::move(result);
+}
+
+/// After a read in which no shard could exceed its limit: the first partition with records gets a batch.
+Task<> ShardedFetch::read_first_batch() {
+    const auto first = std::ranges::find_if(items_, [](const Item& item) {
+        return item.is_readable && !item.result.has_other_word() &&
+               item.partition.position.from < item.result.readable_end;
+    });
+    if (first == items_.end() || !first->result.records.empty()) co_return;
+    ByOwner<broker::FetchPartition> wanted;
+    wanted.add(owner_of(*first), first->partition,
+               {.partition = static_cast<size_t>(first - items_.begin())});
+    std::vector<size_t> limits(reader_.router().count(), 1);
+    co_await read_on_owners(std::move(wanted), std::move(limits), /*may_exceed=*/true);
+}
+
+// The shards read at the same time, so they divide the reserved memory.
+// What they found together is held against it afterwards, in the
 // order of the items: the first batch always goes, and later partitions wait for the next fetch.
 Task<> ShardedFetch::read(size_t max_bytes, bool may_exceed) {
     if (max_bytes < broker::ShardWatch::kMaxReportedBytes) reported_.clear();
@@ -42,13 +97,18 @@ Task<> ShardedFetch::read(size_t max_bytes, bool may_exceed) {
         if (item.is_readable && !item.is_current)
             wanted.add(owner_of(item), item.partition, {.partition = i});
     }
-    auto work = [caller = caller_, max_bytes, may_exceed](
-                    broker::PartitionReader& there, std::vector<broker::FetchPartition> some) {
-        return there.read(caller, std::move(some), max_bytes, may_exceed);
-    };
-    auto reading = ask<replication::FetchAnswer>(context_, reader_, std::move(wanted), work);
-    auto results = co_await std::move(reading);
-    for (auto& [place, result] : results) items_[place.partition].result = std::move(result);
+    std::vector<size_t> limits = wanted_by_shard(max_bytes);
+    const size_t together = std::reduce(limits.begin(), limits.end());
+    const size_t shards = limits.size() - static_cast<size_t>(std::ranges::count(limits, 0UZ));
+    for (size_t& limit : limits) {
+        const size_t share =
+            together > reserved_bytes_ ? limit * reserved_bytes_ / together : max_bytes;
+        limit = std::min(std::max(share, broker::ResponseMemory::kSmallRead), max_bytes);
+    }
+    const bool all_may_exceed =
+        shards <= 1 || caller_.is_follower() || reserved_bytes_ / shards >= kUsualMaxBatchBytes;
+    co_await read_on_owners(std::move(wanted), std::move(limits), may_exceed && all_may_exceed);
+    if (may_exceed && !all_may_exceed) co_await read_first_batch();
     size_t total = 0;
     for (Item& item : items_) {
         const size_t limit = std::min<size_t>(item.partition.position.max_bytes,

@@ -51,11 +51,19 @@ public:
     // FetchSet
     [[nodiscard]] bool needs_read() const override { return needs_read_; }
     [[nodiscard]] size_t wanted_bytes(size_t max_bytes) const override;
+    void set_reserved(size_t bytes) override { reserved_bytes_ = bytes; }
+    bool discard() override;
     Task<> read(size_t max_bytes, bool may_exceed) override;
     [[nodiscard]] broker::FetchProgress progress() const override;
     Task<bool> park(size_t missing_bytes, Instant deadline) override;
 
 private:
+    /// By shard: the most that it can find for the items that need a read.
+    [[nodiscard]] std::vector<size_t> wanted_by_shard(size_t max_bytes) const;
+    Task<> read_on_owners(ByOwner<broker::FetchPartition> wanted,
+                          std::vector<size_t> max_bytes_by_shard,
+                          bool may_exceed);
+    Task<> read_first_batch();
     /// Returns the number of first views.
     size_t take_reports(const ShardWatches& watches, bool reads_all);
     [[nodiscard]] bool has_more(const Item& item) const;
@@ -69,6 +77,7 @@ private:
     std::vector<Item> items_;
     /// Results that came with reports, by item, for the next read.
     std::vector<std::pair<size_t, replication::FetchAnswer>> reported_;
+    size_t reserved_bytes_ = SIZE_MAX;
     bool needs_read_;
     /// False until the results come from a look at the partitions, or from the reader's session.
     bool has_results_;
