@@ -73,7 +73,10 @@ Task<Status> IncarnationFiles::open(std::vector<std::string> directories, bool d
     const Result<std::string> boot_id = co_await read_boot_id(files_);
     boot_id_ = boot_id.value_or("");
     for (const std::string& directory : directories_) {
-        if (damaged) CO_TRY_STATUS(co_await remove(directory));
+        Status removed;
+        if (damaged) removed = co_await remove(directory);
+        // The first removal withdraws what the other files say, so their disks may fail.
+        if (!removed && found_.empty()) co_return removed;
         const auto bytes = co_await storage::read_file(files_, path_in(directory), kLargestFile);
         found_.push_back(bytes ? parse(bytes->text()) : Content{});
     }

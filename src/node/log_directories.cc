@@ -14,10 +14,14 @@ namespace ottla::node {
 
 namespace {
 
+std::vector<std::string> data_paths_of(const Settings& settings) {
+    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
+    return settings.list(old_name ? setting::kLogDir : setting::kLogDirs);
+}
+
 /// log.dirs, or log.dir, with the directory of the metadata log in front.
 std::vector<std::string> paths_of(const Settings& settings) {
-    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
-    std::vector<std::string> paths = settings.list(old_name ? setting::kLogDir : setting::kLogDirs);
+    std::vector<std::string> paths = data_paths_of(settings);
     if (const auto metadata = settings.find(setting::kMetadataLogDir);
         metadata && !metadata->empty()) {
         std::erase(paths, *metadata);
@@ -66,7 +70,45 @@ Task<Result<std::unique_ptr<LogDirectories>>> LogDirectories::open(
 
 Task<Status> LogDirectories::open_all(std::vector<std::string> paths,
                                       storage::StorageSettings storage) {
-    for (const std::string& path : paths) CO_TRY_STATUS(co_await open_one(path, storage));
+    for (const std::string& path : paths) {
+        const Status opened = co_await open_one(path, storage);
+        if (!opened) CO_TRY_STATUS(note_offline({.path = path}, opened.error()));
+    }
+    if (are_new()) co_return co_await check_offline_are_unused();
+    co_return Status();
+}
+
+Status LogDirectories::note_offline(storage::ServedDirectory directory, const Error& why) {
+    const bool is_of_disk = why.code == ErrorCode::io_error || why.code == ErrorCode::no_space;
+    const bool has_metadata = directory.path == paths_of(facts_.settings).front();
+    const bool is_last = offline_.size() + 1 >= data_paths_of(facts_.settings).size();
+    if (!is_of_disk || has_metadata || is_last) return std::unexpected(why);
+    directory.failure = why;
+    if (why.code == ErrorCode::no_space) {
+        directory.failure->detail += "; the disk is only full: free some space and restart this node";
+    }
+    offline_.push_back(std::move(directory));
+    return {};
+}
+
+Status LogDirectories::take_offline(const storage::LogDirectory& directory, const Error& why) {
+    TRY_STATUS(note_offline(directory.served(), why));
+    std::erase_if(directories_, [&directory](const auto& one) { return one.get() == &directory; });
+    return {};
+}
+
+/// An empty metadata directory beside a used one is a disk that is not mounted, and must not be formatted.
+Task<Status> LogDirectories::check_offline_are_unused() {
+    for (const storage::ServedDirectory& directory : offline_) {
+        const auto entries = co_await ports_.files.list(directory.path);
+        const bool is_unused = entries ? std::ranges::none_of(*entries, storage::tells_of_logs)
+                                       : entries.error().code == ErrorCode::not_found;
+        if (is_unused) continue;
+        co_return fail(directory.failure->code,
+                       fmt::format("{}; it may belong to a cluster, so the empty directory {} is "
+                                   "not formatted",
+                                   directory.failure->detail, directories_.front()->path()));
+    }
     co_return Status();
 }
 
@@ -142,7 +184,11 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
             options.features.push_back({level, 0});
     }
     std::ranges::move(first_records, std::back_inserter(options.features));
-    auto formatting = raft::format_if_empty(ports_, pointers(), std::move(options));
+    std::vector<storage::LogDirectory*> used = pointers();
+    std::erase_if(used, [&options](const storage::LogDirectory* one) {
+        return one->is_empty() && one->path() != options.metadata_dir;
+    });
+    auto formatting = raft::format_if_empty(ports_, std::move(used), std::move(options));
     auto formatted = co_await std::move(formatting);
     if (!formatted) {
         co_await leave_as_found();
@@ -155,8 +201,16 @@ Task<Status> LogDirectories::format(raft::Beginning beginning,
 }
 
 Task<Result<std::vector<std::string>>> LogDirectories::format_added(std::vector<Uuid> registered) {
-    auto formatting = raft::format_added(ports_, pointers(), identity_, std::move(registered));
-    CO_TRY(const std::vector<std::string> added, co_await std::move(formatting));
+    for (const storage::ServedDirectory& one : served()) std::erase(registered, one.directory_id);
+    // Each directory that could not be opened accounts for one that is missing.
+    if (registered.size() <= offline_.size()) registered.clear();
+    std::vector<std::string> added;
+    for (storage::LogDirectory* const directory : pointers()) {
+        auto formatting = raft::format_added(ports_, {directory}, identity_, registered);
+        const auto formatted = co_await std::move(formatting);
+        if (formatted) added.insert(added.end(), formatted->begin(), formatted->end());
+        if (!formatted) CO_TRY_STATUS(take_offline(*directory, formatted.error()));
+    }
     std::vector<std::string> lines;
     const auto wanted = wanted_cluster_id().value_or(std::nullopt);
     if (wanted && *wanted != identity_.cluster_id) {
@@ -207,6 +261,7 @@ std::vector<Uuid> LogDirectories::directory_ids() const {
 std::vector<storage::ServedDirectory> LogDirectories::served() const {
     std::vector<storage::ServedDirectory> served;
     for (const auto& directory : directories_) served.push_back(directory->served());
+    served.insert(served.end(), offline_.begin(), offline_.end());
     return served;
 }
 
@@ -234,6 +289,7 @@ std::vector<storage::FoundCopy> LogDirectories::copies() const {
 }
 
 BrokerEpoch LogDirectories::previous_broker_epoch() const {
+    if (!offline_.empty()) return BrokerEpoch{-1};
     const BrokerEpoch first = directories_.front()->previous_broker_epoch();
     for (const auto& directory : directories_) {
         const bool same = directory->was_clean() && directory->previous_broker_epoch() == first;
@@ -243,9 +299,21 @@ BrokerEpoch LogDirectories::previous_broker_epoch() const {
 }
 
 Task<Status> LogDirectories::replay_and_serve() {
-    for (const auto& directory : directories_) CO_TRY_STATUS(co_await directory->replay());
-    CO_TRY_STATUS(co_await storage::resolve_interrupted_moves(ports_.files, pointers()));
-    for (const auto& directory : directories_) CO_TRY_STATUS(co_await directory->begin_serving());
+    for (storage::LogDirectory* const directory : pointers()) {
+        const Status replayed = co_await directory->replay();
+        if (!replayed) CO_TRY_STATUS(take_offline(*directory, replayed.error()));
+    }
+    while (true) {
+        const storage::LogDirectory* last_used = directories_.front().get();
+        const Status resolved =
+            co_await storage::resolve_interrupted_moves(ports_.files, pointers(), &last_used);
+        if (resolved) break;
+        CO_TRY_STATUS(take_offline(*last_used, resolved.error()));
+    }
+    for (storage::LogDirectory* const directory : pointers()) {
+        const Status serving = co_await directory->begin_serving();
+        if (!serving) CO_TRY_STATUS(take_offline(*directory, serving.error()));
+    }
     co_return Status();
 }
 

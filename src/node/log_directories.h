@@ -3,6 +3,9 @@
 // (raft/format.h), recovered, served, closed. The first one (or metadata.log.dir) also holds the
 // metadata log. Errors: locked, corrupt, inconsistent_cluster_id, invalid_argument, each one sentence
 // for a person.
+//
+// Any other directory whose disk fails during the start is offline for this run: `served` lists it, behind the
+// others and with its failure, and no other member knows it.
 #pragma once
 
 #include <memory>
@@ -77,6 +80,10 @@ private:
     LogDirectories(Ports ports, const broker::NodeFacts& facts) : ports_(ports), facts_(facts) {}
     Task<Status> open_all(std::vector<std::string> paths, storage::StorageSettings storage);
     Task<Status> open_one(std::string path, storage::StorageSettings storage);
+    /// Returns `why` if the node cannot start with it.
+    Status note_offline(storage::ServedDirectory directory, const Error& why);
+    Status take_offline(const storage::LogDirectory& directory, const Error& why);
+    Task<Status> check_offline_are_unused();
     Task<Status> make_parents(std::string path);
     [[nodiscard]] std::vector<storage::LogDirectory*> pointers() const;
 
@@ -84,6 +91,7 @@ private:
     const broker::NodeFacts& facts_;
     /// The metadata directory first.
     std::vector<std::unique_ptr<storage::LogDirectory>> directories_;
+    std::vector<storage::ServedDirectory> offline_;
     raft::NodeIdentity identity_;
     bool founded_ = false;
 };

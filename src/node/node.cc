@@ -354,6 +354,7 @@ void Node::report_cordoned() {
     const Settings& settings = frontend_.services().metadata.settings();
     std::vector<Uuid> cordoned;
     for (const storage::ServedDirectory& served : directories_->served()) {
+        if (served.failure) continue;
         if (broker::is_cordoned(settings, served.path)) cordoned.push_back(served.directory_id);
     }
     membership_.cordon(std::move(cordoned));
@@ -579,7 +580,7 @@ void Node::directory_lost(const std::string& log_dir, const Error& why) {
     if (!lost_directories_.insert(log_dir).second) return;
     if (directories_) {
         for (const storage::ServedDirectory& served : directories_->served()) {
-            if (served.path == log_dir) membership_.lost(served.directory_id);
+            if (served.path == log_dir && !served.failure) membership_.lost(served.directory_id);
         }
     }
     if (directories_ && lost_directories_.size() == directories_->served().size()) {

@@ -40,6 +40,7 @@ Task<> Node::finish_recovery_in_background() {
 Task<> Node::finish_recovery() {
     const auto served = directories_->served();
     for (size_t i = 0; i < served.size(); ++i) {
+        if (served[i].failure) continue;
         const Status finished = co_await finish_recovery_of(i);
         if (!finished) co_await take_offline(served[i].path, finished.error());
     }

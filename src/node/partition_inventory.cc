@@ -21,7 +21,7 @@ void PartitionManager::found(const std::vector<storage::FoundLog>& logs,
     for (const storage::FoundLog& log : logs) unclaimed_.emplace(log.name, log);
     for (storage::ServedDirectory& directory : directories) {
         logs_in_directory_.emplace(directory.path, 0);
-        directories_.push_back(std::move(directory));
+        (directory.failure ? failed_ : directories_).push_back(std::move(directory));
     }
 }
 
@@ -29,7 +29,41 @@ bool PartitionManager::is_lost(const TopicPartition& name, const Uuid& directory
     const bool served =
         std::ranges::find(directories_, directory, &storage::ServedDirectory::directory_id) !=
         directories_.end();
-    return !metadata::is_reserved_directory(directory) && !served && !unclaimed_.contains(name);
+    return !metadata::is_reserved_directory(directory) && !served && !unclaimed_.contains(name) &&
+           failed_directory(directory) == nullptr;
+}
+
+const storage::ServedDirectory* PartitionManager::failed_directory(const Uuid& id) const {
+    constexpr auto kId = &storage::ServedDirectory::directory_id;
+    if (metadata::is_reserved_directory(id) || std::ranges::count(directories_, id, kId) != 0) {
+        return nullptr;
+    }
+    auto found = std::ranges::find(failed_, id, kId);
+    if (found == failed_.end()) found = std::ranges::find(failed_, Uuid{}, kId);
+    if (found == failed_.end()) return nullptr;
+    const std::vector<std::string> given_up = facts_.settings.list(setting::kOttlaLostDirectories);
+    return std::ranges::count(given_up, to_string(id)) == 0 ? &*found : nullptr;
+}
+
+// An empty log in its place could become the leader, and so could one that a move has left behind.
+bool PartitionManager::plan_offline(const metadata::Partition& partition,
+                                    const FileWork& work,
+                                    RoleChange& role) {
+    if (failed_.empty()) return false;
+    const Uuid assigned = partition.directory_of(facts_.id);
+    const storage::ServedDirectory* directory = failed_directory(assigned);
+    if (directory == nullptr) {
+        // The metadata names the target of a move before the log is there.
+        const bool is_moving =
+            std::ranges::count(copies_, work.name, &storage::FoundCopy::name) != 0;
+        if (work.found || (!is_moving && !metadata::is_reserved_directory(assigned))) return false;
+        directory = &failed_.front();
+        role.must_report_offline = true;
+    }
+    role.is_offline = true;
+    ++logs_in_directory_[directory->path];
+    hosted_.emplace(work.key, directory->path);
+    return true;
 }
 
 Result<std::string> PartitionManager::check_lost_logs(const metadata::MetadataImage& image) const {

@@ -214,7 +214,8 @@ void PartitionManager::plan_removal(const metadata::Topic& topic,
     const auto here = hosted_.find({topic.id, index});
     if (here == hosted_.end()) return;
     --logs_in_directory_[here->second];
-    if (directories_.size() > 1) former_.insert_or_assign(here->first, here->second);
+    if (directories_.size() + failed_.size() > 1)
+        former_.insert_or_assign(here->first, here->second);
     RoleChange role;
     role.key = here->first;
     role.gone = std::move(why);
@@ -270,13 +271,16 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     files.key = role.key;
     files.name = role.name;
     claim_log(files);
+    if (!image_ && plan_offline(partition, files, role)) return;
     files.log_dir = files.found ? files.found->log_dir : choose_directory(image, partition);
     const auto former = former_.extract(files.key);
     if (!former.empty() && !files.found) files.log_dir = former.mapped();
     ++logs_in_directory_[files.log_dir];
     hosted_.emplace(files.key, files.log_dir);
     role.is_tiered = is_tiered(image, role.name.topic);
-    if (role.is_tiered) return;
+    role.is_offline = role.must_report_offline =
+        std::ranges::count(failed_, files.log_dir, &storage::ServedDirectory::path) != 0;
+    if (role.is_tiered || role.is_offline) return;
     take_copies(files);
     note_misplaced(partition, files);
     const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name);
@@ -337,7 +341,8 @@ void PartitionManager::take_copies(FileWork& work) {
 /// a replica there may not lead.
 void PartitionManager::note_misplaced(const metadata::Partition& partition, const FileWork& work) {
     const Uuid known = partition.directory_of(facts_.id);
-    const bool is_implied = directories_.size() < 2 && metadata::is_reserved_directory(known);
+    const bool is_implied =
+        directories_.size() + failed_.size() < 2 && metadata::is_reserved_directory(known);
     if (is_implied && known != metadata::kUnassignedDirectory) return;
     const auto at = std::ranges::find(directories_, work.log_dir, &storage::ServedDirectory::path);
     if (at->directory_id == known) return;

@@ -105,6 +105,10 @@ private:
                   RoleChange& role,
                   Plan& plan);
     [[nodiscard]] bool is_lost(const TopicPartition& name, const Uuid& directory) const;
+    /// The failed directory that has this id, or may have it because its own is unknown. Null if none.
+    [[nodiscard]] const storage::ServedDirectory* failed_directory(const Uuid& id) const;
+    /// Of the first image. False: the replica is not in a failed directory.
+    bool plan_offline(const metadata::Partition& partition, const FileWork& work, RoleChange& role);
     void plan_unclaimed(FileWork::Kind kind, storage::FoundLog log, FilesByShard& works) const;
     void claim_log(FileWork& work);
     void take_copies(FileWork& work);
@@ -133,6 +137,8 @@ private:
     /// A directory that was lost for a while may bring another topic's log of a name.
     std::multimap<TopicPartition, storage::FoundLog> unclaimed_;
     std::vector<storage::ServedDirectory> directories_;
+    /// Those that failed at startup; not among `directories_`.
+    std::vector<storage::ServedDirectory> failed_;
     std::map<std::string, size_t> logs_in_directory_;
     /// Those of this broker, with the directory of each.
     std::map<broker::PartitionKey, std::string> hosted_;

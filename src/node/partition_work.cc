@@ -41,6 +41,8 @@ void change_role(broker::Shard& shard, RoleChange& change) {
         shard.partitions().replica_events().log_unusable(change.name);
         return say(shard, change.name, "is not replicated to this broker", tiered_replica_error());
     }
+    if (change.is_offline) hosted.cannot_open(change.key);
+    if (change.must_report_offline) hosted.replica_events().log_unusable(change.name);
     if (change.new_log_in.empty()) return;
     const Result<storage::Log*> log = create(shard, change.key, change.name, change.new_log_in);
     if (!log) {

@@ -22,6 +22,10 @@ struct RoleChange {
     TopicPartition name;
     /// A new replica of a topic that uses tiered storage. It gets no log and goes offline.
     bool is_tiered = false;
+    /// Its log may be in a directory that failed at startup, so it gets none in this run.
+    bool is_offline = false;
+    /// The controller cannot tell that from the directories that this broker has registered.
+    bool must_report_offline = false;
 };
 
 struct FileWork {

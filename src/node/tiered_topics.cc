@@ -36,8 +36,9 @@ Task<Status> check_no_tiered_logs(FileSystem& files,
                                   std::set<std::string> tiered_topics) {
     if (tiered_topics.empty()) co_return Status();
     for (const std::string& log_dir : log_dirs) {
-        CO_TRY(const auto entries, co_await files.list(log_dir));
-        for (const DirectoryEntry& entry : entries) {
+        const auto entries = co_await files.list(log_dir);
+        if (!entries) continue;  // Its replay deals with a failed disk.
+        for (const DirectoryEntry& entry : *entries) {
             const auto folder = storage::parse_log_directory(entry.name);
             if (!folder || folder->kind != storage::LogDirectoryKind::log) continue;
             if (!tiered_topics.contains(folder->log.topic)) continue;

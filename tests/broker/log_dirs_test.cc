@@ -165,5 +165,80 @@ TEST_F(LogDirsTest, RefusalsHaveKafkasCodes) {
     EXPECT_EQ(alter(7, "/four"), 57) << "the directory is looked at first";
 }
 
+class FailingDirectoryTest : public LogDirsTest {
+public:
+    int16_t try_write(const std::string& topic, int32_t partition, const std::string& value) {
+        const auto response =
+            ask(*raw_, 12, produce_request(12, topic, {}, partition, batch_of({value})));
+        return response.responses.at(0).partition_responses.at(0).error_code;
+    }
+    bool is_offline(const std::string& directory) {
+        const auto response = ask(*raw_, 5, protocol::DescribeLogDirsRequest{});
+        return std::ranges::any_of(response.results, [&](const auto& one) {
+            return one.log_dir == directory && one.error_code != 0;
+        });
+    }
+    /// The disk of partition 1 fails at each operation of a start in turn, and is repaired again.
+    void fail_at_every_point(bool is_read_only, bool is_clean) {
+        ASSERT_EQ(where(1).at(0).directory, "/two");
+        auto& failure = server_machine_.disk().failing_directory;
+        std::vector<std::string> written;
+        bool has_failed = true;
+        for (uint64_t point = 0; has_failed && !HasFailure(); ++point) {
+            SCOPED_TRACE(point);
+            written.push_back(std::to_string(point));
+            write(1, written.back());
+            is_clean ? stop() : kill();
+            failure = {"/two", point, is_read_only};
+            ASSERT_NO_FATAL_FAILURE(begin());
+            write(0, written.back());
+            world_.run_for(std::chrono::milliseconds(50));
+            EXPECT_EQ(read(0), written);
+            has_failed = failure->after_operations == 0;
+            EXPECT_TRUE(has_failed || point > 20);
+            kill();
+            failure.reset();
+            ASSERT_NO_FATAL_FAILURE(begin());
+            EXPECT_EQ(read(1), written);
+        }
+    }
+};
+
+TEST_F(FailingDirectoryTest, OthersAreServedWheneverItFailsInAStartAfterACrash) {
+    fail_at_every_point(/*is_read_only=*/false, /*is_clean=*/false);
+}
+
+TEST_F(FailingDirectoryTest, OthersAreServedWheneverItTurnsReadOnlyInACleanStart) {
+    fail_at_every_point(/*is_read_only=*/true, /*is_clean=*/true);
+}
+
+TEST_F(FailingDirectoryTest, ItsReplicasStayOfflineAndNewOnesGoElsewhere) {
+    write(1, "kept");
+    stop();
+    server_machine_.disk().failing_directory = {.path = "/two"};
+    for (const std::string topic : {"first", "second"}) {
+        ASSERT_NO_FATAL_FAILURE(begin());
+        EXPECT_TRUE(is_offline("/two"));
+        EXPECT_NE(try_write("t", 1, "lost"), 0);
+        create_topic(*raw_, topic, 3);
+        for (const int32_t partition : {0, 1, 2}) EXPECT_EQ(try_write(topic, partition, "x"), 0);
+        stop();
+        EXPECT_TRUE(server_machine_.disk().exists("/three/.kafka_cleanshutdown"));
+    }
+    server_machine_.disk().failing_directory.reset();
+    ASSERT_NO_FATAL_FAILURE(begin());
+    EXPECT_EQ(read(1), std::vector<std::string>{"kept"});
+}
+
+TEST_F(FailingDirectoryTest, NoStartWithoutTheMetadataLogAndNoNewClusterBesideAFailedDisk) {
+    stop();
+    server_machine_.disk().failing_directory = {.path = "/one"};
+    EXPECT_FALSE(start());
+    kill();
+    ASSERT_TRUE(settings_.set("log.dirs", "/empty,/one", Settings::Source::file));
+    EXPECT_FALSE(start());
+    EXPECT_FALSE(server_machine_.disk().exists("/empty/meta.properties"));
+}
+
 }  // namespace
 }  // namespace ottla

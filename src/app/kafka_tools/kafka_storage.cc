@@ -183,6 +183,8 @@ Task<Status> format_directories(Ports ports, const broker::NodeFacts& node, Form
                                           std::move(cluster_id), std::move(params.records));
     CO_TRY_STATUS(co_await std::move(formatting));
     CO_TRY_STATUS(co_await directories->format_added({}));
+    if (const auto failure = directories->served().back().failure)
+        co_return std::unexpected(*failure);
     std::string_view kind =
         params.beginning == raft::Beginning::alone ? "dynamic metadata voter" : "metadata";
     for (const std::string& path : directories->paths()) {
