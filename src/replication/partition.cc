@@ -300,6 +300,8 @@ void Partition::act(const ReplicaSet::Effects& effects) {
 void Partition::note_high_watermark(Offset end) {
     log_.note_high_watermark(end);
     if (surroundings_.witness == nullptr || end <= log_.log_start()) return;
+    // A restarted leader's high watermark may lie in a gap that compaction left, where a copy knows no epochs.
+    if (config_.log.compacts && !replicas_.is_leading() && end < log_.durable_end()) return;
     surroundings_.witness->records_committed(witnessed(), end, log_.epoch_at(end - 1));
 }
 
