@@ -109,6 +109,22 @@ TEST_F(CatchingUp, LogsThatStartInsideABatchDoNotFitIntoOneResponse) {
     EXPECT_EQ(lines_with(kCopiedAgain), 0);
 }
 
+TEST_F(CatchingUp, AFollowerReportsALogStartThatItsOwnRetentionMoved) {
+    start_with({{"log.retention.check.interval.ms", "3600000"}});
+    shut_down(3);
+    ASSERT_TRUE(settings_.set("log.retention.check.interval.ms", "10000", Settings::Source::file));
+    boot(3);
+    world_.run_for(60s);
+    create("t", {1, 2, 3}, {{"retention.ms", "5000"}});
+    put("key", "value");
+    world_.run_for(60s);
+    ASSERT_EQ(lines_with("retention: t-0"), 1);
+    protocol::DeleteRecordsRequest deletion;
+    deletion.timeout_ms = 5000;
+    deletion.topics.push_back({"t", {{0, 1}}});
+    EXPECT_EQ(ask_node(1, 2, deletion).topics.at(0).partitions.at(0).error_code, 0);
+}
+
 TEST_F(CatchingUp, AKeyStaysDeletedOnAReplicaThatMissedItsTombstone) {
     start_with({});
     create_table("1000");

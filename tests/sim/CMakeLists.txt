@@ -149,3 +149,5 @@ ottla_found_by(quorum-transactions 61200000542 a-deposed-coordinator-fails-no-pr
 ottla_found_by(quorum 7000000070 a-member-need-not-hold-deleted-records)
 ottla_found_by(quorum-streams 33944200651 a-controller-that-awaits-its-rebuild-lets-others-start)
 ottla_found_by(quorum 5016 a-topic-may-be-created-on-a-disk-that-is-already-lost)
+ottla_found_by(quorum-expiry 5001 a-high-watermark-may-lie-in-a-compacted-gap)
+ottla_found_by(quorum-expiry 5044 a-follower-reports-a-start-that-its-retention-moved)

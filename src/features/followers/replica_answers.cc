@@ -111,6 +111,8 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
         if (!take_records(key, *partition, data)) return;
     } else {
         followed_[key].rest = {};
+        // Its own retention moved the start. The leader waits for that, for the ISR and for DeleteRecords.
+        if (asked->log_start != partition->log().log_start()) news_.insert(key);
     }
     partition->learn_ends(epoch, Offset{data.high_watermark}, Offset{data.log_start_offset});
     if (partition->log().log_end() >= Offset{data.high_watermark}) {
