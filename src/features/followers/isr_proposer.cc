@@ -82,7 +82,8 @@ Task<> IsrProposer::run() {
 
 IsrProposer::Proposals IsrProposer::take_queued() {
     Proposals proposals;
-    while (!queued_.empty() && proposals.size() < kMaxPartitionsPerRequest) {
+    const size_t limit = node_.faults.small_metadata_batches ? 2 : kMaxPartitionsPerRequest;
+    while (!queued_.empty() && proposals.size() < limit) {
         const PartitionKey key = queued_.extract(queued_.begin()).value();
         const replication::Partition* const partition = partitions_.find(key);
         if (partition == nullptr || !partition->isr_proposal()) continue;
