@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import OTTLA, Broker, cli, free_port, run
+from local_cluster import LocalCluster, wait_until
 from wire import Wire, batch
 
 KAFKA_STORAGE_ERROR = 56
@@ -42,6 +43,36 @@ class LogDirs(unittest.TestCase):
     def partitions_in(self, directory):
         found = (re.fullmatch(rf"{TOPIC}-(\d+)", name) for name in os.listdir(directory))
         return sorted(int(match[1]) for match in found if match)
+
+    def test_a_node_of_a_cluster_starts_with_a_directory_that_it_cannot_open(self):
+        cluster = LocalCluster()
+        node = cluster.nodes[0]
+        node.overrides += [f"log.dirs={node.data},{node.data}-2"]
+
+        def in_sync():
+            listed = run("kcat", "-L", "-t", TOPIC, "-b", cluster.nodes[1].address).stdout.decode()
+            return sorted(int(index) for index, isr in re.findall(r"partition (\d+),.*isrs: (\S+)", listed) if "1" in isr)
+
+        def produce_everywhere():
+            for partition in range(PARTITIONS):
+                run("kcat", "-P", "-b", cluster.address, "-t", TOPIC, "-p", str(partition), stdin=b"record\n")
+
+        with cluster:
+            cli(cluster, "topic", "create", TOPIC, "--partitions", str(PARTITIONS), "--replication-factor", "3")
+            produce_everywhere()
+            wait_until(lambda: len(self.partitions_in(node.data)) == PARTITIONS // 2)
+            healthy = self.partitions_in(node.data)
+            node.kill()
+            os.remove(f"{node.data}-2/.lock")
+            os.mkdir(f"{node.data}-2/.lock")
+            node.start()
+            produce_everywhere()
+            wait_until(lambda: in_sync() == healthy)
+            node.stop()
+            self.assertEqual(self.partitions_in(node.data), healthy)
+            os.rmdir(f"{node.data}-2/.lock")
+            node.start()
+            wait_until(lambda: in_sync() == list(range(PARTITIONS)))
 
     def test_a_lost_directory_goes_offline_alone_and_comes_back_with_other_shards(self):
         broker = Broker("ottla.shards=3")

@@ -90,4 +90,10 @@ KnownLogs::Entry KnownLogs::of_quiet(const TopicPartition& name,
     return recovered == recovered_.end() ? nullptr : recovered->second;
 }
 
+bool KnownLogs::forget_one() {
+    if (!written_.empty()) written_.erase(written_.begin());
+    if (!recovered_.empty()) recovered_.erase(recovered_.begin());
+    return !written_.empty() || !recovered_.empty();
+}
+
 }  // namespace ottla::storage

@@ -61,6 +61,8 @@ public:
     /// ... that no journal describes. `gone`: instances that were deleted.
     [[nodiscard]] Entry of_quiet(const TopicPartition& name, const std::set<uint64_t>& gone) const;
     [[nodiscard]] std::set<TopicPartition> names() const;
+    /// As Recovery::forget_one.
+    bool forget_one();
 
     /// The journal's groups up to this one were durable when a catalogue was written.
     [[nodiscard]] uint64_t durable_through(uint64_t journal_id) const {

@@ -259,6 +259,10 @@ Task<Status> LogDirectory::finish_recovery() {
     }
     CO_TRY_STATUS(co_await drop_journals(std::exchange(journal_paths_, {})));
     CO_TRY_STATUS(co_await remove_retired_markers(ports_.files, path_));
+    TimeSlice slice(ports_.runtime);
+    while (recovery_->forget_one() || known_.forget_one()) {
+        if (slice.is_over()) co_await slice.yield();
+    }
     recovery_.reset();
     known_ = KnownLogs();
     restart_.syncing = ports_.runtime.now() - began;

@@ -93,6 +93,13 @@ Task<Status> Recovery::sync() {
     co_return co_await files_.sync_directory(directory_);
 }
 
+bool Recovery::forget_one() {
+    if (!logs_.empty()) logs_.erase(logs_.begin());
+    if (!replayed_.empty()) replayed_.erase(replayed_.begin());
+    if (!directories_.empty()) directories_.erase(directories_.begin());
+    return !logs_.empty() || !replayed_.empty() || !directories_.empty();
+}
+
 Task<Status> Recovery::first_pass(size_t index) {
     JournalChain& chain = chains_[index];
     uint64_t ordinal = 0;

@@ -68,6 +68,8 @@ public:
     Task<Status> replay(std::vector<JournalChain> chains, std::vector<DirectoryEntry> names);
     /// All of that is durable: the journals are not needed any more.
     Task<Status> sync();
+    /// Frees what it knows of one log; false if none is left. Freeing all at once is a long step.
+    bool forget_one();
     /// Null: no journal describes it.
     [[nodiscard]] const ReplayedLog* find(const TopicPartition& log) const;
     /// Instances that were deleted.
