@@ -313,6 +313,7 @@ Task<Result<std::vector<Buffer>>> RaftDriver::read(Offset from, size_t max_bytes
 }
 
 Task<Status> RaftDriver::apply(Offset end) {
+    applying_from_ = applied_;
     while (applied_ < end) {
         std::vector<Buffer> batches = recent_.read(applied_, end, kReadPiece);
         if (batches.empty()) {
@@ -336,6 +337,7 @@ Task<Status> RaftDriver::apply(Offset end) {
     if (applied_ > Offset{0}) founding_.committed();
     if (raft_.is_leader() && raft_.voters().is_only(raft_.self().id)) contact_.alone(applied_);
     recent_.trim(applied_, kKeptBytes);
+    applying_from_.reset();
     listener_.caught_up();
     if (raft_.is_leader()) led_ = {applied_, raft_.epoch()};
     progress_.notify_all();

@@ -206,6 +206,8 @@ private:
     Instant next_conflict_line_;
     QuorumContact contact_;
     Offset applied_{0};
+    /// While `apply` runs: where it began. The listener has not published what follows.
+    std::optional<Offset> applying_from_;
     /// How far it was applied while this node led that epoch.
     Proposed led_;
     /// Of Raft::promises(), those that are on the disk.

@@ -377,7 +377,7 @@ Task<Status> RaftDriver::catch_up(Instant deadline) {
         const Instant again = ports_.runtime.now() + options_.timeouts.retry_backoff;
         (void)co_await with_deadline(ports_.runtime, progress_.wait(), std::min(again, deadline));
     }
-    while (inside && !stopped() && applied_ < committed) {
+    while (inside && !stopped() && applying_from_.value_or(applied_) < committed) {
         CO_TRY_STATUS(co_await with_deadline(ports_.runtime, progress_.wait(), deadline));
     }
     if (inside && !stopped()) co_return Status();
