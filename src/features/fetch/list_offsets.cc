@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <map>
 
+#include "base/time_slice.h"
 #include "features/fetch/apis.h"
 #include "features/fetch/fetch.h"
 #include "server/by_owner.h"
@@ -24,7 +25,9 @@ Task<std::vector<Result<storage::TimestampedOffset>>> list_offsets_on_owner(
     std::vector<Result<storage::TimestampedOffset>> results;
     results.reserve(items.size());
     const Instant open_by = owner.runtime().now() + broker::PartitionTable::kOpenTimeout;
+    TimeSlice slice(owner.runtime());
     for (const ListOffsetsItem& item : items) {
+        if (slice.is_over()) co_await slice.yield();
         replication::Partition* partition = owner.partitions().find(item.key);
         if (partition == nullptr)
             partition = co_await owner.partitions().find_when_open(item.key, open_by);
@@ -72,16 +75,19 @@ void fill(ListedPartition& answer,
 }
 
 /// Every partition has its place in the answer; given back are those that somebody has to be asked about.
-OffsetLookups place_lookups(const FetchContext& context,
-                            const ListOffsetsRequest& request,
-                            ListOffsetsResponse& response) {
+Task<OffsetLookups> place_lookups(const FetchContext& context,
+                                  const ListOffsetsRequest& request,
+                                  ListOffsetsResponse& response) {
     OffsetLookups asked;
     std::map<std::pair<std::string, int32_t>, size_t> seen;
+    TimeSlice slice(context.runtime());
     for (const auto& topic : request.topics) {
+        if (slice.is_over()) co_await slice.yield();
         for (const auto& partition : topic.partitions)
             ++seen[{topic.name, partition.partition_index}];
     }
     for (size_t t = 0; t < request.topics.size(); ++t) {
+        if (slice.is_over()) co_await slice.yield();
         const auto& wanted = request.topics[t];
         const metadata::TopicPtr topic = context.image().topic(wanted.name);
         auto& answers = response.topics.emplace_back();
@@ -112,15 +118,16 @@ OffsetLookups place_lookups(const FetchContext& context,
             }
         }
     }
-    return asked;
+    co_return asked;
 }
 
 }  // namespace
 
 Task<ListOffsetsResponse> handle_list_offsets(FetchContext context, ListOffsetsRequest request) {
     ListOffsetsResponse response;
-    auto asking = ask<Result<storage::TimestampedOffset>>(
-        context, place_lookups(context, request, response), &list_offsets_on_owner);
+    OffsetLookups lookups = co_await place_lookups(context, request, response);
+    auto asking = ask<Result<storage::TimestampedOffset>>(context, std::move(lookups),
+                                                          &list_offsets_on_owner);
     const auto answers = co_await std::move(asking);
     for (const auto& [place, found] : answers) {
         fill(response.topics[place.topic].partitions[place.partition], found, context.version());

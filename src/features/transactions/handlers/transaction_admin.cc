@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What finds and ends transactions that hang: ListTransactions, DescribeTransactions, DescribeProducers,
 // and WriteTxnMarkers, which is also how coordinators of other brokers have their markers written here.
+#include "base/time_slice.h"
 #include "controller/refusal.h"
 #include "coordinator/errors.h"
 #include "coordinator/gather.h"
@@ -172,7 +173,9 @@ Task<DescribeProducersResponse> handle_describe_producers(TransactionContext con
     thin_out_partitions(request.topics);
     DescribeProducersResponse response;
     ByOwner<broker::PartitionKey> asked;
+    TimeSlice slice(context.runtime());
     for (size_t t = 0; t < request.topics.size(); ++t) {
+        if (slice.is_over()) co_await slice.yield();
         const auto& wanted = request.topics[t];
         const bool is_name = is_valid_topic_name(wanted.name);
         const metadata::TopicPtr topic = context.image().topic(wanted.name);
