@@ -205,7 +205,7 @@ private:
 
 Result<Context> make_context(const TlsProfile& profile, TlsSide side) {
     Context made(SSL_CTX_new(side == TlsSide::server ? TLS_server_method() : TLS_client_method()));
-    CHECK(made != nullptr, "OpenSSL can make a context");
+    if (!made) return fail(ErrorCode::invalid_config, "OpenSSL cannot be used: " + reason());
     SSL_CTX_set_mode(made.get(), SSL_MODE_ENABLE_PARTIAL_WRITE |
                                      SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                      SSL_MODE_RELEASE_BUFFERS);
