@@ -35,7 +35,7 @@ class Run:
         self.watch, self.watching, self.exclusive = NodeWatch(cluster), threading.Lock(), threading.Lock()
         self.pool, self.loops = concurrent.futures.ThreadPoolExecutor(16), []
         self.writing_ends, self.ends = threading.Event(), threading.Event()
-        self.backlog_records = 0
+        self.backlog_records, self.readers = 0, []
 
     def own_chance(self):
         return random.Random(self.chance.getrandbits(64))
@@ -108,9 +108,9 @@ class Run:
         say(f"{len(self.topics)} topics are created")
         writer = clients.Writer(self.cluster, self.own_chance(), self.topics[::100])
         transactor = clients.Transactor(self.cluster, self.own_chance())
-        readers = [clients.GroupReader(self.cluster, protocol) for protocol in ("classic", "consumer")]
+        self.readers = [clients.GroupReader(self.cluster, protocol) for protocol in ("classic", "consumer")]
         writing = [self.repeat(one.step, 0.1, self.writing_ends) for one in (writer, transactor)]
-        for reader in readers:
+        for reader in self.readers:
             self.repeat(reader.step, 0, self.ends)
         self.mix()
         self.cluster.configure(TOPIC, [clients.EXPIRING], {"retention.ms": -1})
@@ -119,7 +119,7 @@ class Run:
             loop.result()
         ledger = {v for (topic, _), values in writer.acknowledged.items() if topic == clients.LEDGER for v in values}
         self.check_loops()
-        wait_for(lambda: all(reader.seen == ledger for reader in readers), "the groups have read the ledger")
+        wait_for(lambda: all(reader.seen == ledger for reader in self.readers), "the groups have read the ledger")
         self.cluster.wait_in_sync()
         check_replicas(self.cluster, writer.acknowledged, transactor.table)
         self.check_loops()
@@ -133,7 +133,10 @@ class Run:
         for loop in self.loops:
             if loop.exception():
                 say(f"also failed: {loop.exception()!r}")
+        for reader in self.readers:
+            reader.consumer.close()
         self.watch.report()
+        say("removing the nodes")
 
 
 def keep_logs(cluster, folder):
@@ -164,4 +167,5 @@ def main():
             if options.logs or not has_passed:
                 keep_logs(cluster, options.logs or pathlib.Path(tempfile.mkdtemp(prefix="ottla-endurance-")))
             run.finish()
+    say("passed" if has_passed else "FAILED")
     return 0 if has_passed else 1

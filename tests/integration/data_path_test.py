@@ -147,7 +147,7 @@ class Timers(Case):
             body = struct.pack(">iiiibi", -1, 20, 1, 1 << 20, 0, 1) + text("t")
             wire.send(1, 6, body + struct.pack(">iiqqi", 1, 0, 1, -1, 1 << 20))
             self.assertNotIn(b"one record", wire.receive()[1])
-            self.assertEqual(broker.trace.read_text().count("INJECTED"), 2, "each shard tries it once")
+            self.assertEqual(broker.trace.read_text().count("INJECTED"), 3, "two data shards and the control shard")
 
 
 class SocketBuffers(Case):
