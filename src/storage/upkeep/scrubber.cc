@@ -140,10 +140,14 @@ Task<Result<Buffer>> Scrubber::bytes_of(LogParts& log, Offset base, std::string_
 Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
     const Offset base = segment->base();
     SoundWalk walk(log, segment, segment->size(), log.limit_of(log.segments.index_of(base)));
+    const std::string folder = log.identity.path;
     // The files, whatever is in memory of them.
     CO_TRY(const Buffer offset_file, co_await bytes_of(log, base, kOffsetIndexSuffix));
     CO_TRY(const Buffer time_file, co_await bytes_of(log, base, kTimeIndexSuffix));
     CO_TRY(const Buffer transaction_file, co_await bytes_of(log, base, kTransactionIndexSuffix));
+    // They were read by name, and a compaction or a move renames files before the log knows of it.
+    const bool is_renaming = log.cleaning.swapping || log.move.current != nullptr;
+    if (is_renaming || log.identity.path != folder) co_return Status();
     OffsetIndex offsets(base, static_cast<int64_t>(kMostIndex));
     TimeIndex times(base, static_cast<int64_t>(kMostIndex));
     const bool loaded =
@@ -183,7 +187,8 @@ Task<Status> Scrubber::compare(LogParts& log,
                                bool indexes_right) {
     const uint64_t cuts = log.segments.cuts();
     CO_TRY(const auto before, co_await load_sums(log, segment));
-    if (!log.segments.holds(*segment) || cuts != log.segments.cuts()) co_return Status();
+    if (!log.segments.holds(*segment) || cuts != log.segments.cuts() || log.cleaning.swapping)
+        co_return Status();
     const auto wrong = before ? std::ranges::mismatch(before->chunks, found.chunks).in1
                               : std::vector<HeadChunk>::const_iterator{};
     if (before && wrong != before->chunks.end()) {
