@@ -88,17 +88,21 @@ private:
     std::atomic<uint64_t> lines_{0};
 };
 
+struct LogQueue::Writer {
+    std::shared_ptr<spdlog::details::thread_pool> pool = start_pool();
+    std::shared_ptr<spdlog::logger> logger;
+};
+
 LogQueue::LogQueue(const std::string& pattern)
-    : sink_(std::make_shared<Sink>()),
-      pool_(std::make_unique<std::shared_ptr<spdlog::details::thread_pool>>(start_pool())) {
-    if (*pool_) {
-        logger_ = std::make_shared<spdlog::async_logger>("ottla", sink_, *pool_);
+    : sink_(std::make_shared<Sink>()), writer_(std::make_unique<Writer>()) {
+    if (writer_->pool) {
+        writer_->logger = std::make_shared<spdlog::async_logger>("ottla", sink_, writer_->pool);
     } else {
         // A process that gets no thread is about to say so and exit.
-        logger_ = std::make_shared<spdlog::logger>("ottla", sink_);
+        writer_->logger = std::make_shared<spdlog::logger>("ottla", sink_);
     }
-    logger_->set_pattern(pattern, spdlog::pattern_time_type::utc);
-    logger_->set_level(spdlog::level::trace);
+    writer_->logger->set_pattern(pattern, spdlog::pattern_time_type::utc);
+    writer_->logger->set_level(spdlog::level::trace);
     queue_of_process = this;
     (void)std::signal(SIGABRT, drain_before_abort);
 }
@@ -106,14 +110,14 @@ LogQueue::LogQueue(const std::string& pattern)
 LogQueue::~LogQueue() {
     queue_of_process = nullptr;
     // Destroying the pool would wait for its blocked thread.
-    if (!drain()) std::ignore = pool_.release();
+    if (!drain()) std::ignore = writer_.release();
 }
 
 bool LogQueue::push(LogLevel level, std::string_view text, bool is_important) {
     const size_t limit = kQueuedLines - (is_important ? 0 : kReservedLines);
     if (pushed_ - sink_->lines() >= limit) return false;
     ++pushed_;
-    logger_->log(level_of(level), spdlog::string_view_t(text.data(), text.size()));
+    writer_->logger->log(level_of(level), spdlog::string_view_t(text.data(), text.size()));
     return true;
 }
 

@@ -14,13 +14,6 @@
 
 #include "ottla/log.h"
 
-namespace spdlog {
-class logger;
-namespace details {
-class thread_pool;
-}  // namespace details
-}  // namespace spdlog
-
 namespace ottla::app {
 
 class LogQueue {
@@ -40,10 +33,10 @@ public:
 
 private:
     class Sink;
+    struct Writer;
 
     std::shared_ptr<Sink> sink_;
-    std::unique_ptr<std::shared_ptr<spdlog::details::thread_pool>> pool_;
-    std::shared_ptr<spdlog::logger> logger_;
+    std::unique_ptr<Writer> writer_;
     std::atomic<uint64_t> pushed_{0};
 };
 
