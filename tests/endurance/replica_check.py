@@ -55,6 +55,10 @@ def check_internal(earlier, later, topic):
             assert last[0] > end or before.get(key) == last, f"{place}: {key} is {last}, and was {before.get(key)}"
 
 
+def span(rows):
+    return f"{len(rows)} records from offset {rows[0][0]} to {rows[-1][0]}" if rows else "no records"
+
+
 def check_replicas(cluster, acknowledged, table):
     topics = sorted({COMPACTED, EXPIRING, BACKLOG, *INTERNAL, *(topic for topic, _ in acknowledged)})
     earlier = None
@@ -67,7 +71,11 @@ def check_replicas(cluster, acknowledged, table):
         assert not wrong, f"node {number}: {len(wrong)} keys of {COMPACTED} are wrong: {sorted(wrong)[:5]}"
         if earlier:
             for place in cluster.partitions([EXPIRING, BACKLOG]):
-                assert found[place] == earlier[place], f"node {number}: {place} differs from the previous leader's"
+                rows, before = found[place], earlier[place]
+                # Each replica applies retention to its own segments, so a new leader's log can start later. Followers
+                # take over that start, so node 1 must have it when it leads again.
+                expired = max(len(before) - len(rows), 0) if place[0] == EXPIRING and number != 1 else 0
+                assert rows == before[expired:], f"node {number}: {place} has {span(rows)}, and had {span(before)}"
             for topic in INTERNAL:
                 check_internal({place: rows for place, rows in earlier.items() if rows}, found, topic)
         earlier = found
