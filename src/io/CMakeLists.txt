@@ -4,7 +4,7 @@ ottla_module(io
         posix_error.cc posix_file.cc posix_file_system.cc process_usage.cc reactor.cc receive_buffer.cc runtime_loop.cc
         saslauthd.cc scheduling.cc shard_ports.cc step_monitor.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
         tcp_transport.cc thread.cc tls.cc write_back.cc write_ring.cc
-        descriptor_budget.cc mapped_files.cc process_files.cc
+        descriptor_budget.cc mapped_files.cc process_files.cc vector_registers.cc
     UNIT gssapi_session.cc
     UNIT http_fetch.cc
     LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "io/block_pool.h"
+#include "io/vector_registers.h"
 
 namespace ottla::io {
 
@@ -112,6 +113,7 @@ void IoQueue::work() {
         --unfinished_;
         lock.unlock();
         job.home_.deliver(job);
+        clear_vector_registers();
         lock.lock();
     }
 }

@@ -10,6 +10,7 @@
 #include "io/io_threads.h"
 #include "io/posix_error.h"
 #include "io/process_usage.h"
+#include "io/vector_registers.h"
 
 namespace ottla::io {
 
@@ -173,6 +174,7 @@ void RuntimeLoop::wait(Duration at_most) {
         note_delay(idle_from - now_);
     }
     const std::optional<Duration> timeout = sleeps ? sleep_time(at_most, idle_from) : Duration{};
+    if (sleeps) clear_vector_registers();
     reactor_.poll(timeout);
     steps_.end_step(/*has_slept=*/true);
     read_clock();

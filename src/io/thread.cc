@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "io/posix_error.h"
+#include "io/vector_registers.h"
 
 namespace ottla::io {
 
@@ -25,6 +26,7 @@ void* run_thread(void* argument) {
     const std::unique_ptr<ThreadStart> start(static_cast<ThreadStart*>(argument));
     ::pthread_setname_np(::pthread_self(), start->name.c_str());
     schedule_as(start->kind);
+    clear_vector_registers();
     start->body();
     return nullptr;
 }
