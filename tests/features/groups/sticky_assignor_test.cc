@@ -47,6 +47,10 @@ TEST(StickyAssignor, IsCompleteEvenAndStable) {
         std::vector<size_t> loads(members.size());
         for (const auto& [task, owner] : owners) ++loads[owner];
         ASSERT_LE(std::ranges::max(loads) - std::ranges::min(loads), 1U);
+        std::vector<size_t> stateful(members.size());
+        for (const auto& [task, owner] : owners)
+            stateful[owner] += task.subtopology == "store" ? 1U : 0U;
+        ASSERT_LE(std::ranges::max(stateful) - std::ranges::min(stateful), 1U);
         std::map<TaskId, std::set<std::string>> copies;
         for (const AssignorMember& member : members) {
             for (const auto& [task, role] : member.previous)
@@ -67,6 +71,33 @@ TEST(StickyAssignor, ANewMemberGetsTasksOfEverySubtopology) {
     reassign(members, {{"0", 2}, {"1", 2}}, 0);
     EXPECT_TRUE(
         (members[1].previous == Tasks{{{"0", 1}, TaskRole::active}, {{"1", 1}, TaskRole::active}}));
+}
+
+TEST(StickyAssignor, ASecondInstanceGetsHalfOfTheStatefulTasks) {
+    for (const size_t threads : {1U, 2U, 4U, 16U}) {
+        const std::vector<AssignorSubtopology> subtopologies{{"0", 12, false}, {"1", 4, true}};
+        std::vector<AssignorMember> members;
+        for (size_t i = 0; i < 2 * threads; ++i) {
+            members.push_back({i < threads ? "a" : "b"});
+            reassign(members, subtopologies, 0);
+        }
+        std::map<std::string, int> of_second;
+        for (const auto& [task, owner] : active_owners(members))
+            of_second[task.subtopology] += owner >= threads ? 1 : 0;
+        EXPECT_EQ(of_second["1"], 2) << threads;
+        EXPECT_EQ(of_second["0"], 6) << threads;
+    }
+}
+
+TEST(StickyAssignor, ANarrowSubtopologyIsSplitLikeAWideOne) {
+    const std::vector<AssignorSubtopology> subtopologies{{"0", 12, true}, {"1", 4, true}};
+    std::vector<AssignorMember> members{{"a"}};
+    reassign(members, subtopologies, 0);
+    members.push_back({"b"});
+    reassign(members, subtopologies, 0);
+    EXPECT_EQ(std::ranges::count_if(members[1].previous,
+                                    [](const auto& one) { return one.first.subtopology == "1"; }),
+              2);
 }
 
 TEST(StickyAssignor, AnOrphanedTaskGoesToItsStandbyOrElseToTheNewestState) {

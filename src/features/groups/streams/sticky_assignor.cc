@@ -4,13 +4,49 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
-#include "features/groups/even_quota.h"
 #include "ottla/check.h"
 
 namespace ottla::coordinator {
 
 namespace {
+
+/// Divides tasks evenly among members, and the remainder among processes by their sizes.
+class TaskQuota {
+public:
+    TaskQuota(size_t tasks, size_t members, const std::vector<size_t>& process_sizes)
+        : min_(tasks / members), unassigned_(tasks % members) {
+        for (const size_t size : process_sizes) {
+            const size_t share = tasks % members * size;
+            extras_.push_back({share / members, share % members != 0});
+            unassigned_ -= share / members;
+        }
+    }
+
+    /// Whether a member of `process` that has `load` tasks may have another, which is then counted.
+    bool take(size_t process, size_t load) {
+        if (load != min_) return load < min_;
+        Extra& extra = extras_[process];
+        if (extra.reserved > 0) {
+            --extra.reserved;
+            return true;
+        }
+        if (unassigned_ == 0 || !std::exchange(extra.may_round_up, false)) return false;
+        --unassigned_;
+        return true;
+    }
+
+private:
+    struct Extra {
+        size_t reserved = 0;
+        bool may_round_up = false;
+    };
+
+    size_t min_;
+    size_t unassigned_;
+    std::vector<Extra> extras_;
+};
 
 class StickyAssignment {
 public:
@@ -36,9 +72,8 @@ public:
     }
 
     std::vector<Tasks> run(size_t standby_replicas) {
-        assign_active();
-        for (size_t process = 0; process < processes_.size(); ++process)
-            by_load_.insert(load_of(process));
+        assign_active(/*stateful=*/true);
+        assign_active(/*stateful=*/false);
         assign_standbys(std::min(standby_replicas, processes_.size() - 1));
         std::vector<Tasks> targets(members_.size());
         for (const Placement& task : tasks_) {
@@ -82,13 +117,17 @@ private:
     void find_candidates() {
         std::multimap<int64_t, std::pair<size_t, size_t>> on_disk;
         for (size_t member = 0; member < members_.size(); ++member) {
+            const AssignorSubtopology* current = nullptr;
+            double rank = 0;
             for (const auto& [id, role] : members_[member].previous) {
                 const std::optional<size_t> task = index_of(id);
                 if (!task) continue;
                 std::vector<size_t>& list = tasks_[*task].candidates;
                 list.insert(role == TaskRole::active ? list.begin() : list.end(), member);
-                if (role == TaskRole::active)
-                    previous_owners_[id.partition].emplace_back(*task, member);
+                if (role != TaskRole::active) continue;
+                const AssignorSubtopology* const of = tasks_[*task].subtopology;
+                rank = std::exchange(current, of) == of ? rank + 1 : 0.5;
+                previous_owners_[rank / of->tasks].emplace_back(*task, member);
             }
             for (const auto& [id, offset] : members_[member].offsets) {
                 const std::optional<size_t> task = index_of(id);
@@ -125,16 +164,30 @@ private:
         by_load_.insert(load_of(index));
     }
 
-    void assign_active() {
-        EvenQuota quota(tasks_.size(), members_.size());
+    /// The stateless tasks come second, and even out the totals.
+    [[nodiscard]] TaskQuota quota_for(bool stateful) const {
+        size_t count = 0;
+        for (const Placement& task : tasks_)
+            count += !stateful || task.subtopology->is_stateful ? 1U : 0U;
+        std::vector<size_t> sizes;
+        sizes.reserve(processes_.size());
+        for (const Process& process : processes_) sizes.push_back(process.members.size());
+        TaskQuota quota(count, members_.size(), sizes);
+        for (size_t member = 0; member < members_.size(); ++member) {
+            if (loads_[member] > 0) quota.take(process_of_[member], loads_[member] - 1);
+        }
+        return quota;
+    }
+
+    void assign_active(bool stateful) {
+        TaskQuota quota = quota_for(stateful);
         const auto offer = [&](Placement& task, size_t member) {
-            if (!task.owners.empty()) return true;
-            if (!quota.take(loads_[member])) return false;
+            if (!task.owners.empty() || task.subtopology->is_stateful != stateful) return true;
+            if (!quota.take(process_of_[member], loads_[member])) return false;
             place(task, member);
             return true;
         };
-        // By partition, so that a member with too many tasks keeps some of every subtopology.
-        for (const auto& [partition, owners] : previous_owners_) {
+        for (const auto& [share, owners] : previous_owners_) {
             for (const auto& [task, member] : owners) offer(tasks_[task], member);
         }
         for (Placement& task : tasks_) {
@@ -149,6 +202,8 @@ private:
                 CHECK(!by_load_.empty(), "the quotas add up to the number of tasks");
             }
         }
+        for (size_t process = 0; process < processes_.size(); ++process)
+            by_load_.insert(load_of(process));
     }
 
     /// In how many rack tags a process equals one that has the task already.
@@ -206,8 +261,9 @@ private:
     std::vector<Placement> tasks_;
     /// The number of tasks of each member.
     std::vector<size_t> loads_;
-    /// The tasks that were active and their members, by partition.
-    std::map<int32_t, std::vector<std::pair<size_t, size_t>>> previous_owners_;
+    /// The tasks that were active and their members, by the share of the subtopology that the member
+    /// has with that task. So a member with too many keeps the same share of every subtopology.
+    std::map<double, std::vector<std::pair<size_t, size_t>>> previous_owners_;
 };
 
 }  // namespace

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The task assignor `sticky` of streams groups.
 //
-// Every task is active on one member, and the members' numbers of active tasks differ by at most
-// one. Within that, a task goes to its previous owner, else to a process that has its state, else
+// Every task is active on one member. The members' numbers of active tasks differ by at most one,
+// and so do their numbers of stateful ones, of which each process gets its share by its members.
+// Within that, a task goes to its previous owner, else to a process that has its state, else
 // to the least loaded process. A stateful task also gets standbys, each in another process, and
 // with rack tags in the process that differs from the other copies in the most tags.
 // pure
