@@ -104,8 +104,10 @@ constexpr std::array<Row, kLimits> kRows = {{
     {telemetry_clients, "telemetry_clients", warning,
      "too many clients send telemetry, so the one that would expire next is forgotten"},
     {telemetry_memory, "telemetry_memory", warning,
-     "client metrics exceed ottla.client.metrics.max.bytes, or 1 MiB for one client, so some "
-     "are dropped"},
+     "client metrics exceed ottla.client.metrics.max.bytes, or half of it for one client, so "
+     "some are dropped"},
+    {telemetry_size, "telemetry_size", warning,
+     "a push of client metrics is too large for telemetry.max.bytes={}, so it is rejected"},
     {external_logins, "external_logins", warning,
      "too many logins wait for Kerberos or saslauthd, so further ones fail"},
 }};

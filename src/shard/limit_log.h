@@ -46,6 +46,7 @@ enum class Limit : uint8_t {
     controller_connections,
     telemetry_clients,
     telemetry_memory,
+    telemetry_size,
     external_logins,
 };
 inline constexpr size_t kLimits = static_cast<size_t>(Limit::external_logins) + 1;

@@ -8,10 +8,12 @@
 namespace ottla {
 
 void fuzz_otlp(std::span<const std::byte> input) {
+    constexpr size_t kMaxBytes = 4096;
     const std::string all[] = {"*"};
-    const auto metrics = telemetry::parse_otlp(as_text(input), all, {{"client_id", "own"}});
+    const auto metrics =
+        telemetry::parse_otlp(as_text(input), all, {{"client_id", "own"}}, kMaxBytes);
     if (!metrics) return;
-    CHECK(metrics->bytes <= telemetry::kMaxBytesPerClient, "a push is bounded");
+    CHECK(metrics->bytes <= kMaxBytes, "a push is bounded");
     for (const broker::ClientSeries& series : metrics->series) {
         CHECK(series.name.find_first_of("\n {\"") == std::string::npos, "a name is one word");
         CHECK(!series.labels.contains('\n'), "a series is one line");

@@ -104,6 +104,14 @@ class Telemetry(unittest.TestCase):
             [series] = pushed(broker)
             self.assertRegex(series, r'^kafka_client_x_1_ottla_ready\{a_b="\\"}.*",client_instance_id=".{22}"}$')
 
+    def test_one_client_may_use_half_of_the_memory(self):
+        tasks = b"".join(gauge(b"a", 1, [(b"task", b"%0200d" % number)]) for number in range(10_000))
+        for settings, kept in (((), [10_000]), (("ottla.client.metrics.max.bytes=4000000",), range(5000, 7000))):
+            with Observed(*settings) as broker, broker.connect() as client:
+                subscribe(client, "all", {"metrics": "*"})
+                self.assertEqual(push(client, get(client), gzip.compress(tasks), compression_type=GZIP), 0)
+                self.assertIn(len(pushed(broker)), kept)
+
     def test_the_memory_is_bounded_and_zero_turns_it_off(self):
         with Observed("ottla.client.metrics.max.bytes=2000") as broker, broker.connect() as client:
             subscribe(client, "all", {"metrics": "*"})

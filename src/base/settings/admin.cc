@@ -10,8 +10,8 @@ namespace {
 
 constexpr Setting kAdminRows[] = {
     {kOttlaClientMetricsMaxBytes, int64, "16777216", "0..", kStatic,
-     "The maximum memory for the metrics that clients push (KIP-714); 0 turns client telemetry "
-     "off."},
+     "The maximum memory for the metrics that clients push (KIP-714), of which one client may "
+     "use half; 0 turns client telemetry off."},
     {kOttlaConsoleAllowRemote, boolean, "false", "", kStatic,
      "Whether a console without a login shows records, settings and ACLs to other machines than "
      "the node's own. It has no effect when a listener has authentication."},
@@ -24,7 +24,7 @@ constexpr Setting kAdminRows[] = {
     {kOttlaConsoleLoginListeners, list, "", "", kStatic,
      "The listeners whose SASL users may log in to the console; empty means all."},
     {kOttlaConsoleWritable, boolean, "false", "", kStatic,
-     "Whether the console may create and delete topics, change settings and delete groups, as far "
+     "Whether the console may change topics, records, groups, offsets, settings and ACLs, as far "
      "as the user's ACLs allow."},
     {kOttlaHttpsListener, string, "", "", kStatic,
      "The host:port on which this node serves the routes of admin.listener over TLS, with the keys "

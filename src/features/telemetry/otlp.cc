@@ -91,8 +91,8 @@ std::optional<double> point_value(pbf_reader point) {
 
 class SeriesCollector {
 public:
-    SeriesCollector(std::span<const std::string> prefixes, const Labels& identity)
-        : prefixes_(prefixes) {
+    SeriesCollector(std::span<const std::string> prefixes, const Labels& identity, size_t max_bytes)
+        : prefixes_(prefixes), max_bytes_(max_bytes) {
         for (const auto& [name, value] : identity) identity_.emplace(name, label_value(value));
     }
 
@@ -148,13 +148,14 @@ private:
         }
         // A repeated series counts again, so that the limit also bounds the time.
         const size_t bytes = sizeof(broker::ClientSeries) + name.size() + labels.size();
-        result_.is_truncated = result_.bytes + bytes > kMaxBytesPerClient;
+        result_.is_truncated = result_.bytes + bytes > max_bytes_;
         if (result_.is_truncated) return;
         result_.bytes += bytes;
         values_[{name, std::move(labels)}] = *value;
     }
 
     std::span<const std::string> prefixes_;
+    size_t max_bytes_;
     Attributes identity_;
     Attributes resource_;
     std::map<std::pair<std::string, std::string>, double> values_;
@@ -165,8 +166,9 @@ private:
 
 Result<broker::ClientMetrics> parse_otlp(std::string_view bytes,
                                          std::span<const std::string> prefixes,
-                                         const Labels& identity) {
-    SeriesCollector collector(prefixes, identity);
+                                         const Labels& identity,
+                                         size_t max_bytes) {
+    SeriesCollector collector(prefixes, identity, max_bytes);
     try {
         pbf_reader all(bytes.data(), bytes.size());
         while (next_field(all, kResourceMetricsField)) collector.add_resource(all.get_message());

@@ -17,8 +17,6 @@
 
 namespace ottla::telemetry {
 
-/// Series beyond this are dropped from a push.
-inline constexpr size_t kMaxBytesPerClient = 1024UZ * 1024;
 /// Further attributes of a series are dropped.
 inline constexpr size_t kMaxLabels = 16;
 /// Longer names and label values are cut.
@@ -26,10 +24,11 @@ inline constexpr size_t kMaxTextBytes = 256;
 
 using Labels = std::map<std::string, std::string_view>;
 
-/// Keeps the metrics whose names begin with one of `prefixes`; "*" keeps all. Fails with
-/// invalid_record if `bytes` is not protobuf.
+/// Keeps the metrics whose names begin with one of `prefixes`; "*" keeps all. Series beyond
+/// `max_bytes` are dropped. Fails with invalid_record if `bytes` is not protobuf.
 Result<broker::ClientMetrics> parse_otlp(std::string_view bytes,
                                          std::span<const std::string> prefixes,
-                                         const Labels& identity);
+                                         const Labels& identity,
+                                         size_t max_bytes);
 
 }  // namespace ottla::telemetry

@@ -6,6 +6,7 @@
 #include "features/telemetry/client_table.h"
 #include "features/telemetry/otlp.h"
 #include "features/telemetry/subscriptions.h"
+#include "ottla/workers.h"
 #include "protocol/get_telemetry_subscriptions.h"
 #include "protocol/push_telemetry.h"
 #include "records/codec.h"
@@ -18,16 +19,23 @@ namespace {
 constexpr size_t kMaxClients = 16'384;
 /// A push may decompress to this many times telemetry.max.bytes.
 constexpr size_t kMaxExpansion = 4;
+/// A larger push is parsed on a worker thread.
+constexpr size_t kMaxInlinePushBytes = 16UZ * 1024;
 
 class Telemetry final : public broker::Feature, public broker::ClientMetricsReporter {
 public:
     Telemetry(const broker::Services& services, size_t max_bytes)
-        : Feature(services), limits_(services.limits), clients_(kMaxClients, max_bytes) {}
+        : Feature(services),
+          limits_(services.limits),
+          clients_(kMaxClients, max_bytes),
+          parse_lock_(runtime(), 1) {}
 
     void on_metadata(const metadata::MetadataImage& image) override {
         subscriptions_.update(image);
     }
     [[nodiscard]] const Subscriptions& subscriptions() const { return subscriptions_; }
+    /// A shard holds one decompressed push at a time.
+    [[nodiscard]] Budget& parse_lock() { return parse_lock_; }
 
     std::vector<std::shared_ptr<const broker::ClientMetrics>> report() override {
         return clients_.report(runtime().now());
@@ -53,6 +61,7 @@ private:
     broker::LimitLog& limits_;
     Subscriptions subscriptions_;
     ClientTable clients_;
+    Budget parse_lock_;
 };
 
 using TelemetryContext = server::FeatureContext<Telemetry>;
@@ -119,20 +128,26 @@ ErrorCode check_push(const TelemetryContext& context,
     return ErrorCode::none;
 }
 
-Result<broker::ClientMetrics> read_push(const TelemetryContext& context,
-                                        const protocol::PushTelemetryRequest& request,
-                                        const Subscription& subscription) {
+Task<Result<broker::ClientMetrics>> read_push(const TelemetryContext& context,
+                                              const protocol::PushTelemetryRequest& request,
+                                              const Subscription& subscription) {
     GrowingBuffer plain;
     const Status unpacked = context.services().codecs.decompress(
         static_cast<Codec>(request.compression_type), request.metrics.span(),
         kMaxExpansion * max_push_bytes(context), plain);
     if (!unpacked) {
         const bool is_large = unpacked.error().code == ErrorCode::message_too_large;
-        return fail(is_large ? ErrorCode::telemetry_too_large : ErrorCode::invalid_record);
+        co_return fail(is_large ? ErrorCode::telemetry_too_large : ErrorCode::invalid_record);
     }
     const std::string instance = to_string(request.client_instance_id);
-    return parse_otlp(as_text(plain.span()), subscription.metrics,
-                      {{"client_id", context.client_id()}, {"client_instance_id", instance}});
+    const Labels identity{{"client_id", context.client_id()}, {"client_instance_id", instance}};
+    const auto max_bytes =
+        static_cast<size_t>(context.settings().number(setting::kOttlaClientMetricsMaxBytes) / 2);
+    auto parse = [&] {
+        return parse_otlp(as_text(plain.span()), subscription.metrics, identity, max_bytes);
+    };
+    co_return co_await run_on_worker(context.runtime(), parse,
+                                     plain.span().size() > kMaxInlinePushBytes);
 }
 
 Task<ErrorCode> accept_push(TelemetryContext context, protocol::PushTelemetryRequest request) {
@@ -146,7 +161,9 @@ Task<ErrorCode> accept_push(TelemetryContext context, protocol::PushTelemetryReq
     if (subscription.metrics.empty()) co_return call.error;
     const ErrorCode error = co_await admit_call(context, call);
     if (error != ErrorCode::none || request.metrics.empty()) co_return error;
-    Result<broker::ClientMetrics> metrics = read_push(context, request, subscription);
+    (void)co_await context.feature().parse_lock().take(1);
+    Result<broker::ClientMetrics> metrics = co_await read_push(context, request, subscription);
+    context.feature().parse_lock().give_back(1);
     if (!metrics) co_return metrics.error().code;
     auto work = [instance, pushed = *std::move(metrics)](Telemetry& there) mutable {
         return there.store(instance, std::move(pushed));
@@ -157,6 +174,8 @@ Task<ErrorCode> accept_push(TelemetryContext context, protocol::PushTelemetryReq
 Task<protocol::PushTelemetryResponse> handle_push(TelemetryContext context,
                                                   protocol::PushTelemetryRequest request) {
     const ErrorCode error = co_await accept_push(context, std::move(request));
+    if (error == ErrorCode::telemetry_too_large)
+        context.services().limits.reached(broker::Limit::telemetry_size, max_push_bytes(context));
     co_return protocol::PushTelemetryResponse{.error_code = wire_code(error)};
 }
 
