@@ -44,7 +44,10 @@ StorageEvents::StorageEvents(const Services& services, Gate& background)
       cleaning_failures_(
           services.metrics.counter("ottla_log_cleaner_failures_total", "Compactions that failed.")),
       uncleanable_logs_(services.metrics.gauge("ottla_log_cleaner_uncleanable_partitions",
-                                               "Partitions whose last compaction failed.")) {
+                                               "Partitions whose last compaction failed.")),
+      blocked_logs_(services.metrics.gauge(
+          "ottla_retention_blocked_partitions",
+          "Partitions whose retention waits for a timestamp in the future.")) {
     services.ports.files.observe(*this);
 }
 
@@ -127,6 +130,10 @@ void StorageEvents::journal_synced(size_t bytes, Duration took) {
 
 void StorageEvents::retention_took(const std::string& what) {
     log_.write(LogLevel::info, "retention: " + what);
+}
+
+void StorageEvents::retention_blocked(const std::string& what) {
+    log_.write(LogLevel::warning, "retention: " + what);
 }
 
 void StorageEvents::log_cleaned(const std::string& what, uint64_t removed_bytes) {

@@ -41,6 +41,8 @@ public:
     void journal_synced(size_t bytes, Duration took) override;
     void wrote_direct(size_t bytes) override;
     void retention_took(const std::string& what) override;
+    void retention_blocked(const std::string& what) override;
+    void blocked_logs_changed(int64_t delta) override { blocked_logs_.add(delta); }
     void log_cleaned(const std::string& what, uint64_t removed_bytes) override;
     void cleaning_failed(const std::string& what) override;
     void uncleanable_logs_changed(int64_t delta) override { uncleanable_logs_.add(delta); }
@@ -74,6 +76,7 @@ private:
     Counter& cleaned_bytes_;
     Counter& cleaning_failures_;
     Gauge& uncleanable_logs_;
+    Gauge& blocked_logs_;
     /// On shard 0: the directories that were logged as buffered.
     std::set<std::string> buffered_directories_;
     bool spreads_failures_ = true;

@@ -293,13 +293,14 @@ PendingWrite LogStore::oldest_write() const {
     return oldest;
 }
 
-std::vector<DirectoryUse> LogStore::uses() const {
+std::vector<DirectoryUse> LogStore::uses(bool with_logs) const {
     std::vector<DirectoryUse> all;
     std::map<std::string, size_t> places;
     for (const auto& [path, directory] : parts_->directories) {
         places.emplace(path, all.size());
         all.push_back({path, directory->directory_id(), directory->error().has_value(), {}});
     }
+    if (!with_logs) return all;
     for (const auto& [name, log] : parts_->logs) {
         if (log->parts().deleted) continue;
         all[places.at(log->log_dir())].logs.push_back({name, log->size_bytes()});

@@ -119,6 +119,9 @@ public:
     virtual void wrote_direct(size_t /*bytes*/) {}
     /// Old segments of a log went; one line for a person.
     virtual void retention_took(const std::string& /*what*/) {}
+    /// A timestamp in the future holds up a log's retention; and the number of such logs has changed.
+    virtual void retention_blocked(const std::string& /*what*/) {}
+    virtual void blocked_logs_changed(int64_t /*delta*/) {}
     /// The cleaner has compacted a log, or has failed to and will retry.
     virtual void log_cleaned(const std::string& /*what*/, uint64_t /*removed_bytes*/) {}
     virtual void cleaning_failed(const std::string& /*what*/) {}
@@ -221,7 +224,7 @@ public:
     /// Returns when the copy is gone, or, if it was too late for that, when the log has moved.
     Task<> cancel_move(TopicPartition name);
     /// What this shard has where, directories in order of their paths.
-    [[nodiscard]] std::vector<DirectoryUse> uses() const;
+    [[nodiscard]] std::vector<DirectoryUse> uses(bool with_logs = true) const;
     /// In order of their names.
     [[nodiscard]] std::vector<Log*> logs() const;
     /// Of the journals of directories that are online.

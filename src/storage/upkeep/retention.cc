@@ -80,4 +80,15 @@ RetentionDecision decide_retention(const LogConfig& rules, const LogFacts& log) 
     return decision;
 }
 
+std::optional<SegmentFacts> find_future_segment(const LogConfig& rules, const LogFacts& log) {
+    const bool expires = rules.deletes && rules.retention_ms >= 0;
+    if (!expires && !(rules.compacts && rules.min_compaction_lag_ms > 0)) return std::nullopt;
+    const int64_t tolerance = std::clamp<int64_t>(
+        expires ? rules.retention_ms : rules.min_compaction_lag_ms, 60'000, 3'600'000);
+    for (const SegmentFacts& segment : log.segments) {
+        if (segment.largest_timestamp.value() > log.now.value() + tolerance) return segment;
+    }
+    return std::nullopt;
+}
+
 }  // namespace ottla::storage

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "ottla/types.h"
@@ -48,5 +49,9 @@ struct RetentionDecision {
 };
 
 RetentionDecision decide_retention(const LogConfig& rules, const LogFacts& log);
+
+/// The first segment with a timestamp so far ahead that it holds up retention.ms or
+/// min.compaction.lag.ms: by more than that setting, counted as a minute to an hour.
+std::optional<SegmentFacts> find_future_segment(const LogConfig& rules, const LogFacts& log);
 
 }  // namespace ottla::storage

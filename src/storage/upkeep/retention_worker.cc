@@ -15,6 +15,7 @@ namespace {
 
 /// The first look comes soon after a start, as Kafka's does.
 constexpr Duration kFirstLook = std::chrono::seconds(30);
+constexpr Duration kBlockedWarningInterval = std::chrono::hours(24);
 
 std::string describe(const LogParts& log, const RetentionDecision& took) {
     std::string rules;
@@ -46,6 +47,10 @@ Task<> RetentionWorker::run() {
 }
 
 Task<> RetentionWorker::check_all() {
+    for (auto at = blocked_.begin(); at != blocked_.end();) {
+        const uint64_t instance = at++->first;
+        if (home_.find(instance) == nullptr) forget_blocked(instance);
+    }
     for (const uint64_t instance : home_.instances()) {
         LogParts* log = home_.find(instance);
         if (log == nullptr || log->move.is_copy) continue;
@@ -53,12 +58,38 @@ Task<> RetentionWorker::check_all() {
         if (!user || !log->usable()) continue;
         log->self->expire_producers(home_.runtime().wall_time());
         // A file that cannot be looked at now is looked at next time.
-        static_cast<void>(co_await check(*log));
+        static_cast<void>(co_await check(instance, *log));
         co_await home_.runtime().yield();
     }
 }
 
-Task<Status> RetentionWorker::check(LogParts& log) {
+void RetentionWorker::forget_blocked(uint64_t instance) {
+    if (blocked_.erase(instance) != 0) home_.observer()->blocked_logs_changed(-1);
+}
+
+void RetentionWorker::check_future_timestamps(uint64_t instance,
+                                              const LogParts& log,
+                                              const LogFacts& facts) {
+    const std::optional<SegmentFacts> segment = find_future_segment(log.config, facts);
+    if (!segment || home_.observer() == nullptr) return forget_blocked(instance);
+    const Instant now = home_.runtime().now();
+    const auto [entry, is_new] = blocked_.emplace(instance, now);
+    if (is_new) home_.observer()->blocked_logs_changed(1);
+    if (now < entry->second) return;
+    entry->second = now + kBlockedWarningInterval;
+    const int64_t timestamp = segment->largest_timestamp.value();
+    const int64_t minutes = (timestamp - facts.now.value()) / 60'000;
+    constexpr int64_t kMinutesPerDay = 1440;
+    home_.observer()->retention_blocked(fmt::format(
+        "{}-{}: the segment at offset {} has the timestamp {}, which is {} in the future. Until "
+        "then, neither it nor later segments age for retention.ms and min.compaction.lag.ms",
+        log.identity.name.topic, log.identity.name.partition.value(), segment->base.value(),
+        timestamp,
+        minutes < 2 * kMinutesPerDay ? fmt::format("{} min", minutes)
+                                     : fmt::format("{} days", minutes / kMinutesPerDay)));
+}
+
+Task<Status> RetentionWorker::check(uint64_t instance, LogParts& log) {
     std::vector<SegmentFacts> facts;
     const uint64_t generation = log.segments.generation();
     // A copy: segments come and go while a file's time is asked for.
@@ -79,6 +110,7 @@ Task<Status> RetentionWorker::check(LogParts& log) {
     seen.log_end = log.ends.end();
     seen.high_watermark = std::min(log.ends.high_watermark(), log.ends.durable());
     seen.now = home_.runtime().wall_time();
+    check_future_timestamps(instance, log, seen);
     const RetentionDecision decision = decide_retention(log.config, seen);
     if (decision.segments == 0) co_return Status();
     // While a truncation makes the producers anew a roll would keep a snapshot of the old ones.

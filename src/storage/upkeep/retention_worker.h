@@ -9,13 +9,18 @@
 // One log at a time, a turn of the run loop each: a shard with many logs is never held up.
 #pragma once
 
+#include <cstdint>
+#include <map>
+
 #include "ottla/op.h"
 #include "ottla/result.h"
 #include "ottla/task.h"
+#include "ottla/types.h"
 
 namespace ottla::storage {
 
 class ShardDirectory;
+struct LogFacts;
 struct LogParts;
 
 class RetentionWorker {
@@ -28,9 +33,13 @@ public:
     Task<> check_all();
 
 private:
-    Task<Status> check(LogParts& log);
+    Task<Status> check(uint64_t instance, LogParts& log);
+    void check_future_timestamps(uint64_t instance, const LogParts& log, const LogFacts& facts);
+    void forget_blocked(uint64_t instance);
 
     ShardDirectory& home_;
+    /// The logs that a future timestamp holds up, by instance, with the time of their next warning.
+    std::map<uint64_t, Instant> blocked_;
 };
 
 }  // namespace ottla::storage
