@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_writer.h"
 #include "base/numbers.h"
 #include "security/crypto.h"
 
@@ -87,11 +88,11 @@ std::optional<Link> last_link(std::string_view lines) {
 
 std::string seal(Link& head, std::string_view members, std::string_view key) {
     ++head.sequence;
-    const std::string hashed =
-        fmt::format("{}{}{}{},{}{}{}\"", kBeforeNode, head.node, kBeforeSequence, head.sequence,
-                    members, kBeforePrevious, head.hash);
-    head.previous = std::exchange(head.hash, hash_of(hashed, key));
-    return fmt::format("{}{}{}\"}}\n", hashed, kBeforeHash, head.hash);
+    JsonWriter line;
+    line.open('{').key("node").number(head.node).key("seq").number(head.sequence);
+    line.raw(members).key("prev").text(head.hash);
+    head.previous = std::exchange(head.hash, hash_of(line.written(), key));
+    return line.key("hash").text(head.hash).close('}').take() + "\n";
 }
 
 Status Verifier::check(std::string_view line) {

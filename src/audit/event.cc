@@ -5,7 +5,7 @@
 
 #include <chrono>
 
-#include "base/json_string.h"
+#include "base/json_writer.h"
 #include "protocol/api_table.h"
 
 namespace ottla::audit {
@@ -13,11 +13,11 @@ namespace ottla::audit {
 namespace {
 
 /// An empty value is left out.
-void add(std::string& members, std::string_view name, std::string_view value) {
+void add(JsonWriter& members, std::string_view name, std::string_view value) {
     if (value.empty()) return;
     std::string limited(value.substr(0, kMaxValueBytes));
     if (limited.size() < value.size()) limited += "...";
-    members += fmt::format(R"({}"{}":{})", members.empty() ? "" : ",", name, json_string(limited));
+    members.key(name).text(limited);
 }
 
 std::string rule_of(const Decision& decision, const security::Authorizer* authorizer) {
@@ -38,7 +38,7 @@ std::string rule_of(const Decision& decision, const security::Authorizer* author
 }  // namespace
 
 std::string describe(const Decision& decision, const security::Authorizer* authorizer) {
-    std::string members;
+    JsonWriter members;
     add(members, "event", "authorization");
     add(members, "result", decision.allowed ? "allowed" : "denied");
     add(members, "principal", decision.actor.principal);
@@ -53,11 +53,11 @@ std::string describe(const Decision& decision, const security::Authorizer* autho
     add(members, "resource", decision.resource);
     add(members, "request", decision.request);
     add(members, "rule", rule_of(decision, authorizer));
-    return members;
+    return members.take();
 }
 
 std::string describe(const Login& login) {
-    std::string members;
+    JsonWriter members;
     add(members, "event", "authentication");
     add(members, "result", login.allowed ? "allowed" : "denied");
     if (!login.user.empty()) add(members, "principal", fmt::format("User:{}", login.user));
@@ -66,7 +66,19 @@ std::string describe(const Login& login) {
     add(members, "mechanism", login.mechanism);
     if (login.by_token) add(members, "credential", "delegation token");
     add(members, "reason", login.reason);
-    return members;
+    return members.take();
+}
+
+std::string describe(const ConsoleChange& change) {
+    JsonWriter members;
+    add(members, "event", "console");
+    add(members, "result", change.error.empty() ? "done" : "failed");
+    add(members, "principal", change.actor.principal);
+    add(members, "host", change.actor.host);
+    add(members, "api", change.api);
+    add(members, "request", change.request);
+    add(members, "reason", change.error);
+    return members.take();
 }
 
 std::string with_time(WallTime time, std::string_view members) {
@@ -74,11 +86,12 @@ std::string with_time(WallTime time, std::string_view members) {
     const auto days = std::chrono::floor<std::chrono::days>(since_epoch);
     const std::chrono::year_month_day date{std::chrono::sys_days(days)};
     const std::chrono::hh_mm_ss of_day(since_epoch - days);
-    return fmt::format(R"("time":"{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",{})",
-                       static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                       static_cast<unsigned>(date.day()), of_day.hours().count(),
-                       of_day.minutes().count(), of_day.seconds().count(),
-                       of_day.subseconds().count(), members);
+    const std::string text =
+        fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
+                    static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
+                    of_day.hours().count(), of_day.minutes().count(), of_day.seconds().count(),
+                    of_day.subseconds().count());
+    return JsonWriter().key("time").text(text).raw(members).take();
 }
 
 }  // namespace ottla::audit

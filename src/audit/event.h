@@ -41,9 +41,18 @@ struct Login {
     std::string_view reason{};  ///< of a failure
 };
 
+/// One change that a user has requested in the web console.
+struct ConsoleChange {
+    security::Actor actor;
+    std::string_view api;
+    std::string_view request;  ///< without the contents of records and the values of settings
+    std::string_view error;    ///< empty if all of it was done
+};
+
 /// `authorizer` tells which rule decided; null: the node has none.
 std::string describe(const Decision& decision, const security::Authorizer* authorizer);
 std::string describe(const Login& login);
+std::string describe(const ConsoleChange& change);
 /// Puts the time in front of an event's other members.
 std::string with_time(WallTime time, std::string_view members);
 

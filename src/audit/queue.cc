@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "audit/queue.h"
 
-#include <fmt/format.h>
-
+#include <algorithm>
 #include <array>
 #include <utility>
+
+#include "base/json_writer.h"
 
 namespace ottla::audit {
 
@@ -18,6 +19,7 @@ bool is_administrative(protocol::ApiKey api) {
         case alter_configs:
         case alter_partition_reassignments:
         case alter_replica_log_dirs:
+        case alter_share_group_offsets:
         case alter_user_scram_credentials:
         case broker_registration:
         case controller_registration:
@@ -28,6 +30,7 @@ bool is_administrative(protocol::ApiKey api) {
         case delete_acls:
         case delete_groups:
         case delete_records:
+        case delete_share_group_offsets:
         case delete_topics:
         case elect_leaders:
         case expire_delegation_token:
@@ -74,6 +77,19 @@ void Queue::record(const Login& login, WallTime now) {
     if (admit(unreserved())) push(describe(login), now);
 }
 
+void Queue::record(ConsoleChange change, WallTime now) {
+    std::string_view rest = change.request;
+    while (admit(unreserved())) {
+        // A line ends after a comma, so that no character is cut in two.
+        const size_t comma =
+            rest.size() <= kMaxValueBytes ? rest.size() : rest.rfind(',', kMaxValueBytes - 1);
+        change.request = rest.substr(0, std::min(comma, kMaxValueBytes - 1) + 1);
+        push(describe(change), now);
+        rest.remove_prefix(change.request.size());
+        if (rest.empty()) return;
+    }
+}
+
 bool Queue::admit(size_t limit) {
     if (event_bytes_ < limit) return true;
     ++unreported_drops_;
@@ -101,7 +117,7 @@ void Queue::push(std::string_view members, WallTime now) {
 void Queue::end_window(WallTime now) {
     for (const Sample& sample : std::exchange(samples_, {})) {
         if (sample.repeats == 0) continue;
-        push(fmt::format(R"({},"repeats":{})", sample.members, sample.repeats), now);
+        push(JsonWriter().raw(sample.members).key("repeats").number(sample.repeats).take(), now);
     }
     sample_of_key_.clear();
     sample_bytes_ = 0;
@@ -111,8 +127,8 @@ std::vector<std::string> Queue::take(WallTime now) {
     const int64_t age = now.value() - window_start_.value();
     if (age < 0 || age >= limits_.window_ms) end_window(now);
     if (unreported_drops_ != 0) {
-        push(fmt::format(R"("event":"dropped","count":{})", std::exchange(unreported_drops_, 0)),
-             now);
+        const auto count = std::exchange(unreported_drops_, 0);
+        push(JsonWriter().key("event").text("dropped").key("count").number(count).take(), now);
     }
     event_bytes_ = 0;
     return std::exchange(events_, {});

@@ -33,6 +33,8 @@ public:
 
     void record(const Decision& decision, const security::Authorizer* authorizer, WallTime now);
     void record(const Login& login, WallTime now);
+    /// It is never sampled, and a long request continues on further lines.
+    void record(ConsoleChange change, WallTime now);
 
     /// Turns the repetitions counted so far into events.
     void end_window(WallTime now);

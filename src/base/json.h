@@ -28,6 +28,8 @@ public:
     [[nodiscard]] const std::vector<std::string>& keys() const { return keys_; }
     /// Nothing unless this is an integer.
     [[nodiscard]] std::optional<int64_t> as_integer() const { return integer_; }
+    /// The value of a number, rounded if it has more than 53 bits.
+    [[nodiscard]] double as_double() const { return number_; }
     /// The content of a string.
     [[nodiscard]] const std::string& value() const { return text_; }
     [[nodiscard]] bool is_true() const { return kind_ == Kind::boolean && number_ != 0; }

@@ -51,7 +51,7 @@ void append_character(std::string& out, std::string_view bytes) {
 
 }  // namespace
 
-std::string json_string(std::string_view text) {
+std::string json_string(std::string_view text, JsonEscapes escapes) {
     std::string out = "\"";
     out.reserve(text.size() + 2);
     while (!text.empty()) {
@@ -60,7 +60,12 @@ std::string json_string(std::string_view text) {
         text.remove_prefix(plain);
         if (text.empty()) break;
         const size_t length = utf8_length(text);
-        if (length == 1) {
+        const auto first = static_cast<uint8_t>(text.front());
+        if (escapes == JsonEscapes::required && first < 0x20) {
+            out += fmt::format("\\u{:04x}", first);
+        } else if (escapes == JsonEscapes::required && first >= 0x7f && length != 0) {
+            out += text.substr(0, length);
+        } else if (length == 1) {
             append_escaped(out, text.front());
         } else if (length == 0) {
             out += "\\ufffd";

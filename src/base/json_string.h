@@ -4,12 +4,18 @@
 // pure
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 namespace ottla {
 
+enum class JsonEscapes : uint8_t {
+    for_terminals,  ///< also the characters that a terminal would obey or hide
+    required,       ///< only what JSON requires, with control characters as \u00XX
+};
+
 /// With its quotes; bytes that are not UTF-8 become U+FFFD.
-std::string json_string(std::string_view text);
+std::string json_string(std::string_view text, JsonEscapes escapes = JsonEscapes::for_terminals);
 
 }  // namespace ottla

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "audit/file_sink.h"
+#include "base/json_writer.h"
 #include "base/settings/access.h"
 #include "config/node_facts.h"
 #include "config/topic_config.h"
@@ -93,7 +94,9 @@ Task<Status> AuditLog::start(std::string directory) {
     sink_ = std::move(sink);
     head_ = resumed->head;
     head_.node = first_.services().node.id.value();
-    add_own_event(fmt::format(R"("event":"start","discarded_bytes":{})", resumed->discarded_bytes));
+    JsonWriter event;
+    event.key("event").text("start").key("discarded_bytes").number(resumed->discarded_bytes);
+    add_own_event(event.take());
     first_.runtime().spawn(write_loop());
     co_return Status();
 }

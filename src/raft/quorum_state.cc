@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "base/uuid.h"
 
 namespace ottla::raft {
@@ -42,34 +43,26 @@ bool read_object(std::string_view text, Fields& fields) {
            (json->integer("ottlaFoundedAt") || json->find("ottlaFoundedAt") == nullptr);
 }
 
-std::string voters_json(const VoterSet& voters) {
-    std::string text = "[";
-    for (const Voter& voter : voters.voters) {
-        if (text.size() > 1) text += ',';
-        text += fmt::format("{{\"voterId\":{}}}", voter.key.id.value());
-    }
-    return text + "]";
-}
-
 }  // namespace
 
 std::string to_json(const QuorumState& state, int16_t kraft_version, const VoterSet& voters) {
-    std::string ours = state.is_catching_up ? "\"ottlaCatchingUp\":true," : "";
-    if (state.founded_at != WallTime{0}) {
-        ours += fmt::format("\"ottlaFoundedAt\":{},", state.founded_at.value());
+    const bool is_static = kraft_version == 0;
+    JsonWriter out;
+    out.open('{');
+    if (is_static) out.key("clusterId").text("");
+    out.key("leaderId").number(state.leader.value()).key("leaderEpoch").number(state.epoch.value());
+    out.key("votedId").number(state.voted.id.value());
+    if (is_static) {
+        out.key("appliedOffset").number(0).key("currentVoters").open('[');
+        for (const Voter& voter : voters.voters)
+            out.open('{').key("voterId").number(voter.key.id.value()).close('}');
+        out.close(']');
+    } else {
+        out.key("votedDirectoryId").text(to_string(state.voted.directory));
     }
-    if (kraft_version == 0) {
-        return fmt::format(
-            "{{\"clusterId\":\"\",\"leaderId\":{},\"leaderEpoch\":{},\"votedId\":{},"
-            "\"appliedOffset\":0,\"currentVoters\":{},{}\"data_version\":0}}",
-            state.leader.value(), state.epoch.value(), state.voted.id.value(), voters_json(voters),
-            ours);
-    }
-    return fmt::format(
-        "{{\"leaderId\":{},\"leaderEpoch\":{},\"votedId\":{},\"votedDirectoryId\":\"{}\","
-        "{}\"data_version\":1}}",
-        state.leader.value(), state.epoch.value(), state.voted.id.value(),
-        to_string(state.voted.directory), ours);
+    if (state.is_catching_up) out.key("ottlaCatchingUp").flag(true);
+    if (state.founded_at != WallTime{0}) out.key("ottlaFoundedAt").number(state.founded_at.value());
+    return out.key("data_version").number(is_static ? 0 : 1).close('}').take();
 }
 
 Result<QuorumState> parse_quorum_state(std::string_view json) {

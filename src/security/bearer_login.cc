@@ -8,21 +8,22 @@
 #include "base/base64.h"
 #include "base/java_text.h"
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "security/bearer.h"
 
 namespace ottla::security {
 
 namespace {
 
-/// Everything of ASCII but letters, digits and "-._" as `prefix` and two hexadecimal digits.
-std::string escaped(std::string_view text, std::string_view prefix) {
+/// Everything of ASCII but letters, digits and "-._" as a percent sign and two hexadecimal digits.
+std::string escaped(std::string_view text) {
     std::string result;
     for (const char c : text) {
         const auto byte = static_cast<unsigned char>(c);
         const bool stays = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
                            (c >= '0' && c <= '9') || std::string_view("-._").contains(c) ||
                            byte >= 0x80;
-        result += stays ? std::string(1, c) : fmt::format("{}{:02X}", prefix, byte);
+        result += stays ? std::string(1, c) : fmt::format("%{:02X}", byte);
     }
     return result;
 }
@@ -57,7 +58,7 @@ std::string token_authorization(const BearerLogin& login) {
 
 std::string token_form(const BearerLogin& login) {
     const std::string grant = "grant_type=client_credentials";
-    return login.scope.empty() ? grant : grant + "&scope=" + escaped(login.scope, "%");
+    return login.scope.empty() ? grant : grant + "&scope=" + escaped(login.scope);
 }
 
 Result<AccessToken> parse_token_response(std::string_view body, WallTime now) {
@@ -75,11 +76,11 @@ Result<AccessToken> parse_token_file(std::string_view content) {
 AccessToken unsecured_token(const BearerLogin& login, WallTime now) {
     constexpr int64_t kLifetimeSeconds = 3600;
     const int64_t seconds = now.value() / 1000;
-    std::string claims = fmt::format(R"({{"iat":{},"exp":{})", seconds, seconds + kLifetimeSeconds);
-    for (const auto& [name, value] : login.unsecured_claims) {
-        claims += fmt::format(R"(,"{}":"{}")", escaped(name, "\\u00"), escaped(value, "\\u00"));
-    }
-    return {.text = to_url_base64(R"({"alg":"none"})") + "." + to_url_base64(claims + "}") + "."};
+    JsonWriter claims;
+    claims.open('{').key("iat").number(seconds).key("exp").number(seconds + kLifetimeSeconds);
+    for (const auto& [name, value] : login.unsecured_claims) claims.key(name).text(value);
+    const std::string header = to_url_base64(R"({"alg":"none"})");
+    return {.text = header + "." + to_url_base64(claims.close('}').take()) + "."};
 }
 
 BearerClient::BearerClient(const BearerLogin& login, std::string_view token)

@@ -6,6 +6,7 @@
 #include "app/cli/cli.h"
 #include "app/cli/usage.h"
 #include "app/inspect/report.h"
+#include "base/json_writer.h"
 #include "client/tokens.h"
 
 namespace ottla::app {
@@ -19,11 +20,9 @@ void show(std::span<const DelegationToken> tokens, bool with_hmac, OutputFormat 
     Rows rows{.columns = {"id", "owner", "requester", "renewers", "expires", "max_expires"}};
     if (with_hmac) rows.columns.emplace_back("hmac");
     for (const DelegationToken& token : tokens) {
-        std::vector<std::string> as_json;
-        for (const std::string& renewer : token.renewers) as_json.push_back(json_string(renewer));
         const Shown renewers{
-            as_json.empty() ? "-" : fmt::format("{}", fmt::join(token.renewers, ",")),
-            fmt::format("[{}]", fmt::join(as_json, ","))};
+            token.renewers.empty() ? "-" : fmt::format("{}", fmt::join(token.renewers, ",")),
+            JsonWriter().list(token.renewers).take()};
         rows.rows.push_back({token.id, token.owner, token.requester, renewers,
                              time_cell(token.expires.value()),
                              time_cell(token.max_expires.value())});

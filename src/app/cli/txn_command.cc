@@ -7,6 +7,7 @@
 #include "app/cli/cli.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
+#include "base/json_writer.h"
 #include "client/transactions.h"
 
 namespace ottla::app {
@@ -24,15 +25,12 @@ Cell seconds_since(const Session& session, int64_t timestamp) {
 
 Cell partitions_cell(const client::DescribedTransaction& transaction) {
     std::vector<std::string> plain;
-    std::vector<std::string> json;
     for (const auto& topic : transaction.topics) {
         for (const int32_t index : topic.partitions) {
             plain.push_back(fmt::format("{}-{}", topic.topic, index));
-            json.push_back(json_string(plain.back()));
         }
     }
-    return Shown{fmt::format("{}", fmt::join(plain, ",")),
-                 fmt::format("[{}]", fmt::join(json, ", "))};
+    return Shown{fmt::format("{}", fmt::join(plain, ",")), JsonWriter::spaced().list(plain).take()};
 }
 
 void print_open(const Session& session, const std::vector<OpenTransaction>& open) {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/json_writer.h"
 #include "base/printable.h"
 
 namespace ottla::app {
@@ -20,16 +21,15 @@ Result<OutputFormat> parse_output_format(std::string_view text) {
 namespace {
 
 std::string render_json(const Rows& rows) {
-    std::string out = "[";
-    for (size_t i = 0; i < rows.rows.size(); ++i) {
-        out += i == 0 ? "{" : ",\n {";
-        for (size_t column = 0; column < rows.columns.size(); ++column) {
-            out += fmt::format("{}{}: {}", column == 0 ? "" : ", ",
-                               json_string(rows.columns[column]), json_text(rows.rows[i][column]));
-        }
-        out += "}";
+    JsonWriter out = JsonWriter::spaced();
+    out.open('[');
+    for (const std::vector<Cell>& row : rows.rows) {
+        out.new_line().open('{');
+        for (size_t i = 0; i < rows.columns.size(); ++i)
+            out.key(rows.columns[i]).raw(json_text(row[i]));
+        out.close('}');
     }
-    return out + "]\n";
+    return out.close(']').take() + "\n";
 }
 
 std::string render_table(const Rows& rows) {
@@ -55,8 +55,7 @@ std::string render_table(const Rows& rows) {
 }  // namespace
 
 Shown number_list(const std::vector<int32_t>& numbers) {
-    return {fmt::format("{}", fmt::join(numbers, ",")),
-            fmt::format("[{}]", fmt::join(numbers, ", "))};
+    return {fmt::format("{}", fmt::join(numbers, ",")), JsonWriter::spaced().list(numbers).take()};
 }
 
 std::string byte_size(int64_t bytes) {

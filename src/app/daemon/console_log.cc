@@ -12,7 +12,7 @@
 #include "app/daemon/log_floods.h"
 #include "app/daemon/log_queue.h"
 #include "base/java_text.h"
-#include "base/json_string.h"
+#include "base/json_writer.h"
 #include "base/printable.h"
 #include "base/settings/admin.h"
 #include "io/io_threads.h"
@@ -78,10 +78,10 @@ public:
 private:
     bool push(const LogFloods::Line& line, bool is_important) {
         if (!is_json_) return queue_.push(line.level, line.text, is_important);
-        const std::string members =
-            fmt::format(R"("level":"{}","message":{})",
-                        kLevelNames.at(std::to_underlying(line.level)), json_string(line.text));
-        return queue_.push(line.level, members, is_important);
+        JsonWriter members;
+        members.key("level").text(kLevelNames.at(std::to_underlying(line.level)));
+        members.key("message").text(line.text);
+        return queue_.push(line.level, members.take(), is_important);
     }
     void put(const LogFloods::Line& line, bool is_announcement = false) {
         if (reported_drops_ != drops_ && queue_.has_capacity()) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <iterator>
 
+#include "base/json_writer.h"
 #include "ottla/check.h"
 
 namespace ottla::app {
@@ -66,13 +67,10 @@ void Report::table_row(std::span<const Cell> cells) {
 }
 
 void Report::json_row(std::span<const Cell> cells) {
-    line_ = "{\"file\": " + json_string(file_);
-    for (size_t i = 0; i < cells.size(); ++i) {
-        fmt::format_to(std::back_inserter(line_), ", \"{}\": {}", columns_[i].name,
-                       json_text(cells[i]));
-    }
-    line_ += "}\n";
-    out_.write(line_);
+    JsonWriter json = JsonWriter::spaced();
+    json.open('{').key("file").text(file_);
+    for (size_t i = 0; i < cells.size(); ++i) json.key(columns_[i].name).raw(json_text(cells[i]));
+    out_.write(json.close('}').take() + "\n");
 }
 
 Cell time_cell(int64_t milliseconds) {

@@ -5,6 +5,7 @@
 
 #include "app/inspect/batches.h"
 #include "app/inspect/printers.h"
+#include "base/json_writer.h"
 #include "records/control.h"
 #include "records/records.h"
 
@@ -80,17 +81,18 @@ Cell size_cell(const OptionalBytes& bytes) {
 }
 
 Cell header_cell(const RecordHeaders& headers) {
-    Shown shown{"", "["};
+    Shown shown;
+    JsonWriter json = JsonWriter::spaced();
+    json.open('[');
     for (const RecordHeader& header : headers) {
         const ShownBytes value = shown_bytes(header.value);
         const bool first = shown.plain.empty();
         fmt::format_to(std::back_inserter(shown.plain), "{}{}={}", first ? "" : " ",
                        json_string(header.key), plain_text(value.text));
-        fmt::format_to(std::back_inserter(shown.json),
-                       R"({}{{"key": {}, "value": {}, "value_format": {}}})", first ? "" : ", ",
-                       json_string(header.key), json_text(value.text), json_text(value.format));
+        json.open('{').key("key").text(header.key).key("value").raw(json_text(value.text));
+        json.key("value_format").raw(json_text(value.format)).close('}');
     }
-    shown.json += "]";
+    shown.json = json.close(']').take();
     if (shown.plain.empty()) shown.plain = "-";
     return shown;
 }

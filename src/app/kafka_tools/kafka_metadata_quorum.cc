@@ -9,6 +9,7 @@
 #include "app/cli/requests.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "base/java_text.h"
+#include "base/json_writer.h"
 #include "base/uuid.h"
 #include "client/administration.h"
 #include "ottla/settings.h"
@@ -20,24 +21,22 @@ namespace {
 using ReplicaState = protocol::DescribeQuorumResponse::ReplicaState;
 
 std::string replicas_json(const client::Quorum& quorum, const std::vector<ReplicaState>& replicas) {
-    std::vector<std::string> items;
+    JsonWriter out = JsonWriter::spaced();
+    out.open('[');
     for (const ReplicaState& replica : replicas) {
-        std::string item = fmt::format("{{\"id\": {}", replica.replica_id);
+        out.open('{').key("id").number(replica.replica_id);
         if (!replica.replica_directory_id.is_zero())
-            item +=
-                fmt::format(R"(, "directoryId": "{}")", to_string(replica.replica_directory_id));
+            out.key("directoryId").text(to_string(replica.replica_directory_id));
         std::vector<std::string> endpoints;
         for (const auto& node : quorum.nodes) {
             if (node.node_id != replica.replica_id) continue;
             for (const auto& one : node.listeners)
-                endpoints.push_back(
-                    json_string(one.name + "://" + to_string(Endpoint{one.host, one.port})));
+                endpoints.push_back(one.name + "://" + to_string(Endpoint{one.host, one.port}));
         }
-        if (!endpoints.empty())
-            item += fmt::format(", \"endpoints\": [{}]", fmt::join(endpoints, ", "));
-        items.push_back(item + "}");
+        if (!endpoints.empty()) out.key("endpoints").list(endpoints);
+        out.close('}');
     }
-    return fmt::format("[{}]", fmt::join(items, ", "));
+    return out.close(']').take();
 }
 
 class Describe final : public Command {

@@ -11,6 +11,7 @@
 #include "app/kafka_tools/kafka_tools.h"
 #include "app/kafka_tools/partition_file.h"
 #include "base/java_text.h"
+#include "base/json_writer.h"
 #include "base/numbers.h"
 #include "base/printable.h"
 #include "client/administration.h"
@@ -258,38 +259,40 @@ public:
             for (const BrokerId broker : live) brokers.insert(broker.value());
         }
         print("Querying brokers for log directories information\n");
-        std::vector<std::string> items;
+        JsonWriter out;
+        out.open('{').key("brokers").open('[');
         for (const int32_t broker : brokers) {
             CO_TRY(const LogDirs directories, co_await describe_log_dirs(session, broker, nullptr));
-            std::vector<std::string> texts;
-            for (const auto& directory : directories) texts.push_back(directory_json(directory));
-            items.push_back(
-                fmt::format(R"({{"broker":{},"logDirs":[{}]}})", broker, fmt::join(texts, ",")));
+            out.open('{').key("broker").number(broker).key("logDirs").open('[');
+            for (const auto& directory : directories) write_directory(directory, out);
+            out.close(']').close('}');
         }
-        print(
-            fmt::format("Received log directory information from brokers "
-                        "{}\n{{\"brokers\":[{}],\"version\":1}}\n",
-                        fmt::join(brokers, ","), fmt::join(items, ",")));
+        out.close(']').key("version").number(1).close('}');
+        print(fmt::format("Received log directory information from brokers {}\n{}\n",
+                          fmt::join(brokers, ","), out.written()));
         co_return Status();
     }
 
 private:
-    [[nodiscard]] std::string directory_json(const LogDirs::value_type& directory) const {
-        std::vector<std::string> partitions;
+    void write_directory(const LogDirs::value_type& directory, JsonWriter& out) const {
+        out.open('{').key("partitions").open('[');
         for (const auto& topic : directory.topics) {
             if (!topics.empty() && !topics.contains(topic.name)) continue;
             for (const auto& one : topic.partitions) {
-                partitions.push_back(
-                    fmt::format(R"({{"partition":{},"size":{},"offsetLag":{},"isFuture":{}}})",
-                                json_string(fmt::format("{}-{}", topic.name, one.partition_index)),
-                                one.partition_size, one.offset_lag, one.is_future_key));
+                out.open('{')
+                    .key("partition")
+                    .text(fmt::format("{}-{}", topic.name, one.partition_index));
+                out.key("size").number(one.partition_size).key("offsetLag").number(one.offset_lag);
+                out.key("isFuture").flag(one.is_future_key).close('}');
             }
         }
-        return fmt::format(
-            R"({{"partitions":[{}],"error":{},"logDir":{}}})", fmt::join(partitions, ","),
-            directory.error_code == 0 ? "null"
-                                      : R"("org.apache.kafka.common.errors.KafkaStorageException")",
-            json_string(directory.log_dir));
+        out.close(']').key("error");
+        if (directory.error_code == 0) {
+            out.null();
+        } else {
+            out.text("org.apache.kafka.common.errors.KafkaStorageException");
+        }
+        out.key("logDir").text(directory.log_dir).close('}');
     }
 };
 

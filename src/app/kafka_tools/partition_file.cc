@@ -8,7 +8,7 @@
 
 #include "base/java_text.h"
 #include "base/json.h"
-#include "base/json_string.h"
+#include "base/json_writer.h"
 
 namespace ottla::app {
 namespace {
@@ -84,18 +84,17 @@ Result<std::set<std::string>> parse_topics_file(std::string_view text) {
 }
 
 std::string partition_file_text(const PartitionFile& file) {
-    std::vector<std::string> items;
+    JsonWriter out;
+    out.open('{').key("version").number(1).key("partitions").open('[');
     for (const auto& [partition, entry] : file) {
-        std::vector<std::string> directories;
-        directories.reserve(entry.log_dirs.size());
-        for (const std::string& directory : entry.log_dirs)
-            directories.push_back(json_string(directory));
-        items.push_back(
-            fmt::format(R"({{"topic":{},"partition":{},"replicas":[{}],"log_dirs":[{}]}})",
-                        json_string(partition.topic), partition.partition.value(),
-                        fmt::join(entry.replicas, ","), fmt::join(directories, ",")));
+        out.open('{')
+            .key("topic")
+            .text(partition.topic)
+            .key("partition")
+            .number(partition.partition.value());
+        out.key("replicas").list(entry.replicas).key("log_dirs").list(entry.log_dirs).close('}');
     }
-    return fmt::format(R"({{"version":1,"partitions":[{}]}})", fmt::join(items, ","));
+    return out.close(']').close('}').take();
 }
 
 }  // namespace ottla::app

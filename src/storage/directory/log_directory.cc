@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "base/time_slice.h"
 #include "base/uuid.h"
 #include "storage/directory/recovery.h"
@@ -27,7 +28,9 @@ constexpr uint64_t kMostCheckpoint = 256ULL * 1024 * 1024;
 constexpr uint64_t kMuchSpace = 1024ULL * 1024 * 1024;
 
 std::string clean_shutdown_text(BrokerEpoch epoch) {
-    return fmt::format("{{\"version\":0,\"brokerEpoch\":{}}}", epoch.value());
+    JsonWriter out;
+    out.open('{').key("version").number(0).key("brokerEpoch").number(epoch.value());
+    return out.close('}').take();
 }
 
 BrokerEpoch parse_clean_shutdown(std::string_view text) {
