@@ -23,7 +23,7 @@ function(ottla_tests)
 endfunction()
 
 file(GLOB features RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS features/*)
-foreach(folder base protocol records storage raft metadata controller replication security audit client peers
+foreach(folder base protocol records storage raft metadata controller replication security audit client peers health
         config shard coordinator server http ${features} broker node io app sim search golden scenarios fuzz tidy
         integration released clients parsers arm64 bench)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

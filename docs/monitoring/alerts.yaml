@@ -15,6 +15,12 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The controller quorum has no majority: metadata changes and leader elections are blocked"
+      - alert: OttlaVoterDown
+        expr: max by (job) (ottla_cluster_health{check="voters"} > 0)
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A voter of the metadata quorum is down or lagging; `ottla cluster health` names it"
       - alert: OttlaPartitionsOffline
         expr: max by (job) (ottla_cluster_offline_partitions) > 0
         for: 30s

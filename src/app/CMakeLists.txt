@@ -15,8 +15,9 @@ ottla_module(app_libraries EXCEPTIONS UNOPTIMIZED
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
 ottla_module(app_commands PROTOCOL UNOPTIMIZED
     UNIT cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc cli/audit_command.cc
-        cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_checks.cc cli/cluster_command.cc
+        cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc
         cli/completion.cc cli/config_changes.cc cli/config_check.cc cli/config_command.cc cli/date_time.cc
+        cli/copy_meter.cc cli/log_ranges.cc cli/partition_states.cc
         cli/diagnosis.cc cli/doctor_checks.cc cli/doctor_command.cc cli/feature_command.cc cli/feature_levels.cc
         cli/findings.cc cli/group_command.cc cli/group_view.cc cli/help.cc cli/inspect_command.cc cli/migrate_command.cc
         cli/move_progress.cc cli/moving.cc cli/offset_reset.cc cli/profiles.cc cli/quorum_command.cc

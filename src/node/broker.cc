@@ -13,8 +13,7 @@
 #include "base/settings/remote_storage.h"
 #include "base/settings/startup.h"
 #include "config/storage_settings.h"
-#include "features/console/console.h"
-#include "features/observability/admin.h"
+#include "contracts/node_view.h"
 #include "node/admin_port.h"
 #include "node/broker_listeners.h"
 #include "node/certificates.h"
@@ -86,7 +85,7 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     return facts;
 }
 
-class WholeBroker final : public Broker, private admin::NodeView {
+class WholeBroker final : public Broker, private broker::NodeView {
 public:
     WholeBroker(broker::NodeFacts facts,
                 node::QuorumSetup setup,
@@ -98,7 +97,7 @@ public:
             shards_.push_back(std::make_unique<broker::Shard>(
                 ports, facts_, log_, broker::storage_settings(facts_.settings, facts_)));
             pointers_.push_back(shards_.back().get());
-            features.push_back(node::add_features(*shards_.back()));
+            features.push_back(node::add_features(*shards_.back(), *this));
         }
         const node::Features& first = features.front();
         const broker::Services& services = shards_.front()->services();
@@ -107,15 +106,11 @@ public:
         audit_ = std::make_unique<node::AuditLog>(first.frontend, first.produce);
         server_ = std::make_unique<server::Server>(first.frontend);
         controller_server_ = std::make_unique<server::ControllerServer>(control, *node_);
-        const admin::NodeView& view = *this;
-        admin_ = std::make_unique<admin::Admin>(services, first.monitor, view);
         admin_port_ = std::make_unique<node::AdminPort>(services);
-        admin_->add_routes(admin_port_->router());
+        shards_.front()->add_routes(admin_port_->router());
         certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
         listeners_ =
             std::make_unique<node::BrokerListeners>(services, *server_, *certificates_, *node_);
-        console_ = std::make_unique<console::Console>(first.console, *admin_, *listeners_);
-        console_->add_routes(admin_port_->router());
         if (facts_.is_broker && !topics.empty())
             initial_topics_.emplace(services, std::move(topics));
     }
@@ -129,7 +124,7 @@ public:
     void give_up_start() override { ports_.front().runtime.spawn(on_control(give_up_waiting())); }
 
     Task<Status> stop() override {
-        phase_ = admin::Phase::stopping;
+        phase_ = health::Phase::stopping;
         co_await listeners_->stop();
         const Status working = co_await on_control(node_status());
         if (working) co_await shards_.front()->drain();
@@ -139,8 +134,7 @@ public:
         co_await server_->stop();
         if (initial_topics_) co_await initial_topics_->stop();
         co_await audit_->stop();
-        co_await admin_->close();
-        co_await console_->close();
+        co_await shards_.front()->close_routes();
         co_await admin_port_->close();
         co_await certificates_->stop();
         co_return co_await on_control(node_->leave());
@@ -173,13 +167,13 @@ private:
     }
     Task<> give_up_waiting() { co_return node_->give_up_waiting(); }
     Task<> start_finishing_recovery() { co_return node_->start_finishing_recovery(); }
-    Task<admin::Health> control_health() const {
+    Task<health::NodeState> control_health() const {
         broker::NodeReport report = node_->report();
-        admin::Health health;
-        health.active_controller = report.active_controller;
-        health.address_problems = std::move(report.problems);
-        health.listeners_without_keys = controller_server_->listeners_without_keys();
-        co_return health;
+        health::NodeState state;
+        state.active_controller = report.active_controller;
+        state.address_problems = std::move(report.problems);
+        state.listeners_without_keys = controller_server_->listeners_without_keys();
+        co_return state;
     }
 
     Task<Status> start_parts() {
@@ -201,23 +195,24 @@ private:
         co_await listeners_->follow();
         if (initial_topics_) co_await initial_topics_->start();
         co_await server_->serve();
-        phase_ = admin::Phase::serving;
-        console_->start();
+        phase_ = health::Phase::serving;
+        shards_.front()->on_serving();
         co_await on_control(start_finishing_recovery());
         co_return Status();
     }
 
-    // admin::NodeView
-    admin::Phase phase() const override { return phase_; }
-    Task<admin::Health> health() const override {
-        admin::Health health = co_await on_control(control_health());
-        health.phase = phase_;
+    // broker::NodeView
+    health::Phase phase() const override { return phase_; }
+    Task<health::NodeState> state() const override {
+        health::NodeState state = co_await on_control(control_health());
+        state.phase = phase_;
         std::ranges::copy(server_->listeners_without_keys(),
-                          std::back_inserter(health.listeners_without_keys));
-        const std::string& failure = listeners_->failure();
-        if (!failure.empty()) health.address_problems.push_back(failure);
-        co_return health;
+                          std::back_inserter(state.listeners_without_keys));
+        state.listener_failure = listeners_->failure();
+        state.certificates = certificates_->expiries();
+        co_return state;
     }
+    broker::Protections protections() const override { return listeners_->protections(); }
 
     broker::NodeFacts facts_;
     std::vector<Ports> ports_;
@@ -228,13 +223,11 @@ private:
     std::unique_ptr<node::Node> node_;
     std::unique_ptr<server::Server> server_;
     std::unique_ptr<server::ControllerServer> controller_server_;
-    std::unique_ptr<admin::Admin> admin_;
     std::unique_ptr<node::AdminPort> admin_port_;
     std::unique_ptr<node::Certificates> certificates_;
     std::unique_ptr<node::BrokerListeners> listeners_;
-    std::unique_ptr<console::Console> console_;
     std::optional<node::InitialTopics> initial_topics_;
-    admin::Phase phase_ = admin::Phase::starting;
+    health::Phase phase_ = health::Phase::starting;
     std::vector<server::BoundListener> controllers_bound_;
 };
 

@@ -64,8 +64,8 @@ const BrokerListeners::Open* BrokerListeners::find(std::string_view name) const 
     return found == open_.end() ? nullptr : &*found;
 }
 
-console::Protections BrokerListeners::protections() const {
-    console::Protections all = config_.protections;
+broker::Protections BrokerListeners::protections() const {
+    broker::Protections all = config_.protections;
     for (const ListenerConfig& one : config_.listeners) {
         if (!open_.empty() && find(one.name) == nullptr) all.erase(one.name);
     }

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "config/node_facts.h"
-#include "features/console/access.h"
+#include "contracts/node_view.h"
 #include "node/certificates.h"
 #include "node/node.h"
 #include "server/server.h"
@@ -19,7 +19,7 @@
 
 namespace ottla::node {
 
-class BrokerListeners final : public console::ListenerSource, private broker::SettingsWatcher {
+class BrokerListeners final : private broker::SettingsWatcher {
 public:
     BrokerListeners(const broker::Services& services,
                     server::Server& server,
@@ -37,7 +37,7 @@ public:
     [[nodiscard]] std::vector<AdvertisedListener> bound() const;
     /// advertised.listeners, else where it listens. As in Kafka, an empty host is the machine's name.
     [[nodiscard]] std::vector<AdvertisedListener> advertised() const;
-    [[nodiscard]] console::Protections protections() const override;
+    [[nodiscard]] broker::Protections protections() const;
 
 private:
     struct Open {

@@ -90,6 +90,19 @@ void Certificates::add(Place place) {
     places_.push_back(std::move(place));
 }
 
+std::vector<health::Certificate> Certificates::expiries() const {
+    const int64_t now = runtime_.wall_time().value();
+    std::map<std::string, int64_t> by_listener;
+    for (const Place& place : places_) {
+        if (place.shown != nullptr && place.shown->value() != 0)
+            by_listener[place.listener] = place.shown->value();
+    }
+    std::vector<health::Certificate> all;
+    for (const auto& [listener, expiry] : by_listener)
+        all.push_back({"listener " + listener, (expiry * 1000 - now) / 1000});
+    return all;
+}
+
 void Certificates::keep(Place& place, TlsProfilePtr profile) {
     place.valid_until = security::valid_until(profile->certificates);
     place.current = std::move(profile);

@@ -12,6 +12,7 @@
 #include "base/tls_profile.h"
 #include "config/node_facts.h"
 #include "config/tls_settings.h"
+#include "health/node.h"
 #include "ottla/metrics.h"
 #include "shard/metadata_view.h"
 #include "shard/services.h"
@@ -28,6 +29,8 @@ public:
     /// A listener was opened or closed at run time.
     void listener_added(const std::string& listener, const broker::ListenerProtection& protection);
     void listener_removed(const std::string& listener);
+    /// Of the listeners.
+    [[nodiscard]] std::vector<health::Certificate> expiries() const;
 
 private:
     /// Where this node shows a certificate, or trusts somebody's.

@@ -2,11 +2,11 @@
 #include "node/features.h"
 
 #include "features/administration/administration.h"
-#include "features/console/calls.h"
+#include "features/console/console.h"
 #include "features/fetch/fetch.h"
 #include "features/followers/replicas.h"
 #include "features/groups/feature.h"
-#include "features/observability/shard_view.h"
+#include "features/observability/admin.h"
 #include "features/produce/produce.h"
 #include "features/share/feature.h"
 #include "features/telemetry/telemetry.h"
@@ -15,7 +15,7 @@
 
 namespace ottla::node {
 
-Features add_features(broker::Shard& shard) {
+Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     auto& frontend = shard.add<server::Frontend>();
     auto& replicas = shard.add<broker::Replicas>();
     auto& transactions = shard.add<broker::TransactionCoordinators>(frontend);
@@ -26,12 +26,14 @@ Features add_features(broker::Shard& shard) {
     shard.add(std::move(groups.feature));
     auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);
     shard.add<broker::Fetch>(frontend, replicas);
-    auto& console = shard.add<console::Calls>(frontend);
-    shard.add<broker::Administration>(frontend, replicas, console);
     telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
     shard.add(std::move(clients.feature));
     auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter);
-    return {frontend, produce, monitor, console};
+    auto& health = shard.add<admin::Admin>(monitor, node);
+    auto& calls = shard.add<console::Calls>(frontend, health, node);
+    shard.add<console::Console>(calls, node);
+    shard.add<broker::Administration>(frontend, replicas, calls, health);
+    return {frontend, produce};
 }
 
 }  // namespace ottla::node

@@ -9,14 +9,9 @@ namespace ottla::server {
 class Frontend;
 }  // namespace ottla::server
 namespace ottla::broker {
+class NodeView;
 class Produce;
 }  // namespace ottla::broker
-namespace ottla::admin {
-class ShardMonitor;
-}  // namespace ottla::admin
-namespace ottla::console {
-class Calls;
-}  // namespace ottla::console
 
 namespace ottla::node {
 
@@ -24,11 +19,9 @@ namespace ottla::node {
 struct Features {
     server::Frontend& frontend;
     broker::Produce& produce;
-    admin::ShardMonitor& monitor;
-    console::Calls& console;
 };
 
 /// Once for each shard, before the shards are joined.
-Features add_features(broker::Shard& shard);
+Features add_features(broker::Shard& shard, const broker::NodeView& node);
 
 }  // namespace ottla::node

@@ -477,8 +477,7 @@ void Node::controller_changed(BrokerId active) {
 
 BrokerId Node::heard_controller() const {
     if (!quorum_) return kNoBroker;
-    const raft::Role role = quorum_->raft().role();
-    const bool is_heard = role == raft::Role::leader || role == raft::Role::follower;
+    const bool is_heard = quorum_->raft().is_leader() || quorum_->raft().has_live_leader();
     return is_heard ? active_controller_ : kNoBroker;
 }
 

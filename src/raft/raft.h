@@ -197,6 +197,10 @@ public:
     [[nodiscard]] uint64_t promises() const { return promises_; }
     [[nodiscard]] Role role() const { return role_; }
     [[nodiscard]] bool is_leader() const { return role_ == Role::leader; }
+    /// It follows a leader that responds, not one that another node has merely named.
+    [[nodiscard]] bool has_live_leader() const {
+        return role_ == Role::follower && (hears_leader_ || resets_ > 0);
+    }
     /// Of a leader: when a majority of the voters had last fetched.
     [[nodiscard]] Instant majority_heard(Instant now) const {
         return followers_.heard_majority(voters(), self_, now);

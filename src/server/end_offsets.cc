@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kListOffsetsTimeout = std::chrono::seconds(2);
 constexpr int64_t kLatestTimestamp = -1;
+constexpr int64_t kEarliestTimestamp = -2;
 
 client::ConnectionOptions end_offsets_client(const broker::PeerIdentity& identity) {
     return {.client_id = "ottla-metrics", .tls = identity.tls, .sasl = identity.sasl};
@@ -23,13 +24,32 @@ Task<Ends> local_ends(Frontend& frontend, EndOffsets::Keys wanted, EndOffsets::F
     Slices slices;
     for (const broker::PartitionKey& key : wanted) {
         if (slices.is_over()) co_await frontend.runtime().yield();
-        const replication::Partition* const partition = frontend.services().partitions.find(key);
+        replication::Partition* const partition = frontend.services().partitions.find(key);
         if (partition == nullptr) continue;
         if (from == EndOffsets::From::any_replica || partition->replicas().is_leading()) {
-            ends.emplace_hint(ends.end(), key, partition->high_watermark());
+            ends.emplace_hint(ends.end(), key,
+                              LogRange{partition->log().log_start(), partition->high_watermark()});
         }
     }
     co_return ends;
+}
+
+void add_offsets(const protocol::ListOffsetsResponse& response,
+                 const std::map<std::string, Uuid>& ids,
+                 int64_t timestamp,
+                 Ends& ends) {
+    for (const auto& topic : response.topics) {
+        for (const auto& partition : topic.partitions) {
+            if (partition.error_code != 0 || !ids.contains(topic.name)) continue;
+            const broker::PartitionKey key{ids.at(topic.name),
+                                           PartitionIndex{partition.partition_index}};
+            if (timestamp == kLatestTimestamp) {
+                ends[key].end = Offset{partition.offset};
+            } else if (ends.contains(key)) {
+                ends[key].start = Offset{partition.offset};
+            }
+        }
+    }
 }
 
 }  // namespace
@@ -93,19 +113,17 @@ Task<Ends> EndOffsets::from_leader(BrokerId leader, Keys keys) {
         if (ids.emplace(topic->name, topic->id).second) request.topics.push_back({topic->name, {}});
         request.topics.back().partitions.push_back({key.index.value(), -1, kLatestTimestamp});
     }
+    const Endpoint address{at->host, at->port};
     const Instant deadline = runtime_.now() + kListOffsetsTimeout;
-    auto reaching = connections_.to({at->host, at->port}, deadline);
-    const Result<client::Connection*> connection = co_await std::move(reaching);
-    if (!connection) co_return ends;
-    auto calling = (*connection)->call(std::move(request), deadline);
-    const auto response = co_await std::move(calling);
-    if (!response) co_return ends;
-    for (const auto& topic : response->topics) {
-        for (const auto& partition : topic.partitions) {
-            if (partition.error_code != 0 || !ids.contains(topic.name)) continue;
-            ends[{ids.at(topic.name), PartitionIndex{partition.partition_index}}] =
-                Offset{partition.offset};
+    for (const int64_t timestamp : {kLatestTimestamp, kEarliestTimestamp}) {
+        for (auto& topic : request.topics) {
+            for (auto& partition : topic.partitions) partition.timestamp = timestamp;
         }
+        const Result<client::Connection*> connection = co_await connections_.to(address, deadline);
+        if (!connection) co_return Ends();
+        const auto response = co_await (*connection)->call(request, deadline);
+        if (!response) co_return Ends();
+        add_offsets(*response, ids, timestamp, ends);
     }
     co_return ends;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// EndOffsets: the high watermarks of any partitions of the cluster, for computing lag. They come
+// EndOffsets: the log starts and high watermarks of any partitions, for computing lag. They come
 // from this node's replicas, or else from the leaders. A partition whose leader does not respond
 // within two seconds is left out. Belongs to one shard; close it before it is destroyed.
 #pragma once
@@ -7,12 +7,13 @@
 #include <map>
 #include <vector>
 
+#include "base/log_range.h"
 #include "client/connections.h"
 #include "server/frontend.h"
 
 namespace ottla::server {
 
-using Ends = std::map<broker::PartitionKey, Offset>;
+using Ends = std::map<broker::PartitionKey, LogRange>;
 
 class EndOffsets {
 public:

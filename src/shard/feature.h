@@ -16,6 +16,9 @@
 namespace ottla {
 class Settings;
 }  // namespace ottla
+namespace ottla::http {
+class Router;
+}  // namespace ottla::http
 namespace ottla::metadata {
 struct MetadataImage;
 }  // namespace ottla::metadata
@@ -25,6 +28,13 @@ namespace ottla::broker {
 class Feature : public Sharded {
 public:
     explicit Feature(const Services& services) : Sharded(services.router) {}
+
+    /// Adds its HTTP routes, before the node starts. Like the next two, called on the first shard only.
+    virtual void add_routes(http::Router& /*router*/) {}
+    /// The node has started, and serves clients.
+    virtual void on_serving() {}
+    /// The HTTP servers are about to close: end what the handlers of its routes wait for.
+    virtual Task<> close_routes() { co_return; }
 
     /// Dynamic settings have changed. Called before `on_metadata` of the same image.
     virtual void on_settings(const Settings& /*settings*/) {}

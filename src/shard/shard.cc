@@ -84,6 +84,18 @@ Task<Status> Shard::stop_waiting_for_space() {
     co_return Status();
 }
 
+void Shard::add_routes(http::Router& router) {
+    for (const auto& feature : running_features()) feature->add_routes(router);
+}
+
+void Shard::on_serving() {
+    for (const auto& feature : running_features()) feature->on_serving();
+}
+
+Task<> Shard::close_routes() {
+    for (const auto& feature : running_features()) co_await feature->close_routes();
+}
+
 Task<> Shard::drain() {
     for (const auto& feature : running_features()) co_await feature->drain();
 }

@@ -62,7 +62,11 @@ public:
     Task<Status> stop_waiting_for_space();
     /// Stops the features and closes the partitions. The logs stay open.
     Task<Status> close();
-    /// See Feature::drain.
+
+    // These call the functions of Feature with the same names.
+    void add_routes(http::Router& router);
+    void on_serving();
+    Task<> close_routes();
     Task<> drain();
 
 private:

@@ -5,13 +5,13 @@
 
 #include "config/storage_settings.h"
 #include "metadata/delta.h"
-#include "node/features.h"
 #include "node/partition_manager.h"
 #include "protocol/alter_partition.h"
 #include "protocol/delete_records.h"
 #include "server/server.h"
 #include "storage/directory/log_directory.h"
 #include "tests/broker/broker_world.h"
+#include "tests/server/without_node.h"
 
 namespace ottla::test {
 
@@ -59,7 +59,7 @@ public:
         for (const Ports& ports : process.all_ports()) {
             shards_.push_back(std::make_unique<broker::Shard>(ports, facts_, log, storage));
             all_.push_back(shards_.back().get());
-            frontends.push_back(&node::add_features(*all_.back()).frontend);
+            frontends.push_back(&node::add_features_without_node(*all_.back()).frontend);
         }
         for (broker::Shard* const shard : all_) shard->join(all_, *this, *this);
         partitions_ = std::make_unique<node::PartitionManager>(facts_, *all_.front(), log);

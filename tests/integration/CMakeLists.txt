@@ -5,6 +5,7 @@ foreach(name extreme_requests extreme_settings large_decisions unread_log
         kafka_format long_absence
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
         start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics console
+        agreement
         resources refused_calls
         health runbooks listeners placement free_ports)
     add_test(NAME integration_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)

@@ -65,7 +65,9 @@ class WithoutAuthentication(unittest.TestCase):
     def test_nothing_can_be_changed(self):
         self.assertEqual(self.local.call("CreateTopics", NEW_TOPIC), 403)
         self.assertEqual(self.local.call("DeleteTopics", {"topicNames": ["t"]}), 403)
-        self.assertEqual([self.local.call(name) for name in ("Produce", "FindCoordinator", "CreateAcls")], [404] * 3)
+        for name in ("Produce", "CreateAcls", "DeleteAcls", "DeleteRecords", "OffsetCommit", "AlterShareGroupOffsets"):
+            self.assertEqual(self.local.call(name), 403, name)
+        self.assertEqual(self.local.call("FindCoordinator"), 404)
         self.local.call("Metadata", {"topics": [{"name": "new"}], "allowAutoTopicCreation": True})
         self.assertEqual(self.local.values("new"), 404)
 
@@ -102,6 +104,27 @@ class WithoutAuthentication(unittest.TestCase):
         wait_until(lambda: self.local.values("mixed", isolation="read_committed") == [*common, b"committed"])
         self.assertEqual(self.local.values("mixed", search="Needle"), [b"x", b"y"])
         self.assertEqual(self.local.values("mixed", search="zz", maxFieldBytes=9999), [b"z" * 5000])
+
+    def test_conditions_on_json_fields_and_integers(self):
+        values = [b'{"a": {"b": 9007199254740993}, "c": "12.50", "d": [{"e": 1}, {"e": null}]}',
+                  b'\xef\xbb\xbf{"a": {"b": 9007199254740992}, "c": "Paid", "d": [], "f": false}',
+                  b"\0\0\0\x2a", b"\xff" * 8, b"42", b"{" * 100, b"[" + b"1," * 60_000 + b"1]"]
+        fill(self.node, "json", values)
+
+        def search(path, operator, operand):
+            return self.local.call("Records", {
+                "topic": "json", "partitions": [{"partition": 0, "offset": 0, "end": 100}],
+                "conditions": [{"path": path.split("."), "operator": operator, "operand": operand}]})
+
+        for condition, offsets in {
+                "value.a.b = 9007199254740993": [0], "value.a.b < 9007199254740993": [1], "value.c >= 12.5": [0],
+                'value.c ~ "pai"': [1], 'value.c != "Paid"': [0], "value.d.e = null": [0], "value.d.1.e = 1": [],
+                "value.d.0.e = 1.0": [0], "value.f = false": [1], "value.f = 0": [], "value = 42": [2, 4],
+                "value < 0": [3], "key != null": []}.items():
+            self.assertEqual([one["offset"] for one in search(*condition.split())["records"]], offsets, condition)
+        self.assertEqual(search("value.a", "=", "1")["partitions"][0]["unreadable"], 4)
+        for condition in ("a = 1", "value ? 1", "value = x", "value = []", "value ~ 1"):
+            self.assertEqual(search(*condition.split()), 400, condition)
 
 
 class Settings(unittest.TestCase):
@@ -154,6 +177,40 @@ class WithAuthentication(unittest.TestCase):
             self.assertEqual((other.call("Topics"), len(console.call("Topics"))), (401, 2))
             cli(first, "user", "set", "alice", stdin=b"changed\n")
             wait_until(lambda: console.call("Topics") == 401)
+
+    def test_changes_need_the_users_acls_and_each_gets_an_audit_entry(self):
+        with SecuredCluster(2, "ottla.console.writable=true", "ottla.audit.file=audit.jsonl") as cluster:
+            first, second = cluster.nodes
+            for topic in ("t", "described"):
+                fill(second, topic, broker=2)
+            cli(first, "acl", "allow", "alice", "describe", "topic:described")
+            cli(first, "acl", "allow", "alice", "write", "topic:t")
+            cli(second, "user", "set", "alice", stdin=b"wonderland\n")
+            console = Console(first.admin)
+            wait_until(lambda: console.log_in("alice", "wonderland"))
+            written = {"topic": "t", "partition": 0, "key": None, "value": "aHVzaA==", "headers": []}
+            topics = [{"name": "t", "partitions": [{"partitionIndex": index} for index in range(300)]}]
+            acl = {"resourceType": 2, "resourceName": "t", "principal": "User:alice", "host": "*", "operation": 2,
+                   "permissionType": 3}
+            calls = [("Produce", written, None), ("Produce", written, None),
+                     ("Produce", written | {"topic": "described"}, "TOPIC_AUTHORIZATION_FAILED"),
+                     ("Produce", written | {"value": "?"}, "INVALID_REQUEST"),
+                     ("CreateAcls", {"creations": [acl]}, "CLUSTER_AUTHORIZATION_FAILED"),
+                     ("OffsetCommit", {"groupId": "g", "topics": [{"name": "t", "partitions": [{}]}]},
+                      "GROUP_AUTHORIZATION_FAILED"),
+                     ("DeleteRecords", {"topics": topics}, "TOPIC_AUTHORIZATION_FAILED")]
+            for name, params, _ in calls:
+                console.call(name, params, 2)
+            self.assertEqual({check["why"] for check in console.call("Health")["checks"]}, {""})
+            read = cli(first, "consume", "t", "--from-beginning", "--max-messages", "3")
+            self.assertEqual(read.stdout, b"secret\nhush\nhush\n")
+            second.stop()
+            text = pathlib.Path(second.directory, "audit.jsonl").read_text()
+            entries = [entry for entry in map(json.loads, text.splitlines()) if entry["event"] == "console"]
+            self.assertEqual([(entry["principal"], entry["api"], entry.get("reason")) for entry in entries[:7]],
+                             [("User:alice", name, error) for name, _, error in calls])
+            self.assertEqual(json.loads("".join(entry["request"] for entry in entries[6:])), {"topics": topics})
+            self.assertNotIn(written["value"], text + "".join(second.lines))
 
     def test_a_sasl_listener_that_is_added_at_run_time_requires_a_login(self):
         with Node("sasl.enabled.mechanisms=SCRAM-SHA-256", "ottla.first.users=alice:wonderland") as node:

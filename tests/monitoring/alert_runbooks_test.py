@@ -13,7 +13,7 @@ import unittest
 
 from disk_full_test import small_disk
 from harness import Broker, cli, free_port, run
-from local_cluster import LocalCluster, ask, is_ready, wait_until
+from local_cluster import LocalCluster, ask, is_ready, states, wait_until
 from messages import Connection
 from recording import Recording, total
 from wire import Wire, batch
@@ -68,12 +68,14 @@ class Runbooks(unittest.TestCase):
         create_on(first, "single", [3], 1)
         wait_until(lambda: all(map(is_ready, cluster.nodes)))
         recording = self.watch(*cluster.nodes)
-        of_one = ["OttlaNodeDown", "OttlaPartitionsOffline", "OttlaTooFewInSync", "OttlaUnderReplicated"]
+        of_one = ["OttlaNodeDown", "OttlaPartitionsOffline", "OttlaTooFewInSync", "OttlaUnderReplicated",
+                  "OttlaVoterDown"]
         of_two = ["OttlaNoController", "OttlaNotReady"]
         recording.expect_quiet(*of_one, *of_two)
         third.kill()
         wait_until(lambda: all(total(node, "ottla_cluster_offline_partitions") == 1 and is_ready(node)
                                for node in (first, second)) and total(first, "ottla_under_min_isr") == 1)
+        wait_until(lambda: states(first)["voters"] == "weak")
         recording.record(17)
         recording.expect(*of_one)
         second.kill()
@@ -86,6 +88,7 @@ class Runbooks(unittest.TestCase):
             total(node, "ottla_ready") == 1 and total(node, "ottla_cluster_under_replicated") == 0
             and total(node, "ottla_cluster_offline") == 0 and total(node, "ottla_under_min_isr") == 0
             for node in cluster.nodes))
+        wait_until(lambda: states(first)["voters"] == "good")
         recording.record(2)
         recording.expect_quiet(*of_one, *of_two)
 

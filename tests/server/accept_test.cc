@@ -2,6 +2,7 @@
 // Which connections a listener takes. covers server/server
 #include "server/server.h"
 #include "tests/server/handler_fixture.h"
+#include "tests/server/without_node.h"
 
 namespace ottla::server {
 namespace {
@@ -81,7 +82,7 @@ protected:
 TEST_F(AcceptTest, NobodyIsServedWhoseAddressIsUnknown) {
     OneClient network(runtime_);
     broker::Shard shard(Ports{runtime_, files_, network}, facts_, log_, storage::StorageSettings{});
-    Frontend& frontend = node::add_features(shard).frontend;
+    Frontend& frontend = node::add_features_without_node(shard).frontend;
     broker::Shard* const all[] = {&shard};
     shard.join(all, controller_, controller_);
     Server server(frontend);

@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include "metadata/delta.h"
-#include "node/features.h"
 #include "protocol/allocate_producer_ids.h"
 #include "protocol/create_topics.h"
 #include "protocol/delete_topics.h"
@@ -14,6 +13,7 @@
 #include "server/api_table.h"
 #include "server/dispatch.h"
 #include "tests/base/manual_runtime.h"
+#include "tests/server/without_node.h"
 
 namespace ottla::test {
 
@@ -119,7 +119,7 @@ protected:
         facts_.auto_advertise = false;
         shard_ = std::make_unique<broker::Shard>(Ports{runtime_, files_, network_}, facts_, log_,
                                                  storage::StorageSettings{});
-        frontend_ = &node::add_features(*shard_).frontend;
+        frontend_ = &node::add_features_without_node(*shard_).frontend;
         broker::Shard* const all[] = {shard_.get()};
         shard_->join(all, controller_, controller_);
         dispatch_ = std::make_unique<server::Dispatch>(*frontend_);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "tests/server/handler_fixture.h"
+#include "tests/server/without_node.h"
 
 namespace ottla::test {
 
@@ -16,7 +17,8 @@ std::vector<server::ApiHandler> rows_of_listener(bool is_controller_listener) {
     QuietLogger log;
     const broker::NodeFacts node;
     broker::Shard shard(Ports{runtime, files, network}, node, log, storage::StorageSettings{});
-    const auto rows = node::add_features(shard).frontend.apis(is_controller_listener).rows();
+    const auto rows =
+        node::add_features_without_node(shard).frontend.apis(is_controller_listener).rows();
     std::vector<server::ApiHandler> copies(rows.begin(), rows.end());
     for (server::ApiHandler& copy : copies) copy.feature = nullptr;
     return copies;

@@ -7,6 +7,7 @@
 #include "server/server.h"
 #include "storage/directory/log_directory.h"
 #include "tests/server/handler_fixture.h"
+#include "tests/server/without_node.h"
 #include "tests/sim/machine.h"
 
 namespace ottla::server {
@@ -18,7 +19,7 @@ protected:
         facts_.id = BrokerId{1};
         shard_ = std::make_unique<broker::Shard>(ports(), facts_, log_,
                                                  broker::storage_settings(facts_.settings, facts_));
-        frontend_ = &node::add_features(*shard_).frontend;
+        frontend_ = &node::add_features_without_node(*shard_).frontend;
         all_[0] = shard_.get();
         shard_->join(all_, controller_, controller_);
         server_ = std::make_unique<Server>(*frontend_);

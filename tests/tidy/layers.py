@@ -3,14 +3,15 @@
 
 from source import module_of, rule
 
-_CORES = {"base", "protocol", "records", "storage", "raft", "metadata", "controller", "replication", "security", "client",
-          "peers", "audit"}
+_CORES = {"base", "protocol", "records", "storage", "raft", "metadata", "controller", "replication", "security",
+          "client", "peers", "audit", "health"}
 
 # module -> modules it may include besides itself and include/. A new module needs a row here.
 ALLOWED = {
     "include": set(),
     "base": set(),
     "protocol": {"base"},
+    "health": {"base", "protocol"},
     "records": {"base"},
     "security": {"base"},
     "audit": {"base", "protocol", "security"},
@@ -26,7 +27,8 @@ ALLOWED = {
     "coordinator": {"base", "protocol", "records", "metadata", "replication", "storage", "config", "shard"},
     "server": _CORES | {"config", "shard"},
     "http": {"base"},
-    "contracts": {"protocol", "records", "replication", "shard", "coordinator"},
+    "contracts": {"protocol", "records", "replication", "shard", "coordinator", "config", "controller", "health",
+                  "metadata"},
     # The row of every features/NAME.
     "features": _CORES | {"config", "shard", "coordinator", "server", "http", "contracts"},
     "node": _CORES | {"config", "shard", "server", "http", "contracts", "features"},

@@ -9,6 +9,7 @@
 
 #include "app/cli/acl_words.h"
 #include "app/cli/apply_file.h"
+#include "app/cli/partition_states.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "app/common/text_file.h"
@@ -82,14 +83,17 @@ private:
         if (desired.topics.empty()) co_return Status();
         CO_TRY_STATUS(check_collisions());
         CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
+        const Reassignments moves = co_await find_reassignments(session, metadata.topics);
         std::vector<std::string> existing;
         for (const auto& topic : metadata.topics) {
             const auto wanted = desired.topics.find(topic.name.value_or(""));
             if (wanted == desired.topics.end() || topic.partitions.empty()) continue;
             existing.push_back(wanted->first);
-            size_t replicas = SIZE_MAX;  // A partition that is moving has more.
+            size_t replicas = SIZE_MAX;  // Once the moves in progress have ended.
             for (const auto& partition : topic.partitions)
-                replicas = std::min(replicas, partition.replica_nodes.size());
+                replicas =
+                    std::min(replicas, partition.replica_nodes.size() -
+                                           partition_state(topic, partition, moves).removing);
             CO_TRY_STATUS(plan_size(wanted->first, static_cast<int32_t>(topic.partitions.size()),
                                     static_cast<int32_t>(replicas)));
         }

@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
-#include "app/cli/cluster_checks.h"
 #include "app/cli/moving.h"
 #include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
 #include "client/administration.h"
+#include "health/cluster.h"
 #include "protocol/describe_log_dirs.h"
 
 namespace ottla::app {
@@ -94,6 +94,19 @@ public:
     }
 };
 
+/// Neither draining nor unregistering takes a node out of the metadata quorum.
+Task<> warn_if_voter(Session session, int32_t node) {
+    const auto quorum = co_await request_quorum(session, std::nullopt);
+    if (!quorum) co_return;
+    for (const auto& voter : quorum->state.current_voters) {
+        if (voter.replica_id != node) continue;
+        notice(
+            fmt::format("node {} remains a voter of the metadata quorum, so the cluster is not "
+                        "healthy without it. To remove it: {}",
+                        node, health::how_to_remove_voter(node)));
+    }
+}
+
 class Drain final : public Command {
 public:
     int32_t broker = -1;
@@ -102,6 +115,7 @@ public:
     Task<Status> run(Session session) override {
         // A plan that cannot work leaves the broker as it is. The second one has the newest topics too.
         CO_TRY(Plan plan, co_await make_plan(session));
+        co_await warn_if_voter(session, broker);
         if (wish.execute) {
             co_await cordon(session);
             CO_TRY(plan, co_await make_plan(session));
@@ -179,6 +193,7 @@ public:
         CO_TRY_STATUS(co_await administration.unregister_broker(broker, session.deadline()));
         const Rows rows{.columns = {"unregistered"}, .rows = {{int64_t{broker}}}};
         print(render(rows, session.format));
+        co_await warn_if_voter(session, broker);
         co_return Status();
     }
 };

@@ -7,15 +7,26 @@
 
 namespace ottla::app {
 
+Finding finding_of(const health::Check& check) {
+    constexpr Finding::State kByVerdict[] = {Finding::State::ok, Finding::State::warning,
+                                             Finding::State::problem, Finding::State::unknown};
+    return {kByVerdict[static_cast<size_t>(check.verdict)], "cluster",
+            check.what + ": " + check.why, check.advice};
+}
+
+Finding finding_of(const health::Condition& condition) {
+    const bool is_broken = health::severity_of(condition) == health::Verdict::broken;
+    return {is_broken ? Finding::State::problem : Finding::State::warning, condition.kind,
+            condition.text, condition.advice};
+}
+
 Finding judge_certificate(std::string_view address, int64_t ms_until_expiry) {
-    constexpr int64_t kWarningDays = 30;
-    const int64_t days = ms_until_expiry / 86'400'000;
-    const std::string detail =
-        fmt::format("the certificate of {} expires in {} days", address, days);
-    if (days >= kWarningDays) return {Finding::State::ok, "certificate", detail};
-    return {Finding::State::warning, "certificate", detail,
-            "renew the certificate in the broker's ssl.keystore.location; Ottla reloads it without "
-            "a restart"};
+    const auto condition =
+        health::judge_certificate({std::string(address), ms_until_expiry / 1000});
+    if (condition) return finding_of(*condition);
+    return {Finding::State::ok, "certificate",
+            fmt::format("the certificate of {} expires in {} days", address,
+                        ms_until_expiry / 86'400'000)};
 }
 
 Finding judge_clock(int32_t controller, int64_t its_time, int64_t sent, int64_t received) {
@@ -39,16 +50,12 @@ Finding judge_disk(int32_t broker,
                    std::string_view directory,
                    int64_t total_bytes,
                    int64_t usable_bytes) {
-    // The default of ottla.disk.reserve.bytes, at which a broker rejects writes.
-    const int64_t reserve = std::min<int64_t>(total_bytes / 8, 268'435'456);
-    const std::string detail = fmt::format("broker {}: {} has {} of {} free", broker, directory,
-                                           byte_size(usable_bytes), byte_size(total_bytes));
-    if (usable_bytes > std::max(total_bytes / 10, 2 * reserve))
-        return {Finding::State::ok, "disk", detail};
-    return {usable_bytes > reserve ? Finding::State::warning : Finding::State::problem, "disk",
-            detail,
-            "a full disk rejects writes: enlarge it, lower retention.bytes or retention.ms, or "
-            "move partitions with `ottla topic reassign`"};
+    const auto condition =
+        health::judge_disk({.total_bytes = total_bytes, .free_bytes = usable_bytes});
+    Finding finding = condition ? finding_of(*condition) : Finding{Finding::State::ok, "disk", ""};
+    finding.detail = fmt::format("broker {}: {} has {} of {} free", broker, directory,
+                                 byte_size(usable_bytes), byte_size(total_bytes));
+    return finding;
 }
 
 Finding judge_file_limit(int32_t broker, int64_t limit, int64_t replicas) {

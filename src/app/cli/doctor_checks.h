@@ -3,8 +3,13 @@
 #pragma once
 
 #include "app/cli/findings.h"
+#include "health/cluster.h"
 
 namespace ottla::app {
+
+/// What is broken is a problem, and what is weak a warning.
+Finding finding_of(const health::Check& check);
+Finding finding_of(const health::Condition& condition);
 
 Finding judge_certificate(std::string_view address, int64_t ms_until_expiry);
 /// The controller read its clock between `sent` and `received` of this machine's clock, all in ms.

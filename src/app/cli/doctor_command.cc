@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // ottla doctor: takes the steps of a client, first to each bootstrap server and then to each
-// advertised address, and checks the brokers that it reaches. It changes nothing.
+// advertised address, and checks the brokers that it reaches. It adds what
+// `ottla cluster health` finds, and changes nothing.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 #include <set>
 
-#include "app/cli/cluster_checks.h"
 #include "app/cli/diagnosis.h"
 #include "app/cli/doctor_checks.h"
 #include "app/cli/requests.h"
@@ -16,6 +16,7 @@
 #include "base/numbers.h"
 #include "client/administration.h"
 #include "client/configs.h"
+#include "health/cluster.h"
 
 namespace ottla::app {
 namespace doctor_verb {
@@ -94,34 +95,48 @@ private:
     }
 
     Task<> check_cluster(Session session) {
-        client::Administration administration(session.client);
         const auto known = co_await session.client.brokers(session.deadline());
-        const auto cluster = co_await administration.cluster(session.deadline());
+        const auto cluster = co_await survey_cluster(session);
         if (!known || !cluster) {
             add(State::problem, "cluster", error_text(known ? cluster.error() : known.error()),
                 "see the broker's log");
             co_return;
         }
-        const std::set<int32_t> running = co_await check_own_views(session);
-        for (const auto& broker : cluster->brokers) {
+        for (const auto* view : cluster->survey.views()) {
+            if (std::ranges::count(view->ottla_conditions, "disk", &health::Condition::kind) > 0)
+                with_disk_conditions_.insert(view->ottla_node_id);
+        }
+        const health::Quorum* const quorum = cluster->known_quorum();
+        for (const auto& broker : cluster->survey.cluster.brokers) {
             const Endpoint endpoint{broker.host, static_cast<uint16_t>(broker.port)};
-            if (!broker.is_fenced || running.contains(broker.broker_id)) {
+            if (!broker.is_fenced ||
+                (quorum != nullptr && health::is_following(*quorum, broker.broker_id))) {
                 const bool is_reachable =
                     co_await check_advertised(session, broker.broker_id, endpoint);
                 if (!is_reachable) continue;
             }
             if (broker.is_fenced) {
-                add_fenced(broker.broker_id, endpoint);
+                const bool is_voter =
+                    quorum != nullptr &&
+                    std::ranges::count(health::lagging_voters(*quorum), broker.broker_id) > 0;
+                add_fenced(broker.broker_id, endpoint, is_voter);
             } else {
                 co_await check_broker(session, broker.broker_id, endpoint);
             }
         }
-        co_await check_clock(session);
+        add_health(*cluster);
+        if (quorum != nullptr) {
+            co_await check_clock(session);
+        } else {
+            add(State::unknown, "clock", "the active controller has not told its time");
+        }
     }
 
     /// If the broker has failed as a bootstrap server, this explains that finding.
-    void add_fenced(int32_t broker, const Endpoint& endpoint) {
-        std::string detail = fmt::format("broker {} is down or fenced", broker);
+    void add_fenced(int32_t broker, const Endpoint& endpoint, bool is_voter) {
+        if (is_voter) ++reported_voters_;
+        std::string detail = fmt::format("broker {} is down or fenced{}", broker,
+                                         is_voter ? ", and the quorum lacks it as a voter" : "");
         std::string fix = "start it, or see its log; `ottla cluster health` shows what is affected";
         const auto failed = failed_bootstraps_.find(endpoint);
         if (failed == failed_bootstraps_.end())
@@ -131,28 +146,34 @@ private:
         finding.fix = std::move(fix);
     }
 
-    /// What the nodes have found wrong themselves. Returns the fenced brokers that follow the quorum,
-    /// and so are running.
-    Task<std::set<int32_t>> check_own_views(Session session) {
-        std::set<int32_t> running;
-        const auto survey = co_await take_survey(session);
-        if (!survey) co_return running;
-        for (const SurveyedBroker& broker : survey->brokers) {
-            if (!broker.view) continue;
-            for (const std::string& problem : broker.view->ottla_problems) {
-                add(State::problem, "advertised", fmt::format("node {}: {}", broker.id, problem),
+    /// Whether the steps of a client have found the cause of a failed check already.
+    [[nodiscard]] bool is_explained(const health::Check& check,
+                                    const health::Quorum* quorum) const {
+        if (check.what == "brokers") return check.verdict == health::Verdict::weak;
+        if (check.what == "voters")
+            return quorum != nullptr && health::lagging_voters(*quorum).size() == reported_voters_;
+        return check.what == "addresses" && std::ranges::any_of(findings_, [](const Finding& one) {
+                   return one.check == "advertised" && one.state == State::problem;
+               });
+    }
+
+    void add_health(const health::ClusterState& cluster) {
+        for (const auto* view : cluster.survey.views()) {
+            for (const std::string& problem : view->ottla_problems) {
+                add(State::problem, "advertised",
+                    fmt::format("node {}: {}", view->ottla_node_id, problem),
                     "correct the listeners or the address that this names");
             }
         }
-        if (survey->has_lost_quorum() ||
-            std::ranges::none_of(survey->brokers, &SurveyedBroker::is_fenced))
-            co_return running;
-        const auto quorum = co_await request_confirmed_quorum(session, source_of(*survey));
-        for (const SurveyedBroker& broker : survey->brokers) {
-            if (broker.is_fenced && quorum && is_following(quorum->state, broker.id))
-                running.insert(broker.id);
+        const health::Assessment assessment = health::assess(cluster);
+        for (const health::Check& check : assessment.checks) {
+            const bool is_unreported =
+                !check.title.empty() && !is_explained(check, cluster.known_quorum());
+            if (is_unreported || check.verdict == health::Verdict::unknown)
+                findings_.push_back(finding_of(check));
         }
-        co_return running;
+        for (const health::Condition& condition : assessment.conditions)
+            findings_.push_back(finding_of(condition));
     }
 
     static std::string advertising_fix(int32_t broker) {
@@ -226,6 +247,7 @@ private:
         int64_t replicas = 0;
         for (const auto& directory : *directories) {
             for (const auto& topic : directory.topics) replicas += std::ssize(topic.partitions);
+            if (with_disk_conditions_.contains(broker)) continue;
             if (directory.error_code != 0) {
                 add(State::problem, "disk",
                     fmt::format("broker {}: {} is offline", broker, directory.log_dir),
@@ -244,16 +266,7 @@ private:
         client::Administration administration(session.client);
         const int64_t sent = runtime.wall_time().value();
         const auto quorum = co_await administration.quorum(session.deadline());
-        if (!quorum && (quorum.error().code == ErrorCode::cluster_authorization_failed ||
-                        quorum.error().code == ErrorCode::unsupported_version)) {
-            add(State::unknown, "clock", error_text(quorum.error()));
-        } else if (!quorum) {
-            add(State::problem, "cluster",
-                "no active controller responds: " + error_text(quorum.error()),
-                "start a majority of the controllers; `ottla cluster health` shows which are "
-                "missing");
-        }
-        if (!quorum) co_return;
+        if (!quorum) co_return add(State::unknown, "clock", error_text(quorum.error()));
         for (const auto& voter : quorum->state.current_voters) {
             if (voter.replica_id != quorum->state.leader_id || voter.last_fetch_timestamp < 0)
                 continue;
@@ -266,6 +279,9 @@ private:
     std::map<Endpoint, size_t> failed_bootstraps_;  ///< indexes of their findings
     std::optional<Endpoint> entry_;                 ///< the first bootstrap server that works
     std::set<Endpoint> certificates_seen_;
+    /// These brokers have judged their disks themselves, and know their own reserve.
+    std::set<int32_t> with_disk_conditions_;
+    size_t reported_voters_ = 0;
 };
 
 Result<std::unique_ptr<Command>> read_doctor(Arguments& arguments) {

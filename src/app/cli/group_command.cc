@@ -3,9 +3,13 @@
 #include <fmt/format.h>
 
 #include "app/cli/cli.h"
+#include "app/cli/findings.h"
 #include "app/cli/group_view.h"
+#include "app/cli/requests.h"
+#include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "base/printable.h"
+#include "config/internal_topic_names.h"
 
 namespace ottla::app {
 
@@ -25,6 +29,34 @@ Cell cell_of(const std::string& text, size_t max_shown = kMostOfLine) {
     return std::monostate{};
 }
 
+void warn_of_positions_outside_logs(const GroupView& view) {
+    std::vector<std::string> before_start;
+    std::vector<std::string> after_end;
+    for (const GroupRow& row : view.rows) {
+        if (!row.committed || !row.log_end) continue;
+        if (*row.committed < row.log_start) before_start.push_back(partition_name(*row.partition));
+        if (*row.committed > *row.log_end) after_end.push_back(partition_name(*row.partition));
+    }
+    if (!before_start.empty())
+        notice(fmt::format(
+            "records were deleted before group {} read them, and do not count as lag: {}",
+            view.group.id, some_of(before_start)));
+    if (!after_end.empty())
+        notice(fmt::format("group {} has an offset after the end of the log: {}", view.group.id,
+                           some_of(after_end)));
+}
+
+Task<> warn_of_missing_coordinators(Session session) {
+    const std::vector<std::string> names{std::string(broker::kGroupTopic)};
+    const auto metadata = co_await ask_metadata(session, names);
+    if (!metadata || metadata->topics.empty()) co_return;
+    const auto offline = std::ranges::count_if(metadata->topics[0].partitions,
+                                               [](const auto& one) { return one.leader_id < 0; });
+    if (offline > 0)
+        notice(fmt::format("groups may be missing: {} partitions of {} are offline", offline,
+                           names[0]));
+}
+
 class List final : public Command {
 public:
     Task<Status> run(Session session) override {
@@ -36,6 +68,7 @@ public:
                                  cell_of(group.protocol_type)});
         }
         print(render(rows, session.format));
+        co_await warn_of_missing_coordinators(session);
         co_return Status{};
     }
 };
@@ -49,9 +82,17 @@ public:
                               "lag_seconds", "client", "host", "member"},
                   .rows = {}};
         bool has_share_group = false;
+        Status described;
         for (const std::string& name : names) {
-            CO_TRY(GroupView view,
-                   co_await view_group(session.client, name, std::nullopt, session.deadline()));
+            auto found =
+                co_await view_group(session.client, name, std::nullopt, session.deadline());
+            if (!found) {
+                if (!described) notice(error_text(described.error()));
+                described = std::unexpected(found.error());
+                continue;
+            }
+            GroupView& view = *found;
+            warn_of_positions_outside_logs(view);
             has_share_group = has_share_group || view.group.kind == client::GroupKind::share;
             if (view.rows.empty()) view.rows.emplace_back();  // Its state is worth a line.
             for (const GroupRow& row : view.rows) {
@@ -62,7 +103,7 @@ public:
                 rows.rows.push_back(
                     {name, view.group.state, cell_of(partition ? partition->topic : ""),
                      partition ? Cell(int64_t{partition->partition.value()}) : std::monostate{},
-                     cell_of(row.committed), cell_of(row.log_end), cell_of(row.lag()),
+                     cell_of(row.committed), cell_of(row.log_end), cell_of(row.unread()),
                      cell_of(waited), cell_of(row.client_id, width), cell_of(row.host, width),
                      cell_of(row.member_id, width)});
                 if (!row.share || row.share->in_flight < 0) continue;
@@ -72,8 +113,8 @@ public:
         }
         if (has_share_group) rows.columns.insert(rows.columns.end(), {"in_flight", "redeliveries"});
         for (auto& row : rows.rows) row.resize(rows.columns.size(), std::monostate{});
-        print(render(rows, session.format));
-        co_return Status{};
+        if (!rows.rows.empty()) print(render(rows, session.format));
+        co_return described;
     }
 };
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "app/cli/log_ranges.h"
 #include "client/consumer.h"
 #include "client/offsets.h"
 
@@ -15,20 +16,20 @@ namespace {
 
 using client::GroupOffsets;
 
-/// Log ends, without the topics that are gone: a group's offsets may outlive them.
-Task<Result<GroupOffsets>> log_ends(client::Client& client,
-                                    std::set<TopicPartition> partitions,
-                                    Instant deadline) {
-    std::vector<TopicPartition> there;
-    for (const TopicPartition& partition : partitions) {
-        const auto topic = co_await client.topic(partition.topic, false, deadline);
-        const bool is_gone = !topic && topic.error().code == ErrorCode::unknown_topic_or_partition;
-        if (!topic && !is_gone) co_return std::unexpected(topic.error());
-        if (!is_gone && topic->leaders.contains(partition.partition.value())) {
-            there.push_back(partition);
-        }
-    }
-    co_return co_await client::offsets_at(client, std::move(there), client::kLogEnd, deadline);
+void add_range(const LogRanges& ranges, GroupRow& row) {
+    const auto found = ranges.find(*row.partition);
+    if (found == ranges.end() || !found->second) return;
+    row.log_start = found->second->start;
+    row.log_end = found->second->end;
+}
+
+/// It says on standard error where the lag is unknown.
+Task<Result<LogRanges>> log_ends(client::Client& client,
+                                 std::set<TopicPartition> partitions,
+                                 Instant deadline) {
+    CO_TRY(LogRanges ranges, co_await request_log_ranges(client, std::move(partitions), deadline));
+    warn_of_offline(ranges, "the lag is");
+    co_return ranges;
 }
 
 std::optional<Offset> find_offset(const GroupOffsets& offsets, const TopicPartition& partition) {
@@ -39,7 +40,7 @@ std::optional<Offset> find_offset(const GroupOffsets& offsets, const TopicPartit
 
 std::vector<GroupRow> group_rows(const client::DescribedGroup& group,
                                  const GroupOffsets& committed,
-                                 const GroupOffsets& ends) {
+                                 const LogRanges& ends) {
     std::vector<GroupRow> rows;
     GroupOffsets nobody_reads = committed;
     for (const auto& member : group.members) {
@@ -54,7 +55,7 @@ std::vector<GroupRow> group_rows(const client::DescribedGroup& group,
             GroupRow& row = rows.emplace_back(own);
             row.partition = partition;
             row.committed = find_offset(committed, partition);
-            row.log_end = find_offset(ends, partition);
+            add_range(ends, row);
             nobody_reads.erase(partition);
         }
     }
@@ -62,7 +63,7 @@ std::vector<GroupRow> group_rows(const client::DescribedGroup& group,
         GroupRow& row = rows.emplace_back();
         row.partition = partition;
         row.committed = offset;
-        row.log_end = find_offset(ends, partition);
+        add_range(ends, row);
     }
     return rows;
 }
@@ -81,12 +82,12 @@ Task<Result<GroupView>> add_share_rows(client::Client& client, GroupView view, I
     }
     std::set<TopicPartition> partitions;
     for (const auto& [partition, progress] : offsets) partitions.insert(partition);
-    CO_TRY(const GroupOffsets ends, co_await log_ends(client, std::move(partitions), deadline));
+    CO_TRY(const LogRanges ends, co_await log_ends(client, std::move(partitions), deadline));
     for (const auto& [partition, progress] : offsets) {
         GroupRow& row = view.rows.emplace_back(rows[partition]);
         row.partition = partition;
         if (progress.start_offset >= 0) row.committed = Offset{progress.start_offset};
-        row.log_end = find_offset(ends, partition);
+        add_range(ends, row);
         row.share = progress;
     }
     co_return view;
@@ -113,6 +114,11 @@ std::optional<int64_t> GroupRow::lag() const {
     return *log_end - *committed;
 }
 
+std::optional<int64_t> GroupRow::unread() const {
+    if (share || !lag()) return lag();
+    return LogRange{log_start, *log_end}.lag(*committed);
+}
+
 Task<Result<GroupView>> view_group(client::Client& client,
                                    std::string group,
                                    std::optional<client::GroupKind> kind,
@@ -133,24 +139,24 @@ Task<Result<GroupView>> view_group(client::Client& client,
     for (const auto& member : view.group.members) {
         partitions.insert(member.assigned.begin(), member.assigned.end());
     }
-    CO_TRY(const GroupOffsets ends, co_await log_ends(client, std::move(partitions), deadline));
+    CO_TRY(const LogRanges ends, co_await log_ends(client, std::move(partitions), deadline));
     view.rows = group_rows(view.group, committed, ends);
     if (view.group.kind == client::GroupKind::streams) {
         // The inputs of one subtopology may differ in width, so not all have a task's partition.
-        std::erase_if(view.rows, [](const GroupRow& row) {
-            return row.partition && !row.log_end && !row.committed;
+        std::erase_if(view.rows, [&ends](const GroupRow& row) {
+            return row.partition && !ends.contains(*row.partition) && !row.committed;
         });
     }
     co_return view;
 }
 
 Task<std::optional<int64_t>> seconds_behind(client::Client& client, GroupRow row) {
-    const std::optional<int64_t> lag = row.lag();
+    const std::optional<int64_t> lag = row.unread();
     if (!lag) co_return std::nullopt;
     if (*lag <= 0) co_return 0;
     // One batch is enough: what is asked for first in it is the oldest that waits.
     client::Consumer reader(client, row.partition->topic, 1);
-    reader.assign({{row.partition->partition.value(), *row.committed}});
+    reader.assign({{row.partition->partition.value(), std::max(*row.committed, row.log_start)}});
     const auto records = co_await reader.poll(Duration{});
     if (!records || records->empty()) co_return std::nullopt;
     const WallTime written = records->front().timestamp;

@@ -15,13 +15,16 @@ namespace ottla::app {
 struct GroupRow {
     std::optional<TopicPartition> partition;  ///< nothing: a member without partitions
     std::optional<Offset> committed;
-    std::optional<Offset> log_end;  ///< nothing when the topic is gone
+    std::optional<Offset> log_end;  ///< nothing when the topic is gone or the partition offline
     std::string member_id;          ///< empty: nobody reads it
     std::string client_id;
     std::string host;
     /// In a share group. Then `committed` is the start offset, and the row lists all its members.
     std::optional<client::ShareProgress> share{};
-    /// Records behind the committed offset.
+    Offset log_start{0};
+    /// The lag without the records that were deleted.
+    [[nodiscard]] std::optional<int64_t> unread() const;
+    /// Records behind the committed offset, as Kafka's tools count them.
     [[nodiscard]] std::optional<int64_t> lag() const;
 };
 

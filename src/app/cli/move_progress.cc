@@ -8,6 +8,7 @@
 #include "app/cli/requests.h"
 #include "base/java_text.h"
 #include "base/numbers.h"
+#include "ottla/settings.h"
 #include "protocol/list_partition_reassignments.h"
 
 namespace ottla::app {
@@ -73,35 +74,37 @@ Task<std::map<TopicPartition, CopyProgress>> measure_copies(Session session,
         for (const int32_t broker : move.replicas) by_broker[broker].push_back(partition);
     }
     std::map<TopicPartition, CopyProgress> progress;
+    std::set<int32_t> working;
+    std::set<std::pair<TopicPartition, int32_t>> found;
     const auto live = co_await session.client.brokers(session.deadline());
-    for (const BrokerId broker : live.value_or(std::vector<BrokerId>())) {
+    if (!live) co_return progress;
+    for (const BrokerId broker : *live) {
         if (!by_broker.contains(broker.value())) continue;
         const auto directories =
             co_await describe_log_dirs(session, broker.value(), &by_broker[broker.value()]);
+        const auto is_online = [](const auto& directory) { return directory.error_code == 0; };
+        if (directories && std::ranges::all_of(*directories, is_online))
+            working.insert(broker.value());
         for (const ReplicaLog& log : replica_logs(directories.value_or(LogDirs()))) {
             const auto move = moves.find(log.partition);
             if (move == moves.end() || log.is_future) continue;
+            found.emplace(log.partition, broker.value());
             CopyProgress& one = progress[log.partition];
             one.total_bytes = std::max(one.total_bytes, log.size * std::ssize(move->second.adding));
             if (has_broker(move->second.adding, broker.value())) one.copied_bytes += log.size;
         }
     }
+    for (const auto& [partition, move] : moves) {
+        std::set<int32_t> lost_sources;
+        for (const int32_t broker : move.replicas) {
+            if (working.contains(broker) || found.contains({partition, broker})) continue;
+            (has_broker(move.adding, broker) ? progress[partition].waiting_for : lost_sources)
+                .insert(broker);
+        }
+        if (lost_sources.size() + move.adding.size() == move.replicas.size())
+            progress[partition].waiting_for.merge(lost_sources);
+    }
     co_return progress;
-}
-
-std::string progress_text(CopyProgress now, int64_t copied_at_start, Duration elapsed) {
-    std::string text =
-        fmt::format("{} of {} copied", byte_size(now.copied_bytes), byte_size(now.total_bytes));
-    const int64_t left = now.total_bytes - now.copied_bytes;
-    if (now.copied_bytes <= copied_at_start || left <= 0 || elapsed <= Duration()) return text;
-    const double rate = static_cast<double>(now.copied_bytes - copied_at_start) /
-                        std::chrono::duration<double>(elapsed).count();
-    const double seconds = std::max(static_cast<double>(left) / rate, 1.0);
-    const std::string time = seconds < 120    ? fmt::format("{:.0f} s", seconds)
-                             : seconds < 7200 ? fmt::format("{:.0f} min", seconds / 60)
-                                              : fmt::format("{:.1f} h", seconds / 3600);
-    return fmt::format("{}, {}/s, about {} left", text, byte_size(static_cast<int64_t>(rate)),
-                       time);
 }
 
 Result<int64_t> parse_rate(std::string_view text) {
@@ -144,6 +147,45 @@ ConfigEdits unthrottle_edits(const std::set<std::string>& topics,
             {kLeaderRate, {}}, {kFollowerRate, {}}, {std::string(kLogDirThrottle), {}}};
     }
     return edits;
+}
+
+Task<Result<ConfigEdits>> leftover_throttle_edits(Session session,
+                                                  const Reassignments& moves,
+                                                  std::set<std::string> topics) {
+    CO_TRY(const auto configs,
+           co_await client::describe_topic_configs(
+               session.client, std::vector(topics.begin(), topics.end()), session.deadline()));
+    ConfigEdits edits;
+    bool names_a_move = false;
+    for (const auto& [topic, entries] : configs) {
+        auto own = client::values_from(entries, client::ConfigSource::topic);
+        for (const std::string& replica :
+             split_list(own[kLeaderReplicas] + "," + own[kFollowerReplicas])) {
+            const size_t colon = replica.find(':');
+            const auto index = whole_number<int32_t>(replica.substr(0, colon));
+            if (!index) continue;
+            names_a_move = names_a_move || moves.contains({topic, PartitionIndex{*index}});
+            edits[{client::ConfigOf::topic, topic}] = {{kLeaderReplicas, {}},
+                                                       {kFollowerReplicas, {}}};
+            edits[{client::ConfigOf::broker, replica.substr(colon + 1)}] = {{kLeaderRate, {}},
+                                                                            {kFollowerRate, {}}};
+        }
+    }
+    co_return names_a_move ? edits : ConfigEdits();
+}
+
+Task<bool> has_throttled_broker(Session session) {
+    session.timeout = std::min<Duration>(session.timeout, std::chrono::seconds(2));
+    const auto live = co_await session.client.brokers(session.deadline());
+    for (const BrokerId broker : live.value_or(std::vector<BrokerId>())) {
+        const auto entries =
+            co_await client::describe_configs(session.client, client::ConfigOf::broker,
+                                              std::to_string(broker.value()), session.deadline());
+        if (entries && client::values_from(*entries, client::ConfigSource::this_broker)
+                           .contains(kFollowerRate))
+            co_return true;
+    }
+    co_return false;
 }
 
 Task<Result<ConfigEdits>> undo_edits(Session session, ConfigEdits edits) {

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "app/cli/cli.h"
+#include "app/cli/copy_meter.h"
 #include "client/configs.h"
 
 namespace ottla::app {
@@ -23,15 +24,9 @@ using Reassignments = std::map<TopicPartition, Reassignment>;
 
 Task<Result<Reassignments>> list_reassignments(Session session);
 
-struct CopyProgress {
-    int64_t total_bytes = 0;
-    int64_t copied_bytes = 0;
-};
 /// From the sizes of the replicas. Brokers that do not respond count as empty.
 Task<std::map<TopicPartition, CopyProgress>> measure_copies(Session session,
                                                             const Reassignments& moves);
-/// "1.0 GiB of 4.0 GiB copied, 10.0 MiB/s, about 5 min left"; without an estimate until something is copied.
-std::string progress_text(CopyProgress now, int64_t copied_at_start, Duration elapsed);
 
 /// Bytes per second, with an optional suffix K, M or G (powers of 1024).
 Result<int64_t> parse_rate(std::string_view text);
@@ -44,6 +39,12 @@ using ConfigEdits =
 ConfigEdits throttle_edits(const Reassignments& moves, int64_t rate);
 /// Removes the throttles of replication and of moves between directories.
 ConfigEdits unthrottle_edits(const std::set<std::string>& topics, const std::set<int32_t>& brokers);
+/// Removes the throttle that an earlier command has set for `moves`, if the lists of throttled replicas name one
+/// of them: those lists, and the rates of the brokers in them.
+Task<Result<ConfigEdits>> leftover_throttle_edits(Session session,
+                                                  const Reassignments& moves,
+                                                  std::set<std::string> topics);
+Task<bool> has_throttled_broker(Session session);
 /// The edits that would restore what `edits` are about to overwrite.
 Task<Result<ConfigEdits>> undo_edits(Session session, ConfigEdits edits);
 /// Skips brokers that are down, and topics that were deleted.

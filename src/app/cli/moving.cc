@@ -25,9 +25,16 @@ std::string broker_list(const std::vector<int32_t>& brokers) {
     return fmt::format("{}", fmt::join(brokers, ","));
 }
 
+/// Where the partition is until a move under way has ended.
+std::vector<int32_t> sources_of(const PlacedPartition& partition) {
+    std::vector<int32_t> sources = partition.replicas;
+    for (const int32_t broker : partition.joining) std::erase(sources, broker);
+    sources.insert(sources.end(), partition.leaving.begin(), partition.leaving.end());
+    return sources;
+}
+
 std::string brokers_of(const PlacedPartition& partition) {
-    if (partition.leaving.empty()) return broker_list(partition.replicas);
-    return broker_list(partition.replicas) + "," + broker_list(partition.leaving);
+    return broker_list(sources_of(partition));
 }
 
 Rows move_rows(const std::vector<Move>& moves) {
@@ -43,15 +50,67 @@ TopicPartition partition_of(const PlacedPartition& placed) {
     return {placed.topic, PartitionIndex{placed.index}};
 }
 
+Status check_arrival(const protocol::MetadataResponse& metadata,
+                     const std::map<TopicPartition, std::vector<int32_t>>& targets) {
+    for (const auto& topic : metadata.topics) {
+        for (const auto& one : topic.partitions) {
+            const auto target =
+                targets.find({topic.name.value_or(""), PartitionIndex{one.partition_index}});
+            if (target == targets.end() ||
+                std::ranges::is_permutation(target->second, one.replica_nodes))
+                continue;
+            return fail(
+                ErrorCode::no_reassignment_in_progress,
+                fmt::format(
+                    "the reassignment of {} was cancelled or replaced: it is on {}, not on {}",
+                    partition_name(target->first), broker_list(one.replica_nodes),
+                    broker_list(target->second)));
+        }
+    }
+    return {};
+}
+
 /// Carries out a plan in groups, and reports on standard error when partitions arrive and at intervals.
 class Mover {
 public:
     Mover(Session session, std::vector<Move> moves) : session_(session), moves_(std::move(moves)) {
+        // The moves under way come first, so that they count against --at-once.
+        std::ranges::sort(moves_, {}, [](const Move& move) {
+            return std::tuple(!move.from.is_moving(), std::string_view(move.from.topic),
+                              move.from.index);
+        });
         for (const Move& move : moves_) {
-            planned_[partition_of(move.from)] = Reassignment::between(move.from.replicas, move.to);
+            const TopicPartition partition = partition_of(move.from);
+            planned_[partition] = Reassignment::between(sources_of(move.from), move.to);
+            if (move.from.is_moving()) resumed_[partition] = planned_[partition];
         }
     }
 
+    Task<Status> execute(MoveWish wish) {
+        ConfigEdits leftover;
+        if (!resumed_.empty()) {
+            std::set<std::string> topics;
+            for (const Move& move : moves_) topics.insert(move.from.topic);
+            const auto found =
+                co_await leftover_throttle_edits(session_, resumed_, std::move(topics));
+            leftover = found.value_or(ConfigEdits());
+        }
+        if (!leftover.empty() && !wish.throttle)
+            notice(
+                "the throttle of the earlier command still applies; `ottla topic moves --throttle "
+                "RATE|off` changes it");
+        auto moving =
+            wish.throttle ? run_throttled(wish.at_once, *wish.throttle) : run(wish.at_once);
+        CO_TRY_STATUS(co_await std::move(moving));
+        if (leftover.empty()) co_return Status();
+        CO_TRY(const Reassignments others, co_await list_reassignments(session_));
+        if (others.empty()) CO_TRY_STATUS(co_await apply_edits(session_, std::move(leftover)));
+        notice(others.empty() ? "the throttle of the earlier command is removed"
+                              : "the throttle stays, because other moves are in progress");
+        co_return Status();
+    }
+
+private:
     Task<Status> run_throttled(size_t at_once, int64_t rate) {
         // The lists of throttled replicas are replaced, so they must cover earlier moves too.
         CO_TRY(Reassignments all, co_await list_reassignments(session_));
@@ -75,8 +134,8 @@ public:
 
     Task<Status> run(size_t at_once) {
         client::Administration administration(session_.client);
-        copied_at_start_ = (co_await measure()).copied_bytes;
-        began_ = reported_at_ = session_.client.runtime().now();
+        (void)co_await measure({});
+        began_ = reported_at_;
         for (size_t begun = 0; begun < moves_.size();) {
             const size_t end = std::min(begun + at_once, moves_.size());
             std::vector<PartitionReplicas> some;
@@ -89,15 +148,38 @@ public:
         co_return Status();
     }
 
-private:
-    Task<CopyProgress> measure() {
+    /// A move also leaves the list of reassignments when it is cancelled or replaced.
+    Task<Status> verify(std::span<const Move> moves) {
+        protocol::MetadataRequest request;
+        request.allow_auto_topic_creation = false;
+        std::map<TopicPartition, std::vector<int32_t>> targets;
+        for (const Move& move : moves) targets[partition_of(move.from)] = move.to;
+        auto& topics = request.topics.emplace();
+        for (const auto& [partition, target] : targets) {
+            if (topics.empty() || topics.back().name != partition.topic)
+                topics.push_back({.name = partition.topic});
+        }
+        // A broker's metadata can be behind the controller's.
+        for (int attempt = 1;; ++attempt) {
+            const auto metadata = co_await call_any(session_, request);
+            const Status arrived =
+                metadata ? check_arrival(*metadata, targets) : std::unexpected(metadata.error());
+            if (arrived || attempt == kMostFailedLooks) co_return arrived;
+            CO_TRY_STATUS(co_await session_.client.runtime().sleep_for(kBetweenLooks));
+        }
+    }
+
+    Task<std::string> measure(Reassignments active) {
         CopyProgress sum;
         const auto all = co_await measure_copies(session_, planned_);
         for (const auto& [partition, one] : all) {
             sum.total_bytes += one.total_bytes;
             sum.copied_bytes += one.copied_bytes;
+            if (active.contains(partition))
+                sum.waiting_for.insert(one.waiting_for.begin(), one.waiting_for.end());
         }
-        co_return sum;
+        reported_at_ = session_.client.runtime().now();
+        co_return meter_.describe(sum, reported_at_);
     }
 
     Task<Status> wait_for(size_t begin, size_t end) {
@@ -114,11 +196,11 @@ private:
             const Duration interval = std::clamp<Duration>(
                 (runtime.now() - began_) / 20, std::chrono::seconds(2), std::chrono::seconds(30));
             if (std::exchange(arrived, now) != now || runtime.now() - reported_at_ >= interval) {
-                const CopyProgress progress = co_await measure();
-                reported_at_ = runtime.now();
-                notice(
-                    fmt::format("{} of {} partitions are reassigned, {}", arrived, moves_.size(),
-                                progress_text(progress, copied_at_start_, reported_at_ - began_)));
+                if (arrived == end)
+                    CO_TRY_STATUS(co_await verify(std::span(moves_).subspan(begin, end - begin)));
+                const std::string progress = co_await measure(active.value_or(Reassignments()));
+                notice(fmt::format("{} of {} partitions are reassigned, {}", arrived, moves_.size(),
+                                   progress));
             }
             if (arrived < end) co_await runtime.sleep_for(kBetweenLooks);
         }
@@ -128,7 +210,9 @@ private:
     Session session_;
     std::vector<Move> moves_;
     Reassignments planned_;
-    int64_t copied_at_start_ = 0;
+    /// Those that were under way already.
+    Reassignments resumed_;
+    CopyMeter meter_;
     Instant began_;
     Instant reported_at_;
 };
@@ -184,6 +268,7 @@ Task<Result<Placed>> ask_destinations(Session session) {
         if (move == active.end()) continue;
         partition.replicas = move->second.replicas;
         partition.leaving = move->second.removing;
+        partition.joining = move->second.adding;
         for (const int32_t broker : partition.leaving) std::erase(partition.replicas, broker);
     }
     CO_TRY_STATUS(co_await session.client.brokers(session.deadline()));
@@ -212,15 +297,21 @@ Task<Status> show_and_move(Session session,
         print_error(fmt::format("ottla: {}-{} stays on {}: {}\n", partition.topic, partition.index,
                                 brokers_of(partition), why));
     }
+    const auto running =
+        std::ranges::count_if(moves, [](const Move& move) { return move.from.is_moving(); });
+    if (running > 0)
+        notice(fmt::format("the reassignment of {} of these partitions is already in progress",
+                           running));
     if (moves.empty()) {
+        const bool is_throttled = co_await has_throttled_broker(session);
+        if (is_throttled)
+            notice("a replication throttle is set; `ottla topic moves --throttle off` removes it");
         if (left.empty()) print_error("ottla: no partition needs to be reassigned\n");
     } else if (!wish.execute) {
         print_error("ottla: dry run, nothing was changed: add --execute to apply this plan\n");
     } else {
         Mover mover(session, std::move(moves));
-        auto moving = wish.throttle ? mover.run_throttled(wish.at_once, *wish.throttle)
-                                    : mover.run(wish.at_once);
-        CO_TRY_STATUS(co_await std::move(moving));
+        CO_TRY_STATUS(co_await mover.execute(wish));
     }
     if (left.empty()) co_return Status();
     co_return fail(ErrorCode::leader_not_available,

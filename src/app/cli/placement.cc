@@ -45,8 +45,9 @@ bool levels(std::pair<int64_t, int64_t> from, std::pair<int64_t, int64_t> to) {
 bool PlacedPartition::is_on(int32_t broker) const { return contains(replicas, broker); }
 
 size_t Move::copies() const {
-    return static_cast<size_t>(
-        std::ranges::count_if(to, [this](int32_t broker) { return !from.is_on(broker); }));
+    return static_cast<size_t>(std::ranges::count_if(to, [this](int32_t broker) {
+        return !from.is_on(broker) || contains(from.joining, broker);
+    }));
 }
 
 Placement::Placement(const std::vector<Place>& places, std::vector<PlacedPartition> partitions)
@@ -156,7 +157,7 @@ Result<std::vector<Move>> Placement::drain(int32_t broker) {
                     fmt::format("broker {} is not registered", broker));
     }
     level_leaders(moved);
-    return moves(broker);
+    return moves({}, broker);
 }
 
 Result<std::vector<Move>> Placement::put(const std::set<std::string>& topics,
@@ -184,7 +185,7 @@ Result<std::vector<Move>> Placement::put(const std::set<std::string>& topics,
     }
     if (!brokers.empty()) level_replicas(movable, brokers);
     level_leaders(movable);
-    return moves();
+    return moves(topics);
 }
 
 std::vector<Move> Placement::level(const std::set<std::string>& topics) {
@@ -201,7 +202,7 @@ std::vector<Move> Placement::level(const std::set<std::string>& topics) {
     }
     level_replicas(movable, live());
     level_leaders(movable);
-    return moves();
+    return moves(topics);
 }
 
 /// Each step takes two replicas out of one rack, or else brings two brokers nearer to each other in a topic, or else
@@ -284,11 +285,14 @@ bool Placement::pass_lead_on(const Partitions& of_topic, int32_t from) {
 }
 
 /// With those that are leaving `drained` already: they are waited for like the others.
-std::vector<Move> Placement::moves(std::optional<int32_t> drained) const {
+std::vector<Move> Placement::moves(const std::set<std::string>& topics,
+                                   std::optional<int32_t> drained) const {
     std::vector<Move> moves;
     for (size_t i = 0; i < partitions_.size(); ++i) {
         const PlacedPartition& was = before_[i];
-        const bool is_awaited = drained && was.has_leader && contains(was.leaving, *drained);
+        const bool is_awaited =
+            was.has_leader && (drained ? contains(was.leaving, *drained)
+                                       : was.is_moving() && topics.contains(was.topic));
         if (partitions_[i].replicas == was.replicas && !is_awaited) continue;
         moves.push_back({was, partitions_[i].replicas});
     }

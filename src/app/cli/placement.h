@@ -34,6 +34,9 @@ struct PlacedPartition {
     /// Beside `replicas`, until a move that is under way has ended.
     std::vector<int32_t> leaving{};
     bool has_leader = true;
+    /// Those of `replicas` that such a move is still copying to.
+    std::vector<int32_t> joining{};
+    [[nodiscard]] bool is_moving() const { return !leaving.empty() || !joining.empty(); }
     [[nodiscard]] bool is_on(int32_t broker) const;
     auto operator<=>(const PlacedPartition&) const = default;
 };
@@ -100,7 +103,9 @@ private:
     void level_leaders(const Partitions& partitions);
     bool level_leader(PlacedPartition& partition);
     bool pass_lead_on(const Partitions& of_topic, int32_t from);
-    [[nodiscard]] std::vector<Move> moves(std::optional<int32_t> drained = std::nullopt) const;
+    /// With the moves under way of `topics` and off `drained`, so that a repeated command waits for them.
+    [[nodiscard]] std::vector<Move> moves(const std::set<std::string>& topics,
+                                          std::optional<int32_t> drained = std::nullopt) const;
 
     std::map<int32_t, Place> places_;
     Loads total_;

@@ -5,11 +5,11 @@
 #include <algorithm>
 
 #include "app/cli/cli.h"
-#include "app/cli/cluster_checks.h"
 #include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
 #include "base/uuid.h"
 #include "client/administration.h"
+#include "health/cluster.h"
 
 namespace ottla::app {
 
@@ -66,7 +66,8 @@ public:
             rows.rows.push_back(row_of(quorum, observer, "observer"));
         }
         print(render(rows, session.format));
-        if (const Check voters = check_voters(quorum.state); voters.verdict == Verdict::broken) {
+        if (const auto voters = health::check_voters(quorum.state);
+            voters.verdict == health::Verdict::broken) {
             co_return fail(ErrorCode::not_controller,
                            "the leader has lost its majority: " + voters.why);
         }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "app/cli/take_survey.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "app/cli/cluster_checks.h"
+#include "app/cli/partition_states.h"
 #include "base/loopback.h"
+#include "health/cluster.h"
 
 namespace ottla::app {
 
@@ -18,10 +17,7 @@ constexpr Duration kQuorumTimeout = std::chrono::seconds(3);
 
 Task<Result<protocol::DescribeClusterResponse>> request_view(client::Connection& connection,
                                                              Instant deadline) {
-    protocol::DescribeClusterRequest request;
-    request.include_fenced_brokers = true;
-    request.ottla_include_view = true;
-    CO_TRY(auto view, co_await connection.call(request, deadline));
+    CO_TRY(auto view, co_await connection.call(health::view_request(), deadline));
     if (view.error_code == 0) co_return view;
     const auto code = static_cast<ErrorCode>(view.error_code);
     co_return fail(code, view.error_message.value_or(std::string(name_of(code))));
@@ -35,19 +31,11 @@ Task<SurveyedBroker> survey_broker(Session session,
         session.client.runtime().now() + std::min(session.timeout, kSurveyTimeout);
     const auto connection = co_await session.client.at(std::move(address), deadline);
     if (!connection) {
-        broker.failure = connection.error().detail;
+        broker.set_response(std::unexpected(connection.error()), cluster_id);
         co_return broker;
     }
     auto view = co_await request_view(**connection, deadline);
-    if (!view) {
-        broker.failure = view.error().detail;
-    } else if (view->cluster_id != cluster_id) {
-        broker.failure = fmt::format("a broker of cluster {} listens there", view->cluster_id);
-    } else if (view->ottla_node_id >= 0 && view->ottla_node_id != broker.id) {
-        broker.failure = fmt::format("broker {} listens there", view->ottla_node_id);
-    } else {
-        broker.view = *std::move(view);
-    }
+    broker.set_response(std::move(view), cluster_id);
     co_return broker;
 }
 
@@ -96,6 +84,22 @@ Task<Result<Survey>> take_survey(Session session) {
     co_return survey;
 }
 
+Task<Result<health::ClusterState>> survey_cluster(Session session) {
+    health::ClusterState state;
+    CO_TRY(state.survey, co_await take_survey(session));
+    if (!state.survey.has_lost_quorum()) {
+        const Instant began = session.client.runtime().now();
+        const auto quorum = co_await request_confirmed_quorum(session, source_of(state.survey));
+        state.quorum =
+            quorum ? Result<health::Quorum>(quorum->state) : std::unexpected(quorum.error());
+        if (session.client.runtime().now() - began > std::chrono::seconds(1)) {
+            CO_TRY(state.survey, co_await take_survey(session));
+        }
+    }
+    CO_TRY(state.partitions, co_await count_partitions(session, state.survey));
+    co_return state;
+}
+
 std::optional<Endpoint> source_of(const Survey& survey) {
     for (const auto& one : survey.cluster.brokers) {
         if (one.broker_id == survey.source)
@@ -123,8 +127,9 @@ Task<Result<client::Quorum>> request_confirmed_quorum(Session session,
     constexpr Duration kPollInterval = std::chrono::milliseconds(50);
     constexpr int kMaxPolls = 100;
     CO_TRY(client::Quorum quorum, co_await request_quorum(session, source));
-    const int64_t since = leader_time(quorum.state);
-    for (int poll = 0; poll < kMaxPolls && has_unconfirmed_voter(quorum.state, since); ++poll) {
+    const int64_t since = health::leader_time(quorum.state);
+    for (int poll = 0; poll < kMaxPolls && health::has_unconfirmed_voter(quorum.state, since);
+         ++poll) {
         CO_TRY_STATUS(co_await session.client.runtime().sleep_for(kPollInterval));
         CO_TRY(quorum, co_await request_quorum(session, source));
     }
@@ -138,7 +143,8 @@ Task<std::optional<std::string>> find_lost_quorum(Session session) {
     if (!connection) co_return std::nullopt;
     auto view = co_await request_view(**connection, deadline);
     if (!view || !Survey::has_no_controller(*view)) co_return std::nullopt;
-    co_return describe_lost_quorum({.cluster = *std::move(view), .source = {}, .brokers = {}});
+    co_return health::describe_lost_quorum(
+        {.cluster = *std::move(view), .source = {}, .brokers = {}});
 }
 
 }  // namespace ottla::app

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks every broker for its own view (survey.h), and the active controller for the state of the quorum.
+// Asks every broker for its own view (health/survey.h), and the active controller for the state of the quorum.
 #pragma once
 
 #include "app/cli/cli.h"
-#include "app/cli/survey.h"
 #include "client/administration.h"
+#include "health/cluster.h"
 
 namespace ottla::app {
 
+using health::Survey;
+using health::SurveyedBroker;
+
+/// All that health::assess needs.
+Task<Result<health::ClusterState>> survey_cluster(Session session);
 /// Fails only if no bootstrap server responds. Takes at most two seconds more if brokers do not.
 Task<Result<Survey>> take_survey(Session session);
 /// The address of the node that knows most; nothing for the bootstrap server.

@@ -6,10 +6,13 @@
 #include <algorithm>
 
 #include "app/cli/config_changes.h"
+#include "app/cli/log_ranges.h"
 #include "app/cli/moving.h"
+#include "app/cli/partition_states.h"
 #include "app/cli/take_survey.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
+#include "base/json_writer.h"
 #include "base/uuid.h"
 #include "client/configs.h"
 
@@ -56,10 +59,10 @@ class List final : public Command {
 public:
     Task<Status> run(Session session) override {
         CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
+        const Reassignments moves = co_await find_reassignments(session, metadata.topics);
         Rows rows{.columns = {"topic", "partitions", "replication_factor"}, .rows = {}};
         for (const auto& topic : metadata.topics) {
-            const size_t replicas =
-                topic.partitions.empty() ? 0 : topic.partitions[0].replica_nodes.size();
+            const size_t replicas = replication_factor(topic, moves);
             rows.rows.push_back({topic.name.value_or("?"),
                                  static_cast<int64_t>(topic.partitions.size()),
                                  static_cast<int64_t>(replicas)});
@@ -73,12 +76,13 @@ public:
 /// "a=1,b=2" in a table, an object in JSON.
 Shown settings_cell(const std::vector<client::ConfigEntry>& configs) {
     std::vector<std::string> plain;
-    std::vector<std::string> json;
+    JsonWriter json = JsonWriter::spaced();
+    json.open('{');
     for (const auto& [name, value] : client::values_from(configs, client::ConfigSource::topic)) {
         plain.push_back(fmt::format("{}={}", name, value));
-        json.push_back(fmt::format("{}: {}", json_string(name), json_string(value)));
+        json.key(name).text(value);
     }
-    return {fmt::format("{}", fmt::join(plain, ",")), fmt::format("{{{}}}", fmt::join(json, ", "))};
+    return {fmt::format("{}", fmt::join(plain, ",")), json.close('}').take()};
 }
 
 class Describe final : public Command {
@@ -91,10 +95,14 @@ public:
         for (const auto& topic : metadata.topics) names.push_back(topic.name.value_or("?"));
         CO_TRY(auto configs,
                co_await client::describe_topic_configs(session.client, names, session.deadline()));
+        const Reassignments moves = co_await find_reassignments(session, metadata.topics);
+        CO_TRY_STATUS(co_await measure(session, metadata.topics));
         Rows rows{.columns = {"topic", "partition", "leader", "leader_epoch", "replicas", "isr",
-                              "configs"},
+                              "configs", "log_start", "log_end", "size_bytes"},
                   .rows = {}};
         const bool is_json = session.format == OutputFormat::json;
+        const bool shows_moves = is_json || !moves.empty();
+        if (shows_moves) rows.columns.insert(rows.columns.end(), {"adding", "removing"});
         if (is_json) {
             rows.columns.insert(rows.columns.end(),
                                 {"replica_ids", "isr_ids", "offline_replica_ids", "settings",
@@ -108,21 +116,58 @@ public:
                 const Shown isr = number_list(partition.isr_nodes);
                 rows.rows.push_back({name, int64_t{partition.partition_index},
                                      int64_t{partition.leader_id}, int64_t{partition.leader_epoch},
-                                     replicas.plain, isr.plain, settings.plain});
-                if (!is_json) continue;
+                                     replicas.plain, isr.plain,
+                                     is_json || !settings.plain.empty() ? settings.plain : "-"});
                 auto& row = rows.rows.back();
+                add_log_cells({name, PartitionIndex{partition.partition_index}}, row);
+                const Reassignment move = reassignment_of(topic, partition, moves);
+                if (shows_moves)
+                    row.insert(row.end(), {number_list(move.adding), number_list(move.removing)});
+                if (!is_json) continue;
                 row.insert(row.end(), {replicas, isr, number_list(partition.offline_replicas),
                                        settings, to_string(topic.topic_id), topic.is_internal});
             }
         }
         std::ranges::sort(rows.rows);
         print(render(rows, session.format));
+        warn_of_offline(ranges_, "offsets and sizes are");
         const auto why = co_await find_lost_quorum(session);
         if (why) {
             notice("the leaders and ISRs may be stale, because " + *why);
         }
         co_return Status{};
     }
+
+private:
+    Task<Status> measure(Session session, const std::vector<TopicMetadata>& topics) {
+        std::map<TopicPartition, int32_t> leaders;
+        for (const TopicMetadata& topic : topics) {
+            for (const auto& one : topic.partitions)
+                leaders[{topic.name.value_or("?"), PartitionIndex{one.partition_index}}] =
+                    one.leader_id;
+        }
+        std::set<TopicPartition> all;
+        for (const auto& [partition, leader] : leaders) all.insert(all.end(), partition);
+        CO_TRY(ranges_,
+               co_await request_log_ranges(session.client, std::move(all), session.deadline()));
+        std::map<int32_t, std::vector<TopicPartition>> online;
+        for (const auto& [partition, leader] : leaders) {
+            if (leader >= 0 && ranges_[partition]) online[leader].push_back(partition);
+        }
+        sizes_ = co_await request_sizes(session, std::move(online));
+        co_return Status();
+    }
+
+    void add_log_cells(const TopicPartition& partition, std::vector<Cell>& row) {
+        const Cell unknown = std::monostate{};
+        const std::optional<LogRange>& range = ranges_[partition];
+        row.push_back(range ? range->start.value() : unknown);
+        row.push_back(range ? range->end.value() : unknown);
+        row.push_back(sizes_.contains(partition) ? sizes_[partition] : unknown);
+    }
+
+    LogRanges ranges_;
+    std::map<TopicPartition, int64_t> sizes_;
 };
 
 class Alter final : public Command {

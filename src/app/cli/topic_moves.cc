@@ -100,13 +100,15 @@ public:
         if (removes_throttles) CO_TRY_STATUS(co_await remove_throttles(session));
         auto progress = co_await measure_copies(session, active);
         Rows rows{.columns = {"topic", "partition", "replicas", "adding", "removing",
-                              "copied_bytes", "total_bytes"},
+                              "copied_bytes", "total_bytes", "waiting_for"},
                   .rows = {}};
         for (const auto& [partition, move] : active) {
+            const std::set<int32_t>& awaited = progress[partition].waiting_for;
             rows.rows.push_back({partition.topic, int64_t{partition.partition.value()},
                                  number_list(move.replicas), number_list(move.adding),
                                  number_list(move.removing), progress[partition].copied_bytes,
-                                 progress[partition].total_bytes});
+                                 progress[partition].total_bytes,
+                                 number_list(std::vector(awaited.begin(), awaited.end()))});
         }
         print(render(rows, session.format));
         co_return Status();

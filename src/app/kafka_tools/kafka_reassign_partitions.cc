@@ -95,6 +95,12 @@ private:
                     current_[partition].replicas = one.replica_nodes;
             }
         }
+        // A rollback to a list with the replicas that are being added would raise the replication factor.
+        for (const auto& [partition, move] : active_) {
+            if (!current_.contains(partition)) continue;
+            for (const int32_t broker : move.adding)
+                std::erase(current_[partition].replicas, broker);
+        }
         std::vector<TopicPartition> partitions;
         for (const auto& [partition, entry] : current_) partitions.push_back(partition);
         CO_TRY(const auto live, co_await session.client.brokers(session.deadline()));
@@ -169,8 +175,7 @@ private:
                     return fail(ErrorCode::broker_not_available,
                                 fmt::format("Unknown broker id {}", broker));
             }
-            std::vector<int32_t> sources = current_.at(partition).replicas;
-            for (const int32_t broker : moves[partition].adding) std::erase(sources, broker);
+            const std::vector<int32_t>& sources = current_.at(partition).replicas;
             if (keeps_replication_factor && sources.size() != target.replicas.size()) {
                 return fail(ErrorCode::invalid_replication_factor,
                             fmt::format("{}: the replication factor would change from {} to {}",

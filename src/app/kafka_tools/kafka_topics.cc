@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "app/cli/partition_states.h"
 #include "app/cli/topics.h"
 #include "app/container/this_container.h"
 #include "app/kafka_tools/kafka_tools.h"
@@ -174,10 +175,10 @@ struct Filter {
     [[nodiscard]] bool is_any() const {
         return under_replicated || unavailable || under_min_isr || at_min_isr;
     }
-    [[nodiscard]] bool lets_in(const Partition& partition, size_t min_isr) const {
-        const bool has_leader = partition.leader_id >= 0;
-        const size_t isr = partition.isr_nodes.size();
-        return !is_any() || (under_replicated && isr < partition.replica_nodes.size()) ||
+    [[nodiscard]] bool lets_in(const health::PartitionState& partition, size_t min_isr) const {
+        const bool has_leader = partition.has_leader;
+        const size_t isr = partition.in_sync;
+        return !is_any() || (under_replicated && partition.is_under_replicated()) ||
                (unavailable && !has_leader) || (under_min_isr && (!has_leader || isr < min_isr)) ||
                (at_min_isr && isr == min_isr);
     }
@@ -225,6 +226,7 @@ public:
         CO_TRY(const auto topics, co_await find_topics(session, choice_));
         if (topics.empty() && choice_.is_of_some() && !if_exists_)
             co_return choice_.nothing_found();
+        moves_ = co_await find_reassignments(session, topics);
         for (const Described& topic : topics) {
             CO_TRY(const auto configs,
                    co_await client::describe_configs(session.client, client::ConfigOf::topic,
@@ -253,8 +255,7 @@ private:
         std::ranges::sort(partitions, {}, &Partition::partition_index);
         std::string text;
         if (!filter.is_any() && (!only_with_overrides || !set.empty())) {
-            const size_t replicas =
-                partitions.empty() ? 0 : partitions.front().replica_nodes.size();
+            const size_t replicas = replication_factor(topic, moves_);
             text = fmt::format(
                 "Topic: {}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n",
                 topic.name.value_or(""), to_string(topic.topic_id), partitions.size(), replicas,
@@ -262,18 +263,25 @@ private:
         }
         if (only_with_overrides) return text;
         for (const Partition& one : partitions) {
-            if (!filter.lets_in(one, min_isr)) continue;
+            if (!filter.lets_in(partition_state(topic, one, moves_), min_isr)) continue;
+            const Reassignment move = reassignment_of(topic, one, moves_);
+            const std::string moving =
+                move.replicas.empty()
+                    ? ""
+                    : fmt::format("\tAdding Replicas: {}\tRemoving Replicas: {}",
+                                  fmt::join(move.adding, ","), fmt::join(move.removing, ","));
             const auto found = eligible.find(one.partition_index);
             text += fmt::format(
-                "\tTopic: {}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}\t{}\n",
+                "\tTopic: {}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}{}\t{}\n",
                 topic.name.value_or(""), one.partition_index,
                 one.leader_id < 0 ? "none" : std::to_string(one.leader_id),
-                fmt::join(one.replica_nodes, ","), fmt::join(one.isr_nodes, ","),
+                fmt::join(one.replica_nodes, ","), fmt::join(one.isr_nodes, ","), moving,
                 found == eligible.end() ? "Elr: N/A\tLastKnownElr: N/A" : found->second);
         }
         return text;
     }
 
+    Reassignments moves_;
     Choice choice_;
     bool if_exists_;
 };

@@ -26,14 +26,16 @@ namespace ottla::broker {
 Administration::Administration(const Services& services,
                                server::Frontend& frontend,
                                const ReplicaStatus& replicas,
-                               ConsoleCallServer& console)
+                               ConsoleCallServer& console,
+                               HealthReporter& health)
     : Feature(services),
       metadata_(services.metadata),
       partitions_(services.partitions),
       store_(services.store),
       log_moves_(services.log_moves),
       replicas_(replicas),
-      console_(console) {
+      console_(console),
+      health_(health) {
     frontend.add_apis(*this, server::kDiscoveryApis);
     frontend.add_apis(*this, server::administration_apis());
     frontend.add_apis(*this, server::controller_apis());

@@ -13,13 +13,15 @@ class Frontend;
 namespace ottla::broker {
 
 class ConsoleCallServer;
+class HealthReporter;
 
 class Administration final : public Feature {
 public:
     Administration(const Services& services,
                    server::Frontend& frontend,
                    const ReplicaStatus& replicas,
-                   ConsoleCallServer& console);
+                   ConsoleCallServer& console,
+                   HealthReporter& health);
 
     [[nodiscard]] MetadataView& metadata() const { return metadata_; }
     [[nodiscard]] PartitionTable& partitions() const { return partitions_; }
@@ -27,6 +29,7 @@ public:
     [[nodiscard]] RequestedMoves& log_moves() const { return log_moves_; }
     [[nodiscard]] const ReplicaStatus& replicas() const { return replicas_; }
     [[nodiscard]] ConsoleCallServer& console() const { return console_; }
+    [[nodiscard]] HealthReporter& health() const { return health_; }
 
 private:
     MetadataView& metadata_;
@@ -35,6 +38,7 @@ private:
     RequestedMoves& log_moves_;
     const ReplicaStatus& replicas_;
     ConsoleCallServer& console_;
+    HealthReporter& health_;
 };
 
 }  // namespace ottla::broker

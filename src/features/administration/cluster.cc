@@ -5,6 +5,7 @@
 #include "base/loopback.h"
 #include "base/printable.h"
 #include "contracts/console_calls.h"
+#include "contracts/health_report.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
 #include "server/common.h"
@@ -57,6 +58,11 @@ std::vector<int32_t> brokers_on_other_machines(const Context& context) {
     return ids;
 }
 
+bool may_see_faults(const Context& context) {
+    return context.may_cluster(security::Operation::describe, Audited::never) ||
+           context.may_cluster(security::Operation::cluster_action, Audited::never);
+}
+
 void add_own_view(const Context& context,
                   broker::NodeReport report,
                   protocol::DescribeClusterResponse& response) {
@@ -68,7 +74,7 @@ void add_own_view(const Context& context,
     if (is_loopback_host(peer) || peer == context.session.local.host) {
         response.ottla_remote_brokers = brokers_on_other_machines(context);
     }
-    if (!context.may_cluster(security::Operation::describe, Audited::never)) return;
+    if (!may_see_faults(context)) return;
     response.ottla_problems = std::move(report.problems);
     std::vector<int32_t> hidden;
     for (const auto& [id, broker] : context.image().brokers) {
@@ -138,6 +144,9 @@ Task<protocol::DescribeClusterResponse> handle_describe_cluster(
     if (request.ottla_include_view) {
         broker::NodeReport report = co_await context.services().controller.report();
         add_own_view(context, std::move(report), response);
+        if (may_see_faults(context))
+            response.ottla_conditions =
+                co_await AdminContext(context).feature().health().conditions();
     }
     co_return response;
 }

@@ -20,8 +20,8 @@ bool has_sasl_endpoint(const std::vector<metadata::ListenerEndpoint>& endpoints)
 
 }  // namespace
 
-bool requires_login(const broker::Services& services, const ListenerSource& listeners) {
-    for (const auto& [name, listener] : listeners.protections()) {
+bool requires_login(const broker::Services& services, const broker::NodeView& node_view) {
+    for (const auto& [name, listener] : node_view.protections()) {
         if (listener->has_sasl()) return true;
         if (listener->tls && listener->tls->client_certificate != ClientCertificate::none)
             return true;
@@ -36,14 +36,14 @@ bool requires_login(const broker::Services& services, const ListenerSource& list
 }
 
 Status check_node_access(const broker::Services& services,
-                         const ListenerSource& listeners,
+                         const broker::NodeView& node_view,
                          Reach reach,
                          bool is_authenticated) {
     const Settings& settings = services.node.settings;
     if (!settings.flag(setting::kOttlaConsoleEnable)) {
         return fail(ErrorCode::policy_violation, "the console is disabled (ottla.console.enable)");
     }
-    if (!is_authenticated && requires_login(services, listeners)) {
+    if (!is_authenticated && requires_login(services, node_view)) {
         return fail(ErrorCode::policy_violation,
                     "a listener of this node has authentication, so its console requires a login");
     }

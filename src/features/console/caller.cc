@@ -9,6 +9,8 @@
 
 namespace ottla::console {
 
+constexpr std::string_view kClientId = "ottla-console";
+
 // Every broker has the inter-broker listener, so Metadata responses for it are complete.
 Caller::Caller(server::Frontend& frontend, const broker::ConsoleCall& call)
     : frontend_(frontend),
@@ -19,6 +21,12 @@ Caller::Caller(server::Frontend& frontend, const broker::ConsoleCall& call)
                call.user) {
     session_.is_on_node_listener = false;
     session_.has_tls = true;  // The records are read here, so they must not be a mapping of a file.
+}
+
+controller::Asker Caller::identity() const {
+    return {.principal = session_.principal,
+            .client_id = std::string(kClientId),
+            .host = session_.peer.host};
 }
 
 bool Caller::may_describe(security::ResourceType type, std::string_view name) const {
@@ -43,7 +51,7 @@ Task<Result<Buffer>> Caller::send(protocol::ApiKey key, int16_t version, Buffer 
     protocol::RequestHeader header;
     header.request_api_key = static_cast<int16_t>(key);
     header.request_api_version = version;
-    header.client_id = "ottla-console";
+    header.client_id = kClientId;
     const server::Context context(frontend_, session_, header, *api);
     auto quota = server::request_quota_of(context);
     auto serving =

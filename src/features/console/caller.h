@@ -20,6 +20,9 @@ public:
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] const broker::Services& services() const { return frontend_.services(); }
     [[nodiscard]] Runtime& runtime() const { return frontend_.runtime(); }
+    [[nodiscard]] security::Actor actor() const { return session_.actor(); }
+    /// The user, for requests to the active controller.
+    [[nodiscard]] controller::Asker identity() const;
     /// For calls that only filter what they list, which the audit log does not record.
     [[nodiscard]] bool may_describe(security::ResourceType type, std::string_view name) const;
     /// The topic that `params` names. Only a user who may describe it learns whether it exists.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/console/calls.h"
 
+#include "features/console/change_log.h"
+
 namespace ottla::console {
 
 namespace {
@@ -19,6 +21,10 @@ struct CallRow {
 // FindCoordinator is not among them, because it can create a topic.
 constexpr CallRow kCalls[] = {
     {"Node", Reach::describe, call_node},
+    {"Health", Reach::describe, call_health},
+    {"OfflineCoordinators", Reach::describe, call_offline_coordinators},
+    {"Reassignments", Reach::describe, call_reassignments},
+    {"PartitionOfKey", Reach::describe, call_partition_of_key},
     {"Topics", Reach::describe, call_topics},
     {"TopicStats", Reach::describe, call_topic_stats},
     {"TopicHistory", Reach::describe, call_topic_history},
@@ -44,6 +50,12 @@ constexpr CallRow kCalls[] = {
     {"DeleteTopics", Reach::write, nullptr, ApiKey::delete_topics, 5},
     {"IncrementalAlterConfigs", Reach::write, nullptr, ApiKey::incremental_alter_configs, 1},
     {"DeleteGroups", Reach::write, nullptr, ApiKey::delete_groups, 2},
+    {"Produce", Reach::write, call_produce},
+    {"DeleteRecords", Reach::write, nullptr, ApiKey::delete_records, 2},
+    {"OffsetCommit", Reach::write, nullptr, ApiKey::offset_commit, 9},
+    {"AlterShareGroupOffsets", Reach::write, nullptr, ApiKey::alter_share_group_offsets, 0},
+    {"CreateAcls", Reach::write, nullptr, ApiKey::create_acls, 3},
+    {"DeleteAcls", Reach::write, nullptr, ApiKey::delete_acls, 3},
 };
 
 const CallRow* find_call(std::string_view name) {
@@ -77,8 +89,9 @@ Task<Result<std::string>> Calls::run(broker::ConsoleCall call) {
     if (row == nullptr)
         co_return fail(ErrorCode::unsupported_version, "this node does not know the call");
     CO_TRY_STATUS(
-        check_node_access(frontend_.services(), *listeners_, row->reach, call.is_authenticated));
-    if (!reporter_->is_serving() && row->own != call_node) {
+        check_node_access(frontend_.services(), node_view_, row->reach, call.is_authenticated));
+    if (node_view_.phase() != health::Phase::serving && row->own != call_node &&
+        row->own != call_health) {
         co_return fail(ErrorCode::broker_not_available, "this node is starting or stopping");
     }
     if (call.params.size() > kMaxParamsBytes) {
@@ -91,7 +104,9 @@ Task<Result<std::string>> Calls::run(broker::ConsoleCall call) {
     Caller caller(frontend_, call);
     JsonTask running = row->own != nullptr ? row->own(*this, caller, *params)
                                            : caller.send_json(row->api, row->version, *params);
-    co_return co_await std::move(running);
+    Result<std::string> result = co_await std::move(running);
+    if (row->reach == Reach::write) record_change(caller, row->name, *params, result);
+    co_return result;
 }
 
 }  // namespace ottla::console

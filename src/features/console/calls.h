@@ -3,6 +3,7 @@
 // of the same name; the others are declared below. The browser decides which node runs a call.
 //
 // Invariant: only the calls in the table of calls.cc exist, and none whose Reach is `describe` or `read` changes anything.
+// Every other call that runs gets an audit entry.
 // Calls run on shard 0. The instances on other shards only pass forwarded calls there.
 #pragma once
 
@@ -20,25 +21,27 @@ std::optional<Reach> reach_of(std::string_view call);
 
 class Calls final : public broker::Feature, public broker::ConsoleCallServer {
 public:
-    Calls(const broker::Services& services, server::Frontend& frontend)
-        : Feature(services), frontend_(frontend), history_(frontend) {}
+    Calls(const broker::Services& services,
+          server::Frontend& frontend,
+          broker::HealthReporter& reporter,
+          const broker::NodeView& node_view)
+        : Feature(services),
+          frontend_(frontend),
+          reporter_(reporter),
+          node_view_(node_view),
+          history_(frontend) {}
 
-    /// On shard 0, before the node starts.
-    void connect(broker::HealthReporter& reporter, const ListenerSource& listeners) {
-        reporter_ = &reporter;
-        listeners_ = &listeners;
-    }
     Task<broker::ConsoleResult> serve_forwarded(broker::ConsoleCall call) override;
     Task<Result<std::string>> run(broker::ConsoleCall call);
 
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
-    [[nodiscard]] broker::HealthReporter& reporter() const { return *reporter_; }
+    [[nodiscard]] broker::HealthReporter& reporter() const { return reporter_; }
     [[nodiscard]] TrafficHistory& history() { return history_; }
 
 private:
     server::Frontend& frontend_;
-    broker::HealthReporter* reporter_ = nullptr;
-    const ListenerSource* listeners_ = nullptr;
+    broker::HealthReporter& reporter_;
+    const broker::NodeView& node_view_;
     TrafficHistory history_;
 };
 
@@ -48,19 +51,31 @@ using JsonTask = Task<Result<std::string>>;
 // cluster_calls.cc
 /// This node's health, and the nodes that it knows.
 JsonTask call_node(Calls& calls, Caller& caller, const Json& params);
+/// The checks of `ottla cluster health`.
+JsonTask call_health(Calls& calls, Caller& caller, const Json& params);
+/// How many partitions of __consumer_offsets have no leader. No broker lists their groups.
+JsonTask call_offline_coordinators(Calls& calls, Caller& caller, const Json& params);
 /// The topics that the user may describe, with the state of their partitions.
 JsonTask call_topics(Calls& calls, Caller& caller, const Json& params);
 /// Their sizes and rates on this node, and the history of their total rates.
 JsonTask call_topic_stats(Calls& calls, Caller& caller, const Json& params);
 /// The history of the rates of `topics`.
 JsonTask call_topic_history(Calls& calls, Caller& caller, const Json& params);
+/// The partitions of `topic` that are being reassigned.
+JsonTask call_reassignments(Calls& calls, Caller& caller, const Json& params);
 /// The size and offsets of this node's replicas of `topic`.
 JsonTask call_replicas(Calls& calls, Caller& caller, const Json& params);
 
 // record_calls.cc
-/// Reads ranges of the partitions of `topic`, and returns the records that contain `search`.
+/// Reads ranges of the partitions of `topic`, and returns the records that match (record_filter.h).
 JsonTask call_records(Calls& calls, Caller& caller, const Json& params);
 /// The timestamps at some offsets. It needs only DESCRIBE, with which ListOffsets reveals them too.
 JsonTask call_timestamps(Calls& calls, Caller& caller, const Json& params);
+
+// produce_calls.cc; bytes are in base64
+/// The partition of `topic` that Java's producer chooses for `key`.
+JsonTask call_partition_of_key(Calls& calls, Caller& caller, const Json& params);
+/// Writes `key`, `value` and `headers` to `partition` of `topic`, with acks=all.
+JsonTask call_produce(Calls& calls, Caller& caller, const Json& params);
 
 }  // namespace ottla::console

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls that describe the node and its topics. Rows of long lists are arrays, to keep 10,000 topics small.
+#include "base/json_writer.h"
+#include "config/internal_topic_names.h"
+#include "contracts/partition_state.h"
 #include "features/console/calls.h"
 
 #include "config/topic_config.h"
-#include "features/console/json_writer.h"
 
 namespace ottla::console {
 
@@ -31,7 +33,42 @@ void write_broker(const metadata::Broker& node, bool with_endpoints, JsonWriter&
     out.close(']').close('}');
 }
 
+void write_conditions(const std::vector<health::Condition>& conditions,
+                      bool with_details,
+                      JsonWriter& out) {
+    out.key("conditions").open('[');
+    for (const health::Condition& condition : conditions) {
+        if (!with_details) break;
+        out.open('{').key("state").text(health::verdict_name(health::severity_of(condition)));
+        out.key("title").text(condition.text).key("advice").text(condition.advice).close('}');
+    }
+    out.close(']');
+}
+
 }  // namespace
+
+JsonTask call_health(Calls& calls, Caller& caller, const Json& /*params*/) {
+    const bool has_details = caller.may_describe(ResourceType::cluster, security::kCluster);
+    const auto user = has_details ? std::optional(caller.identity()) : std::nullopt;
+    const health::Assessment assessment = co_await calls.reporter().assess_cluster(user);
+    JsonWriter out;
+    out.open('{')
+        .key("state")
+        .text(health::verdict_name(assessment.verdict()))
+        .key("checks")
+        .open('[');
+    for (const health::Check& check : assessment.checks) {
+        out.open('{')
+            .key("check")
+            .text(check.what)
+            .key("state")
+            .text(health::verdict_name(check.verdict));
+        out.key("title").text(check.title).key("why").text(has_details ? check.why : "");
+        out.key("advice").text(check.advice).close('}');
+    }
+    write_conditions(assessment.conditions, has_details, out.close(']'));
+    co_return out.close('}').take();
+}
 
 JsonTask call_node(Calls& calls, Caller& caller, const Json& /*params*/) {
     const broker::HealthReport report = co_await calls.reporter().report();
@@ -39,15 +76,25 @@ JsonTask call_node(Calls& calls, Caller& caller, const Json& /*params*/) {
     const broker::NodeFacts& node = caller.services().node;
     JsonWriter out;
     out.open('{').key("id").number(node.id.value()).key("clusterId").text(node.cluster_id);
-    out.key("ready").flag(report.why_not_ready.empty()).key("reasons").open('[');
-    for (const std::string& reason : report.why_not_ready) {
-        if (has_details) out.text(reason);
-    }
-    out.close(']').key("metrics").text(has_details ? report.metrics : "").key("brokers").open('[');
+    std::vector<std::string> reasons = report.node.why_not_ready();
+    out.key("ready").flag(reasons.empty());
+    if (!has_details) reasons.clear();
+    write_conditions(report.node.conditions(), has_details, out.key("reasons").list(reasons));
+    out.key("metrics").text(has_details ? report.metrics : "").key("brokers").open('[');
     for (const auto& [id, known] : caller.services().metadata.image().brokers) {
         write_broker(*known, has_details, out);
     }
     co_return out.close(']').close('}').take();
+}
+
+JsonTask call_offline_coordinators(Calls& /*calls*/, Caller& caller, const Json& /*params*/) {
+    size_t offline = 0;
+    if (const metadata::TopicPtr topic =
+            caller.services().metadata.image().topic(broker::kGroupTopic)) {
+        for (const auto& [index, partition] : topic->partitions)
+            offline += partition->leader == kNoBroker ? 1U : 0U;
+    }
+    co_return JsonWriter().number(offline).take();
 }
 
 /// Rows: name, internal, partitions, replication factor, under-replicated and offline partitions.
@@ -63,9 +110,10 @@ JsonTask call_topics(Calls& /*calls*/, Caller& caller, const Json& /*params*/) {
         size_t under_replicated = 0;
         size_t offline = 0;
         for (const auto& [index, partition] : topic->partitions) {
-            factor = partition->replicas.size() - partition->adding_replicas.size();
-            under_replicated += partition->isr.size() < factor ? 1U : 0U;
-            offline += partition->leader == kNoBroker ? 1U : 0U;
+            const health::PartitionState state = broker::partition_state(*partition);
+            if (index.value() == 0) factor = state.replication_factor();
+            under_replicated += state.is_under_replicated() ? 1U : 0U;
+            offline += state.has_leader ? 0U : 1U;
         }
         out.open('[')
             .text(name)
@@ -119,8 +167,26 @@ JsonTask call_topic_history(Calls& calls, Caller& caller, const Json& params) {
             write_series(*series, out);
             co_await caller.runtime().yield();
         } else {
-            out.raw("null");
+            out.null();
         }
+    }
+    co_return out.close(']').take();
+}
+
+/// Rows: partition, the replicas that are being added, and those that are being removed.
+JsonTask call_reassignments(Calls& /*calls*/, Caller& caller, const Json& params) {
+    CO_TRY(const metadata::TopicPtr topic, caller.topic_in(params));
+    JsonWriter out;
+    out.open('[');
+    for (const auto& [index, partition] : topic->partitions) {
+        if (partition->adding_replicas.empty() && partition->removing_replicas.empty()) continue;
+        out.open('[').number(index.value());
+        for (const auto* replicas : {&partition->adding_replicas, &partition->removing_replicas}) {
+            out.open('[');
+            for (const BrokerId id : *replicas) out.number(id.value());
+            out.close(']');
+        }
+        out.close(']');
     }
     co_return out.close(']').take();
 }

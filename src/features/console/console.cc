@@ -3,12 +3,12 @@
 
 #include <fmt/format.h>
 
+#include "base/json_writer.h"
 #include "base/numbers.h"
 #include "base/printable.h"
 #include "base/settings/admin.h"
 #include "base/version.h"
 #include "features/console/assets.h"
-#include "features/console/json_writer.h"
 #include "http/origin.h"
 
 namespace ottla::console {
@@ -60,17 +60,16 @@ http::Response json_response(const Result<std::string>& result) {
 
 }  // namespace
 
-Console::Console(Calls& calls, broker::HealthReporter& reporter, const ListenerSource& listeners)
-    : calls_(calls),
-      services_(calls.frontend().services()),
-      listeners_(listeners),
-      logins_(calls.frontend(), listeners),
+Console::Console(const broker::Services& services, Calls& calls, const broker::NodeView& node_view)
+    : Feature(services),
+      calls_(calls),
+      services_(services),
+      node_view_(node_view),
+      logins_(calls.frontend(), node_view),
       peers_(services_.ports,
              {.client_id = "ottla-console",
               .tls = services_.node.to_brokers.tls,
-              .sasl = services_.node.to_brokers.sasl}) {
-    calls.connect(reporter, listeners);
-}
+              .sasl = services_.node.to_brokers.sasl}) {}
 
 void Console::add_routes(http::Router& router) {
     if (!services_.node.settings.flag(setting::kOttlaConsoleEnable)) return;
@@ -80,13 +79,13 @@ void Console::add_routes(http::Router& router) {
     router.add<&Console::serve_api>(*this, "POST", "/api/calls/{}", kMaxBodyBytes);
 }
 
-void Console::start() {
+void Console::on_serving() {
     if (services_.node.is_broker && services_.node.settings.flag(setting::kOttlaConsoleEnable)) {
         calls_.history().start();
     }
 }
 
-Task<> Console::close() {
+Task<> Console::close_routes() {
     co_await peers_.close();
     co_await logins_.close();
     co_await calls_.history().stop();
@@ -154,10 +153,10 @@ JsonTask Console::respond(const http::Request& request) {
 }
 
 Status Console::check_call(const http::Request& request, Reach reach, bool is_authenticated) const {
-    if (!is_authenticated && requires_login(services_, listeners_)) {
+    if (!is_authenticated && requires_login(services_, node_view_)) {
         return fail(ErrorCode::sasl_authentication_failed, "a login is required");
     }
-    TRY_STATUS(check_node_access(services_, listeners_, reach, is_authenticated));
+    TRY_STATUS(check_node_access(services_, node_view_, reach, is_authenticated));
     if (is_authenticated || reach == Reach::describe || http::is_from_loopback(request) ||
         services_.node.settings.flag(setting::kOttlaConsoleAllowRemote)) {
         return {};
@@ -173,7 +172,7 @@ std::string Console::describe_session(const http::Request& request) const {
     const LoginMethods methods = logins_.methods(request);
     JsonWriter out;
     out.open('{').key("version").text(version()).key("user").text(user.value_or(""));
-    out.key("needsLogin").flag(!user && requires_login(services_, listeners_));
+    out.key("needsLogin").flag(!user && requires_login(services_, node_view_));
     out.key("passwordLogin").flag(methods.password).key("tokenLogin").flag(methods.token);
     out.key("mayWrite").flag(check_call(request, Reach::write, user.has_value()).has_value());
     return out.close('}').take();

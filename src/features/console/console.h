@@ -6,8 +6,8 @@
 //   POST /api/login, /api/logout
 //   POST /api/calls/NAME[?node=ID]   runs a call (calls.h) here, or forwards it to that broker
 //
-// Invariant: every request passes `check_request`, and every call `check_call`, before anything is read. Belongs to
-// shard 0; close it before the HTTP server.
+// Invariant: every request passes `check_request`, and every call `check_call`, before anything is read. Only the
+// instance on shard 0 serves.
 #pragma once
 
 #include "client/connections.h"
@@ -17,16 +17,14 @@
 
 namespace ottla::console {
 
-class Console {
+class Console final : public broker::Feature {
 public:
-    /// `calls`: the instance of shard 0.
-    Console(Calls& calls, broker::HealthReporter& reporter, const ListenerSource& listeners);
+    Console(const broker::Services& services, Calls& calls, const broker::NodeView& node_view);
 
     /// Adds nothing if the console is disabled.
-    void add_routes(http::Router& router);
-    /// When the node serves.
-    void start();
-    Task<> close();
+    void add_routes(http::Router& router) override;
+    void on_serving() override;
+    Task<> close_routes() override;
 
 private:
     Task<http::Response> serve_asset(http::Request request);
@@ -43,7 +41,7 @@ private:
 
     Calls& calls_;
     const broker::Services& services_;
-    const ListenerSource& listeners_;
+    const broker::NodeView& node_view_;
     Logins logins_;
     client::Connections peers_;
     size_t running_calls_ = 0;

@@ -32,10 +32,10 @@ bool is_login_listener(const Settings& settings, const std::string& listener) {
 
 }  // namespace
 
-Logins::Logins(server::Frontend& frontend, const ListenerSource& listeners)
+Logins::Logins(server::Frontend& frontend, const broker::NodeView& node_view)
     : frontend_(frontend),
       services_(frontend.services()),
-      listeners_(listeners),
+      node_view_(node_view),
       lock_(frontend.runtime(), 1) {}
 
 Task<> Logins::close() {
@@ -45,7 +45,7 @@ Task<> Logins::close() {
 
 std::vector<Logins::Method> Logins::methods_for(const http::Request& request) const {
     std::vector<Method> found;
-    for (const auto& [name, listener] : listeners_.protections()) {
+    for (const auto& [name, listener] : node_view_.protections()) {
         // A password alone must not be enough where the listener also requires a certificate.
         const bool lacks_certificate =
             listener->tls && request.peer.certificate_subject.empty() &&

@@ -23,7 +23,7 @@ struct LoginMethods {
 
 class Logins {
 public:
-    Logins(server::Frontend& frontend, const ListenerSource& listeners);
+    Logins(server::Frontend& frontend, const broker::NodeView& node_view);
 
     [[nodiscard]] LoginMethods methods(const http::Request& request) const;
     /// Checks the Authorization header and returns the token of a new session. Errors: sasl_authentication_failed, and
@@ -56,7 +56,7 @@ private:
 
     server::Frontend& frontend_;
     const broker::Services& services_;
-    const ListenerSource& listeners_;
+    const broker::NodeView& node_view_;
     http::Sessions sessions_;
     Budget lock_;
     size_t waiting_ = 0;

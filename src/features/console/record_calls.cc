@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls that read partitions. A call does a bounded amount of work and says how far it got; the page continues from
 // there. Keys, values and headers are sent as base64, so no byte is lost or interpreted.
+#include "base/json_writer.h"
 #include "features/console/calls.h"
 
 #include <algorithm>
 
 #include "base/base64.h"
-#include "base/java_text.h"
-#include "features/console/json_writer.h"
+#include "features/console/record_filter.h"
+#include "features/console/transaction_states.h"
+#include "ottla/workers.h"
 #include "protocol/fetch.h"
 #include "records/records.h"
 #include "shard/partition_table.h"
@@ -23,6 +25,8 @@ constexpr size_t kMaxRanges = 1000;
 constexpr size_t kMaxScannedBytes = 4UZ * 1024 * 1024;
 constexpr size_t kMaxResultBytes = 1024UZ * 1024;
 constexpr size_t kMaxBatchBytes = 32UZ * 1024 * 1024;
+/// The JSON of a larger batch is parsed on a worker thread.
+constexpr size_t kMaxInlineJsonBytes = 16UZ * 1024;
 constexpr int64_t kPreviewBytes = 2048;
 constexpr int64_t kMaxFieldBytes = 4LL * 1024 * 1024;
 constexpr size_t kMaxHeaders = 100;
@@ -33,16 +37,18 @@ struct Range {
     int64_t next = 0;
     int64_t end = 0;
     int64_t scanned = 0;
+    /// Of those, the records that the filter could not read.
+    int64_t unreadable = 0;
     WallTime first_timestamp = kNoTimestamp;
     WallTime last_timestamp = kNoTimestamp;
 };
 
 class RecordScan {
 public:
-    RecordScan(Caller& caller, const Json& params)
+    RecordScan(Caller& caller, metadata::TopicPtr topic, RecordFilter filter, const Json& params)
         : caller_(caller),
-          topic_(params.text("topic").value_or("")),
-          search_(ascii_lower(params.text("search").value_or(""))),
+          topic_(std::move(topic)),
+          filter_(std::move(filter)),
           is_committed_(params.text("isolation") == "read_committed"),
           field_bytes_(static_cast<size_t>(std::clamp<int64_t>(
               params.integer("maxFieldBytes").value_or(kPreviewBytes), 0, kMaxFieldBytes))) {
@@ -52,30 +58,32 @@ public:
     /// One Fetch request. It advances `range.next` unless the call's budget is used up.
     Task<Status> scan(Range& range);
     [[nodiscard]] bool is_full() const {
-        return scanned_bytes_ >= kMaxScannedBytes || records_.size() >= kMaxResultBytes;
+        return scanned_bytes_ >= kMaxScannedBytes || records_.written().size() >= kMaxResultBytes;
     }
     std::string take_records() { return records_.close(']').take(); }
 
 private:
     Task<Result<FetchedPartition>> fetch(const Range& range);
-    Status scan_batch(const BatchView& batch, Range& range);
-    [[nodiscard]] bool matches(const Record& record) const;
+    Task<Status> scan_batch(const BatchView& batch, Range& range);
+    Status scan_records(const BatchView& batch, std::span<const std::byte> plain, Range& range);
     void write_bytes(OptionalBytes bytes, size_t max_bytes);
     void write_record(const BatchView& batch, const Record& record, int32_t partition);
 
     Caller& caller_;
-    const std::string topic_;
-    const std::string search_;
+    const metadata::TopicPtr topic_;
+    const RecordFilter filter_;
     const bool is_committed_;
     const size_t field_bytes_;
     size_t scanned_bytes_ = 0;
+    /// Of the last fetch.
+    TransactionStates transactions_;
     JsonWriter records_;
 };
 
 Task<Result<FetchedPartition>> RecordScan::fetch(const Range& range) {
     protocol::FetchRequest request;
     request.isolation_level = is_committed_ ? 1 : 0;
-    request.topics.emplace_back().topic = topic_;
+    request.topics.emplace_back().topic = topic_->name;
     auto& wanted = request.topics.back().partitions.emplace_back();
     wanted.partition = range.partition;
     wanted.fetch_offset = range.next;
@@ -98,33 +106,25 @@ Task<Result<FetchedPartition>> RecordScan::fetch(const Range& range) {
     co_return std::move(data);
 }
 
-/// Follows the aborted transactions of a response through its batches, as a read_committed consumer does.
-bool is_aborted(const BatchView& batch, FetchedPartition& data) {
-    if (!data.aborted_transactions || !batch.is_transactional()) return false;
-    const auto has_begun = [&batch](const auto& aborted) {
-        return aborted.producer_id == batch.producer_id().value() &&
-               aborted.first_offset <= batch.last_offset().value();
-    };
-    if (batch.is_control()) std::erase_if(*data.aborted_transactions, has_begun);
-    return std::ranges::any_of(*data.aborted_transactions, has_begun);
-}
-
 Task<Status> RecordScan::scan(Range& range) {
     CO_TRY(FetchedPartition data, co_await fetch(range));
     const Buffer bytes = data.records ? data.records->flatten() : Buffer();
     const int64_t readable_end = is_committed_ ? data.last_stable_offset : data.high_watermark;
     if (range.next >= readable_end) range.next = range.end;
     scanned_bytes_ += bytes.size() / 4;
+    const broker::PartitionKey key{topic_->id, PartitionIndex{range.partition}};
+    CO_TRY(transactions_, co_await TransactionStates::load(caller_.frontend(), key, bytes.span()));
     BatchCursor batches(bytes.span(), BatchCursor::Crc::check);
     size_t yielded_at = scanned_bytes_;
     BatchStep step = batches.next();
     for (; step == BatchStep::batch && range.next < range.end; step = batches.next()) {
         const BatchView batch = batches.batch();
-        if (is_aborted(batch, data) || batch.is_control() || batch.record_count() == 0) {
+        const bool is_hidden = is_committed_ && transactions_.of(batch) == "aborted";
+        if (is_hidden || batch.is_control() || batch.record_count() == 0) {
             range.next = batch.offset_end().value();
             continue;
         }
-        CO_TRY_STATUS(scan_batch(batch, range));
+        CO_TRY_STATUS(co_await scan_batch(batch, range));
         if (is_full()) break;
         if (scanned_bytes_ - yielded_at < 16UZ * 1024) continue;
         yielded_at = scanned_bytes_;
@@ -134,45 +134,46 @@ Task<Status> RecordScan::scan(Range& range) {
     co_return Status();
 }
 
-Status RecordScan::scan_batch(const BatchView& batch, Range& range) {
-    TRY(const auto plain, caller_.services().codecs.records_of(batch, kMaxBatchBytes));
+Task<Status> RecordScan::scan_batch(const BatchView& batch, Range& range) {
+    CO_TRY(const auto plain, caller_.services().codecs.records_of(batch, kMaxBatchBytes));
     scanned_bytes_ += plain.size();
+    if (plain.size() <= kMaxInlineJsonBytes || !filter_.has_conditions())
+        co_return scan_records(batch, plain, range);
+    const std::vector<std::byte> copy(plain.begin(),
+                                      plain.end());  // The codecs reuse their buffer.
+    auto work = [&] { return scan_records(batch, copy, range); };
+    co_return co_await run_on_worker(caller_.runtime(), work);
+}
+
+Status RecordScan::scan_records(const BatchView& batch,
+                                std::span<const std::byte> plain,
+                                Range& range) {
     RecordIterator records(batch, plain);
     Record record;
     while (records.next(record)) {
         const int64_t offset = (batch.base_offset() + record.offset_delta).value();
         if (offset < range.next) continue;
-        if (offset >= range.end || records_.size() >= kMaxResultBytes) {
+        if (offset >= range.end || records_.written().size() >= kMaxResultBytes) {
             range.next = offset;
             return {};
         }
         if (range.scanned++ == 0) range.first_timestamp = record.timestamp;
         range.last_timestamp = record.timestamp;
-        if (matches(record)) write_record(batch, record, range.partition);
+        const RecordFilter::Match match = filter_.match(record);
+        if (match == RecordFilter::Match::unreadable) ++range.unreadable;
+        if (match == RecordFilter::Match::yes) write_record(batch, record, range.partition);
     }
     range.next = batch.offset_end().value();
     return records.finish();
 }
 
-bool RecordScan::matches(const Record& record) const {
-    const auto has = [this](OptionalBytes bytes) {
-        return bytes && bytes->size() >= search_.size() &&
-               ascii_lower(as_text(*bytes)).contains(search_);
-    };
-    if (search_.empty() || has(record.key) || has(record.value)) return true;
-    for (const RecordHeader& header : record.headers) {
-        if (has(as_bytes(header.key)) || has(header.value)) return true;
-    }
-    return false;
-}
-
 /// Null, or the first bytes and the whole size.
 void RecordScan::write_bytes(OptionalBytes bytes, size_t max_bytes) {
     if (!bytes) {
-        records_.raw("null");
+        records_.null();
         return;
     }
-    records_.open('[').raw('"' + to_base64(as_text(*bytes).substr(0, max_bytes)) + '"');
+    records_.open('[').text(to_base64(as_text(*bytes).substr(0, max_bytes)));
     records_.number(bytes->size()).close(']');
 }
 
@@ -184,6 +185,7 @@ void RecordScan::write_record(const BatchView& batch, const Record& record, int3
     out.key("codec").number(static_cast<int>(batch.codec()));
     out.key("producerId").number(batch.producer_id().value());
     out.key("transactional").flag(batch.is_transactional());
+    out.key("transaction").text(transactions_.of(batch));
     out.key("key");
     write_bytes(record.key, field_bytes_);
     out.key("value");
@@ -242,8 +244,9 @@ int64_t offset_in(const Json& entry, std::string_view key) {
 
 JsonTask call_records(Calls& /*calls*/, Caller& caller, const Json& params) {
     CO_TRY(const std::span<const Json> wanted, ranges_in(params));
-    CO_TRY_STATUS(caller.topic_in(params));
-    RecordScan scan(caller, params);
+    CO_TRY(metadata::TopicPtr topic, caller.topic_in(params));
+    CO_TRY(RecordFilter filter, RecordFilter::parse(params));
+    RecordScan scan(caller, std::move(topic), std::move(filter), params);
     JsonWriter out;
     out.open('{').key("partitions").open('[');
     for (const Json& entry : wanted) {
@@ -259,6 +262,7 @@ JsonTask call_records(Calls& /*calls*/, Caller& caller, const Json& params) {
             co_return std::unexpected(scanned.error());
         }
         out.open('{').key("next").number(range.next).key("scanned").number(range.scanned);
+        out.key("unreadable").number(range.unreadable);
         out.key("firstTimestamp").number(range.first_timestamp.value());
         out.key("lastTimestamp").number(range.last_timestamp.value());
         out.key("error").text(scanned ? "" : scanned.error().detail).close('}');

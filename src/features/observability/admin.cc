@@ -16,14 +16,10 @@
 #include "server/topic_stats.h"
 #include "shard/metadata_view.h"
 #include "shard/shard_router.h"
-#include "storage/log/log_store.h"
 
 namespace ottla::admin {
 
 namespace {
-
-/// Some hundred microseconds.
-constexpr int64_t kPartitionsInTurn = 4096;
 
 Task<Status> answer_at_all(ShardMonitor& there) {
     (void)there;
@@ -37,8 +33,6 @@ void add_shards(const std::vector<ShardView>& views, Exposition& out) {
         };
         gauge("ottla_leaders", "Partitions that this node leads.", view.leaders);
         gauge("ottla_followers", "Partitions that this node follows.", view.followers);
-        gauge("ottla_under_replicated_partitions",
-              "Under-replicated partitions that this node leads.", view.under_replicated);
         gauge("ottla_under_min_isr_partitions",
               "Partitions that this node leads whose ISR is below min.insync.replicas.",
               view.under_min_isr);
@@ -80,40 +74,52 @@ Task<> write_group_lag(Runtime& runtime, const Lags& lags, SeriesWriter& out) {
     for (const auto& [whose, lag] : lags) {
         if (slices.is_over()) co_await runtime.yield();
         labels.push_back(label("group", whose.first) + "," + label("topic", whose.second));
-        out.line(labels.back(), static_cast<uint64_t>(lag.records));
+        if (lag.is_measured) out.line(labels.back(), static_cast<uint64_t>(lag.records));
+    }
+    out.begin("ottla_group_lag_unknown_partitions",
+              "Partitions that a group's lag leaves out, because no replica responds.");
+    size_t next = 0;
+    for (const auto& [whose, lag] : lags) {
+        if (lag.unknown_partitions > 0) out.line(labels[next], lag.unknown_partitions);
+        ++next;
+        if (slices.is_over()) co_await runtime.yield();
     }
     out.begin("ottla_group_lag_seconds",
               "Age of the oldest record that a group has not consumed, in seconds.");
-    size_t next = 0;
+    next = 0;
     for (const auto& [whose, lag] : lags) {
         if (slices.is_over()) co_await runtime.yield();
-        out.line(std::exchange(labels[next++], {}), fmt::to_string(seconds(lag.age)));
+        const std::string named = std::move(labels[next++]);
+        if (lag.is_measured) out.line(named, fmt::to_string(seconds(lag.age)));
     }
 }
 
 }  // namespace
 
-Admin::Admin(const broker::Services& services, ShardMonitor& monitor, const NodeView& node)
-    : runtime_(services.ports.runtime),
-      files_(services.ports.files),
+Admin::Admin(const broker::Services& services, ShardMonitor& monitor, const broker::NodeView& node)
+    : Feature(services),
+      runtime_(services.ports.runtime),
       node_(services.node),
-      router_(services.router),
       metadata_(services.metadata),
-      store_(services.store),
       monitor_(monitor),
-      node_view_(node),
-      started_(runtime_.wall_time()),
+      health_(services, monitor, node),
       group_lag_(services, monitor) {}
 
 void Admin::add_routes(http::Router& router) {
+    started_ = runtime_.wall_time();
     router.add<&Admin::live>(*this, "GET", "/health/live");
     router.add<&Admin::ready>(*this, "GET", "/health/ready");
     router.add<&Admin::metrics>(*this, "GET", "/metrics");
 }
 
+Task<> Admin::close_routes() {
+    co_await group_lag_.close();
+    co_await health_.close();
+}
+
 /// A shard that is stuck never answers, and so does this page: the probe gives up.
 Task<http::Response> Admin::live(http::Request /*request*/) {
-    for (uint32_t index = 0; index < router_.count_with_control(); ++index) {
+    for (uint32_t index = 0; index < router().count_with_control(); ++index) {
         auto asking = monitor_.on(ShardIndex{index}, answer_at_all);
         (void)co_await std::move(asking);
     }
@@ -121,42 +127,26 @@ Task<http::Response> Admin::live(http::Request /*request*/) {
 }
 
 Task<http::Response> Admin::ready(http::Request /*request*/) {
-    auto asking = view_health();
-    const Health health = co_await std::move(asking);
-    const std::vector<std::string> reasons = health.why_not_ready();
+    const health::NodeState node = co_await health_.readiness();
+    const std::vector<std::string> reasons = node.why_not_ready();
     if (reasons.empty()) co_return http::make_response(200, "ready\n");
     co_return http::make_response(503, fmt::format("{}\n", fmt::join(reasons, "\n")));
 }
 
-Task<Health> Admin::view_health() {
-    Health health = co_await node_view_.health();
-    health.is_broker = node_.is_broker;
-    const metadata::Broker* const self = metadata_.image().broker(node_.id);
-    health.is_fenced = self == nullptr || self->fenced || monitor_.is_withdrawn();
-    auto counting = view_cluster();
-    health.cluster = co_await std::move(counting);
-    co_return health;
+Task<std::vector<health::Condition>> Admin::conditions() {
+    const auto work = [](Admin& first) { return first.health_.node_state(); };
+    const health::NodeState node = co_await on(ShardIndex{0}, work);
+    co_return node.conditions();
 }
 
-Task<ClusterView> Admin::view_cluster() {
-    const auto topics = metadata_.image().topics;
-    if (topics.is_same(counted_)) co_return cluster_;
-    ClusterView view;
-    int64_t pause_at = kPartitionsInTurn;
-    for (const auto& [name, topic] : topics) {
-        view.count(*topic, node_.id);
-        if (view.partitions < pause_at) continue;
-        pause_at = view.partitions + kPartitionsInTurn;
-        co_await runtime_.yield();
-    }
-    counted_ = topics;
-    cluster_ = view;
-    co_return view;
+Task<health::Assessment> Admin::assess_cluster(std::optional<controller::Asker> user) {
+    const health::ClusterState state = co_await health_.survey_cluster(std::move(user));
+    co_return health::assess(state);
 }
 
 Task<std::vector<ShardView>> Admin::view_shards() {
     std::vector<Task<ShardView>> asking;
-    for (uint32_t index = 0; index < router_.count(); ++index) {
+    for (uint32_t index = 0; index < router().count(); ++index) {
         asking.push_back(
             monitor_.on(ShardIndex{index}, [](ShardMonitor& there) { return there.view(); }));
     }
@@ -164,26 +154,11 @@ Task<std::vector<ShardView>> Admin::view_shards() {
     co_return co_await std::move(all);
 }
 
-Task<std::vector<Admin::Disk>> Admin::view_disks() {
-    std::vector<Disk> disks;
-    for (const storage::DirectoryUse& use : store_.uses()) {
-        disks.push_back({.log_dir = use.log_dir, .is_offline = use.is_offline, .space = {}});
-    }
-    for (Disk& disk : disks) {
-        if (disk.is_offline) continue;
-        auto asking = files_.space(disk.log_dir);
-        const Result<DiskSpace> space = co_await std::move(asking);
-        if (space && space->size != 0) disk.space = *space;
-    }
-    co_return disks;
-}
-
-void Admin::add_cluster(const Health& health, Exposition& out) const {
-    const ClusterView& cluster = health.cluster;
+void Admin::add_cluster(BrokerId active, const ClusterView& view, Exposition& out) const {
+    const health::PartitionCounts& cluster = view.partitions;
     const auto gauge = [&out](std::string_view name, std::string_view help, int64_t value) {
         out.gauge(name, help, static_cast<double>(value));
     };
-    const BrokerId active = health.active_controller;
     // Without a controller, failures do not reach the metadata.
     const auto current = [&](std::string_view name, std::string_view help, int64_t value) {
         out.gauge(name, help, active == kNoBroker ? std::nan("") : static_cast<double>(value));
@@ -195,16 +170,18 @@ void Admin::add_cluster(const Health& health, Exposition& out) const {
             static_cast<int64_t>(image.live_brokers().size()));
     gauge("ottla_cluster_topics", "Topics in the cluster.",
           static_cast<int64_t>(image.topics.size()));
-    gauge("ottla_cluster_partitions", "Partitions in the cluster.", cluster.partitions);
+    gauge("ottla_cluster_partitions", "Partitions in the cluster.", cluster.total);
     current("ottla_cluster_offline_partitions",
-            "Partitions without a leader; NaN without a controller.", cluster.offline);
+            "Partitions without a leader; NaN without a controller.", cluster.offline.count);
     current("ottla_cluster_under_replicated_partitions",
             "Under-replicated partitions in the cluster; NaN without a controller.",
-            cluster.under_replicated);
+            cluster.under_replicated.count);
+    gauge("ottla_under_replicated_partitions", "Under-replicated partitions that this node leads.",
+          view.led_under_replicated);
     gauge("ottla_cluster_reassigning_partitions", "Partitions with a reassignment in progress.",
           cluster.reassigning);
     gauge("ottla_replicas_not_in_sync", "Replicas on this node that are not in the ISR.",
-          cluster.behind);
+          view.behind.count);
     gauge("ottla_active_controller", "1 on the node that leads the metadata quorum.",
           active == node_.id ? 1 : 0);
     gauge("ottla_controller_known", "1 while this node knows an active controller.",
@@ -215,34 +192,39 @@ void Admin::add_cluster(const Health& health, Exposition& out) const {
           image.epoch.value());
 }
 
-Task<std::vector<ShardView>> Admin::add_node(Exposition& out) {
-    for (uint32_t index = 0; index < router_.count_with_control(); ++index) {
+Task<std::vector<ShardView>> Admin::add_node(const health::NodeState& node, Exposition& out) {
+    for (uint32_t index = 0; index < router().count_with_control(); ++index) {
         out.add(monitor_.instance_on(ShardIndex{index}).metrics());
     }
-    auto asking = view_health();
-    const Health health = co_await std::move(asking);
     out.gauge("ottla_build_info", "Always 1; the label is the version of this node.", 1,
               label("version", version()));
     out.gauge("ottla_ready", "1 while /health/ready reports that the node is ready.",
-              health.why_not_ready().empty() ? 1 : 0);
-    add_cluster(health, out);
+              node.why_not_ready().empty() ? 1 : 0);
+    const ClusterView counts = co_await health_.count_partitions({});
+    add_cluster(node.active_controller, counts, out);
+    const health::ClusterState cluster = co_await health_.local_view(node);
+    for (const health::Check& check : health::assess(cluster).checks) {
+        out.gauge("ottla_cluster_health",
+                  "A check of `ottla cluster health`: 0 good, 1 weak, 2 broken, NaN unknown here.",
+                  check.verdict == health::Verdict::unknown ? std::nan("")
+                                                            : std::to_underlying(check.verdict),
+                  label("check", check.what));
+    }
     auto looking = view_shards();
     std::vector<ShardView> shards = co_await std::move(looking);
     add_shards(shards, out);
     add_replica_lag(shards, out);
-    auto finding = view_disks();
-    const std::vector<Disk> disks = co_await std::move(finding);
-    for (const Disk& disk : disks) {
-        const std::string labels = label("directory", disk.log_dir);
+    for (const health::Disk& disk : node.disks) {
+        const std::string labels = label("directory", disk.directory);
         out.gauge("ottla_log_directory_offline", "1 for a log directory that failed.",
                   disk.is_offline ? 1 : 0, labels);
-        if (!disk.space) continue;
+        if (disk.total_bytes == 0) continue;
         out.gauge("ottla_log_directory_free_bytes",
                   "Free space on the disk of a log directory, in bytes.",
-                  static_cast<double>(disk.space->free), labels);
+                  static_cast<double>(disk.free_bytes), labels);
         out.gauge("ottla_log_directory_size_bytes",
                   "Size of the disk of a log directory, in bytes.",
-                  static_cast<double>(disk.space->size), labels);
+                  static_cast<double>(disk.total_bytes), labels);
     }
     co_await add_server_metrics(monitor_.frontend(), started_, out);
     co_return shards;
@@ -250,14 +232,15 @@ Task<std::vector<ShardView>> Admin::add_node(Exposition& out) {
 
 Task<broker::HealthReport> Admin::report() {
     Exposition out;
-    (void)co_await add_node(out);
-    const Health health = co_await view_health();
-    co_return broker::HealthReport{health.why_not_ready(), out.text()};
+    health::NodeState node = co_await health_.node_state();
+    (void)co_await add_node(node, out);
+    co_return broker::HealthReport{std::move(node), out.text()};
 }
 
 Task<http::Response> Admin::metrics(http::Request request) {
     Exposition out;
-    std::vector<ShardView> shards = co_await add_node(out);
+    const health::NodeState node = co_await health_.node_state();
+    std::vector<ShardView> shards = co_await add_node(node, out);
     SeriesWriter series;
     if (request.parameter("topics") != "false") {
         co_await write_topic_metrics(monitor_.frontend(), series, out);

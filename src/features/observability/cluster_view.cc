@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/observability/cluster_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+
+#include "contracts/partition_state.h"
 
 namespace ottla::admin {
 
@@ -15,22 +15,22 @@ bool contains(const std::vector<BrokerId>& brokers, BrokerId one) {
 
 }  // namespace
 
-void ClusterView::count(const metadata::Topic& topic, BrokerId self) {
+void ClusterView::count(const metadata::Topic& topic,
+                        BrokerId self,
+                        size_t min_in_sync,
+                        const std::set<int32_t>& unreachable) {
+    const auto is_unreachable = [&](BrokerId id) { return unreachable.contains(id.value()); };
     for (const auto& [index, partition] : topic.partitions) {
-        const bool moves =
-            !partition->adding_replicas.empty() || !partition->removing_replicas.empty();
-        ++partitions;
-        offline += partition->leader == kNoBroker ? 1 : 0;
-        const size_t factor = partition->replicas.size() - partition->adding_replicas.size();
-        under_replicated += partition->isr.size() < factor ? 1 : 0;
-        reassigning += moves ? 1 : 0;
+        health::PartitionState state = broker::partition_state(*partition);
+        state.min_in_sync = min_in_sync;
+        state.has_unreachable_leader = is_unreachable(partition->leader);
+        state.has_unreachable_isr_member = std::ranges::any_of(partition->isr, is_unreachable);
+        partitions.add(topic.name, index.value(), state);
+        if (partition->leader == self && state.is_under_replicated()) ++led_under_replicated;
         if (!partition->has_replica(self)) continue;
         ++replicas;
         if (partition->in_isr(self) || contains(partition->adding_replicas, self)) continue;
-        ++behind;
-        if (named.size() < kMostNamed) {
-            named.push_back(fmt::format("{}-{}", topic.name, index.value()));
-        }
+        behind.add(topic.name, index.value());
     }
 }
 

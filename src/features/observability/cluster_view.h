@@ -6,25 +6,24 @@
 // empty. One that is only being added by a reassignment does not count: no partition relies on it yet. pure
 #pragma once
 
-#include <string>
-#include <vector>
+#include <set>
 
+#include "health/partitions.h"
 #include "metadata/delta.h"
 
 namespace ottla::admin {
 
 struct ClusterView {
-    static constexpr size_t kMostNamed = 3;
+    health::PartitionCounts partitions;
+    int64_t replicas = 0;  ///< of this node
+    health::Tally behind;  ///< of them, those that are not in sync
+    int64_t led_under_replicated = 0;
 
-    int64_t partitions = 0;
-    int64_t offline = 0;           ///< without a leader
-    int64_t under_replicated = 0;  ///< fewer in sync than there are replicas
-    int64_t reassigning = 0;
-    int64_t replicas = 0;            ///< of this node
-    int64_t behind = 0;              ///< of them, those that are not in sync
-    std::vector<std::string> named;  ///< some of those: "topic-partition"
-
-    void count(const metadata::Topic& topic, BrokerId self);
+    /// `unreachable`: the brokers that do not respond.
+    void count(const metadata::Topic& topic,
+               BrokerId self,
+               size_t min_in_sync = 1,
+               const std::set<int32_t>& unreachable = {});
 };
 
 /// Changes of in-sync replicas in partitions that `self` leads.

@@ -39,23 +39,29 @@ Task<Lags> GroupLag::measure(std::vector<broker::GroupPosition> positions) {
         co_await runtime_.yield();
         at = histories_.upper_bound(key);
     }
-    for (const auto& [key, end] : ends) {
+    for (const auto& [key, range] : ends) {
         if (slices.is_over()) co_await runtime_.yield();
         // Not an earlier time: another scrape may have added a sample meanwhile.
-        histories_[key].see(runtime_.now(), end, smallest.at(key));
+        histories_[key].see(runtime_.now(), range.end, std::max(smallest.at(key), range.start));
     }
 
     Lags lags;
     for (size_t i = 0; i < positions.size(); ++i) {
         if (slices.is_over()) co_await runtime_.yield();
-        const auto end = ends.find(keys[i]);
-        if (end == ends.end()) continue;
+        if (!smallest.contains(keys[i])) continue;
         Lag& lag = lags[{positions[i].group, positions[i].topic}];
-        const int64_t records = end->second - positions[i].committed - positions[i].finished;
+        const auto range = ends.find(keys[i]);
+        if (range == ends.end()) {
+            ++lag.unknown_partitions;
+            continue;
+        }
+        lag.is_measured = true;
+        const int64_t records = range->second.lag(positions[i].committed, positions[i].finished);
         if (records <= 0) continue;
         lag.records += records;
-        lag.age =
-            std::max(lag.age, histories_[keys[i]].age(runtime_.now(), positions[i].committed));
+        lag.age = std::max(
+            lag.age, histories_[keys[i]].age(
+                         runtime_.now(), std::max(positions[i].committed, range->second.start)));
     }
     co_return lags;
 }

@@ -19,6 +19,8 @@ namespace ottla::admin {
 struct Lag {
     int64_t records = 0;
     Duration age{};  ///< of the oldest record that it has not read
+    bool is_measured = false;  ///< in one partition at least
+    uint64_t unknown_partitions = 0;
 };
 /// By group and topic.
 using Lags = std::map<std::pair<std::string, std::string>, Lag>;

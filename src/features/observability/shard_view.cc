@@ -21,7 +21,6 @@ void count(const replication::Partition& partition, const storage::Log& log, Sha
     }
     ++view.leaders;
     const replication::Leadership& now = partition.leadership();
-    view.under_replicated += now.in_sync_replicas.size() < now.replicas.size() ? 1 : 0;
     view.under_min_isr += replicas.has_enough_in_sync() ? 0 : 1;
     if (now.replicas.size() < 2) return;
     for (const auto& follower : replicas.observe()) {

@@ -18,8 +18,7 @@ namespace ottla::admin {
 struct ShardView {
     int64_t leaders = 0;
     int64_t followers = 0;
-    /// Of those led here: fewer in sync than replicas; too few for acks=all.
-    int64_t under_replicated = 0;
+    /// Of those led here: too few in sync for acks=all.
     int64_t under_min_isr = 0;
     /// By follower: records that it lacks, in the worst of the partitions led here.
     std::map<BrokerId, int64_t> lag;

@@ -43,6 +43,11 @@ response
     host         string
     port         int32
     directory_id uuid
+  ottla_conditions              [OttlaCondition] tag 20007  # what else is wrong with this node; needs Describe too
+    kind     string  # such as "disk" or "certificate"
+    severity int8    # 0 a warning, 1 weak, 2 broken
+    text     string
+    advice   string
   console_result                ConsoleResult           v2+ tag 10000  # Ottla's own: the result of console_call
     is_present bool
     code       int16  # an error code; the body is then its message

@@ -1,1 +1,1 @@
-ottla_tests(admin_test.cc cluster_view_test.cc end_history_test.cc exposition_test.cc health_test.cc)
+ottla_tests(admin_test.cc cluster_view_test.cc end_history_test.cc exposition_test.cc)

@@ -36,12 +36,12 @@ TEST(ClusterView, CountsWhatIsMissingForEverybodyAndForOneNode) {
                           partition_of({kTwo, kOne}, {kTwo}, kTwo),
                           partition_of({kThree}, {kThree}, kNoBroker)}),
                kOne);
-    EXPECT_EQ(view.partitions, 3);
-    EXPECT_EQ(view.offline, 1);
-    EXPECT_EQ(view.under_replicated, 1);
+    EXPECT_EQ(view.partitions.total, 3);
+    EXPECT_EQ(view.partitions.offline.count, 1);
+    EXPECT_EQ(view.partitions.under_replicated.count, 1);
     EXPECT_EQ(view.replicas, 2);
-    EXPECT_EQ(view.behind, 1);
-    EXPECT_EQ(view.named, std::vector<std::string>{"t-1"});
+    EXPECT_EQ(view.behind.count, 1);
+    EXPECT_EQ(view.behind.names, std::vector<std::string>{"t-1"});
 }
 
 TEST(ClusterView, AReplicaThatIsOnlyBeingAddedIsMissedByNobody) {
@@ -49,8 +49,8 @@ TEST(ClusterView, AReplicaThatIsOnlyBeingAddedIsMissedByNobody) {
     moving.adding_replicas = {kOne};
     ClusterView view;
     view.count(*topic_of({moving}), kOne);
-    EXPECT_EQ(view.reassigning, 1);
-    EXPECT_EQ(view.behind, 0);
+    EXPECT_EQ(view.partitions.reassigning, 1);
+    EXPECT_EQ(view.behind.count, 0);
 }
 
 TEST(ClusterView, ChangesOfInSyncReplicasCountWhereThePartitionIsLed) {

@@ -103,8 +103,7 @@ void fill_offset(const broker::ShareStateResult& state,
     const auto end = ends.find(state.partition);
     if (end == ends.end() || partition.start_offset < 0 || state.delivery_complete_count < 0)
         return;
-    const int64_t window = std::max<int64_t>(end->second - state.start_offset, 0);
-    partition.lag = std::max<int64_t>(window - state.delivery_complete_count, 0);
+    partition.lag = end->second.lag(state.start_offset, state.delivery_complete_count);
 }
 
 Task<GroupStartOffsets> describe_start_offsets(GroupContext context, RequestedGroup request) {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/log_range.h"
 #include "base/printable.h"
 #include "ottla/log.h"
 #include "shard/metadata_view.h"
@@ -207,13 +208,14 @@ Status SharePartition::acknowledge(const SessionMember& member, std::span<const 
 }
 
 void SharePartition::report(std::vector<broker::ShareDelivery>& deliveries) const {
-    const replication::Partition* const partition = led_partition();
+    replication::Partition* const partition = led_partition();
     if (partition == nullptr || !was_loaded()) return;
+    const LogRange range{partition->log().log_start(), partition->high_watermark()};
     deliveries.push_back({.group = key_.group,
                           .topic = partition->log_name().topic,
                           .partition = key_.partition.index,
                           .start_offset = start_,
-                          .lag = std::max<int64_t>(partition->high_watermark() - finished_end_, 0),
+                          .lag = range.lag(finished_end_),
                           .in_flight = window_ ? window_->in_flight() : 0,
                           .redeliveries = counters_.redeliveries,
                           .accepted = counters_.accepted,

@@ -5,13 +5,16 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "ottla/result.h"
 #include "protocol/describe_cluster.h"
 
-namespace ottla::app {
+namespace ottla::health {
+
+protocol::DescribeClusterRequest view_request();
 
 struct SurveyedBroker {
     int32_t id = -1;
@@ -19,10 +22,13 @@ struct SurveyedBroker {
     std::string address;
     bool is_fenced = false;
     /// Its response. Only Ottla's has the node's own view.
-    std::optional<protocol::DescribeClusterResponse> view{};
+    std::optional<protocol::DescribeClusterResponse> view;
     /// Why there is none. Empty if it was not asked: it advertises a loopback address on another machine.
-    std::string failure{};
+    std::string failure;
 
+    /// Sets `view`, or `failure` if the request failed or another broker responded.
+    void set_response(Result<protocol::DescribeClusterResponse> response,
+                      std::string_view cluster_id);
     [[nodiscard]] bool is_unreachable() const { return !failure.empty(); }
 };
 
@@ -37,15 +43,13 @@ struct Survey {
     /// Every node that responded says that it has no active controller.
     [[nodiscard]] bool has_lost_quorum() const { return has_no_controller(cluster); }
     /// Null: no such broker is registered.
-    [[nodiscard]] const SurveyedBroker* find(int32_t id) const {
-        for (const SurveyedBroker& broker : brokers) {
-            if (broker.id == id) return &broker;
-        }
-        return nullptr;
-    }
+    [[nodiscard]] const SurveyedBroker* find(int32_t id) const;
+    [[nodiscard]] std::set<int32_t> unreachable() const;
+    /// One for each node that responded.
+    [[nodiscard]] std::vector<const protocol::DescribeClusterResponse*> views() const;
     static bool has_no_controller(const protocol::DescribeClusterResponse& view) {
         return view.ottla_node_id >= 0 && view.ottla_active_controller < 0;
     }
 };
 
-}  // namespace ottla::app
+}  // namespace ottla::health

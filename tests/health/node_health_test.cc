@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // A rolling restart, as the script sees it that waits for /health/ready.
-#include "features/observability/health.h"
+#include "health/node.h"
 
 #include <gtest/gtest.h>
 
-namespace ottla::admin {
+namespace ottla::health {
 namespace {
 
 using Reasons = std::vector<std::string>;
 
 TEST(Health, ANodeIsReadyOnceOthersMayRelyOnItAndNotBefore) {
-    Health health;
+    NodeState health;
     EXPECT_EQ(health.why_not_ready(), Reasons{"the node is starting"});
 
     health.phase = Phase::serving;
@@ -19,17 +19,15 @@ TEST(Health, ANodeIsReadyOnceOthersMayRelyOnItAndNotBefore) {
 
     health.active_controller = BrokerId{2};
     health.is_fenced = false;
-    health.cluster.replicas = 40;
-    health.cluster.behind = 5;
-    health.cluster.named = {"orders-0", "orders-1", "orders-2"};
+    health.replicas = 40;
+    for (int32_t index = 0; index < 5; ++index) health.out_of_sync.add("orders", index);
     EXPECT_EQ(health.why_not_ready(),
               Reasons{"5 of 40 replicas are not in sync: orders-0, orders-1, orders-2, ..."});
 
-    health.cluster.behind = 1;
-    health.cluster.named = {"orders-2"};
+    health.out_of_sync = {1, {"orders-2"}};
     EXPECT_EQ(health.why_not_ready(), Reasons{"1 of 40 replicas are not in sync: orders-2"});
 
-    health.cluster.behind = 0;
+    health.out_of_sync = {};
     EXPECT_EQ(health.why_not_ready(), Reasons{});
 
     health.phase = Phase::stopping;
@@ -37,11 +35,21 @@ TEST(Health, ANodeIsReadyOnceOthersMayRelyOnItAndNotBefore) {
 }
 
 TEST(Health, AControllerAloneHasNoReplicasAndIsNeverUnfenced) {
-    Health health{.phase = Phase::serving, .active_controller = BrokerId{1}, .is_broker = false};
+    NodeState health{.phase = Phase::serving, .active_controller = BrokerId{1}, .is_broker = false};
     EXPECT_EQ(health.why_not_ready(), Reasons{});
     health.active_controller = kNoBroker;
     EXPECT_EQ(health.why_not_ready(), Reasons{"there is no active controller"});
 }
 
+TEST(Health, ADiskIsJudgedByItsOwnReserve) {
+    const auto severity = [](int64_t free, int64_t reserve) {
+        return judge_disk({"/d", false, 1000, free, reserve}).transform(severity_of);
+    };
+    EXPECT_EQ(severity(101, 0), std::nullopt);
+    EXPECT_EQ(severity(99, 0), Verdict::good);
+    EXPECT_EQ(severity(500, 490), Verdict::broken);
+    EXPECT_EQ(severity(500, INT64_MAX), Verdict::broken);
+}
+
 }  // namespace
-}  // namespace ottla::admin
+}  // namespace ottla::health

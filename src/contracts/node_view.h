@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// NodeView: what only the node as a whole knows. Implemented by node/broker.cc, and called on shard 0
+// once all features are constructed.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "config/listener_protection.h"
+#include "health/node.h"
+#include "ottla/task.h"
+
+namespace ottla::broker {
+
+/// By listener name.
+using Protections = std::map<std::string, ListenerProtectionPtr, std::less<>>;
+
+class NodeView {
+public:
+    [[nodiscard]] virtual health::Phase phase() const = 0;
+    /// With the phase, the active controller, the certificates, and the problems of listeners and addresses.
+    [[nodiscard]] virtual Task<health::NodeState> state() const = 0;
+    /// The listeners can change while the node runs.
+    [[nodiscard]] virtual Protections protections() const = 0;
+
+protected:
+    ~NodeView() = default;
+};
+
+}  // namespace ottla::broker

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// The calls with which the console writes one record.
+#include "features/console/calls.h"
+
+#include <fmt/format.h>
+
+#include "base/base64.h"
+#include "base/json_writer.h"
+#include "client/producer.h"
+#include "protocol/produce.h"
+#include "records/records.h"
+
+namespace ottla::console {
+
+namespace {
+
+constexpr int16_t kProduceVersion = 11;
+/// Less than a forwarded call may take.
+constexpr int32_t kProduceTimeoutMs = 8000;
+
+using NullableBytes = std::optional<std::string>;
+
+Result<NullableBytes> bytes_in(const Json& object, std::string_view name) {
+    const Json* const field = object.find(name);
+    if (field != nullptr && field->kind() == Json::Kind::null) return NullableBytes();
+    if (NullableBytes bytes = object.text(name).and_then(from_base64)) return bytes;
+    return fail(ErrorCode::invalid_request, fmt::format("{} must be base64 or null", name));
+}
+
+OptionalBytes view_of(const NullableBytes& bytes) {
+    return bytes ? OptionalBytes(as_bytes(*bytes)) : std::nullopt;
+}
+
+Result<Buffer> batch_in(const Caller& caller, const Json& params) {
+    TRY(const NullableBytes key, bytes_in(params, "key"));
+    TRY(const NullableBytes value, bytes_in(params, "value"));
+    const Json* const given = params.find("headers");
+    if (given == nullptr || given->kind() != Json::Kind::list)
+        return fail(ErrorCode::invalid_request, "headers must be a list");
+    std::vector<std::pair<std::string, NullableBytes>> owned;
+    for (const Json& header : given->items()) {
+        const std::optional<std::string> name = header.text("name");
+        if (!name) return fail(ErrorCode::invalid_request, "a header needs a name");
+        TRY(NullableBytes bytes, bytes_in(header, "value"));
+        owned.emplace_back(*name, std::move(bytes));
+    }
+    std::vector<RecordHeader> headers;
+    headers.reserve(owned.size());
+    for (const auto& [name, bytes] : owned) headers.push_back({name, view_of(bytes)});
+    BatchBuilder builder(caller.services().codecs, {});
+    builder.append(caller.runtime().wall_time(), view_of(key), view_of(value), headers);
+    return builder.finish();
+}
+
+}  // namespace
+
+JsonTask call_partition_of_key(Calls& /*calls*/, Caller& caller, const Json& params) {
+    CO_TRY(const metadata::TopicPtr topic, caller.topic_in(params));
+    CO_TRY(const NullableBytes key, bytes_in(params, "key"));
+    const auto count = static_cast<int32_t>(topic->partitions.size());
+    if (!key || count == 0)
+        co_return fail(ErrorCode::invalid_request, "there is no key or no partition");
+    co_return JsonWriter().number(client::partition_of_key(*key, count)).take();
+}
+
+JsonTask call_produce(Calls& /*calls*/, Caller& caller, const Json& params) {
+    CO_TRY(const metadata::TopicPtr topic, caller.topic_in(params));
+    const int64_t index = params.integer("partition").value_or(-1);
+    if (index < 0 || index > INT32_MAX)
+        co_return fail(ErrorCode::invalid_request, "partition must be a partition's number");
+    CO_TRY(Buffer batch, batch_in(caller, params));
+    protocol::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = kProduceTimeoutMs;
+    request.topic_data.emplace_back().name = topic->name;
+    auto& partition = request.topic_data.back().partition_data.emplace_back();
+    partition.index = static_cast<int32_t>(index);
+    partition.records = std::move(batch);
+    Buffer body = protocol::encode(kProduceVersion, request).flatten();
+    CO_TRY(body, co_await caller.send(protocol::ApiKey::produce, kProduceVersion, std::move(body)));
+    CO_TRY(const auto response, protocol::decode<protocol::ProduceResponse>(body, kProduceVersion));
+    co_return protocol::to_json(kProduceVersion, response);
+}
+
+}  // namespace ottla::console

@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "health/cluster.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace ottla::health {
+
+namespace {
+
+constexpr int64_t kSilentMs = 10'000;
+/// Ottla's voters fetch three times a second, Apache Kafka's twice.
+constexpr int64_t kFetchOverdueMs = 2500;
+constexpr int64_t kRoundingMs = 5;
+
+std::string counted(int64_t count, std::string_view noun) {
+    return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+/// "Broker 3 is", "Brokers 2, 3 are"
+std::string subject(std::string_view noun, const Tally& ids) {
+    const bool is_one = ids.count == 1;
+    return fmt::format("{}{} {} {}", noun, is_one ? "" : "s", ids.text(), is_one ? "is" : "are");
+}
+
+Check check_brokers(const protocol::DescribeClusterResponse& cluster) {
+    Tally fenced;
+    for (const auto& broker : cluster.brokers) {
+        if (broker.is_fenced) fenced.add(std::to_string(broker.broker_id));
+    }
+    const int64_t all = std::ssize(cluster.brokers);
+    const std::string live = fmt::format("{} of {} are live", all - fenced.count, all);
+    if (fenced.count == 0) return {"brokers", Verdict::good, live};
+    return {"brokers", Verdict::weak, fmt::format("{}; fenced: {}", live, fenced.text()),
+            subject("Broker", fenced) + " down or fenced",
+            fmt::format("read the broker's log and start it again; if it is gone for good, replace "
+                        "it, or run `ottla broker drain {}`",
+                        fenced.names.front())};
+}
+
+Check check_leaders(const Tally& offline) {
+    if (offline.count == 0) return {"leaders", Verdict::good, "every partition has a leader"};
+    return {"leaders", Verdict::broken,
+            fmt::format("{} partitions have no leader: {}", offline.count, offline.text()),
+            counted(offline.count, "partition") + " without a leader",
+            "start a broker that has their replicas; `ottla topic elect-leaders --unclean` is the "
+            "last resort, and loses records"};
+}
+
+Check check_replicas(const PartitionCounts& partitions) {
+    const Tally& weak = partitions.under_replicated;
+    const Tally& rejecting = partitions.under_min_isr;
+    if (weak.count == 0) {
+        std::string why = "all replicas are in sync";
+        if (partitions.reassigning > 0)
+            why += "; reassigning " + counted(partitions.reassigning, "partition");
+        return {"replicas", Verdict::good, why};
+    }
+    const std::string why =
+        fmt::format("{} partitions are under-replicated: {}", weak.count, weak.text());
+    if (rejecting.count == 0) {
+        return {"replicas", Verdict::weak, why, counted(weak.count, "under-replicated partition"),
+                "that is normal for a while after a restart; if it lasts, check the followers' "
+                "network and disks"};
+    }
+    return {"replicas", Verdict::broken,
+            fmt::format("{}; {} are below min.insync.replicas: {}", why, rejecting.count,
+                        rejecting.text()),
+            counted(rejecting.count, "partition") + " below min.insync.replicas",
+            "bring the missing replicas back; until then, producers with acks=all get "
+            "NOT_ENOUGH_REPLICAS"};
+}
+
+Check check_addresses(const Survey& survey, const Quorum* quorum) {
+    Tally problems;
+    Tally skipped;
+    int64_t down = 0;
+    Verdict verdict = Verdict::weak;
+    for (const SurveyedBroker& broker : survey.brokers) {
+        if (broker.is_unreachable()) {
+            const bool runs =
+                broker.view || (quorum != nullptr && is_following(*quorum, broker.id));
+            if (!broker.is_fenced) verdict = Verdict::broken;
+            if (!runs && (broker.is_fenced || survey.has_lost_quorum())) ++down;
+            problems.add(fmt::format("broker {} {} not respond at its advertised address {} ({})",
+                                     broker.id, runs ? "is running, but does" : "does",
+                                     broker.address, broker.failure));
+        } else if (!broker.view) {
+            skipped.add(std::to_string(broker.id));
+        }
+    }
+    for (const auto* view : survey.views()) {
+        for (const std::string& problem : view->ottla_problems)
+            problems.add(fmt::format("node {}: {}", view->ottla_node_id, problem));
+        if (quorum != nullptr && Survey::has_no_controller(*view))
+            problems.add(
+                fmt::format("node {} cannot reach the active controller", view->ottla_node_id));
+    }
+    if (problems.count > 0) {
+        return {"addresses", verdict, problems.text("; "),
+                problems.count > down ? "A node cannot be reached" : "",
+                "check the node's listeners, advertised.listeners and network"};
+    }
+    return {"addresses", Verdict::good,
+            skipped.count == 0
+                ? "every broker responds at its advertised address"
+                : "not checked for brokers that advertise a loopback address on another machine: " +
+                      skipped.text()};
+}
+
+Check check_conditions(const std::vector<Condition>& conditions) {
+    Tally faults;
+    Verdict verdict = Verdict::good;
+    for (const Condition& condition : conditions) {
+        verdict = std::max(verdict, severity_of(condition));
+        if (severity_of(condition) != Verdict::good) faults.add(condition.text);
+    }
+    return {"nodes", verdict,
+            faults.count > 0 ? faults.text("; ")
+                             : "no node reports a failed disk, listener or certificate"};
+}
+
+std::vector<Check> checks_without_controller(const ClusterState& state,
+                                             std::string why,
+                                             Check voters) {
+    const std::string stale = "the metadata may be stale without an active controller";
+    Check brokers{"brokers", Verdict::unknown, stale};
+    Check leaders{"leaders", Verdict::unknown, stale};
+    Check replicas{"replicas", Verdict::unknown, stale};
+    const std::string advice = "start the brokers that do not respond";
+    Tally down;
+    for (const int32_t id : state.survey.unreachable()) down.add(std::to_string(id));
+    if (down.count > 0) {
+        brokers = {"brokers", Verdict::broken,
+                   fmt::format("{} of {} do not respond: {}", down.count,
+                               state.survey.brokers.size(), down.text()),
+                   subject("Broker", down) + " down or cut off", advice};
+    }
+    if (const Tally& lost = state.partitions.without_reachable_leader; lost.count > 0) {
+        leaders = {
+            "leaders", Verdict::broken,
+            fmt::format("{} partitions have no leader that responds: {}", lost.count, lost.text()),
+            counted(lost.count, "partition") + " without a leader", advice};
+    }
+    if (const Tally& stalled = state.partitions.with_unreachable_isr_member; stalled.count > 0) {
+        replicas = {
+            "replicas", Verdict::broken,
+            fmt::format(
+                "{} partitions cannot commit, because a member of their ISR does not respond: {}",
+                stalled.count, stalled.text()),
+            counted(stalled.count, "partition") + " cannot commit", advice};
+    }
+    const Check controller{"controller", Verdict::broken, std::move(why),
+                           "There is no active controller",
+                           "start the missing controllers, which `ottla quorum describe` names; "
+                           "waiting loses no data"};
+    return {controller, std::move(voters), brokers, leaders, replicas};
+}
+
+std::vector<Check> metadata_checks(const ClusterState& state) {
+    Check voters{"voters", Verdict::unknown, "only an active controller knows"};
+    const auto without_controller = [&](std::string why) {
+        return checks_without_controller(state, std::move(why), voters);
+    };
+    if (state.survey.has_lost_quorum())
+        return without_controller(describe_lost_quorum(state.survey));
+    Check controller{"controller", Verdict::good,
+                     fmt::format("node {} is the active controller",
+                                 state.survey.cluster.ottla_active_controller)};
+    if (const Quorum* const quorum = state.known_quorum()) {
+        if (quorum->leader_id < 0) return without_controller("the metadata quorum has no leader");
+        voters = check_voters(*quorum);
+        if (voters.verdict == Verdict::broken)
+            return without_controller(
+                fmt::format("node {} has lost its majority", quorum->leader_id));
+        controller.why = fmt::format("node {} is the active controller in epoch {}",
+                                     quorum->leader_id, quorum->leader_epoch);
+    } else if (state.quorum) {
+        const Error& error = state.quorum->error();
+        const bool is_denied = error.code == ErrorCode::cluster_authorization_failed;
+        if (!is_denied && error.code != ErrorCode::unsupported_version)
+            return without_controller("no active controller responds: " + error.detail);
+        voters.why = is_denied ? "this user lacks the ACL Describe on the cluster" : error.detail;
+        controller = {"controller", Verdict::unknown, voters.why};
+    }
+    return {controller, voters, check_brokers(state.survey.cluster),
+            check_leaders(state.partitions.offline), check_replicas(state.partitions)};
+}
+
+}  // namespace
+
+Assessment assess(const ClusterState& state) {
+    Assessment result{.checks = metadata_checks(state), .conditions = {}};
+    for (const auto* view : state.survey.views()) {
+        for (const Condition& condition : view->ottla_conditions) {
+            result.conditions.emplace_back(condition).text =
+                fmt::format("node {}: {}", view->ottla_node_id, condition.text);
+        }
+    }
+    if (const Tally& waiting = state.partitions.awaiting_new_replica; waiting.count > 0) {
+        result.conditions.push_back(
+            {.kind = "replication",
+             .text = fmt::format("acks=all is rejected until a new replica is in sync, in {}: {}",
+                                 counted(waiting.count, "moving partition"), waiting.text()),
+             .advice = "set the topic's min.insync.replicas to its replication factor or less"});
+    }
+    result.checks.push_back(check_addresses(state.survey, state.known_quorum()));
+    result.checks.push_back(check_conditions(result.conditions));
+    return result;
+}
+
+Verdict Assessment::verdict() const {
+    for (const Verdict worst : {Verdict::broken, Verdict::weak, Verdict::unknown}) {
+        if (std::ranges::count(checks, worst, &Check::verdict) > 0) return worst;
+    }
+    return Verdict::good;
+}
+
+std::string_view verdict_name(Verdict verdict) {
+    switch (verdict) {
+        case Verdict::good: return "good";
+        case Verdict::weak: return "weak";
+        case Verdict::broken: return "broken";
+        case Verdict::unknown: return "unknown";
+    }
+    return "?";
+}
+
+int64_t leader_time(const Quorum& quorum) {
+    int64_t now = -1;
+    for (const auto& voter : quorum.current_voters) now = std::max(now, voter.last_fetch_timestamp);
+    return now;
+}
+
+bool has_unconfirmed_voter(const Quorum& quorum, int64_t since) {
+    const int64_t now = leader_time(quorum);
+    return now >= 0 && std::ranges::any_of(quorum.current_voters, [&](const auto& voter) {
+               return voter.replica_id != quorum.leader_id &&
+                      voter.last_fetch_timestamp <= since + kRoundingMs &&
+                      now - voter.last_fetch_timestamp < kFetchOverdueMs;
+           });
+}
+
+std::vector<int32_t> lagging_voters(const Quorum& quorum) {
+    const int64_t now = leader_time(quorum);
+    std::vector<int32_t> ids;
+    for (const auto& voter : quorum.current_voters) {
+        const bool follows = now < 0 || voter.replica_id == quorum.leader_id ||
+                             (now - voter.last_caught_up_timestamp < kSilentMs &&
+                              now - voter.last_fetch_timestamp < kFetchOverdueMs);
+        if (!follows) ids.push_back(voter.replica_id);
+    }
+    return ids;
+}
+
+std::string how_to_remove_voter(int32_t voter) {
+    return fmt::format(
+        "run `ottla quorum remove-voter {}` once it has stopped; a static quorum first needs "
+        "`ottla feature upgrade kraft.version=1`, while all voters run",
+        voter);
+}
+
+Check check_voters(const Quorum& quorum) {
+    const std::vector<int32_t> ids = lagging_voters(quorum);
+    const size_t all = quorum.current_voters.size();
+    const std::string caught_up = fmt::format("{} of {} are caught up", all - ids.size(), all);
+    if (ids.empty()) return {"voters", Verdict::good, caught_up};
+    Tally lagging;
+    for (const int32_t id : ids) lagging.add(std::to_string(id));
+    const bool has_majority = (all - ids.size()) * 2 > all;
+    return {"voters", has_majority ? Verdict::weak : Verdict::broken,
+            fmt::format("{}; lagging or down: {}", caught_up, lagging.text()),
+            subject("Voter", lagging) + " lagging or down",
+            "start the controller again, or replace it. To remove it: " +
+                how_to_remove_voter(ids.front())};
+}
+
+bool is_following(const Quorum& quorum, int32_t node) {
+    const auto has_fetched = [&](const auto& one) {
+        return one.replica_id == node &&
+               leader_time(quorum) - one.last_fetch_timestamp < kFetchOverdueMs;
+    };
+    return std::ranges::any_of(quorum.current_voters, has_fetched) ||
+           std::ranges::any_of(quorum.observers, has_fetched);
+}
+
+std::string describe_lost_quorum(const Survey& survey) {
+    std::vector<std::string> voters;
+    voters.reserve(survey.cluster.ottla_voters.size());
+    for (const auto& voter : survey.cluster.ottla_voters) {
+        voters.push_back(std::to_string(voter.node_id));
+    }
+    return fmt::format(
+        "node {} has no active controller: a majority of the voters{} is down or cut off; start "
+        "them again, or see \"Two of three nodes are lost\" in docs/OPERATIONS.md",
+        survey.cluster.ottla_node_id,
+        voters.empty() ? "" : fmt::format(" ({})", fmt::join(voters, ", ")));
+}
+
+}  // namespace ottla::health

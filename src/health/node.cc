@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "health/node.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace ottla::health {
+
+namespace {
+
+Condition make_condition(std::string kind, Verdict severity, std::string text, std::string advice) {
+    return {std::move(kind), std::to_underlying(severity), std::move(text), std::move(advice)};
+}
+
+std::vector<Condition> listener_conditions(const NodeState& node) {
+    std::vector<Condition> found;
+    if (!node.listener_failure.empty()) {
+        found.push_back(make_condition("listener", Verdict::weak, node.listener_failure,
+                                       "correct the dynamic setting `listeners`"));
+    }
+    for (const std::string& listener : node.listeners_without_keys) {
+        found.push_back(make_condition(
+            "listener", Verdict::weak,
+            fmt::format("listener {} has not fetched the keys of its OAuth issuer yet", listener),
+            "check that the node reaches sasl.oauthbearer.jwks.endpoint.url"));
+    }
+    return found;
+}
+
+}  // namespace
+
+Verdict severity_of(const Condition& condition) {
+    return std::clamp(static_cast<Verdict>(condition.severity), Verdict::good, Verdict::broken);
+}
+
+std::optional<Condition> judge_disk(const Disk& disk) {
+    if (disk.is_offline) {
+        return make_condition(
+            "disk", Verdict::broken, disk.directory + " is offline",
+            "see the broker's log; repair or replace the disk, and restart the broker");
+    }
+    constexpr int64_t kMiB = 1024LL * 1024;
+    const int64_t reserve =
+        disk.reserve_bytes >= 0 ? disk.reserve_bytes : std::min(disk.total_bytes / 8, 256 * kMiB);
+    const int64_t usable = std::max<int64_t>(disk.free_bytes, 0) - reserve;
+    if (disk.total_bytes <= 0 || (disk.free_bytes > disk.total_bytes / 10 && usable > reserve))
+        return std::nullopt;
+    // Writes resume only with an eighth more than the reserve.
+    const bool is_full = usable <= reserve / 8;
+    return make_condition("disk", is_full ? Verdict::broken : Verdict::good,
+                          fmt::format("the disk of {} is {}full, with {} MiB free", disk.directory,
+                                      is_full ? "" : "nearly ", disk.free_bytes / kMiB),
+                          "a full disk rejects writes: enlarge it, lower retention.bytes or "
+                          "retention.ms, or move partitions with `ottla topic reassign`");
+}
+
+std::optional<Condition> judge_certificate(const Certificate& certificate) {
+    constexpr int64_t kWarningDays = 30;
+    const int64_t days = certificate.seconds_left / 86'400;
+    if (days >= kWarningDays) return std::nullopt;
+    const bool has_expired = certificate.seconds_left < 0;
+    return make_condition(
+        "certificate", has_expired ? Verdict::weak : Verdict::good,
+        fmt::format("the certificate of {} {}", certificate.owner,
+                    has_expired ? "has expired" : fmt::format("expires in {} days", days)),
+        "renew the certificate in the broker's ssl.keystore.location; Ottla reloads it without a "
+        "restart");
+}
+
+std::vector<std::string> NodeState::why_not_ready() const {
+    if (phase == Phase::starting) return {"the node is starting"};
+    if (phase == Phase::stopping) return {"the node is stopping"};
+    std::vector<std::string> reasons = address_problems;
+    if (active_controller == kNoBroker) reasons.emplace_back("there is no active controller");
+    for (const Condition& condition : listener_conditions(*this)) reasons.push_back(condition.text);
+    if (!is_broker) return reasons;
+    if (is_fenced) reasons.emplace_back("the broker is fenced");
+    if (out_of_sync.count > 0) {
+        reasons.push_back(fmt::format("{} of {} replicas are not in sync: {}", out_of_sync.count,
+                                      replicas, out_of_sync.text()));
+    }
+    return reasons;
+}
+
+std::vector<Condition> NodeState::conditions() const {
+    std::vector<Condition> found = listener_conditions(*this);
+    if (phase == Phase::stopping) {
+        found.push_back(make_condition("process", Verdict::weak, "it is stopping",
+                                       "stop no other node until this one is ready again"));
+    }
+    for (const Disk& disk : disks) {
+        if (auto condition = judge_disk(disk)) found.push_back(*std::move(condition));
+    }
+    for (const Certificate& certificate : certificates) {
+        if (auto condition = judge_certificate(certificate)) found.push_back(*std::move(condition));
+    }
+    const auto warn_if = [&found](int64_t count, std::string_view text, std::string advice) {
+        if (count == 0) return;
+        found.push_back(make_condition("storage", Verdict::good, fmt::format("{}: {}", text, count),
+                                       std::move(advice)));
+    };
+    warn_if(corrupt_files, "corrupt files found since its start",
+            "follow its log lines that start with `repair:`, and check the disk");
+    warn_if(uncleanable_partitions, "partitions whose compaction fails",
+            "see its log lines that start with `log cleaner:`");
+    warn_if(retention_blocked_partitions,
+            "partitions whose retention waits for a timestamp in the future",
+            "its log lines that start with `retention:` name them; set retention.bytes, or delete "
+            "the records up to the next segment");
+    return found;
+}
+
+}  // namespace ottla::health

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// The health of one node, from what it knows about itself. In a rolling restart the next node may
+// stop once this one is ready.
+//
+// Invariant: a node that has started and is not ready makes a check of health/cluster.h fail, unless
+// new replicas already stand in for those that it lacks. pure
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "health/partitions.h"
+#include "ottla/types.h"
+#include "protocol/describe_cluster.h"
+
+namespace ottla::health {
+
+/// The numbers are those of DescribeCluster and of the metric ottla_cluster_health.
+enum class Verdict : int8_t {
+    good = 0,
+    weak = 1,     ///< something has failed, and the next failure may be one too many
+    broken = 2,   ///< clients are affected, or a disk cannot be written
+    unknown = 3,  ///< what is known may be stale
+};
+
+/// A fault of one node. With the severity `good` it is a warning, and fails no check.
+using Condition = protocol::DescribeClusterResponse::OttlaCondition;
+Verdict severity_of(const Condition& condition);
+
+struct Disk {
+    std::string directory;
+    bool is_offline = false;
+    /// 0 if it is not known.
+    int64_t total_bytes = 0;
+    int64_t free_bytes = 0;
+    /// ottla.disk.reserve.bytes; -1 for its default.
+    int64_t reserve_bytes = -1;
+};
+std::optional<Condition> judge_disk(const Disk& disk);
+
+struct Certificate {
+    std::string owner;
+    int64_t seconds_left = 0;
+};
+std::optional<Condition> judge_certificate(const Certificate& certificate);
+
+enum class Phase : uint8_t { starting, serving, stopping };
+
+struct NodeState {
+    Phase phase = Phase::starting;
+    /// The one that this node leads or hears.
+    BrokerId active_controller = kNoBroker;
+    /// A dedicated controller has no replicas and cannot be fenced.
+    bool is_broker = true;
+    bool is_fenced = true;
+    int64_t replicas = 0;
+    Tally out_of_sync;
+    /// Their OAUTHBEARER logins wait for the issuer's keys.
+    std::vector<std::string> listeners_without_keys;
+    /// Addresses at which other nodes cannot reach this one, a sentence each.
+    std::vector<std::string> address_problems;
+    /// Why a listener could not be opened; empty if all are open.
+    std::string listener_failure;
+
+    // Readiness does not depend on the rest.
+    std::vector<Disk> disks;
+    std::vector<Certificate> certificates;
+    int64_t corrupt_files = 0;
+    int64_t uncleanable_partitions = 0;
+    int64_t retention_blocked_partitions = 0;
+
+    /// A sentence for each reason; empty if it is ready.
+    [[nodiscard]] std::vector<std::string> why_not_ready() const;
+    /// The faults that neither the metadata nor `address_problems` show.
+    [[nodiscard]] std::vector<Condition> conditions() const;
+};
+
+}  // namespace ottla::health

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "health/partitions.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "ottla/check.h"
+
+namespace ottla::health {
+
+namespace {
+
+constexpr size_t kMaxNames = 3;
+
+}  // namespace
+
+void Tally::add(std::string name) {
+    ++count;
+    if (names.size() < kMaxNames) names.push_back(std::move(name));
+}
+
+void Tally::add(std::string_view topic, int32_t partition) {
+    add(names.size() < kMaxNames ? fmt::format("{}-{}", topic, partition) : "");
+}
+
+std::string Tally::text(std::string_view separator) const {
+    std::string all = fmt::format("{}", fmt::join(names, separator));
+    if (count > std::ssize(names)) all.append(separator).append("...");
+    return all;
+}
+
+void PartitionCounts::add(std::string_view topic, int32_t index, const PartitionState& partition) {
+    CHECK(partition.adding <= partition.replicas,
+          "the added replicas are counted among the replicas");
+    ++total;
+    if (partition.adding + partition.removing > 0) ++reassigning;
+    if (!partition.has_leader) offline.add(topic, index);
+    if (partition.is_under_replicated()) under_replicated.add(topic, index);
+    if (partition.has_leader &&
+        partition.in_sync < std::min(partition.min_in_sync, partition.replicas))
+        (partition.is_under_replicated() ? under_min_isr : awaiting_new_replica).add(topic, index);
+    if (!partition.has_leader || partition.has_unreachable_leader)
+        without_reachable_leader.add(topic, index);
+    if (partition.has_unreachable_isr_member) with_unreachable_isr_member.add(topic, index);
+}
+
+}  // namespace ottla::health
