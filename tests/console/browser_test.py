@@ -3,6 +3,7 @@
 Content-Security-Policy or a request to another origin."""
 import contextlib
 import http.server
+import json
 import os
 import pathlib
 import re
@@ -12,13 +13,14 @@ import time
 import unittest
 import urllib.parse
 
-from console_client import Node, SecuredCluster
+from console_client import AUTHORIZER, Node, SecuredCluster
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
 from harness import cli
-from local_cluster import LocalCluster, is_ready, wait_until
+from local_cluster import LocalCluster, ask, is_ready, wait_until
 from messages import Connection
 from playwright.sync_api import expect, sync_playwright
-from shop import MARKUP, ODD_NAME, ORDERS, Shop
+from shop import MARKUP, ODD_NAME, ORDERS, Shop, now
+from wire import record, seal
 
 SCREENSHOTS = pathlib.Path(__file__).resolve().parents[2] / "build/console-screenshots"
 SIZES = {"desktop": {"width": 1440, "height": 900}, "phone": {"width": 375, "height": 812}}
@@ -40,8 +42,8 @@ def setUpModule():  # noqa: N802
 
 
 class BrowserTest(unittest.TestCase):
-    def open(self, node, route="", size="desktop", scheme="light"):
-        context = browser.new_context(viewport=SIZES[size], color_scheme=scheme, timezone_id="UTC")
+    def open(self, node, route="", size="desktop", scheme="light", zone="UTC"):
+        context = browser.new_context(viewport=SIZES[size], color_scheme=scheme, timezone_id=zone)
         context.set_default_timeout(TIMEOUT_MS)
         self.page, self.origin = context.new_page(), f"http://127.0.0.1:{node.admin}"
         faults = []
@@ -248,15 +250,24 @@ class Failures(BrowserTest):
         cli(cluster, "topic", "create", "single", "--partitions", "3", "--replication-factor", "1",
             "--config", "min.insync.replicas=1")
         wait_until(lambda: all(map(is_ready, cluster.nodes)))
+        for partition in "012":
+            cli(cluster, "produce", "single", "--partition", partition, stdin=b"x\n" * 10)
+        cli(cluster, "group", "reset-offsets", "readers", "--topic", "single", "--to-earliest", "--execute")
         page = self.open(first)
         self.see("The cluster is healthy")
         third.kill()
         self.see("Broker 3 is down", "1 partition without a leader", "ottla broker drain 3", "under-replicated")
+        self.see("Voter 3 is lagging or down")
         self.screenshot("one-down")
         page.get_by_role("link", name="See the topics").first.click()
         self.see("1 offline", "3 under-replicated")
         self.go("topics", "replicated", "partitions")
         self.see("3: out of sync")
+        self.go("groups")
+        self.see("1 partition offline", "≥ 20")
+        self.go("groups", "readers")
+        self.see("without 1 offline partition", "≥ 20")
+        self.screenshot("partial-lag")
         second.kill()
         self.go("overview")
         self.see("There is no active controller", "Node 1 is not ready", "Broker 2")
@@ -308,6 +319,187 @@ class Login(BrowserTest):
         expect(page.locator("tbody a")).to_have_text(["described", "team.a"])
         page.get_by_role("button", name="Log out").click()
         self.see("Use the credentials of a Kafka user")
+
+
+class Work(BrowserTest):
+    @classmethod
+    def setUpClass(cls):
+        stack = cls.enterClassContext(contextlib.ExitStack())
+        cls.cluster = LocalCluster()
+        for node in cls.cluster.nodes:
+            node.overrides += ["ottla.console.writable=true", AUTHORIZER, "super.users=User:ANONYMOUS"]
+        cls.node = stack.enter_context(cls.cluster).nodes[0]
+        cls.shop = Shop(cls.cluster, stack)
+
+    def press(self, name):
+        dialog = self.page.locator("dialog")
+        (dialog if dialog.count() else self.page).get_by_role("button", name=name, exact=True).click()
+
+    def fill(self, values, button, *texts):
+        dialog = self.page.locator("dialog")
+        for label, value in values.items():
+            control = (dialog if dialog.count() else self.page).get_by_label(label, exact=True)
+            (control.select_option if control.evaluate("(one) => one.tagName") == "SELECT" else control.fill)(value)
+        self.press(button)
+        self.see(*texts)
+
+    def confirm(self, name):
+        self.press(name)
+        expect(self.page.locator("dialog")).to_have_count(0)
+
+    def screenshots(self, name):
+        for size in ("phone", "desktop"):
+            self.page.set_viewport_size(SIZES[size])
+            self.screenshot(f"{name}-{size}")
+
+    def test_a_record_is_produced_where_its_key_belongs(self):
+        page = self.open(self.node)
+        self.go("topics", "clickstream")
+        self.press("Produce record")
+        self.fill({"Key": "2147483648", "Key format": "int32"}, "Preview", "fits into 32 bits")
+        self.fill({"Key": "41", "Value": "{", "Value format": "json"}, "Preview", "The value is not JSON")
+        self.fill({"Value": json.dumps({"ü": MARKUP}), "Headers": "a=b=c\n\nd"}, "Preview", "Line 3 of the headers")
+        self.screenshots("produce")
+        self.fill({"Headers": "a=b=c"}, "Preview", "cannot be taken back")
+        self.screenshots("produce-preview")
+        self.assertEqual({row["log_end"] for row in ask(self.node, "topic", "describe", "clickstream")}, {0})
+        self.fill({}, "Produce", "offset 0", "int32", "b=c")
+        cli(self.node, "produce", "clickstream", "--key-separator", ":", stdin=b"\0\0\0):same\n\0\0\0+:other\n")
+        page.keyboard.press("Escape")
+        for search in ({"Search": "41"}, {"Search": "", "JSON filter": "key < 43"}):
+            self.fill(search, "Search", "2 records · 3 searched")
+            expect(page.locator("button.record .key")).to_have_text(["int3241"] * 2)
+            self.assertEqual(len(set(page.locator("button.record .partition").all_inner_texts())), 1)
+        self.fill({"Keys as": "hex"}, "Search", "00 00 00 2a")
+
+    def test_searches_and_records_have_urls(self):
+        page = self.open(self.node, zone="Asia/Kolkata")
+        self.go("topics", "orders")
+        self.fill({"JSON filter": "order > 1 or total < 2"}, "Search", "Cannot read the filter")
+        conditions = "order >= 90010 and $.order < 90023 and currency = EUR and items[0].sku ~ 'sku-'"
+        self.fill({"Start": "time", "Partition": "4", "JSON filter": conditions}, "Search", "3 records", " +05:30")
+        self.screenshots("filter")
+        search = page.url
+        page.locator("button.record").first.click()
+        other = self.open(self.node, zone="America/St_Johns")
+        other.goto(page.url)
+        self.see('"order": 90010', "offset 1", re.compile(r"\.\d{3} -0[23]:30"), within="dialog")
+        other.keyboard.press("Escape")
+        self.see("3 records · 100 searched")
+        self.assertEqual(re.sub("time=[^&]*", "", other.url), re.sub("time=[^&]*", "", search))
+        self.fill({"JSON filter": "order = 90016"}, "Search", "1 record ·")
+        other.go_back()
+        self.see("3 records")
+        self.go("topics", "orders", "records", "4", "9999")
+        self.see("There is no record at this offset")
+
+    def test_aborted_and_open_records_are_marked_also_behind_an_open_transaction(self):
+        topic, ends = "fraud.alerts", {}
+        for name in ("pending", "dropped", "kept"):
+            producer = self.shop.begin_transaction(name, topic, [0])
+            records = seal(1, record(0, name.encode()), now(), (producer, 0, 0), codec=0x10)
+            self.shop.clients[self.shop.leaders[topic][0][0]].succeed("Produce", 7, {
+                "transactional_id": name, "acks": -1, "timeout_ms": 30000,
+                "topic_data": [{"name": topic, "partition_data": [{"index": 0, "records": records}]}]})
+            ends[name] = {"transactional_id": name, "producer_id": producer, "committed": name == "kept"}
+        page = self.open(self.node)
+        self.go("topics", topic)
+        self.press("Live tail")
+        values = page.locator("button.record .value")
+        expect(values).to_have_text(["Openkept", "Opendropped", "Openpending"])
+        for name in ("dropped", "kept"):
+            self.shop.coordinator(name, 1).succeed("EndTxn", 1, ends[name])
+        expect(values).to_have_text(["kept", "Aborteddropped", "Openpending"])
+        self.screenshots("marks")
+
+    def test_offsets_are_reset_to_a_time_as_it_is_shown(self):
+        def offsets():
+            return [row["offset"] for row in ask(self.node, "group", "describe", "billing")]
+
+        page = self.open(self.node, zone="Asia/Kolkata")
+        self.go("topics", "orders", "records", "2", "50")
+        shown = page.locator("dialog dd").first.inner_text()
+        expected = [51, 51, 50, 50, 50, 50]
+        self.go("groups", "billing")
+        self.see("High watermark")
+        self.press("Reset offsets")
+        self.fill({"Reset to": "time", "Time": "2026-02-30 10:00"}, "Preview", "is not a time like")
+        self.fill({"Time": shown}, "Preview", "read 238 records again, and skip 0")
+        self.screenshots("reset")
+        self.assertEqual(offsets(), [90] * 6)
+        self.confirm("Reset")
+        self.assertEqual(offsets(), expected)
+        self.press("Reset offsets")
+        self.fill({"Partitions": "0, 4-6", "Reset to": "shift", "Records": "1,000"}, "Preview", "no partition 6")
+        self.fill({"Partitions": "0, 4-5"}, "Preview", "outside the log in 3 partitions")
+        self.confirm("Reset")
+        self.assertEqual(offsets(), [100, 51, 50, 50, 100, 100])
+        plan = ask(self.node, "group", "reset-offsets", "billing", "--all-topics", "--to-datetime", shown)
+        self.assertEqual([row["new_offset"] for row in plan], expected)
+
+    def test_share_and_streams_groups_are_reset_once_they_are_empty(self):
+        node = self.enterContext(Node(*SETTINGS, "ottla.console.writable=true"))
+        cli(node, "produce", "orders", stdin=b"x\n" * 10)
+        call = caller(self.enterContext(contextlib.closing(Connection(node.port))))
+        share = ShareMember(call, "jobs", "orders")
+        share.work()
+        streams = StreamsMember(call, "totals", counting_topology("totals", "orders")).stable().commit("orders", 4)
+        for member in (share, streams):
+            self.open(node)
+            self.go("groups", member.group)
+            self.press("Reset offsets")
+            self.fill({"Reset to": "offset", "Offset": "7"}, "Preview", "Stop its consumers first")
+            member.leave()
+            self.press("Preview")
+            self.confirm("Reset")
+            expect(self.page.locator(".stat", has_text="Lag").locator(".value")).to_have_text("3")
+
+    def test_only_the_previewed_records_are_deleted(self):
+        for number in range(9):
+            self.shop.write("customers", number % 3, b"old")
+        self.open(self.node)
+        self.go("topics", "customers")
+        self.press("Delete records")
+        self.fill({"Offset": "4"}, "Preview", "ends at offset 3")
+        self.fill({"Delete": "end"}, "Preview", "9 records in 3 partitions will be lost")
+        self.screenshots("delete-records")
+        self.shop.write("customers", 1, b"late")
+        self.fill({}, "Delete", "The name does not match")
+        self.fill({"Type the topic's name to confirm": "customers"}, "Delete")
+        expect(self.page.locator("button.record .value")).to_have_text(["late"])
+
+    def test_acls_are_added_changed_and_deleted(self):
+        page = self.open(self.node, "acls")
+        cli(self.node, "acl", "allow", "bob", "read", "topic:pay")
+        self.press("New ACL")
+        self.fill({"Principal": "bob", "Resource name": "pay,hr"}, "Preview", "is not the name of one topic")
+        self.fill({"Resource name": "pay*"}, "Preview", "leave out the *")
+        self.fill({"Resource name": "pay", "Pattern": "Prefix", "Host": "app-1"}, "Preview", "must be an IP address")
+        self.screenshots("acl-form")
+        self.fill({"Host": "192.0.2.7"}, "Preview", 'Allow Read on every topic that starts with "pay" for User:bob')
+        self.confirm("Save")
+        self.row("Prefix").get_by_role("button", name="Edit").click()
+        self.fill({"Permission": "Deny"}, "Preview")
+        self.confirm("Save")
+        expect(self.row("Prefix")).to_contain_text(["Deny Read"])
+        self.screenshots("acls-writable")
+        self.row("Prefix").get_by_role("button", name="Delete").click()
+        self.confirm("Delete")
+        expect(page.locator("tbody .badge")).to_have_text(["Allow Read"])
+
+    def test_a_topic_is_created_with_settings(self):
+        self.open(self.node, "topics")
+        self.press("New topic")
+        settings = "Settings, one per line"
+        self.fill({"Name": "tuned", settings: "retention.ms=1\nretention.ms=2"}, "Create", "more than once")
+        self.fill({settings: "retention.ms=604,800,000"}, "Create")
+        self.fill({}, "Create with these settings", "That did not work")
+        self.press("Back")
+        self.fill({settings: " retention.ms = 86400000\r\n\ncleanup.policy=compact"}, "Create", "1 d 0 h")
+        self.screenshots("create-topic")
+        self.confirm("Create with these settings")
+        self.assertEqual(ask(self.node, "topic", "describe", "tuned")[0]["settings"],
+                         {"retention.ms": "86400000", "cleanup.policy": "compact"})
 
 
 class ManyTopics(BrowserTest):

@@ -66,12 +66,13 @@ class Shop:
         self.coordinator(group, 0).succeed("OffsetCommit", 7, {"group_id": group,
                                                                "topics": [{"name": topic, "partitions": partitions}]})
 
-    def begin_transaction(self, name, topic):
+    def begin_transaction(self, name, topic, partitions=(0, 1)):
         client = self.coordinator(name, 1)
         given = client.succeed("InitProducerId", 1, {"transactional_id": name, "transaction_timeout_ms": 900_000})
         added = {"transactional_id": name, "producer_id": given["producer_id"],
-                 "topics": [{"name": topic, "partitions": [0, 1]}]}
+                 "topics": [{"name": topic, "partitions": partitions}]}
         client.succeed("AddPartitionsToTxn", 1, {f"v3_and_below_{key}": value for key, value in added.items()})
+        return given["producer_id"]
 
     def start_consumer(self, group, client_id, *topics):
         consumer = subprocess.Popen(["kcat", "-q", "-b", self.cluster.address, "-X", f"client.id={client_id}", "-X",

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The node's API, and the questions that several brokers have to be asked. Kafka's messages keep their field names.
 
+import { capitalized } from "./format.js";
+
 /** @typedef {Record<string, any>} Message */
 /**
  * @typedef {object} Session
@@ -15,11 +17,19 @@
 
 const TOKEN = "ottla.session";
 const TIMEOUT_MS = 15_000;
+const MAX_BODY_BYTES = 256 * 1024;
 
 /** @type {Record<number, string>} */
 const ERRORS = {
+  1: "The offset is outside the log.",
   3: "The topic or partition does not exist.",
+  6: "The partition has a new leader. Try again.",
+  7: "The request timed out, and may still take effect.",
   14: "The coordinator is still loading.",
+  15: "The coordinator is not available.",
+  16: "The group has a new coordinator. Try again.",
+  19: "The partition has fewer in-sync replicas than min.insync.replicas.",
+  25: "The group still has members.",
   29: "Your ACLs do not allow this on the topic.",
   30: "Your ACLs do not allow this on the group.",
   31: "Your ACLs do not allow this on the cluster.",
@@ -34,7 +44,7 @@ export class ApiError extends Error {
    * @param {boolean} isDenied
    */
   constructor(message, isDenied = false) {
-    super(message.charAt(0).toUpperCase() + message.slice(1) + (/[.?]$/.test(message) ? "" : "."));
+    super(capitalized(message) + (/[.?]$/.test(message) ? "" : "."));
     this.isDenied = isDenied;
   }
 }
@@ -58,10 +68,12 @@ export function checked(part) {
 async function post(path, body, credentials) {
   const token = localStorage.getItem(TOKEN);
   const authorization = credentials ?? (token && `Bearer ${token}`);
+  const json = new TextEncoder().encode(JSON.stringify(body));
+  if (json.length > MAX_BODY_BYTES) throw new ApiError("The request is larger than the console's limit of 256 KiB.");
   const response = await fetch(`api/${path}`, {
     method: "POST",
     headers: { "Content-Type": "application/json", ...(authorization ? { Authorization: authorization } : {}) },
-    body: JSON.stringify(body),
+    body: json,
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => {
     throw new ApiError("The node that serves this console does not respond.");
@@ -122,6 +134,19 @@ export function groupBy(items, keyOf) {
     if (!groups.get(key)?.push(item)) groups.set(key, [item]);
   }
   return groups;
+}
+
+/**
+ * The `topics` of a Kafka request.
+ * @template {TopicPartition} P
+ * @param {P[]} partitions
+ * @param {(partition: P) => object} fields
+ */
+export function byTopic(partitions, fields) {
+  return [...groupBy(partitions, ({ topic }) => topic)].map(([name, named]) => ({
+    name,
+    partitions: named.map((one) => ({ partitionIndex: one.partition, ...fields(one) })),
+  }));
 }
 
 /** Collects the brokers that did not respond during one refresh, so that a page can say what it lacks. */
@@ -190,10 +215,7 @@ export class Cluster {
     const byLeader = [...groupBy(partitions, ({ leader }) => leader)].filter(([leader]) => leader >= 0);
     const reads = byLeader.map(async ([leader, led]) => {
       for (const some of chunks(led, 600)) {
-        const topics = [...groupBy(some, ({ topic }) => topic)].map(([name, named]) => ({
-          name,
-          partitions: named.map(({ partition }) => ({ partitionIndex: partition, timestamp })),
-        }));
+        const topics = byTopic(some, () => ({ timestamp }));
         const request = { replicaId: -1, isolationLevel: Number(isCommitted), topics };
         for (const topic of (await this.on(leader, "ListOffsets", request))?.topics ?? []) {
           for (const { partitionIndex, errorCode, offset } of topic.partitions) {

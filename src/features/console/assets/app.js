@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame of the console: login, navigation and routes.
 
+import { aclsPage } from "./acls.js";
 import { loadSession, logIn, logOut } from "./api.js";
 import { h, route } from "./dom.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { brokerPage, overviewPage } from "./overview.js";
 import { Page } from "./page.js";
-import { aclsPage, settingsPage } from "./settings.js";
+import { settingsPage } from "./settings.js";
 import { topicPage, topicsPage } from "./topics.js";
 import { transactionsPage } from "./transactions.js";
 import { button, field, form, icon, notice } from "./widgets.js";
@@ -27,7 +28,7 @@ const SECTIONS = /** @type {const} */ ([
 const ROUTES = {
   overview: ["overview", overviewPage],
   brokers: ["overview", brokerPage],
-  topics: ["topics", (page, topic, tab) => (topic ? topicPage(page, topic, tab) : topicsPage(page, false))],
+  topics: ["topics", (page, topic, ...rest) => (topic ? topicPage(page, topic, ...rest) : topicsPage(page, false))],
   "problem-topics": ["topics", (page) => topicsPage(page, true)],
   groups: ["groups", (page, id) => (id === undefined ? groupsPage(page) : groupPage(page, id))],
   transactions: ["transactions", transactionsPage],
@@ -76,7 +77,7 @@ function sidebar({ user, version, mayWrite }, section) {
 
 function routeParts() {
   try {
-    return location.hash.slice(2).split("/").map(decodeURIComponent);
+    return location.hash.slice(2).split("?")[0].split("/").map(decodeURIComponent);
   } catch {
     return [];
   }

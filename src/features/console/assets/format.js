@@ -31,12 +31,22 @@ export const duration = ifKnown((seconds) => {
   return `${part(86400, Infinity)} d ${part(3600, 86400)} h`;
 });
 
-/** Unix milliseconds in the browser's time zone. */
+/** Unix milliseconds in the browser's time zone: `2026-12-29 16:41:03.123 +01:00`, or with `UTC`. */
 export const time = ifKnown((milliseconds) => {
-  const local = new Date(milliseconds - new Date(milliseconds).getTimezoneOffset() * 60000);
-  if (milliseconds < 0 || Number.isNaN(local.getTime())) return UNKNOWN;
-  return local.toISOString().replace("T", " ").replace("Z", "");
+  const minutes = -Math.round(new Date(milliseconds).getTimezoneOffset());
+  const local = new Date(milliseconds + minutes * 60000);
+  if (milliseconds < 0) return UNKNOWN;
+  if (Number.isNaN(local.getTime())) return `${milliseconds} ms`;
+  const offset = new Date(Math.abs(minutes) * 60000).toISOString().slice(11, 16);
+  const zone = minutes === 0 ? "UTC" : `${minutes < 0 ? "-" : "+"}${offset}`;
+  return local.toISOString().replace("T", " ").replace("Z", ` ${zone}`);
 });
+export const timeInSeconds = ifKnown((milliseconds) => time(milliseconds).replace(/\.\d+/, ""));
+
+/** @param {string} text */
+export function capitalized(text) {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
 
 /**
  * @param {number} amount
@@ -46,25 +56,47 @@ export function plural(amount, noun) {
   return `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
 }
 
+/**
+ * Marks a total that leaves out offline partitions or brokers.
+ * @param {string} total
+ * @param {number} offline
+ */
+export function atLeast(total, offline) {
+  return offline > 0 && total !== UNKNOWN ? `≥ ${total}` : total;
+}
+
 /** @param {Iterable<number>} numbers */
 export function sum(numbers) {
   return [...numbers].reduce((total, next) => total + next, 0);
 }
 
 /**
- * UTF-8 text, or the bytes in hex if they are not text.
+ * The bytes as UTF-8 text, as a big-endian integer, or in hex. `kind` names the last two.
  * @param {NonNullable<Field>} field
+ * @param {string} format `text`, `integer` or `hex` where the bytes allow it. `auto` takes 4 or 8 bytes that are not
+ *   text for an integer, and `small` does so only if the first byte is 00 or ff.
  */
-export function decode([base64, size]) {
+export function decode([base64, size], format = "small") {
   const raw = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
   const isCut = raw.length < size;
+  let text;
   try {
-    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(raw, { stream: isCut });
-    if (!text.includes("\0")) return { raw, isCut, isBinary: false, text };
+    text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(raw, { stream: isCut });
   } catch {
     // It is not UTF-8.
   }
-  return { raw, isCut, isBinary: true, text: Array.from(raw, (byte) => byte.toString(16).padStart(2, "0")).join(" ") };
+  const isInteger = {
+    integer: true,
+    auto: text === undefined || /(?![\n\r\t])\p{Cc}/u.test(text),
+    small: raw[0] === 0 || raw[0] === 255,
+  }[format];
+  if (isInteger && !isCut && (size === 4 || size === 8)) {
+    const view = new DataView(raw.buffer);
+    return { raw, isCut, kind: `int${size * 8}`, text: String(size === 4 ? view.getInt32(0) : view.getBigInt64(0)) };
+  }
+  if (text !== undefined && format !== "hex" && (format === "text" || !text.includes("\0")))
+    return { raw, isCut, kind: "", text };
+  return { raw, isCut, kind: "hex", text: Array.from(raw, (byte) => byte.toString(16).padStart(2, "0")).join(" ") };
 }
 
 /**

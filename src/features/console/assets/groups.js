@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of groups, and the page of one group.
 
-import { ApiError, call, checked, groupBy } from "./api.js";
+import { call, checked, groupBy } from "./api.js";
 import { h, link, route, show } from "./dom.js";
-import { count, duration, time } from "./format.js";
-import { describeGroups, inputTopics, listGroups, measureLag, totalLag } from "./lag.js";
+import { atLeast, count, duration, plural, timeInSeconds } from "./format.js";
+import { describeGroups, inputTopics, listGroups, loadGroup, measureLag, totalLag } from "./lag.js";
+import { resetOffsets } from "./offsets.js";
 import { numbers, Table, texts } from "./table.js";
-import { badge, deleteButton, section, stat } from "./widgets.js";
+import { badge, button, deleteButton, notice, section, stat } from "./widgets.js";
 
 /** @typedef {import("./lag.js").Group} Group */
 /** @typedef {import("./api.js").Message} Message */
@@ -33,6 +34,20 @@ function rebalancesOf({ causes = [] }) {
 }
 
 /**
+ * @param {string} title
+ * @param {"records" | "seconds"} name
+ * @param {typeof count} format
+ * @returns {import("./table.js").Column<Group>}
+ */
+function lagColumn(title, name, format) {
+  const cell = (/** @type {Group} */ { positions }) => {
+    const lag = totalLag(positions);
+    return atLeast(format(lag[name]), lag.offline);
+  };
+  return { title, kind: "number", sort: ({ positions }) => totalLag(positions)[name], cell };
+}
+
+/**
  * @param {Page} page
  * @param {string} [topic] only the groups that read it, with their lag on it
  */
@@ -43,20 +58,27 @@ export function groupTable(page, topic) {
       "Group",
       ({ id }) => id,
       "name",
-      ({ id }) => link(id || "(empty id)", "groups", id),
+      ({ id, positions }) => {
+        const { offline } = totalLag(positions);
+        return [
+          link(id || "(empty id)", "groups", id),
+          offline > 0 && badge("bad", `${plural(offline, "partition")} offline`),
+        ];
+      },
     ),
     texts("State", ({ state }) => state, "", stateBadge),
     texts("Protocol", ({ type }) => type, "wide"),
     numbers("Members", ({ members }) => members?.length, count, "wide"),
     texts("Last rebalance", (group) => rebalancesOf(group)[0]?.kind ?? "–", "wide"),
-    numbers("Lag", ({ positions }) => totalLag(positions).records),
-    numbers("Behind by", ({ positions }) => totalLag(positions).seconds, duration),
+    lagColumn("Lag", "records", count),
+    lagColumn("Behind by", "seconds", duration),
   ];
   const table = new Table(columns, {
     empty: topic ? "No group reads this topic." : "There are no groups to show.",
     filter: ["Filter groups", ({ id }) => id],
     onChange: () => isPartial && refresh(),
   });
+  const gaps = h("div", "stack");
   let isPartial = false;
   const refresh = page.poll(async (cluster) => {
     let groups = await listGroups(cluster);
@@ -73,8 +95,14 @@ export function groupTable(page, topic) {
       groups.flatMap(({ positions }) => positions ?? []),
     );
     table.update(groups);
+    const offline = await call("OfflineCoordinators");
+    show(
+      gaps,
+      offline > 0 &&
+        notice("warn", "Groups may be missing", `__consumer_offsets has ${plural(offline, "offline partition")}.`),
+    );
   });
-  return table.element;
+  return h("div", "stack", gaps, table.element);
 }
 
 /** @param {Page} page */
@@ -95,7 +123,11 @@ function positionTable(isShare) {
       "Topic",
       ({ topic, partition }) => `${topic} ${partition}`,
       "name",
-      ({ topic }) => link(topic, "topics", topic),
+      ({ topic, isOffline, deleted = 0 }) => [
+        link(topic, "topics", topic),
+        isOffline && badge("bad", "Offline"),
+        deleted > 0 && badge("warn", `${count(deleted)} deleted unread`),
+      ],
     ),
     numbers("Partition", ({ partition }) => partition),
     isShare
@@ -174,7 +206,7 @@ function memberTable(isStreams) {
 function rebalanceTable() {
   /** @type {import("./table.js").Column<Rebalance>[]} */
   const columns = [
-    { title: "Time", kind: "nowrap wide", cell: ({ when }) => time(when).slice(0, 19) },
+    { title: "Time", kind: "nowrap wide", cell: ({ when }) => timeInSeconds(when) },
     { title: "Cause", cell: ({ kind }) => badge(kind.includes("timeout") ? "warn" : "plain", kind) },
     { title: "Details", kind: "name", cell: ({ text }) => text },
   ];
@@ -192,20 +224,27 @@ export function groupPage(page, id) {
     checked((await call("DeleteGroups", { groupsNames: [id] }, coordinator)).results[0]);
     location.hash = route("groups");
   };
-  const actions = page.session.mayWrite && deleteButton("group", id, "Its committed offsets are lost.", remove);
+  /** @type {string[]} */
+  let topics = [];
+  const reset = button("Reset offsets", () => resetOffsets(id, topics, refresh));
+  reset.disabled = true;
+  const actions = page.session.mayWrite && [
+    reset,
+    deleteButton("group", id, "Its committed offsets are lost.", remove),
+  ];
   const stats = h("div", "grid four");
   const sections = h("div", "page");
   const [topology, rebalances] = [topologyTable(), rebalanceTable()];
   let [type, positions, members] = ["", positionTable(false), memberTable(false)];
   page.render(id, { parent: ["Groups", "groups"], actions }, stats, sections);
-  page.poll(async (cluster) => {
-    const group = (await listGroups(cluster)).find((one) => one.id === id);
-    if (!group && cluster.failures.size) return;
-    if (!group) throw new ApiError("This group does not exist, or your ACLs do not allow describing it.");
+  const refresh = page.poll(async (cluster) => {
+    const group = await loadGroup(cluster, id);
+    if (!group) return;
     coordinator = group.coordinator;
-    await describeGroups(cluster, [group]);
+    topics = [...new Set(group.positions?.map(({ topic }) => topic))].sort();
+    reset.disabled = false;
     await measureLag(cluster, group.positions ?? []);
-    const { records, seconds } = totalLag(group.positions);
+    const { records, seconds, offline } = totalLag(group.positions);
     show(
       stats,
       stat("State", stateBadge(group), ["coordinated by ", link(`broker ${coordinator}`, "brokers", coordinator)]),
@@ -213,8 +252,12 @@ export function groupPage(page, id) {
         `${group.type} protocol`,
         group.assignor && `, ${group.assignor}`,
       ]),
-      stat("Lag", count(records), "records"),
-      stat("Behind by", duration(seconds), "age of the oldest unread record"),
+      stat(
+        "Lag",
+        atLeast(count(records), offline),
+        offline ? badge("bad", `without ${plural(offline, "offline partition")}`) : "records",
+      ),
+      stat("Behind by", atLeast(duration(seconds), offline), "age of the oldest unread record"),
     );
     if (type !== group.type) {
       type = group.type;

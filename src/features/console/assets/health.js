@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the nodes report about themselves, and what an operator should do about it.
+// What the nodes report about themselves, and the notices for it. The nodes judge; this only shows their verdicts.
 
 import { call } from "./api.js";
 import { h, link } from "./dom.js";
-import { bytes, duration, plural, sum } from "./format.js";
+import { capitalized, sum } from "./format.js";
 import { notice } from "./widgets.js";
+
+/** @typedef {{state: string, title: string, advice: string, check?: string, why?: string}} Finding */
 
 /** The readiness and the metrics of one node. */
 export class NodeReport {
@@ -21,6 +23,8 @@ export class NodeReport {
     this.isReady = report.ready;
     /** @type {string[]} */
     this.reasons = report.reasons;
+    /** @type {Finding[]} */
+    this.conditions = report.conditions ?? [];
     /** @type {{id: number, rack: string, fenced: boolean, stopping: boolean, endpoints: string[]}[]} */
     this.brokers = report.brokers;
     /** False for a user who may not describe the cluster. */
@@ -70,93 +74,65 @@ export async function loadReports() {
   return { local, brokers: await Promise.all(loading) };
 }
 
-/** @param {string} command */
-function code(command) {
-  return h("code", {}, command);
+/** @param {Finding} finding a failed check, or a condition of a node */
+function findingNotice({ state, title, advice, check, why }) {
+  const steps = `${capitalized(advice)}. `.split("`").map((part, at) => (at % 2 ? h("code", {}, part) : part));
+  const topics = (check === "leaders" || check === "replicas") && link("See the topics", "problem-topics");
+  return notice(
+    state === "broken" ? "bad" : "warn",
+    capitalized(title),
+    why && [capitalized(why), h("br")],
+    steps,
+    topics,
+  );
+}
+
+/** @param {NodeReport | undefined} report */
+function readiness(report) {
+  if (!report || report.isReady) return [];
+  const reasons = report.reasons.map((reason) => `${capitalized(reason)}. `);
+  return [
+    notice("warn", `Node ${report.id} is not ready`, reasons, "Do not restart another node until this one is ready."),
+  ];
+}
+
+/** @param {NodeReport} report */
+export function nodeNotices(report) {
+  return [...readiness(report), ...report.conditions.map(findingNotice)];
 }
 
 /**
- * @param {NodeReport} report
- * @returns {Generator<HTMLElement>}
- */
-export function* nodeProblems(report) {
-  const node = `Node ${report.id}`;
-  if (!report.isReady) {
-    const reasons = report.reasons.map((reason) => `${reason[0].toUpperCase()}${reason.slice(1)}. `);
-    yield notice("warn", `${node} is not ready`, reasons, "Do not restart another node until this one is ready.");
-  }
-  for (const { directory, isOffline, size, free } of report.directories()) {
-    if (isOffline) {
-      yield notice("bad", `${node}: ${directory} has failed`, "Mount or replace the disk, and restart the node.");
-    } else if (size && free !== undefined && free < size / 10) {
-      const advice = "Shorten the retention of the largest topics, or move partitions. Never delete files by hand.";
-      yield notice("warn", `${node}: only ${bytes(free)} are free for ${directory}`, advice);
-    }
-  }
-  for (const { labels, value } of report.series("ottla_certificate_expiry_timestamp_seconds")) {
-    const left = value - Date.now() / 1000;
-    if (value === 0 || left > 14 * 86400) continue;
-    const title = `${node}: the certificate of ${labels.listener} ${left > 0 ? `expires in ${duration(left)}` : "has expired"}`;
-    yield notice(left > 0 ? "warn" : "bad", title, "Overwrite its file. New connections use it within seconds.");
-  }
-  const kinds = ["damaged_batches", "damaged_indexes", "damaged_states", "unreadable_files"];
-  if (kinds.some((kind) => report.value(`ottla_storage_${kind}_total`))) {
-    const advice = ["Follow its log lines that start with ", code("repair:"), ", and check the disk."];
-    yield notice("warn", `${node} has found corrupt files since it started`, advice);
-  }
-}
-
-/**
+ * @param {{state: string, checks: Finding[], conditions: Finding[]}} health the result of the Health call
  * @param {NodeReport} local
  * @param {Broker[]} brokers
- * @returns {Generator<HTMLElement>}
  */
-export function* clusterProblems(local, brokers) {
-  if (local.value("ottla_controller_known") === 0) {
-    yield notice(
-      "bad",
-      "There is no active controller",
-      `Node ${local.id} cannot reach a majority of the controllers, so what it shows may be out of date. `,
-      ["Start the missing controllers; ", code("ottla quorum describe"), " names them. Waiting loses no data."],
+export function clusterNotices({ state, checks, conditions }, local, brokers) {
+  const rank = (/** @type {Finding} */ check) => Number(check.state !== "broken");
+  const verdicts = checks
+    .filter(({ title }) => title)
+    .sort((a, b) => rank(a) - rank(b))
+    .map(findingNotice);
+  const unready = [...new Set([local, ...brokers.map(({ report }) => report)])].flatMap(readiness);
+  const hidden = "The details need the permission DESCRIBE on the cluster.";
+  if (state === "good" && unready.length === 0) {
+    verdicts.push(
+      notice(
+        "good",
+        "The cluster is healthy",
+        "All voters and brokers are up, and every partition has a leader and its replicas in sync.",
+      ),
     );
+  } else if (state === "unknown") {
+    const why = local.hasDetails ? checks.find((check) => check.state === "unknown")?.why : hidden;
+    verdicts.push(notice("info", "No problem was found, but some checks could not be made", why));
+  } else if (state !== "good" && verdicts.length + conditions.length === 0) {
+    verdicts.push(notice(state === "broken" ? "bad" : "warn", "A node has a fault", hidden));
   }
-  const offline = local.value("ottla_cluster_offline_partitions");
-  if (offline) {
-    const advice = [". Start a broker that has their replicas. ", code("ottla topic elect-leaders --unclean")];
-    const title = `${plural(offline, "partition")} without a leader`;
-    yield notice(
-      "bad",
-      title,
-      link("See the topics", "problem-topics"),
-      advice,
-      " is the last resort, and loses records.",
-    );
-  }
-  const tooFew = sum(brokers.map(({ report }) => report?.value("ottla_under_min_isr_partitions") ?? 0));
-  if (tooFew) {
-    const advice = "Producers with acks=all get NOT_ENOUGH_REPLICAS there. Bring the missing replicas back.";
-    yield notice("bad", `${plural(tooFew, "partition")} below min.insync.replicas`, advice);
-  }
-  for (const { id, fenced, failure } of brokers) {
-    if (failure === undefined) continue;
-    // Nothing can be drained without a controller.
-    const ifGone = [" If it is gone for good, replace it, or run ", code(`ottla broker drain ${id}`), "."];
-    const advice = fenced
-      ? ["Read its log and start it again.", ...(local.value("ottla_controller_known") === 0 ? [] : ifGone)]
-      : [failure, " If it is running, check its address with ", code("ottla doctor"), "."];
-    yield notice(fenced ? "bad" : "warn", fenced ? `Broker ${id} is down` : `Broker ${id} does not report`, advice);
-  }
-  const behind = local.value("ottla_cluster_under_replicated_partitions");
-  if (behind) {
-    const advice = ". That is normal for a while after a restart. If it lasts, check the followers' network and disks.";
-    yield notice(
-      "warn",
-      plural(behind, "under-replicated partition"),
-      link("See the topics", "problem-topics"),
-      advice,
-    );
-  }
-  for (const report of new Set([local, ...brokers.map((broker) => broker.report)])) {
-    if (report) yield* nodeProblems(report);
-  }
+  const silent = state === "broken" ? [] : brokers.filter(({ fenced, failure }) => failure && !fenced);
+  return [
+    ...verdicts,
+    ...conditions.map(findingNotice),
+    ...unready,
+    ...silent.map(({ id, failure }) => notice("info", `Broker ${id} does not report`, failure)),
+  ];
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Loads groups with their members, committed offsets and lag.
 
-import { chunks, groupBy, keyOf } from "./api.js";
+import { ApiError, call, chunks, groupBy, keyOf } from "./api.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./api.js").TopicPartition} TopicPartition */
 /** @typedef {{id: string, clientId: string, host: string, assigned: TopicPartition[], process?: string, tasks?: Message}} Member */
 /** @typedef {{lag?: number, inFlight?: number, redeliveries?: number, consumers: number}} ShareProgress */
-/** @typedef {TopicPartition & {committed?: number, end?: number, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress}} Position */
+/** @typedef {TopicPartition & {committed?: number, end?: number, deleted?: number, isOffline?: boolean, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress}} Position */
 /**
  * @typedef {object} Group
  * @property {string} id
@@ -155,8 +155,10 @@ async function addShareOffsets(cluster, node, groups) {
     const delivering = new Map(leaders.flatMap(({ result }) => rows(result)).map((row) => [keyOf(row), row]));
     const consumers = groupBy(group.members?.flatMap(({ assigned }) => assigned) ?? [], keyOf);
     group.positions = rows(stored).map((row) => {
-      const { topic, partition, startOffset, lag, ottlaInFlight, ottlaRedeliveries } =
-        delivering.get(keyOf(row)) ?? row;
+      const live = delivering.get(keyOf(row)) ?? row;
+      const { ottlaInFlight, ottlaRedeliveries } = live;
+      // A leader learns of a reset only when a consumer fetches again.
+      const { topic, partition, startOffset, lag } = consumers.has(keyOf(row)) ? live : row;
       const share = {
         lag: known(lag),
         inFlight: known(ottlaInFlight),
@@ -207,6 +209,21 @@ export async function describeGroups(cluster, groups) {
 }
 
 /**
+ * One group with its members and offsets; undefined if a broker that may coordinate it does not respond.
+ * @param {Cluster} cluster
+ * @param {string} id
+ */
+export async function loadGroup(cluster, id) {
+  const group = (await listGroups(cluster)).find((one) => one.id === id);
+  if (group) await describeGroups(cluster, [group]);
+  if (group || cluster.failures.size) return group;
+  const hasGaps = await call("OfflineCoordinators");
+  throw new ApiError(
+    `This group does not exist, or ${hasGaps ? "its coordinator is offline" : "your ACLs do not allow describing it"}.`,
+  );
+}
+
+/**
  * Adds the lag in records, and the age of the oldest record that is not consumed yet.
  * @param {Cluster} cluster
  * @param {Position[]} positions
@@ -214,15 +231,18 @@ export async function describeGroups(cluster, groups) {
 export async function measureLag(cluster, positions) {
   const partitions = await cluster.partitions([...new Set(positions.map(({ topic }) => topic))]);
   const leaders = new Map(partitions.map((partition) => [keyOf(partition), partition.leader]));
-  const ends = await cluster.offsets(partitions, -1);
+  const [starts, ends] = await Promise.all([cluster.offsets(partitions, -2), cluster.offsets(partitions, -1)]);
   for (const position of positions) {
     position.end = ends.get(keyOf(position));
-    if (position.share) position.lag = position.share.lag;
-    else if (position.end !== undefined && position.committed !== undefined)
-      position.lag = Math.max(0, position.end - position.committed);
+    position.isOffline = position.end === undefined && leaders.has(keyOf(position));
+    if (position.end === undefined || position.committed === undefined) continue;
+    position.deleted = Math.max(0, (starts.get(keyOf(position)) ?? 0) - position.committed);
+    position.lag = position.share
+      ? position.share.lag
+      : Math.max(0, position.end - position.committed - position.deleted);
   }
   if (timestamps.size > 100_000) timestamps.clear();
-  const timeKey = (/** @type {Position} */ position) => `${keyOf(position)}@${position.committed}`;
+  const timeKey = (/** @type {Position} */ position) => `${keyOf(position)}@${position.committed}+${position.deleted}`;
   const unknown = positions.filter((position) => position.lag && !timestamps.has(timeKey(position)));
   const largest = unknown.sort((a, b) => Number(b.lag) - Number(a.lag)).slice(0, MAX_LOOKUPS);
   const lookups = [...groupBy(largest, (position) => Number(leaders.get(keyOf(position))))].map(
@@ -246,12 +266,14 @@ export async function measureLag(cluster, positions) {
 }
 
 /**
- * The total lag in records and the largest in seconds; undefined if no partition's is known.
+ * The total lag in records and the largest in seconds; undefined if no partition's is known. They leave out the
+ * `offline` partitions.
  * @param {Position[]} positions
  */
 export function totalLag(positions = []) {
   const known = (/** @type {"lag" | "seconds"} */ name) => positions.flatMap((position) => position[name] ?? []);
   return {
+    offline: positions.filter(({ isOffline }) => isOffline).length,
     records: known("lag").length ? known("lag").reduce((a, b) => a + b) : undefined,
     seconds: known("seconds").length ? known("seconds").reduce((a, b) => Math.max(a, b)) : undefined,
   };

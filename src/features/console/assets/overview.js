@@ -4,11 +4,11 @@
 import { call, checked } from "./api.js";
 import { addHistories, trafficCards } from "./charts.js";
 import { h, link, show } from "./dom.js";
-import { bytes, count, duration, plural, sum } from "./format.js";
-import { clusterProblems, loadReports, NodeReport, nodeProblems } from "./health.js";
+import { atLeast, bytes, count, duration, plural, sum } from "./format.js";
+import { clusterNotices, loadReports, NodeReport, nodeNotices } from "./health.js";
 import { settingsTable } from "./settings.js";
 import { numbers, Table, texts } from "./table.js";
-import { badge, meter, notice, section, stat } from "./widgets.js";
+import { badge, meter, section, stat } from "./widgets.js";
 
 /** @typedef {import("./health.js").Broker} Broker */
 /** @typedef {import("./page.js").Page} Page */
@@ -108,20 +108,12 @@ export function overviewPage(page) {
   let hasController = false;
   const refreshQuorum = page.poll(async () => quorum.update(hasController ? await loadQuorum().catch(() => []) : []));
   page.poll(async () => {
-    const { local, brokers: all } = await loadReports().catch((error) => {
+    const [verdict, { local, brokers: all }] = await Promise.all([call("Health"), loadReports()]).catch((error) => {
       show(health); // The last verdict may no longer be true.
       throw error;
     });
-    const problems = [...clusterProblems(local, all)];
-    const fine = local.hasDetails
-      ? notice(
-          "good",
-          "The cluster is healthy",
-          "All brokers are ready, and every partition has a leader and all its replicas in sync.",
-        )
-      : notice("good", "All brokers are ready", "The details need the permission DESCRIBE on the cluster.");
     show(identity, local.clusterId && `cluster ${local.clusterId}`);
-    show(health, problems.length ? problems : fine);
+    show(health, clusterNotices(verdict, local, all));
     const total = (/** @type {string} */ name) =>
       local.hasDetails ? sum(all.map(({ report }) => report?.value(name) ?? 0)) : undefined;
     const moving = local.value("ottla_cluster_reassigning_partitions");
@@ -140,7 +132,11 @@ export function overviewPage(page) {
           ? `${count(moving)} being reassigned`
           : `${count(local.value("ottla_cluster_under_replicated_partitions"))} under-replicated`,
       ),
-      stat("Data", bytes(total("ottla_log_directory_used_bytes")), "with all replicas"),
+      stat(
+        "Data",
+        atLeast(bytes(total("ottla_log_directory_used_bytes")), all.filter(({ report }) => !report).length),
+        "with all replicas",
+      ),
     );
     brokers.update(all);
     quorumSection.hidden = !local.hasDetails;
@@ -187,7 +183,7 @@ export function brokerPage(page, id) {
   page.poll(async () => {
     const report = new NodeReport(await call("Node", {}, node));
     const value = (/** @type {string} */ name) => report.value(name);
-    show(health, [...nodeProblems(report)]);
+    show(health, nodeNotices(report));
     show(
       stats,
       stat("Leaders", count(value("ottla_leaders")), `${count(value("ottla_followers"))} followers`),

@@ -3,6 +3,7 @@
 
 import { ApiError, Cluster } from "./api.js";
 import { h, link, show } from "./dom.js";
+import { InputError } from "./input.js";
 import { notice } from "./widgets.js";
 
 const REFRESH_MS = 5000;
@@ -67,6 +68,7 @@ export async function attempt(load) {
   try {
     await load(cluster);
   } catch (error) {
+    if (error instanceof InputError) return [notice("warn", "Check your input", error.message)];
     if (!(error instanceof ApiError)) reportError(error);
     const isDenied = error instanceof ApiError && error.isDenied;
     return [

@@ -1,119 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Browsing, searching and tailing the records of a topic.
+// Browsing, searching and tailing the records of a topic. The URL holds the search, and the record that is open.
 
-import { Cluster, call } from "./api.js";
-import { h, show } from "./dom.js";
-import { bytes, count, decode, jsonTokens, plural, time } from "./format.js";
+import { Cluster } from "./api.js";
+import { h, route, show } from "./dom.js";
+import { count, plural, time, timeInSeconds } from "./format.js";
+import { parseFilter, parseInteger, parseTime } from "./input.js";
 import { attempt } from "./page.js";
+import { openRecord, recordRow } from "./record.js";
 import { Scan } from "./scan.js";
-import { badge, button, field, notice, openDialog, section, select } from "./widgets.js";
-
-/** @typedef {import("./scan.js").KafkaRecord} KafkaRecord */
-/** @typedef {import("./format.js").Field} Field */
+import { button, field, notice, select } from "./widgets.js";
 
 const PAGE = 50;
 const TAIL = 100;
-const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
-
-/** @param {Field} content */
-function preview(content) {
-  if (!content) return h("span", "muted", "null");
-  if (content[1] === 0) return h("span", "muted", "empty");
-  const { text, isBinary } = decode(content);
-  return [isBinary && badge("plain", "hex"), text.slice(0, 300)];
-}
-
-/**
- * @param {string} title
- * @param {Field} content
- * @param {string} fileName
- */
-function fieldSection(title, content, fileName) {
-  if (!content?.[1]) return section(title, h("pre", {}, preview(content)));
-  const { raw, text, isBinary, isCut } = decode(content);
-  const tokens = !isBinary && jsonTokens(text);
-  const download = () => {
-    const href = URL.createObjectURL(new Blob([raw], { type: "application/octet-stream" }));
-    h("a", { href, download: fileName }).click();
-    URL.revokeObjectURL(href);
-  };
-  const kind = isBinary ? "hex" : tokens ? "JSON" : "text";
-  const size = isCut ? `first ${bytes(raw.length)} of ${bytes(content[1])}` : bytes(content[1]);
-  const body = tokens ? tokens.map(([token, style]) => (style ? h("span", style, token) : token)) : text;
-  const header = h(
-    "header",
-    {},
-    h("h2", {}, title, badge("plain", kind), h("span", "muted", ` ${size}`)),
-    button("Download", download),
-  );
-  return h("section", {}, header, h("pre", {}, body));
-}
-
-/**
- * @param {string} topic
- * @param {KafkaRecord} record
- */
-function recordDetails(topic, record) {
-  const name = `${topic}-${record.partition}-${record.offset}`;
-  const facts = [
-    ["Timestamp", time(record.timestamp)],
-    ["Compression", CODECS[record.codec]],
-    ["Producer id", record.producerId < 0 ? "none" : record.producerId],
-    ["Transactional", record.transactional ? "yes" : "no"],
-  ];
-  const whole = (/** @type {Field} */ part) => {
-    const decoded = part && decode(part);
-    return decoded ? [decoded.isBinary && badge("plain", "hex"), decoded.text, decoded.isCut && "…"] : preview(part);
-  };
-  const headers = record.headers.flatMap(([key, value]) => [h("dt", {}, whole(key)), h("dd", {}, whole(value))]);
-  const omitted = record.headerCount > record.headers.length ? `, first ${record.headers.length}` : "";
-  return [
-    h(
-      "dl",
-      {},
-      facts.flatMap(([term, value]) => [h("dt", {}, term), h("dd", {}, value)]),
-    ),
-    fieldSection("Key", record.key, `${name}.key`),
-    fieldSection("Value", record.value, `${name}.value`),
-    headers.length > 0 && section(`Headers (${record.headerCount}${omitted})`, h("dl", "mono", headers)),
-  ];
-}
-
-/**
- * Shows the record, and loads the parts that the list has only the beginning of.
- * @param {string} topic
- * @param {KafkaRecord} record
- */
-async function openRecord(topic, record) {
-  const { partition, offset } = record;
-  const [problems, details] = [h("div", "stack"), h("div", "stack", recordDetails(topic, record))];
-  openDialog(`Partition ${partition}, offset ${offset}`, "drawer", problems, details);
-  if (![record.key, record.value, ...record.headers.flat()].some((part) => part && decode(part).isCut)) return;
-  const load = async (/** @type {Cluster} */ cluster) => {
-    const leader = (await cluster.partitions([topic])).find((one) => one.partition === partition)?.leader;
-    const params = { topic, partitions: [{ partition, offset, end: offset + 1 }], maxFieldBytes: 4 << 20 };
-    const [whole] = (await call("Records", params, leader)).records;
-    if (whole) details.replaceChildren(h("div", "stack", recordDetails(topic, whole)));
-  };
-  show(problems, await attempt(load));
-}
-
-/**
- * @param {string} topic
- * @param {KafkaRecord} record
- */
-function recordRow(topic, record) {
-  return h(
-    "button",
-    { type: "button", class: "record", click: () => openRecord(topic, record) },
-    h("span", "time", time(record.timestamp)),
-    h("span", "partition", record.partition),
-    h("span", "offset", record.offset),
-    h("span", "key mono", preview(record.key)),
-    h("span", "value mono", preview(record.value)),
-    h("span", "headers muted", record.headerCount || ""),
-  );
-}
 
 class RecordBrowser {
   from = select([
@@ -122,20 +20,32 @@ class RecordBrowser {
     ["offset", "From offset"],
     ["time", "From time"],
   ]);
-  offset = h("input", { type: "number", min: 0, value: 0 });
-  time = h("input", {
-    type: "datetime-local",
-    step: 1,
-    value: time(Date.now() - 3_600_000)
-      .slice(0, 19)
-      .replace(" ", "T"),
-  });
+  offset = h("input", { inputmode: "numeric", value: 0, size: 12 });
+  time = h("input", { value: timeInSeconds(Date.now() - 3_600_000), class: "timestamp" });
   partition = select([["", "All"]]);
   isolation = select([
     ["uncommitted", "All records"],
     ["committed", "Committed only"],
   ]);
   search = h("input", { type: "search", placeholder: "Text in a key, value or header" });
+  filter = h("input", { type: "search", placeholder: 'total > 100 and status = "paid"', spellcheck: "false" });
+  keys = select([
+    ["auto", "Automatic"],
+    ["text", "Text"],
+    ["integer", "Integer"],
+    ["hex", "Hex"],
+  ]);
+  /** By their names in the URL. */
+  controls = {
+    from: this.from,
+    offset: this.offset,
+    time: this.time,
+    partition: this.partition,
+    isolation: this.isolation,
+    search: this.search,
+    filter: this.filter,
+    keys: this.keys,
+  };
   tail = h(
     "button",
     { type: "button", class: "tail", "aria-pressed": "false", click: () => this.toggleTail() },
@@ -155,8 +65,9 @@ class RecordBrowser {
   /**
    * @param {import("./page.js").Page} page
    * @param {string} topic
+   * @param {string[]} place the partition and offset of a record to open
    */
-  constructor(page, topic) {
+  constructor(page, topic, place) {
     this.page = page;
     this.topic = topic;
     this.positions = { offset: field("Offset", this.offset), time: field("Time", this.time) };
@@ -170,14 +81,18 @@ class RecordBrowser {
       this.positions.time,
       field("Partition", this.partition),
       field("Transactions", this.isolation),
+      field("Keys as", this.keys),
     ];
     for (const one of fields) one.addEventListener("change", () => this.restart());
-    const search = h("div", "grow", field("Search", this.search));
+    const searches = [field("Search", this.search), field("JSON filter", this.filter)].map((one) =>
+      h("div", "grow", one),
+    );
     const toolbar = h(
       "form",
       { class: "toolbar", submit },
       fields,
-      search,
+      h("div", "break"),
+      searches,
       h("button", "primary", "Search"),
       this.tail,
     );
@@ -192,15 +107,53 @@ class RecordBrowser {
       this.rows,
       h("footer", {}, this.status, this.more),
     );
-    this.element = h("div", "stack", this.problems, list);
+    this.element = h("div", "stack", this.readUrl(), this.problems, list);
     this.listPartitions();
-    this.restart();
+    this.restart(false);
+    if (place.length) this.showRecord(place);
     page.poll((cluster) => this.follow(cluster), 1000);
+  }
+
+  /** Fills in the form, and returns a notice for each parameter that means nothing. */
+  readUrl() {
+    return [...new URLSearchParams(location.hash.replace(/^[^?]*/, ""))].flatMap(([name, value]) => {
+      const control = Object.entries(this.controls).find(([known]) => known === name)?.[1];
+      if (control === this.partition && /^\d+$/.test(value)) this.partition.append(h("option", {}, value));
+      const isAllowed =
+        !(control instanceof HTMLSelectElement) || [...control.options].some((one) => one.value === value);
+      if (!control || !isAllowed) return [notice("warn", "A part of this link is ignored", `${name}=${value}`)];
+      control.value = value;
+      return [];
+    });
+  }
+
+  /** @param {(string | number)[]} place */
+  url(place = []) {
+    const given = Object.entries(this.controls).filter(([name, control]) => {
+      if (name in this.positions) return name === this.from.value;
+      return control instanceof HTMLSelectElement ? control.selectedIndex > 0 : control.value !== "";
+    });
+    const query = String(new URLSearchParams(given.map(([name, { value }]) => [name, value])));
+    return route("topics", this.topic, "records", ...place) + (query && `?${query}`);
+  }
+
+  /** @param {(string | number)[]} place */
+  showRecord(place) {
+    history.replaceState(null, "", this.url(place));
+    const shown = location.hash;
+    openRecord(this.topic, place, this.keys.value).addEventListener(
+      "close",
+      () => location.hash === shown && history.replaceState(null, "", this.url()),
+    );
   }
 
   async listPartitions() {
     const partitions = await new Cluster().partitions([this.topic]).catch(() => []);
-    for (let index = 0; index < partitions.length; ++index) this.partition.append(h("option", {}, index));
+    const chosen = this.partition.value;
+    this.partition.length = 1;
+    for (const index of new Set([...partitions.map((_, at) => String(at)), chosen])) {
+      if (index !== "") this.partition.append(h("option", { selected: index === chosen }, index));
+    }
   }
 
   toggleTail() {
@@ -211,20 +164,36 @@ class RecordBrowser {
     else this.draw();
   }
 
-  restart() {
+  async restart(isNewUrl = true) {
     const from = /** @type {import("./scan.js").Query["from"]} */ (this.from.value);
     this.isTailing &&= from === "newest";
     this.tail.ariaPressed = String(this.isTailing);
     for (const [name, element] of Object.entries(this.positions)) element.hidden = name !== from;
     if (this.scan) this.scan.isCancelled = true;
-    this.scan = new Scan({
-      topic: this.topic,
-      partition: this.partition.value === "" ? undefined : Number(this.partition.value),
-      from,
-      position: (from === "time" ? Date.parse(this.time.value) : Math.floor(Number(this.offset.value))) || 0,
-      search: this.search.value,
-      isCommitted: this.isolation.value === "committed",
-    });
+    this.scan = undefined;
+    try {
+      const position =
+        from === "time"
+          ? parseTime(this.time.value)
+          : from === "offset"
+            ? parseInteger(this.offset.value, "The offset")
+            : 0;
+      if (from === "time") this.time.value = time(position); // With its zone, a link means the same everywhere.
+      this.scan = new Scan({
+        topic: this.topic,
+        partition: this.partition.value === "" ? undefined : Number(this.partition.value),
+        from,
+        position,
+        search: this.search.value,
+        conditions: parseFilter(this.filter.value),
+        isCommitted: this.isolation.value === "committed",
+      });
+    } catch (error) {
+      for (const stale of [this.rows, this.status]) show(stale);
+      this.more.hidden = true;
+      return show(this.problems, await attempt(() => Promise.reject(error)));
+    }
+    if (isNewUrl && location.hash !== this.url()) history.pushState(null, "", this.url());
     this.wanted = this.skipped = 0;
     this.hasFollowed = false;
     this.read();
@@ -262,7 +231,8 @@ class RecordBrowser {
   }
 
   draw() {
-    const scan = /** @type {Scan} */ (this.scan);
+    const scan = this.scan;
+    if (!scan) return;
     const shown = scan.records.slice(0, this.wanted);
     const errors = [...scan.errors]
       .slice(0, 3)
@@ -273,16 +243,20 @@ class RecordBrowser {
       failures.map((failure) => failure.cloneNode(true)),
       errors,
     );
-    const nothing = failures.length ? "" : scan.query.search ? "No record matches." : "There are no records here.";
+    const nothing = failures.length ? "" : scan.isSearch ? "No record matches." : "There are no records here.";
     show(
       this.rows,
       shown.length
-        ? shown.map((record) => recordRow(this.topic, record))
+        ? shown.map((record) =>
+            recordRow(record, this.keys.value, () => this.showRecord([record.partition, record.offset])),
+          )
         : h("div", "empty", this.isBusy ? "Reading…" : nothing),
     );
     const parts = [
       plural(shown.length, "record"),
-      scan.query.search && `${count(scan.scanned)} searched`,
+      scan.isSearch && `${count(scan.scanned)} searched`,
+      scan.unreadable > 0 && `${count(scan.unreadable)} not readable as JSON`,
+      scan.errors.size > 0 && `${plural(scan.errors.size, "partition")} missing`,
       this.skipped > 0 && `${count(this.skipped)} skipped to keep up`,
       this.isBusy ? "reading…" : this.isTailing ? "live" : this.isComplete === false && "paused before the end",
     ];
@@ -295,7 +269,8 @@ class RecordBrowser {
 /**
  * @param {import("./page.js").Page} page
  * @param {string} topic
+ * @param {string[]} place
  */
-export function recordBrowser(page, topic) {
-  return new RecordBrowser(page, topic).element;
+export function recordBrowser(page, topic, place) {
+  return new RecordBrowser(page, topic, place).element;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Scan: finds the newest or the oldest records of a topic that contain a text. It merges the partitions by timestamp, and
+// Scan: finds the newest or the oldest records of a topic that match a search. It merges the partitions by timestamp, and
 // reads more only from those that could still have one of the wanted records.
 
 import { ApiError, call, chunks, groupBy, keyOf } from "./api.js";
@@ -13,6 +13,7 @@ import { ApiError, call, chunks, groupBy, keyOf } from "./api.js";
  * @property {number} codec
  * @property {number} producerId
  * @property {boolean} transactional
+ * @property {string} [transaction] open, aborted or committed
  * @property {Field} key
  * @property {Field} value
  * @property {number} headerCount
@@ -25,6 +26,7 @@ import { ApiError, call, chunks, groupBy, keyOf } from "./api.js";
  * @property {"newest" | "oldest" | "offset" | "time"} from
  * @property {number} position the offset or the time
  * @property {string} search
+ * @property {object[]} conditions
  * @property {boolean} isCommitted
  */
 /**
@@ -33,11 +35,13 @@ import { ApiError, call, chunks, groupBy, keyOf } from "./api.js";
  */
 
 const MAX_WINDOW = 20_000;
+const NO_LEADER = "it has no reachable leader";
 
 export class Scan {
   /** @type {KafkaRecord[]} */
   records = [];
   scanned = 0;
+  unreadable = 0;
   isCancelled = false;
   /** @type {Map<number, string>} by partition */
   errors = new Map();
@@ -49,6 +53,7 @@ export class Scan {
   /** @param {Query} query */
   constructor(query) {
     this.query = query;
+    this.isSearch = query.search !== "" || query.conditions.length > 0;
     this.direction = query.from === "newest" ? -1 : 1;
   }
 
@@ -67,7 +72,7 @@ export class Scan {
     const window = Math.max(4, Math.ceil(64 / partitions.length));
     this.#cursors = partitions.flatMap((where) => {
       const [first, end] = [starts.get(keyOf(where)), this.#ends.get(keyOf(where))];
-      if (first === undefined || end === undefined) this.errors.set(where.partition, "it has no reachable leader");
+      if (first === undefined || end === undefined) this.errors.set(where.partition, NO_LEADER);
       if (first === undefined || end === undefined || first < 0) return [];
       return [{ ...where, start: from === "offset" ? Math.max(first, position) : first, end, window }];
     });
@@ -107,17 +112,37 @@ export class Scan {
   async follow(cluster, kept) {
     const partitions = await this.#partitions(cluster);
     const ends = await cluster.offsets(partitions, -1, this.query.isCommitted);
-    const window = this.query.search ? MAX_WINDOW : kept;
+    const window = this.isSearch ? MAX_WINDOW : kept;
     const cursors = partitions.map((where) => {
       const known = this.#ends.get(keyOf(where));
       const end = ends.get(keyOf(where)) ?? known ?? 0;
       return { ...where, start: known ?? Math.max(0, end - 1), end, window };
     });
     for (const [key, end] of ends) this.#ends.set(key, end);
-    this.errors.clear();
+    this.errors = new Map(partitions.filter((one) => !ends.has(keyOf(one))).map((one) => [one.partition, NO_LEADER]));
     await this.#read(cursors.filter(({ start, end }) => start < end));
     this.records.splice(kept);
+    await this.#refreshOpen(partitions);
     return cursors.reduce((skipped, { start, end }) => skipped + Math.max(0, end - start), 0);
+  }
+
+  /**
+   * Finds out which of the transactions that were open have ended.
+   * @param {{partition: number, leader: number}[]} partitions
+   */
+  async #refreshOpen(partitions) {
+    const leaders = new Map(partitions.map(({ partition, leader }) => [partition, leader]));
+    const open = this.records.filter(
+      ({ transaction, partition }) => transaction === "open" && !this.errors.has(partition),
+    );
+    for (const [leader, records] of groupBy(open, ({ partition }) => leaders.get(partition))) {
+      const ranges = records.map(({ partition, offset }) => ({ partition, offset, end: offset + 1 }));
+      const result = await call("Records", { topic: this.query.topic, partitions: ranges, maxFieldBytes: 0 }, leader);
+      for (const { partition, offset, transaction } of result.records) {
+        const shown = records.find((record) => record.partition === partition && record.offset === offset);
+        if (shown) shown.transaction = transaction;
+      }
+    }
   }
 
   /**
@@ -150,7 +175,7 @@ export class Scan {
    * @param {Cursor[]} cursors
    */
   async #readWindows(leader, cursors) {
-    const { topic, search, isCommitted } = this.query;
+    const { topic, search, conditions, isCommitted } = this.query;
     const isForward = this.direction > 0;
     let windows = cursors.map((cursor) => {
       const length = Math.min(cursor.window, cursor.end - cursor.start);
@@ -161,14 +186,23 @@ export class Scan {
     });
     while (windows.length && !this.isCancelled) {
       const partitions = windows.map(({ cursor, offset, end }) => ({ partition: cursor.partition, offset, end }));
-      const params = { topic, search, partitions, isolation: isCommitted ? "read_committed" : "read_uncommitted" };
+      const params = {
+        topic,
+        search,
+        conditions,
+        partitions,
+        isolation: isCommitted ? "read_committed" : "read_uncommitted",
+      };
       const result = await call("Records", params, leader);
+      if (conditions.length && result.partitions[0].unreadable === undefined)
+        throw new ApiError(`Broker ${leader} runs a version without JSON filters.`);
       this.records = this.records.concat(result.records);
       let hasAdvanced = false;
       windows = windows.filter((window, at) => {
-        const { next, scanned, firstTimestamp, lastTimestamp, error } = result.partitions[at];
+        const { next, scanned, unreadable = 0, firstTimestamp, lastTimestamp, error } = result.partitions[at];
         hasAdvanced ||= next > window.offset || error !== "";
         this.scanned += scanned;
+        this.unreadable += unreadable;
         if (scanned && (isForward || !window.hasEdge)) window.cursor.edge = isForward ? lastTimestamp : firstTimestamp;
         if (this.#isOnePartition()) window.cursor.edge = this.direction * Number.POSITIVE_INFINITY;
         window.hasEdge ||= scanned > 0;

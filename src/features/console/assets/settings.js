@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The settings of brokers and topics, and the ACLs.
+// The settings of brokers and topics.
 
 import { call, checked } from "./api.js";
 import { h, route } from "./dom.js";
@@ -14,7 +14,7 @@ const DEFAULT_SOURCE = 5;
 const SOURCES = ["Unknown", "Topic", "This broker", "All brokers", "File", "Default"];
 
 /** @param {Message} setting */
-function settingValue({ name, value, isSensitive }) {
+export function settingValue({ name, value, isSensitive }) {
   if (isSensitive) return badge("plain", "Hidden");
   if (value === null) return h("span", "muted", "not set");
   const amount = /^\d{4,15}$/.test(value) ? Number(value) : 0;
@@ -120,63 +120,4 @@ export async function settingsPage(page, chosen) {
     h("nav", "tabs", links),
     settingsTable(page, { resourceType: 4, resourceName: String(node) }, node),
   );
-}
-
-const SECURITY_DISABLED = 54;
-const RESOURCES = ["Unknown", "Any", "Topic", "Group", "Cluster", "Transactional id", "Delegation token", "User"];
-const OPERATIONS =
-  "Unknown Any All Read Write Create Delete Alter Describe ClusterAction DescribeConfigs AlterConfigs IdempotentWrite CreateTokens DescribeTokens TwoPhaseCommit".split(
-    " ",
-  );
-
-/** @param {Page} page */
-export function aclsPage(page) {
-  const [allow, prefixed] = [3, 4];
-  /** @type {import("./table.js").Column<Message>[]} */
-  const columns = [
-    texts("Principal", ({ principal }) => principal, "name strong"),
-    texts(
-      "Operation",
-      ({ operation }) => OPERATIONS[operation],
-      "",
-      ({ operation, permissionType }) =>
-        permissionType === allow
-          ? badge("good", `Allow ${OPERATIONS[operation]}`)
-          : badge("bad", `Deny ${OPERATIONS[operation]}`),
-    ),
-    texts(
-      "Resource",
-      ({ resourceType, resourceName }) => `${RESOURCES[resourceType]} ${resourceName}`,
-      "name",
-      ({ resourceType, resourceName, patternType }) => [
-        h("span", "muted", `${RESOURCES[resourceType]} `),
-        h("span", "mono", resourceName),
-        patternType === prefixed && badge("plain", "Prefix"),
-      ],
-    ),
-    texts("Host", ({ host }) => host, "mono name"),
-  ];
-  const table = new Table(columns, {
-    empty: "",
-    filter: ["Filter by principal or resource", ({ principal, resourceName }) => `${principal} ${resourceName}`],
-  });
-  page.render("ACLs", {}, table.element);
-  page.poll(async () => {
-    const any = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
-    const response = await call("DescribeAcls", {
-      ...any,
-      resourceNameFilter: null,
-      principalFilter: null,
-      hostFilter: null,
-    });
-    const isOpen = response.errorCode === SECURITY_DISABLED;
-    table.options.empty = isOpen
-      ? "This cluster has no authorizer, so every client may do everything. Set authorizer.class.name to use ACLs."
-      : "There are no ACLs.";
-    /** @type {Message[]} */
-    const resources = isOpen ? [] : checked(response).resources;
-    table.update(
-      resources.flatMap(({ acls, ...resource }) => acls.map((/** @type {Message} */ acl) => ({ ...resource, ...acl }))),
-    );
-  }, 30_000);
 }

@@ -4,12 +4,15 @@
 import { call, checked, groupBy, keyOf } from "./api.js";
 import { addHistories, chart, trafficCards } from "./charts.js";
 import { h, link, route, show } from "./dom.js";
-import { byteRate, bytes, count, plural, recordRate, sum } from "./format.js";
+import { atLeast, byteRate, bytes, count, plural, recordRate, sum } from "./format.js";
 import { groupTable } from "./groups.js";
+import { InputError, parsePairs } from "./input.js";
+import { deleteRecords } from "./offsets.js";
+import { produceRecord } from "./produce.js";
 import { recordBrowser } from "./records.js";
-import { settingsTable } from "./settings.js";
+import { settingsTable, settingValue } from "./settings.js";
 import { numbers, Table, texts } from "./table.js";
-import { badge, button, checkbox, deleteButton, field, openForm, stat, tabs } from "./widgets.js";
+import { badge, button, checkbox, definitions, deleteButton, field, openChange, stat, tabs } from "./widgets.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
 /** @typedef {import("./page.js").Page} Page */
@@ -52,16 +55,40 @@ function createTopic() {
   const name = h("input", { required: true, maxlength: 249 });
   const optional = () => h("input", { type: "number", min: 1, placeholder: "Default" });
   const [partitions, factor] = [optional(), optional()];
-  const fields = [field("Name", name), field("Partitions", partitions), field("Replication factor", factor)];
-  openForm("New topic", fields, "Create", async () => {
+  const settings = h("textarea", {
+    rows: 4,
+    placeholder: "retention.ms=604800000\ncleanup.policy=compact",
+    spellcheck: "false",
+  });
+  const fields = [
+    field("Name", name),
+    h("div", "pair", field("Partitions", partitions), field("Replication factor", factor)),
+    field("Settings, one per line", settings),
+  ];
+  const plan = async () => {
+    const configs = parsePairs(settings.value, "settings");
+    for (const [setting, lines] of groupBy(configs, (one) => one.name))
+      if (lines.length > 1) throw new InputError(`${setting} is given more than once.`);
     const topic = {
       name: name.value,
       numPartitions: Number(partitions.value || -1),
       replicationFactor: Number(factor.value || -1),
+      configs,
     };
-    checked((await call("CreateTopics", { topics: [topic], timeoutMs: 10_000 })).topics[0]);
-    location.hash = route("topics", name.value);
-  });
+    const apply = async () => {
+      checked((await call("CreateTopics", { topics: [topic], timeoutMs: 10_000 })).topics[0]);
+      location.hash = route("topics", topic.name);
+    };
+    const shape = [
+      ["Name", topic.name],
+      ["Partitions", partitions.value || "default"],
+      ["Replication factor", factor.value || "default"],
+    ];
+    const preview =
+      configs.length > 0 && definitions([...shape, ...configs.map((one) => [one.name, settingValue(one)])], "even");
+    return { verb: "Create with these settings", preview, apply };
+  };
+  openChange("New topic", fields, plan, "Create");
 }
 
 /**
@@ -145,7 +172,7 @@ export function topicsPage(page, onlyProblems) {
 
 /**
  * @typedef {Awaited<ReturnType<Cluster["partitions"]>>[number] &
- *   {size?: number, start?: number, end?: number, logEnds: Map<number, number>}} Partition
+ *   {size?: number, start?: number, end?: number, logEnds: Map<number, number>, adding: number[], removing: number[]}} Partition
  */
 
 /**
@@ -156,6 +183,9 @@ export function topicsPage(page, onlyProblems) {
 async function loadPartitions(cluster, topic) {
   checked((await call("Metadata", { topics: [{ name: topic }] })).topics[0]);
   const partitions = await cluster.partitions([topic]);
+  /** @type {[partition: number, adding: number[], removing: number[]][]} */
+  const moving = await call("Reassignments", { topic });
+  const moves = new Map(moving.map(([partition, adding, removing]) => [partition, { adding, removing }]));
   const [ends, results] = await Promise.all([cluster.offsets(partitions, -1), cluster.onAll("Replicas", { topic })]);
   const rows = results.flatMap(({ node, result }) =>
     /** @type {number[][]} */ (result).map(([partition, size, start, end]) => ({ node, partition, size, start, end })),
@@ -165,7 +195,8 @@ async function loadPartitions(cluster, topic) {
     const copies = replicas.get(partition.partition) ?? [];
     const led = copies.find(({ node }) => node === partition.leader);
     const logEnds = new Map(copies.map(({ node, end }) => [node, end]));
-    return { ...partition, size: led?.size, start: led?.start, end: ends.get(keyOf(partition)), logEnds };
+    const move = moves.get(partition.partition) ?? { adding: [], removing: [] };
+    return { ...partition, ...move, size: led?.size, start: led?.start, end: ends.get(keyOf(partition)), logEnds };
   });
 }
 
@@ -175,10 +206,14 @@ function retained({ start, end }) {
 }
 
 /** @param {Partition} partition */
-function replicaBadges({ replicas, isr, leader, logEnds }) {
+function replicaBadges({ replicas, isr, leader, logEnds, adding, removing }) {
   return replicas.map((id) => {
-    if (isr.includes(id)) return badge(id === leader ? "info" : "plain", id);
+    if (isr.includes(id)) return badge(id === leader ? "info" : "plain", removing.includes(id) ? `${id}: leaving` : id);
     const behind = (logEnds.get(leader) ?? Number.NaN) - (logEnds.get(id) ?? Number.NaN);
+    if (adding.includes(id))
+      return behind >= 0
+        ? badge("plain", `${id}: joining, ${count(behind)} behind`)
+        : badge("warn", `${id}: joining, stalled`);
     return badge("bad", behind >= 0 ? `${id}: ${count(behind)} behind` : `${id}: out of sync`);
   });
 }
@@ -206,18 +241,23 @@ function partitionTable() {
  * @param {Page} page
  * @param {string} topic
  * @param {string} tab
+ * @param {string[]} place the partition and offset of a record
  */
-export function topicPage(page, topic, tab = "records") {
+export function topicPage(page, topic, tab = "records", ...place) {
   const remove = async () => {
     checked((await call("DeleteTopics", { topicNames: [topic], timeoutMs: 10_000 })).responses[0]);
     location.hash = route("topics");
   };
-  const actions = page.session.mayWrite && deleteButton("topic", topic, "All its records are lost for good.", remove);
+  const actions = page.session.mayWrite && [
+    button("Produce record", () => produceRecord(topic), "primary"),
+    button("Delete records", () => deleteRecords(topic, () => dispatchEvent(new Event("hashchange")))),
+    deleteButton("topic", topic, "All its records are lost for good.", remove),
+  ];
   const cards = h("div", "grid four");
   const partitions = partitionTable();
   /** @type {Record<string, () => Node>} */
   const contents = {
-    records: () => recordBrowser(page, topic),
+    records: () => recordBrowser(page, topic, place),
     partitions: () => partitions.element,
     consumers: () => groupTable(page, topic),
     settings: () => settingsTable(page, { resourceType: 2, resourceName: topic }),
@@ -232,13 +272,23 @@ export function topicPage(page, topic, tab = "records") {
   );
   page.poll(async (cluster) => {
     const [rows, histories] = await Promise.all([loadPartitions(cluster, topic), loadHistories(cluster, [topic])]);
+    const offline = rows.filter(({ end }) => end === undefined).length;
     const shape = [
-      h("div", {}, `${count(sum(rows.map((row) => retained(row) ?? 0)))} records`),
-      h("div", {}, `${plural(rows.length, "partition")}, replication factor ${rows[0]?.replicas.length}`),
+      h(
+        "div",
+        {},
+        `${atLeast(plural(sum(rows.map((row) => retained(row) ?? 0)), "record"), offline)} `,
+        offline > 0 && badge("bad", `${count(offline)} offline`),
+      ),
+      h(
+        "div",
+        {},
+        `${plural(rows.length, "partition")}, replication factor ${rows[0]?.replicas.length - rows[0]?.adding.length}`,
+      ),
     ];
     show(
       cards,
-      stat("Size", bytes(sum(rows.map(({ size }) => size ?? 0))), shape),
+      stat("Size", atLeast(bytes(sum(rows.map(({ size }) => size ?? 0))), offline), shape),
       trafficCards(addHistories([...histories.values()])),
     );
     partitions.update(rows);

@@ -131,7 +131,8 @@ export function openDialog(title, kind, ...content) {
     button("Close", () => dialog.close()),
   );
   dialog.append(h("div", "dialog-body", header, ...content));
-  dialog.addEventListener("mousedown", (event) => event.target === dialog && dialog.close());
+  // A click beside a form must not discard what was typed.
+  if (kind === "drawer") dialog.addEventListener("mousedown", (event) => event.target === dialog && dialog.close());
   document.body.appendChild(dialog).showModal();
   return dialog;
 }
@@ -144,10 +145,11 @@ export function openDialog(title, kind, ...content) {
  */
 export function form(fields, verb, submit) {
   const problem = h("div", "stack");
-  const send = h("button", { class: verb.startsWith("Delete") ? "danger" : "primary" }, verb);
+  const send = h("button", { class: /^(Delete|Reset)/.test(verb) ? "danger" : "primary" }, verb);
   const onSubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     send.disabled = true;
+    show(problem);
     await submit().catch((error) => show(problem, notice("bad", "That did not work", error.message)));
     send.disabled = false;
   };
@@ -171,6 +173,58 @@ export function openForm(title, fields, verb, submit) {
 }
 
 /**
+ * @typedef {object} Change
+ * @property {Children} [preview] what will happen; without it, the change needs no confirmation
+ * @property {string} verb
+ * @property {() => Promise<unknown>} apply does exactly what the preview says
+ */
+
+/**
+ * A dialog in two steps: a form, and then the confirmation of the change that `plan` makes of it.
+ * @param {string} title
+ * @param {Children} fields
+ * @param {() => Promise<Change>} plan changes nothing
+ * @param {string} firstVerb
+ */
+export function openChange(title, fields, plan, firstVerb = "Preview") {
+  const editor = form(fields, firstVerb, async () => {
+    const { preview, verb, apply } = await plan();
+    const finish = () => apply().then(() => dialog.close());
+    if (!preview) return finish();
+    const confirmation = form(preview, verb, finish);
+    const back = confirmation.appendChild(button("Back", () => confirmation.replaceWith(editor)));
+    // The second half of a double click, or a repeated Enter, must not confirm.
+    confirmation.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
+    editor.replaceWith(confirmation);
+    (confirmation.querySelector("input") ?? back).focus({ preventScroll: true });
+  });
+  const dialog = openDialog(title, "medium", editor);
+  dialog.querySelector("input")?.focus();
+}
+
+/**
+ * A field in which the user confirms by typing a name; `check` throws unless it is there.
+ * @param {string} label
+ * @param {string} name
+ */
+export function typedName(label, name) {
+  const typed = h("input", { autocomplete: "off" });
+  const check = () => {
+    if (typed.value !== name) throw new Error("The name does not match.");
+  };
+  return { element: field(label, typed), check };
+}
+
+/** @param {Children[][]} pairs terms and their values */
+export function definitions(pairs, kind = "") {
+  return h(
+    "dl",
+    kind,
+    pairs.flatMap(([term, value]) => [h("dt", {}, term), h("dd", {}, value)]),
+  );
+}
+
+/**
  * A button that deletes something once the user has typed its name.
  * @param {string} kind
  * @param {string} name
@@ -179,15 +233,10 @@ export function openForm(title, fields, verb, submit) {
  */
 export function deleteButton(kind, name, consequence, remove) {
   return button(`Delete ${kind}`, () => {
-    const typed = h("input", { autocomplete: "off" });
-    openForm(
-      `Delete ${name}?`,
-      [h("p", {}, consequence), field("Type its name to confirm", typed)],
-      "Delete",
-      async () => {
-        if (typed.value !== name) throw new Error("The name does not match.");
-        await remove();
-      },
-    );
+    const typed = typedName("Type its name to confirm", name);
+    openForm(`Delete ${name}?`, [h("p", {}, consequence), typed.element], "Delete", async () => {
+      typed.check();
+      await remove();
+    });
   });
 }

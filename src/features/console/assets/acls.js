@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of ACLs, and the dialogs that add, change and delete one.
+
+import { ApiError, call, checked } from "./api.js";
+import { h } from "./dom.js";
+import { InputError } from "./input.js";
+import { Table, texts } from "./table.js";
+import { badge, button, definitions, field, notice, openChange, openForm, select } from "./widgets.js";
+
+/** @typedef {import("./api.js").Message} Message */
+/** @typedef {import("./page.js").Page} Page */
+
+const SECURITY_DISABLED = 54;
+const RESOURCES = ["Unknown", "Any", "Topic", "Group", "Cluster", "Transactional id", "Delegation token", "User"];
+const OPERATIONS =
+  "Unknown Any All Read Write Create Delete Alter Describe ClusterAction DescribeConfigs AlterConfigs IdempotentWrite CreateTokens DescribeTokens TwoPhaseCommit".split(
+    " ",
+  );
+
+const [DENY, ALLOW] = [2, 3];
+const [LITERAL, PREFIXED] = [3, 4];
+const [TOPIC, CLUSTER] = [2, 4];
+/** @type {Record<number, string>} the operations besides All that mean something for a type of resource */
+const OPERATIONS_ON = {
+  2: "Read Write Create Delete Alter Describe DescribeConfigs AlterConfigs",
+  3: "Read Delete Describe DescribeConfigs AlterConfigs",
+  4: "Describe Create Alter ClusterAction DescribeConfigs AlterConfigs IdempotentWrite",
+  5: "Write Describe TwoPhaseCommit",
+  6: "Describe",
+  7: "CreateTokens DescribeTokens",
+};
+const NEW_ACL = {
+  principal: "",
+  host: "*",
+  permissionType: ALLOW,
+  resourceType: TOPIC,
+  resourceName: "",
+  patternType: LITERAL,
+};
+
+/** @param {Message} acl */
+function sentence({ permissionType, principal, operation, resourceType, resourceName, patternType, host }) {
+  const type = RESOURCES[resourceType].toLowerCase();
+  const named = resourceName === "*" ? `every ${type}` : `${type} "${resourceName}"`;
+  const resource = patternType === PREFIXED ? `every ${type} that starts with "${resourceName}"` : named;
+  return `${permissionType === ALLOW ? "Allow" : "Deny"} ${OPERATIONS[operation]} on ${resource} for ${principal} from ${host === "*" ? "any host" : host}`;
+}
+
+/**
+ * Brokers store an ACL that can never match, so this refuses it.
+ * @param {Message} acl
+ */
+function validate({ principal, resourceType, resourceName, patternType, host }) {
+  if (!/^User:\S/.test(principal) || /,\s*User:/.test(principal) || /^User:[^=]*,[^=]*$/.test(principal))
+    throw new InputError("The principal must be one user, like User:alice, or User:* for all.");
+  const isWildcard = resourceName === "*" && patternType === LITERAL;
+  if (!isWildcard && resourceName.endsWith("*"))
+    throw new InputError('For a prefix, choose the pattern "Prefix" and leave out the *.');
+  if (resourceName === "" || (!isWildcard && resourceType === TOPIC && !/^[\w.-]{1,249}$/.test(resourceName)))
+    throw new InputError(`"${resourceName}" is not the name of one ${RESOURCES[resourceType].toLowerCase()}.`);
+  const address = host.replace(/\/\d+$/, "");
+  const isIpv4 = /^((25[0-5]|(2[0-4]|1\d|[1-9])?\d)\.){4}$/.test(`${address}.`);
+  if (host !== "*" && !isIpv4 && !URL.canParse(`http://[${address}]`))
+    throw new InputError("The host must be an IP address, or * for all. Host names never match.");
+}
+
+/** @param {Message} acl */
+async function deleteAcl({ resourceType, resourceName, patternType, principal, host, operation, permissionType }) {
+  const filter = {
+    resourceTypeFilter: resourceType,
+    resourceNameFilter: resourceName,
+    patternTypeFilter: patternType,
+    principalFilter: principal,
+    hostFilter: host,
+    operation,
+    permissionType,
+  };
+  const { matchingAcls } = checked((await call("DeleteAcls", { filters: [filter] })).filterResults[0]);
+  if (matchingAcls.map(checked).length === 0) throw new ApiError("This ACL does not exist any more.");
+}
+
+/**
+ * @param {Page} page
+ * @param {Message[]} acls
+ */
+function lockoutWarning({ session }, ...acls) {
+  const own = ["User:*", `User:${session.user || "ANONYMOUS"}`];
+  const isRisky = acls.some(({ resourceType, principal }) => resourceType === CLUSTER && own.includes(principal));
+  return (
+    isRisky &&
+    notice("warn", "This affects your own access to the cluster", "Without Alter on the cluster, you cannot undo it.")
+  );
+}
+
+/** @param {Message} acl the first values */
+function aclForm(acl) {
+  const inputs = {
+    principal: h("input", { required: true, placeholder: "User:alice" }),
+    permissionType: select([
+      [ALLOW, "Allow"],
+      [DENY, "Deny"],
+    ]),
+    resourceType: select(Object.keys(OPERATIONS_ON).map((type) => [type, RESOURCES[Number(type)]])),
+    resourceName: h("input", { required: true, placeholder: "A name, or * for all" }),
+    patternType: select([
+      [LITERAL, "Exact name"],
+      [PREFIXED, "Prefix"],
+    ]),
+    operation: select([]),
+    host: h("input", { required: true }),
+  };
+  for (const [name, input] of Object.entries(inputs)) input.value = acl[name];
+  const { resourceType, resourceName, patternType, operation } = inputs;
+  const update = () => {
+    const type = Number(resourceType.value);
+    const chosen = OPERATIONS[operation.value || acl.operation];
+    const names = [...OPERATIONS_ON[type].split(" "), "All"];
+    operation.replaceChildren(
+      ...names.map((name) => h("option", { value: OPERATIONS.indexOf(name), selected: name === chosen }, name)),
+    );
+    if (type === CLUSTER) [resourceName.value, patternType.value] = ["kafka-cluster", String(LITERAL)];
+    else if (resourceName.disabled) resourceName.value = "";
+    resourceName.disabled = patternType.disabled = type === CLUSTER;
+  };
+  resourceType.addEventListener("change", update);
+  update();
+  const fields = [
+    h("div", "pair", field("Principal", inputs.principal), field("Permission", inputs.permissionType)),
+    h("div", "pair", field("Resource type", resourceType), field("Operation", operation)),
+    h("div", "pair", field("Resource name", resourceName), field("Pattern", patternType)),
+    field("Host", inputs.host),
+  ];
+  /** @returns {Message} */
+  const read = () =>
+    Object.fromEntries(
+      Object.entries(inputs).map(([name, input]) => [
+        name,
+        input instanceof HTMLSelectElement ? Number(input.value) : input.value.trim(),
+      ]),
+    );
+  return { fields, read };
+}
+
+/**
+ * The new ACL is added before the old one is deleted, so there is no moment without either.
+ * @param {Page} page
+ * @param {Message | undefined} old
+ * @param {() => void} done
+ */
+function editAcl(page, old, done) {
+  const { fields, read } = aclForm(old ?? NEW_ACL);
+  openChange(old ? "Edit ACL" : "New ACL", fields, async () => {
+    const acl = read();
+    if (!acl.principal.includes(":")) acl.principal = `User:${acl.principal}`;
+    validate(acl);
+    if (old && sentence(old) === sentence(acl)) throw new InputError("Nothing has changed.");
+    const apply = async () => {
+      const { patternType: resourcePatternType, ...rest } = acl;
+      checked((await call("CreateAcls", { creations: [{ ...rest, resourcePatternType }] })).results[0]);
+      try {
+        if (old) await deleteAcl(old);
+      } catch (error) {
+        throw new ApiError(
+          `The new ACL is added, but the old one was not deleted. ${/** @type {Error} */ (error).message}`,
+        );
+      } finally {
+        done();
+      }
+    };
+    const changes = definitions([["Add", sentence(acl)], ...(old ? [["Delete", sentence(old)]] : [])]);
+    return { verb: "Save", preview: [changes, lockoutWarning(page, acl, old ?? acl)], apply };
+  });
+}
+
+/**
+ * @param {Page} page
+ * @param {Message} acl
+ * @param {() => void} done
+ */
+function aclButtons(page, acl, done) {
+  const actions = {
+    Edit: () => editAcl(page, acl, done),
+    Delete: () =>
+      openForm("Delete this ACL?", [h("p", {}, sentence(acl)), lockoutWarning(page, acl)], "Delete", () =>
+        deleteAcl(acl).finally(done),
+      ),
+  };
+  // The label also keeps a refresh from reusing the button of another ACL.
+  return h(
+    "div",
+    "row-actions",
+    Object.entries(actions).map(([verb, click]) =>
+      h("button", { type: "button", "aria-label": `${verb}: ${sentence(acl)}`, click }, verb),
+    ),
+  );
+}
+
+/** @param {Page} page */
+export function aclsPage(page) {
+  /** @type {import("./table.js").Column<Message>[]} */
+  const columns = [
+    texts("Principal", ({ principal }) => principal, "name strong"),
+    texts(
+      "Operation",
+      ({ operation }) => OPERATIONS[operation],
+      "",
+      ({ operation, permissionType }) =>
+        permissionType === ALLOW
+          ? badge("good", `Allow ${OPERATIONS[operation]}`)
+          : badge("bad", `Deny ${OPERATIONS[operation]}`),
+    ),
+    texts(
+      "Resource",
+      ({ resourceType, resourceName }) => `${RESOURCES[resourceType]} ${resourceName}`,
+      "name",
+      ({ resourceType, resourceName, patternType, host }) => [
+        h("span", "muted", `${RESOURCES[resourceType]} `),
+        h("span", "mono", resourceName),
+        patternType === PREFIXED && badge("plain", "Prefix"),
+        host !== "*" && h("div", "muted narrow", `from ${host}`),
+      ],
+    ),
+    texts("Host", ({ host }) => host, "mono name wide"),
+  ];
+  if (page.session.mayWrite) columns.push({ title: "", cell: (acl) => aclButtons(page, acl, refresh) });
+  const table = new Table(columns, {
+    empty: "",
+    filter: ["Filter by principal or resource", ({ principal, resourceName }) => `${principal} ${resourceName}`],
+  });
+  const add = button("New ACL", () => editAcl(page, undefined, refresh), "primary");
+  page.render("ACLs", { actions: page.session.mayWrite && add }, table.element);
+  const refresh = page.poll(async () => {
+    const any = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 };
+    const response = await call("DescribeAcls", {
+      ...any,
+      resourceNameFilter: null,
+      principalFilter: null,
+      hostFilter: null,
+    });
+    const isOpen = response.errorCode === SECURITY_DISABLED;
+    add.hidden = isOpen;
+    table.options.empty = isOpen
+      ? "This cluster has no authorizer, so every client may do everything. Set authorizer.class.name to use ACLs."
+      : "There are no ACLs.";
+    /** @type {Message[]} */
+    const resources = isOpen ? [] : checked(response).resources;
+    table.update(
+      resources.flatMap(({ acls, ...resource }) => acls.map((/** @type {Message} */ acl) => ({ ...resource, ...acl }))),
+    );
+  }, 30_000);
+}
