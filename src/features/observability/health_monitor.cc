@@ -17,11 +17,13 @@ namespace ottla::admin {
 namespace {
 
 constexpr Duration kViewTimeout = std::chrono::seconds(2);
+constexpr std::string_view kCorruptionCounters[] = {
+    "ottla_storage_damaged_batches_total", "ottla_storage_damaged_indexes_total",
+    "ottla_storage_damaged_states_total", "ottla_storage_unreadable_files_total"};
 
 void add_storage_faults(const Metrics& shard, health::NodeState& node) {
     for (const auto& counter : shard.counters()) {
-        if (counter.name.starts_with("ottla_storage_damaged_") ||
-            counter.name == "ottla_storage_unreadable_files_total")
+        if (std::ranges::count(kCorruptionCounters, counter.name) > 0)
             node.corrupt_files += static_cast<int64_t>(counter.value.value());
     }
     for (const auto& gauge : shard.gauges()) {
