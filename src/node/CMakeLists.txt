@@ -9,4 +9,5 @@ ottla_module(node_startup SERVER UNOPTIMIZED
         incarnation_files.cc initial_topics.cc listener_checks.cc log_directories.cc lost_replicas.cc node_isolation.cc
         node_leaving.cc node_probe.cc node_recovery.cc node_report.cc other_controllers.cc patience.cc protection.cc
         registrations.cc tiered_topics.cc
+        overridden_settings.cc
     UNIT features.cc)

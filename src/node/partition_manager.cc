@@ -11,6 +11,7 @@
 #include "base/uuid.h"
 #include "config/topic_config.h"
 #include "metadata/directory_ids.h"
+#include "node/overridden_settings.h"
 #include "node/tiered_topics.h"
 #include "replication/partition_metadata.h"
 #include "storage/log/offset_checkpoint.h"
@@ -142,6 +143,10 @@ void PartitionManager::take_settings(const metadata::MetadataImage& image) {
         log_.write(LogLevel::warning,
                    fmt::format("these dynamic configs have no effect in this version: {}",
                                fmt::join(next->without_effect(), ", ")));
+    }
+    const auto logged = std::exchange(overridden_, overridden_settings(*next, image));
+    for (const std::string& sentence : overridden_) {
+        if (!logged.contains(sentence)) log_.write(LogLevel::warning, sentence);
     }
     effective_ = std::move(next);
 }

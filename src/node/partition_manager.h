@@ -131,6 +131,7 @@ private:
     /// What the shards show; null until `load` has ended.
     metadata::ImagePtr image_;
     metadata::EffectiveSettingsPtr effective_;
+    std::set<std::string> overridden_;  ///< what was logged about stored settings
     replication::ActiveBrokersPtr active_;
     broker::Shard& control_;
     Logger& log_;
