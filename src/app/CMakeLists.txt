@@ -8,6 +8,7 @@ ottla_module(app PROTOCOL COLD
     UNIT cli/consume_command.cc cli/consume_loop.cc cli/consume_share.cc cli/line_reader.cc cli/placement.cc
         cli/produce_command.cc cli/produce_loop.cc cli/record_text.cc common/output.cc common/spelling.cc
         common/standard_streams.cc common/text_file.cc daemon/log_floods.cc kafka_tools/kafka_console.cc
+        common/json_view.cc kafka_tools/java_formats.cc
         kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc)
 # The users of yaml-cpp and spdlog.
 ottla_module(app_libraries EXCEPTIONS UNOPTIMIZED
@@ -35,6 +36,8 @@ ottla_module(app_commands PROTOCOL UNOPTIMIZED
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_features.cc kafka_tools/kafka_metadata_quorum.cc
         kafka_tools/kafka_partition_tools.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_reassign_partitions.cc
         kafka_tools/kafka_storage.cc kafka_tools/kafka_tools.cc kafka_tools/kafka_topics.cc
+        cli/acl_changes.cc cli/property_rules.cc cli/quota_words.cc cli/repeated_notices.cc cli/retention_change.cc
+        common/java_exception.cc kafka_tools/kafka_client_metrics.cc kafka_tools/offset_file.cc
         kafka_tools/kafka_user_configs.cc kafka_tools/offset_csv.cc kafka_tools/partition_file.cc)
 ottla_module(app_container UNOPTIMIZED
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc

@@ -88,13 +88,6 @@ int print_version() {
     return 0;
 }
 
-int run_as(const KafkaTool& tool, std::vector<std::string> words) {
-    if (std::ranges::find(words, "--version") != words.end()) return print_version();
-    const bool asked = words.empty() || std::ranges::any_of(words, asks_for_help);
-    if (!asked) return tool.run(Arguments(std::move(words)));
-    print(fmt::format("{}\n", tool.usage));
-    return words.empty() ? 2 : 0;
-}
 
 int run_verb(const Verb& verb, std::vector<std::string> words) {
     const std::string first = words.empty() ? "" : words.front();
@@ -155,6 +148,8 @@ int main(int argc, char** argv) {
     ottla::app::hold_standard_streams();
     std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
     const ottla::app::KafkaTool* tool = argc > 0 ? ottla::app::find_kafka_tool(argv[0]) : nullptr;
+    // A node that runs out of memory aborts, which leaves a trace of where.
+    if (words.empty() || words.front() != "start") ottla::app::exit_when_out_of_memory();
     if (tool != nullptr) return ottla::app::run_as(*tool, std::move(words));
     const std::string unknown = argc > 0 ? ottla::app::unknown_kafka_tool(argv[0]) : "";
     if (!unknown.empty()) {

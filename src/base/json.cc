@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json/basic_parser_impl.hpp>
 #include <boost/json/parse.hpp>
 
+#include "base/json_scan.h"
 #include "base/numbers.h"
 
 namespace ottla {
@@ -71,10 +73,10 @@ uint16_t surrogate_at(std::string_view text) {
 
 /// Kafka's parser takes two things in strings that Boost.JSON does not: control characters, and half of a
 /// surrogate pair, as in a name that was cut inside an emoji. This escapes the first and replaces the second.
-std::string with_strict_strings(std::string_view text) {
+/// It converts the front of `text`, until the result has about `max_size` bytes.
+std::string take_strict(std::string_view& text, bool& is_in_string, size_t max_size) {
     std::string strict;
-    bool is_in_string = false;
-    while (!text.empty()) {
+    while (!text.empty() && strict.size() < max_size) {
         const char next = text.front();
         const uint16_t surrogate = surrogate_at(text);
         size_t taken = next == '\\' ? std::min<size_t>(2, text.size()) : 1;
@@ -95,15 +97,77 @@ std::string with_strict_strings(std::string_view text) {
     return strict;
 }
 
-}  // namespace
-
-Result<Json> Json::parse(std::string_view text) {
+boost::json::parse_options json_parse_options() {
     boost::json::parse_options options;
     options.max_depth = 128;
     options.allow_invalid_utf8 = true;  // As Java, which replaces such bytes.
+    return options;
+}
+
+// NOLINTBEGIN(readability-identifier-naming): Boost.JSON prescribes the names.
+struct JsonScanHandler {
+    static constexpr size_t max_array_size = SIZE_MAX;
+    static constexpr size_t max_object_size = SIZE_MAX;
+    static constexpr size_t max_string_size = SIZE_MAX;
+    static constexpr size_t max_key_size = SIZE_MAX;
+    static constexpr auto kSkip = [](const auto&...) { return true; };
+    static constexpr auto on_document_begin = kSkip, on_document_end = kSkip,
+                          on_array_begin = kSkip, on_array_end = kSkip, on_object_begin = kSkip,
+                          on_object_end = kSkip, on_bool = kSkip, on_null = kSkip;
+
+    using Text = boost::json::string_view;
+    using Code = boost::system::error_code;
+    static bool on_key_part(Text, size_t, Code&) { return true; }
+    static bool on_key(Text, size_t, Code&) { return true; }
+    static bool on_number_part(Text, Code&) { return true; }
+    static bool on_int64(int64_t, Text, Code&) { return true; }
+    static bool on_uint64(uint64_t, Text, Code&) { return true; }
+    static bool on_double(double, Text, Code&) { return true; }
+    static bool on_comment_part(Text, Code&) { return true; }
+    static bool on_comment(Text, Code&) { return true; }
+    bool on_string(Text text, size_t size, Code& code) const {
+        return on_string_part(text, size, code);
+    }
+    bool on_string_part(Text text, size_t, Code&) const {
+        if (strings != nullptr) strings->append(text.data(), text.size());
+        return true;
+    }
+
+    std::string* strings = nullptr;
+};
+// NOLINTEND(readability-identifier-naming)
+
+}  // namespace
+
+std::optional<JsonSyntaxError> scan_json(std::string_view text, std::string* strings) {
+    constexpr size_t kBlockSize = 65536;
+    boost::json::basic_parser<JsonScanHandler> parser(json_parse_options(),
+                                                      JsonScanHandler{strings});
+    JsonSyntaxError position;
+    for (bool is_in_string = false;;) {
+        const std::string block = take_strict(text, is_in_string, kBlockSize);
+        boost::system::error_code error;
+        const size_t taken =
+            parser.done() ? std::min(block.find_first_not_of(" \t\r\n"), block.size())
+                          : parser.write_some(!text.empty(), block.data(), block.size(), error);
+        const bool is_valid = !error && taken == block.size();
+        if (is_valid && text.empty()) return std::nullopt;
+        for (const char c : std::string_view(block).substr(0, taken)) {
+            position.line += c == '\n' ? 1 : 0;
+            position.column = c == '\n' ? 1 : position.column + 1;
+        }
+        if (is_valid) continue;
+        position.reason = error ? error.message() : "text after the end";
+        return position;
+    }
+}
+
+Result<Json> Json::parse(std::string_view text) {
+    std::string_view rest = text;
+    bool is_in_string = false;
     boost::system::error_code error;
-    const boost::json::value value =
-        boost::json::parse(with_strict_strings(text), error, {}, options);
+    const boost::json::value value = boost::json::parse(take_strict(rest, is_in_string, SIZE_MAX),
+                                                        error, {}, json_parse_options());
     if (error) return fail(ErrorCode::malformed, "invalid JSON: " + error.message());
     JsonBuilder builder;
     Json json = builder.build(value);

@@ -138,7 +138,7 @@ std::string escape_property(std::string_view text) {
     return escaped;
 }
 
-Result<KeyValues> parse_properties(std::string_view bytes) {
+Result<KeyValues> parse_properties(std::string_view bytes, std::vector<size_t>* entry_lines) {
     TRY(const std::string decoded, decode_text_file(bytes));
     KeyValues values;
     std::map<std::string, size_t> positions;
@@ -157,6 +157,9 @@ Result<KeyValues> parse_properties(std::string_view bytes) {
         const auto [at, is_new] = positions.try_emplace(*key, values.size());
         if (is_new) values.emplace_back(*std::move(key), "");
         values[at->second].second = *std::move(value);
+        if (entry_lines == nullptr) continue;
+        entry_lines->resize(values.size());
+        (*entry_lines)[at->second] = first_line;
     }
     return values;
 }

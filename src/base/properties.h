@@ -18,7 +18,9 @@ namespace ottla {
 using KeyValues = std::vector<std::pair<std::string, std::string>>;
 
 /// Each key once, with its last value, in the order of first appearance. Values are not trimmed.
-Result<KeyValues> parse_properties(std::string_view bytes);
+/// Unless it is null, `entry_lines` gets the line of each value.
+Result<KeyValues> parse_properties(std::string_view bytes,
+                                   std::vector<size_t>* entry_lines = nullptr);
 
 /// The value of the last entry with that key; null if there is none.
 const std::string* find_property(const KeyValues& values, std::string_view key);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <set>
 
 #include "client/offsets.h"
@@ -51,6 +52,28 @@ private:
     std::multimap<Offset, ProducerId> later_;
     std::set<ProducerId> open_;
 };
+
+/// Sets the outcome of the records that the response covers, and removes them from `open`, which is
+/// in offset order. Returns whether there were any.
+bool settle_records(const protocol::FetchResponse::PartitionData& data,
+                    std::deque<ConsumedRecord*>& open) {
+    if (!data.records) return false;
+    const size_t before = open.size();
+    const Buffer bytes = data.records->flatten();
+    BatchCursor batches(bytes.span(), BatchCursor::Crc::check);
+    AbortFilter filter(data);
+    while (batches.next() == BatchStep::batch) {
+        const bool is_aborted = filter.is_aborted(batches.batch());
+        for (; !open.empty() && open.front()->offset < batches.batch().offset_end();
+             open.pop_front()) {
+            if (open.front()->offset < batches.batch().base_offset())
+                continue;  // Compacted meanwhile.
+            open.front()->transaction =
+                is_aborted ? TransactionOutcome::aborted : TransactionOutcome::committed;
+        }
+    }
+    return open.size() < before;
+}
 
 }  // namespace
 
@@ -226,7 +249,7 @@ Task<Result<std::vector<ConsumedRecord>>> Consumer::poll_leader(BrokerId leader,
     CO_TRY(Connection * connection, co_await client_.broker(leader, deadline));
     auto request = request_for(partitions, topic, wait);
     const int16_t at_most = topic.id.is_zero() ? kFirstFetchWithTopicId - 1 : 32767;
-    CO_TRY(auto answer, co_await connection->call(std::move(request), deadline, at_most));
+    CO_TRY(auto answer, co_await connection->call(request, deadline, at_most));
     if (answer.error_code != 0) {
         const auto code = static_cast<ErrorCode>(answer.error_code);
         co_return fail(code, fmt::format("cannot fetch from topic {}: {}", topic_, name_of(code)));
@@ -238,7 +261,37 @@ Task<Result<std::vector<ConsumedRecord>>> Consumer::poll_leader(BrokerId leader,
             if (!taken) note(taken.error());
         }
     }
+    if (marks_transactions_)
+        co_await resolve_transactions(leader, std::move(request), at_most, records);
     co_return records;
+}
+
+Task<> Consumer::resolve_transactions(BrokerId leader,
+                                      protocol::FetchRequest request,
+                                      int16_t max_version,
+                                      std::span<ConsumedRecord> records) {
+    std::map<int32_t, std::deque<ConsumedRecord*>> open;
+    for (ConsumedRecord& record : records) {
+        if (record.transaction == TransactionOutcome::open)
+            open[record.partition].push_back(&record);
+    }
+    request.isolation_level = static_cast<int8_t>(Isolation::read_committed);
+    request.max_wait_ms = 0;
+    auto& partitions = request.topics.front().partitions;
+    for (bool has_progress = !open.empty(); std::exchange(has_progress, false);) {
+        std::erase_if(partitions, [&open](const auto& one) { return open[one.partition].empty(); });
+        if (partitions.empty()) co_return;
+        for (auto& one : partitions) one.fetch_offset = open[one.partition].front()->offset.value();
+        const Instant deadline = client_.runtime().now() + kAnswerSlack;
+        const auto connection = co_await client_.broker(leader, deadline);
+        if (!connection) co_return;
+        const auto response = co_await (*connection)->call(request, deadline, max_version);
+        if (!response) co_return;
+        for (const auto& topic : response->responses) {
+            for (const auto& data : topic.partitions)
+                has_progress |= settle_records(data, open[data.partition_index]);
+        }
+    }
 }
 
 Status Consumer::take(const protocol::FetchResponse::PartitionData& data,
@@ -276,7 +329,13 @@ Status Consumer::take_batch(int32_t partition,
                             const BatchView& batch,
                             std::vector<ConsumedRecord>& out) {
     Offset& position = positions_[partition];
+    const size_t first = out.size();
     TRY_STATUS(append_records(batch, partition, position, codecs_, out));
+    if (marks_transactions_ && batch.is_transactional() &&
+        isolation_ == Isolation::read_uncommitted) {
+        for (ConsumedRecord& record : std::span(out).subspan(first))
+            record.transaction = TransactionOutcome::open;
+    }
     position = std::max(position, batch.offset_end());
     return {};
 }

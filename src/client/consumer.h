@@ -10,6 +10,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,6 +31,8 @@ struct ConsumedRecord {
     std::vector<Header> headers{};
     TimestampType timestamp_type = TimestampType::create_time;
     int16_t delivery_count = 0;  ///< in a share group
+    /// Only after Consumer::mark_transactions.
+    TransactionOutcome transaction = TransactionOutcome::committed;
 };
 
 /// Appends the records of a fetched batch that are at or above `from`. A control batch has none.
@@ -55,6 +58,9 @@ public:
 
     /// With read_committed it skips aborted records, and stops before the oldest open transaction.
     void set_isolation(Isolation isolation) { isolation_ = isolation; }
+    /// With read_uncommitted, it finds the outcome of each record. Only a read_committed fetch tells
+    /// that, so the batches of transactions are fetched twice.
+    void mark_transactions() { marks_transactions_ = true; }
     /// Reads all partitions, also those that the topic gets later. Finds where each begins (ListOffsets).
     Task<Status> start(StartAt where, Instant deadline);
     /// Reads these partitions only, from these offsets.
@@ -82,6 +88,11 @@ private:
     Task<Result<std::vector<ConsumedRecord>>> poll_leader(BrokerId leader,
                                                           std::vector<int32_t> partitions,
                                                           Duration wait);
+    /// Repeats `request` with read_committed for the open ones among `records`. A failure leaves them open.
+    Task<> resolve_transactions(BrokerId leader,
+                                protocol::FetchRequest request,
+                                int16_t max_version,
+                                std::span<ConsumedRecord> records);
     protocol::FetchRequest request_for(const std::vector<int32_t>& partitions,
                                        const Topic& topic,
                                        Duration wait) const;
@@ -93,6 +104,7 @@ private:
     std::string topic_;
     int32_t partition_bytes_;
     Isolation isolation_ = Isolation::read_uncommitted;
+    bool marks_transactions_ = false;
     Codecs codecs_;
     Uuid topic_id_;
     bool reads_all_ = true;

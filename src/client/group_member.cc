@@ -13,7 +13,6 @@ namespace ottla::client {
 
 namespace {
 
-constexpr Duration kSession = std::chrono::seconds(45);
 constexpr Duration kBetweenHeartbeats = std::chrono::seconds(3);
 /// How long the others may take to finish their work; Java's default too.
 constexpr Duration kRebalance = std::chrono::minutes(5);
@@ -56,6 +55,7 @@ Task<Result<bool>> GroupMember::heartbeat() {
     CO_TRY(const Coordinator coordinator,
            co_await client_.coordinator(Coordinated::group, group_, deadline));
     protocol::HeartbeatRequest request;
+    request.group_instance_id = options_.instance_id;
     request.group_id = group_;
     request.generation_id = generation_;
     request.member_id = id_;
@@ -63,7 +63,8 @@ Task<Result<bool>> GroupMember::heartbeat() {
     const auto code = static_cast<ErrorCode>(answer.error_code);
     const AfterError next = after_error(code);
     if (next == AfterError::go_on) {
-        next_heartbeat_ = client_.runtime().now() + kBetweenHeartbeats;
+        next_heartbeat_ =
+            client_.runtime().now() + std::min(kBetweenHeartbeats, options_.session_timeout / 3);
         const bool is_old = co_await is_assignment_old();
         co_return !is_old;
     }
@@ -96,7 +97,8 @@ Task<Status> GroupMember::join() {
         co_await client_.runtime().sleep_for(kBetweenJoins);
     }
     is_member_ = true;
-    next_heartbeat_ = client_.runtime().now() + kBetweenHeartbeats;
+    next_heartbeat_ =
+        client_.runtime().now() + std::min(kBetweenHeartbeats, options_.session_timeout / 3);
     co_return Status{};
 }
 
@@ -105,8 +107,9 @@ Task<Result<protocol::JoinGroupResponse>> GroupMember::ask_to_join() {
     CO_TRY(const Coordinator coordinator,
            co_await client_.coordinator(Coordinated::group, group_, now + kAnswerLimit));
     protocol::JoinGroupRequest request;
+    request.group_instance_id = options_.instance_id;
     request.group_id = group_;
-    request.session_timeout_ms = in_ms(kSession);
+    request.session_timeout_ms = in_ms(options_.session_timeout);
     request.rebalance_timeout_ms = in_ms(kRebalance);
     request.member_id = id_;
     request.protocol_type = kConsumerProtocol;
@@ -117,6 +120,7 @@ Task<Result<protocol::JoinGroupResponse>> GroupMember::ask_to_join() {
 
 Task<Result<ErrorCode>> GroupMember::synchronise(protocol::JoinGroupResponse joined) {
     protocol::SyncGroupRequest request;
+    request.group_instance_id = options_.instance_id;
     request.group_id = group_;
     request.generation_id = generation_;
     request.member_id = id_;
@@ -206,7 +210,7 @@ Task<Result<bool>> GroupMember::commit(GroupOffsets offsets) {
 }
 
 Task<> GroupMember::leave() {
-    if (id_.empty()) co_return;
+    if (id_.empty() || options_.instance_id) co_return;
     const Instant deadline = client_.runtime().now() + kLeaveLimit;
     const auto coordinator = co_await client_.coordinator(Coordinated::group, group_, deadline);
     if (!coordinator) co_return;  // The session ends by itself.

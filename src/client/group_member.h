@@ -17,10 +17,22 @@
 
 namespace ottla::client {
 
+struct MemberOptions {
+    /// Makes it a static member, which keeps its partitions for a session after it stops (KIP-345).
+    std::optional<std::string> instance_id;
+    Duration session_timeout = std::chrono::seconds(45);
+};
+
 class GroupMember {
 public:
-    GroupMember(Client& client, std::string group, std::vector<std::string> topics)
-        : client_(client), group_(std::move(group)), topics_(std::move(topics)) {}
+    GroupMember(Client& client,
+                std::string group,
+                std::vector<std::string> topics,
+                MemberOptions options = {})
+        : client_(client),
+          group_(std::move(group)),
+          topics_(std::move(topics)),
+          options_(std::move(options)) {}
 
     /// To be called at least once in a few seconds. True: the partitions are new, and may be others. Joining
     /// waits for the other members, which may take as long as they need to finish their work.
@@ -51,6 +63,7 @@ private:
     Client& client_;
     std::string group_;
     std::vector<std::string> topics_;
+    MemberOptions options_;
     std::string id_;
     int32_t generation_ = -1;
     bool is_member_ = false;

@@ -106,11 +106,15 @@ Result<Buffer> Producer::build_batch(const std::vector<RecordToSend>& records, i
         builder.append(record.timestamp.value_or(now), bytes_of(record.key), bytes_of(record.value),
                        headers);
     }
-    return builder.finish();
+    TRY(Buffer batch, builder.finish());
+    if (batch.size() <= options_.max_batch_bytes) return batch;
+    return fail(ErrorCode::message_too_large,
+                fmt::format("MESSAGE_TOO_LARGE: {} bytes exceed max.request.size, which is {}",
+                            batch.size(), options_.max_batch_bytes));
 }
 
 Task<Status> Producer::ensure_id(Instant deadline) {
-    if (options_.acks != -1) co_return Status();
+    if (options_.acks != -1 || !options_.is_idempotent) co_return Status();
     CO_TRY_STATUS(co_await asking_for_id_.take(1));
     Status result;
     if (id_ == kNoProducer) {
@@ -120,7 +124,7 @@ Task<Status> Producer::ensure_id(Instant deadline) {
         } else {
             protocol::InitProducerIdRequest request;
             request.transactional_id = options_.transactional_id;
-            request.transaction_timeout_ms = 60'000;
+            request.transaction_timeout_ms = options_.transaction_timeout_ms;
             auto answer = co_await (*connection)->call(std::move(request), deadline);
             if (!answer) {
                 result = std::unexpected(answer.error());
@@ -158,6 +162,7 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
     const Instant began = runtime.now();
     Buffer batch;
     ProducerId batch_id = kNoProducer;
+    int64_t sends = 0;
     for (bool is_first_attempt = true;; is_first_attempt = false) {
         Result<Offset> result = fail(ErrorCode::none);
         // A broker that is paused or cut off says nothing at all: the next attempt asks another one.
@@ -175,6 +180,7 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
                 batch_id = id_;
                 CO_TRY(batch, build_batch(records, own.next_sequence));
             }
+            ++sends;
             result = co_await try_once(topic, partition, batch, until);
         }
         if (result) {
@@ -184,7 +190,8 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
             co_return result;
         }
         if (is_first_attempt && is_record_error(result.error().code)) co_return result;
-        const bool late = runtime.now() + options_.retry_backoff >= deadline;
+        const bool late =
+            sends > options_.max_retries || runtime.now() + options_.retry_backoff >= deadline;
         if (!is_retriable(result.error().code) || late) {
             start_over();
             co_return result;

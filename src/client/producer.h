@@ -47,6 +47,12 @@ struct ProducerOptions {
     int16_t acks = -1;
     /// If set, batches belong to a transaction, which `commit` ends.
     std::optional<std::string> transactional_id{};
+    int32_t transaction_timeout_ms = 60'000;
+    bool is_idempotent = true;
+    /// Of one batch, within its deadline.
+    int64_t max_retries = INT64_MAX;
+    /// A batch that is larger, after compression, fails with message_too_large without being sent.
+    size_t max_batch_bytes = SIZE_MAX;
 };
 
 class Producer {

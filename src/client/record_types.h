@@ -14,6 +14,9 @@ struct Header {
     bool operator==(const Header&) const = default;
 };
 
+/// A record outside any transaction is committed. `open`: the outcome is not known yet.
+enum class TransactionOutcome : uint8_t { committed, open, aborted };
+
 /// The numbers are those of Fetch and ListOffsets.
 enum class Isolation : int8_t { read_uncommitted = 0, read_committed = 1 };
 

@@ -14,13 +14,16 @@ TEST(DateTime, IsUtcUnlessItNamesAZone) {
     EXPECT_EQ(parse_date_time("2025-12-17T20:33:20.25+01:00"), WallTime{kNoon + 250});
     EXPECT_EQ(parse_date_time("2025-12-17T14:03:20-0530"), WallTime{kNoon});
     EXPECT_EQ(parse_date_time("2025-12-17T20:33:20+01"), WallTime{kNoon});
+    EXPECT_EQ(parse_date_time("2025-12-17 20:33:20.123 +01:00"), WallTime{kNoon + 123});
+    EXPECT_EQ(parse_date_time("2025-12-17 19:33:20 UTC"), WallTime{kNoon});
+    EXPECT_EQ(parse_time_bound("", "2025-12-17 14:03:20 -05:30", WallTime{0}), kNoon);
     EXPECT_EQ(parse_date_time("1970-01-01T00:00"), WallTime{0});
     EXPECT_EQ(parse_date_time("2024-02-29T00:00:00.123456789"), WallTime{1'709'164'800'123});
 }
 
 TEST(DateTime, RefusesWhatIsNoTime) {
     for (const char* bad :
-         {"", "2025", "2025-12-17", "2025-13-17T00:00", "2025-02-29T00:00", "2025-12-17 00:00",
+         {"", "2025", "2025-12-17", "2025-13-17T00:00", "2025-02-29T00:00", "2025-12-17 00:00 CET",
           "2025-12-17T24:00", "2025-12-17T00:00:60", "2025-12-17T00:00:00.", "2025-12-17T00:00x",
           "2025-12-17T00:00+", "2025-12-17T00:00+1", "2025-12-17T-1:00", "12345-12-17T00:00",
           "2025-12-17T00:00:00.1234567890", "+025-12-17T00:00"}) {

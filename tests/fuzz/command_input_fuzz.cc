@@ -3,12 +3,34 @@
 #include "app/cli/apply_file.h"
 #include "app/cli/date_time.h"
 #include "app/cli/record_text.h"
+#include "app/common/json_view.h"
+#include "app/kafka_tools/java_formats.h"
+#include "app/kafka_tools/offset_csv.h"
 #include "app/kafka_tools/partition_file.h"
+#include "base/json.h"
 #include "ottla/buffer.h"
 #include "ottla/check.h"
 #include "tests/fuzz/fuzzers.h"
 
 namespace ottla {
+
+namespace {
+
+void check_same_json(const Json& tree, const app::JsonView& view) {
+    if (view.is_string()) CHECK(view.text() == tree.value(), "a string is the same");
+    auto item = view.first_item();
+    for (size_t i = 0; i < tree.items().size(); ++i, item = item->next_item()) {
+        if (view.is_object()) {
+            CHECK(item && item->text() == tree.keys()[i], "a key is the same");
+            item = item->next_item();
+        }
+        CHECK(item.has_value(), "no item is missing");
+        check_same_json(tree.items()[i], *item);
+    }
+    CHECK(!item, "no item is added");
+}
+
+}  // namespace
 
 void fuzz_command_input(std::span<const std::byte> input) {
     const std::optional<std::string> text(as_text(input));
@@ -25,6 +47,25 @@ void fuzz_command_input(std::span<const std::byte> input) {
     (void)app::parse_record_json(*text);
     (void)app::parse_apply_file(*text);
     (void)app::parse_topics_file(*text);
+    if (const auto tree = Json::parse(*text)) {
+        const auto json = app::JsonView::parse(*text, app::JsonView::Source::file);
+        CHECK(json.has_value(), "both JSON readers accept it");
+        check_same_json(*tree, *json);
+    }
+    (void)app::parse_offset_csv(*text, "g");
+    const app::OffsetsByGroup offsets{{*text, {{{"-t", PartitionIndex{1}}, Offset{2}}}}};
+    const auto rows = app::parse_offset_csv(app::offset_csv(offsets, true), std::nullopt);
+    CHECK(rows && rows->size() == 1 && rows->front().group == *text &&
+              rows->front().partition.topic == "-t",
+          "an export is read back");
+    for (const char* name : {"DoubleDeserializer", "FloatDeserializer", "UUIDDeserializer"})
+        (void)app::find_deserializer(name)(*text);
+    for (const char* name : {"OffsetsMessageFormatter", "GroupMetadataMessageFormatter",
+                             "TransactionLogMessageFormatter"}) {
+        const size_t split = std::min(text->find('|'), text->size());
+        (void)app::find_record_formatter(name)(text->substr(0, split),
+                                               text->substr(std::min(split + 1, text->size())));
+    }
     if (const auto file = app::parse_partition_file(*text)) {
         const std::string written = app::partition_file_text(*file);
         const auto read = app::parse_partition_file(written);

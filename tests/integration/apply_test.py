@@ -56,6 +56,41 @@ class Apply(unittest.TestCase):
         self.assertEqual(self.apply("topics: {orders: {configs: {preallocate: null}}}"), [("alter", "topic")])
         self.assertEqual(list(self.rows("topic", "describe", "orders")[0]["settings"]), ["min.cleanable.dirty.ratio"])
 
+    def test_a_plan_says_what_it_deletes(self):
+        cli(self.broker, "config", "alter", "brokers", "--set", "log.retention.ms=7200000")
+        self.apply(
+            "topics: {d: &d {configs: {retention.ms: 86400000}}, c: {<<: *d, configs: {cleanup.policy: compact}}}"
+        )
+        for topic, configs, warning in (
+            ("d", "retention.ms: 604", "deletes records older than 604 ms"),
+            ("d", "retention.ms: ~", "deletes records older than 2 h"),
+            ("d", "retention.ms: -1", None),
+            ("d", "retention.bytes: 2048", "deletes records beyond 2.0 KiB per partition"),
+            (
+                "d",
+                "cleanup.policy: compact",
+                "deletes all but the newest record of each key, and tombstones older than 1 d",
+            ),
+            ("c", "retention.ms: 1", None),
+            ("c", "cleanup.policy: null", "deletes records older than 2 h"),
+        ):
+            text = f"topics:\n  {topic}:\n    configs:\n      {configs}\n".encode()
+            self.assertEqual([row["warning"] for row in self.rows("apply", "-", "--dry-run", stdin=text)], [warning])
+            table = cli(self.broker, "apply", "-", "--dry-run", stdin=text)
+            self.assertEqual([b"deletes" in table.stdout, b"deletes data" in table.stderr], [bool(warning)] * 2)
+
+    def test_more_acls_than_one_request_takes(self):
+        def acls(count):
+            return "acls:\n" + "".join(
+                f"- {{principal: u, operations: read, resources: 'topic:t{n}'}}\n" for n in range(count)
+            )
+
+        for count in (23_000, 12_000):
+            self.apply(acls(count), "--prune")
+            self.assertEqual(len(self.rows("acl", "list")), count)
+        self.assertEqual(len(self.rows("acl", "remove", "--all")), 12_000)
+        self.assertEqual(self.rows("acl", "list"), [])
+
     def test_a_file_with_an_error_changes_nothing(self):
         self.apply(EXAMPLE)
         before = self.state()
@@ -70,11 +105,31 @@ class Apply(unittest.TestCase):
             "quotas: [{ip: 127.0.0.9, producer_byte_rate: 1}]": "nothing was changed",
             "acls: [{principal: x, operations: [fly], resources: [cluster]}]": "line 3: ",
             "- [": "line ",
+            "\t- name: b\n\t  partitions: 1": "not tabs",
+            "- {name: orders, configs: {retention.ms: 604,800,000}}": "line 3: unknown topic setting 800; inside",
+            "- {name: orders, configs: {cleanup.policy: compact,delete}}": "line 3: unknown topic setting delete",
+            "- {name: orders, configs: {retention.ms:-1}}": "a space after the colon",
+            "- {name: orders, configs: {retention.sm: null}}": "did you mean retention.ms?",
+            "- name: orders\n  configs:\n    retention.ms:": "line 5: retention.ms has no value",
+            "quotas: [{user: billing, consumer_byte_rate: }]": "line 3: consumer_byte_rate has no value",
+            "acls: [{principal: x, operations: read, resources: 'topic:a,topic:b'}]": "line 3: an ACL for",
+            "acls: [{principal: x, operations: [], resources: cluster}]": "line 3: no operation",
+            "acls: [{principal: x, operations: all, resources: []}]": "line 3: resources is empty",
+            "- &x [*x]": "line 3: an alias refers to itself",
+            "---\ntopics: []": "line 4: a second YAML document",
         }.items():
             done = cli(self.broker, "apply", "-", stdin=f"topics:\n- name: a\n{rest}\n".encode(), check=False)
             self.assertEqual(done.returncode, 1, rest)
             self.assertIn(why, done.stderr.decode())
         self.assertEqual(self.state(), before)
+
+
+class WithoutPermission(unittest.TestCase):
+    def test_no_topic_is_created_by_a_user_who_may_not_create_the_acls(self):
+        with Broker(AUTHORIZER, "allow.everyone.if.no.acl.found=true") as broker:
+            cli(broker, "acl", "allow", "ANONYMOUS", "describe,create,describe-configs,alter-configs", "cluster")
+            self.assertIn(b"nothing was changed", cli(broker, "apply", "-", stdin=EXAMPLE.encode(), check=False).stderr)
+            self.assertNotIn(b"orders", cli(broker, "topic", "list").stdout)
 
 
 class WithoutAuthorizer(unittest.TestCase):

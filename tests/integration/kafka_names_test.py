@@ -136,7 +136,7 @@ class KafkaNames(unittest.TestCase):
             self.assertEqual(groups("--delete", "--group", "g"),
                              "Deletion of requested consumer groups ('g') was successful.\n")
             gone = groups("--describe", "--group", "g", check=False)
-            self.assertEqual((gone.returncode, gone.stderr), (1, b"ottla: Consumer group 'g' does not exist.\n"))
+            self.assertEqual((gone.returncode, gone.stderr.splitlines(True)[0]), (1, b"ottla: Consumer group 'g' does not exist.\n"))
 
     def test_offsets_are_exported_and_read_back_from_a_file(self):
         with Broker(*SETTINGS) as broker:

@@ -83,10 +83,10 @@ class Effects(unittest.TestCase):
             "console-consumer --topic t --from-beginning --max-messages 2 --value-deserializer IntegerDeserializer"
         )
         for command, code, why in [
-            ("delete-records --offset-json-file FILE", 1, "partition: t-0\terror: OFFSET_OUT_OF_RANGE"),
+            ("delete-records --offset-json-file FILE", 1, "OffsetOutOfRangeException: line 1: t-0: offset 9"),
             ("reassign-partitions --execute --reassignment-json-file FILE", 1, "Unknown broker id 7"),
             ("leader-election --election-type unclean --topic t --partition 7", 1, "1 replica(s) could not be elected"),
-            ("delete-records --offset-json-file /dev/null", 1, "/dev/null: not valid JSON"),
+            ("delete-records --offset-json-file /dev/null", 1, "/dev/null: line 1: not valid JSON"),
             ("get-offsets --topic nothing", 1, "Could not match"),
             ("log-dirs --describe --broker-list 7", 1, "broker 7"),
             ("producer-perf-test --topic t --num-records 9 --record-size 2000000 --throughput -1", 1, "t-"),

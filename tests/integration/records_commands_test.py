@@ -92,6 +92,15 @@ class Records(unittest.TestCase):
         self.produce(b"5\n")
         self.assertEqual(self.numbers("--to-end", "--isolation-level", "read_committed"), [1, 3])
         self.assertEqual(self.numbers("--to-end"), [1, 2, 3, 4, 5])
+        self.assertIn(
+            b"aborted transactions, first at offset 2", cli(self.broker, "consume", self.topic, "--to-end").stderr
+        )
+        dump = cli(self.broker, "consume", self.topic, "--to-end", "--output", "json").stdout
+        marks = [json.loads(line).get("transaction") for line in dump.splitlines()]
+        self.assertEqual(marks, [None, "aborted", None, "open", None])
+        warnings = cli(self.broker, "produce", "copy", "--input", "json", stdin=dump).stderr
+        self.assertRegex(warnings, rb"(?s)skipped 1 record.*1 record.* may still have been aborted")
+        self.assertEqual(cli(self.broker, "consume", "copy", "--to-end").stdout, b"1\n3\n4\n5\n")
 
     def test_any_bytes_survive_json_and_the_way_back(self):
         self.create()
@@ -135,14 +144,17 @@ class Records(unittest.TestCase):
         lines[6], lines[499], lines[999] = b"k:" + b"x" * 3000, b"no key", b"x" * (101 << 20)
         done = self.produce(b"\n".join([*lines, b"k:1001"]), "--key-separator", ":", "--output", "json", check=False)
         self.assertEqual((done.returncode, json.loads(done.stdout)[0]["records"]), (1, 998))
-        self.assertRegex(done.stderr.decode(), r"line 7: .*\n.*line 500: .*key.*\n.*line 1000: .*\n.*3 of 1001 records")
+        self.assertRegex(
+            done.stderr.decode(), r"line 7: .*\n.*line 500: .*key.*\n.*line 1000: .*\n.*no key.*\n.*3 of 1001 records"
+        )
         self.assertEqual(
             list(map(int, self.kcat("%s ").split())), [n for n in range(1, 1002) if n not in (7, 500, 1000)]
         )
 
     def test_bad_json_lines_are_named(self):
         self.create()
-        bad = b'{\n{"id": 1}\n{"value": 1}\n{"value": "", "partition": 4}\n{"value_base64": "*"}\n\n{"value": "ok"}\n'
+        bad = b'{\n{"id": 1}\n{"value": 1, "timestamp": "1"}\n{"value": "", "partition": 4}\n'
+        bad += b'{"value_base64": "*"}\n\n{"value": "ok"}\n'
         done = self.produce(bad, "--input", "json", check=False)
         self.assertRegex(done.stderr.decode(), "".join(f"ottla: line {n}: .*\n" for n in range(1, 6)) + ".*5 of 6")
         self.assertEqual((done.returncode, self.kcat("%s")), (1, b"ok"))

@@ -5,10 +5,12 @@ tool_session.txt is the transcript of Apache Kafka's own tools. tests/kafka-tool
 kafka_tools_test.py holds Ottla's tools against it without Java.
 """
 
+import base64
 import json
 import os
 import pathlib
 import re
+import struct
 import subprocess
 
 from harness import OTTLA, cli
@@ -122,6 +124,59 @@ def performance(do):
     do("transactions forceTerminateTransaction --transactionalId tx")
 
 
+def formats(do):
+    floats = [0, -0.0, 1, 0.1, -12.5, 0.001, 0.00099, 9999999, 1e7, 1.5e-20, float("inf"), float("nan")]
+    for kind, values in {
+        "Double": [struct.pack(">d", number) for number in floats],
+        "Float": [struct.pack(">f", number) for number in floats],
+        "Short": [b"\xff\xfe"],
+        "Boolean": [b"\0", b"\1"],
+        "Bytes": [b"a \\~\x7f\xfe\n"],
+        "UUID": [b"123E4567-e89b-12d3-a456-426614174000"],
+    }.items():
+        do.create(kind, "1")
+        lines = [{"value_base64": base64.b64encode(value).decode(), "headers": {"h": "ABCD"}} for value in values]
+        cli(do.node, "produce", kind, "--input", "json", stdin="\n".join(map(json.dumps, lines)).encode())
+        package = "org.apache.kafka.common.serialization"
+        words = f"--value-deserializer {package}.{kind}Deserializer --max-messages {len(values)}"
+        if kind == "Short":
+            words += f" --property print.headers=true --property headers.deserializer={package}.IntegerDeserializer"
+        do(f"console-consumer --topic {kind} --partition 0 --offset 0 {words}")
+    formatter = "--partition 0 --formatter org.apache.kafka.tools.consumer.{}MessageFormatter --topic {}"
+    varying = r'\d{13}|(?<=roducerId":)\d+|(?<=topicId":")[\w-]+'
+    words = formatter.format("TransactionLog", "__transaction_state")
+    do(f"console-consumer {words} --offset 0 --max-messages 1", mask=varying)
+    # The session's earlier records differ between the two clients.
+    cli(do.node, "group", "reset-offsets", "brief", "--topic", "Short", "--to-latest", "--execute")
+    cli(do.node, "group", "delete", "brief")
+    dump = cli(do.node, "consume", "__consumer_offsets", "--to-end", "--output", "json").stdout
+    own = [line for line in dump.splitlines() if b"brief" in line]
+    do.create("offsets", "1")
+    cli(do.node, "produce", "offsets", "--input", "json", stdin=b"\n".join(own))
+    for kind in ("Offsets", "GroupMetadata"):
+        do(f"console-consumer {formatter.format(kind, 'offsets')} --offset 0 --max-messages {len(own)}", mask=varying)
+
+
+def scripts(do):
+    def subscriptions(node):
+        return ottla_tool("configs", "--bootstrap-server", node.address, "--describe", "--client-metrics", "m").stdout
+
+    do("topics -create -topic dashes -partitions=2 -config retention.ms=-1")
+    do("topics --create --topic dashes", mask=r"(?s)(?<=exists\.)\n.*")
+    do("get-offsets -topic one -time -1")
+    do("client-metrics --list")
+    do("client-metrics --describe --name m")
+    do("client-metrics --alter --name m --metrics a,b --metrics c --interval 1000 --match client_id=x")
+    do("client-metrics --alter --name m --interval= --match client_id=y")
+    do.until(lambda node: b"client_id=y" in subscriptions(node))
+    do("client-metrics --list")
+    do("client-metrics --describe")
+    do("client-metrics --delete --name m")
+    do.until(lambda node: b"client_id" not in subscriptions(node))
+    do("client-metrics --list")
+    do("client-metrics --alter --generate-name --metrics a", mask=r"[\w-]{22}")
+
+
 def reassignments(do):
     def replicas(node):
         return ask(node, "topic", "describe", "moved")[0]["replica_ids"]
@@ -183,6 +238,6 @@ def transcript(run):
     """`run(name, words, stdin)` returns the exit code and the output of a tool."""
     with Cluster() as cluster:
         session = Session(cluster, run)
-        for part in (records, performance, reassignments, cluster_levels):
+        for part in (records, performance, formats, scripts, reassignments, cluster_levels):
             part(session)
         return session.text

@@ -12,6 +12,7 @@ import harness  # isort: skip (suite adds its folder to the path)
 import tool_session  # isort: skip
 
 CLASSES = {
+    "client-metrics": "ClientMetricsCommand",
     "console-consumer": "consumer.ConsoleConsumer",
     "console-producer": "ConsoleProducer",
     "consumer-perf-test": "ConsumerPerformance",
@@ -24,6 +25,7 @@ CLASSES = {
     "metadata-quorum": "MetadataQuorumCommand",
     "producer-perf-test": "ProducerPerformance",
     "reassign-partitions": "reassign.ReassignPartitionsCommand",
+    "topics": "TopicCommand",
     "transactions": "TransactionsCommand",
 }
 

@@ -2,6 +2,7 @@
 // ottla acl list|allow|deny|remove|check
 #include <fmt/format.h>
 
+#include "app/cli/acl_changes.h"
 #include "app/cli/acl_words.h"
 #include "app/cli/cli.h"
 #include "app/cli/usage.h"
@@ -29,13 +30,20 @@ Rows rows_of(const std::vector<Acl>& rules) {
 class List final : public Command {
 public:
     security::AclFilter filter;
+    std::vector<security::Operation> operations{security::Operation::any};
     bool removes = false;
 
     Task<Status> run(Session session) override {
         client::Acls acls(session.client);
-        auto asking = removes ? acls.remove({filter}, session.deadline())
-                              : acls.list(filter, session.deadline());
-        CO_TRY(const auto rules, co_await std::move(asking));
+        std::vector<Acl> rules;
+        for (const security::Operation operation : operations) {
+            filter.operation = operation;
+            auto request = removes ? delete_matching_acls(session, filter)
+                                   : acls.list(filter, session.deadline());
+            CO_TRY(const auto found, co_await std::move(request));
+            rules.insert(rules.end(), found.begin(), found.end());
+        }
+        if (removes && rules.empty()) notice("no ACL matches, so nothing was removed");
         print(render(rows_of(rules), session.format));
         co_return Status{};
     }
@@ -45,10 +53,7 @@ class Add final : public Command {
 public:
     std::vector<Acl> rules;
 
-    Task<Status> run(Session session) override {
-        client::Acls acls(session.client);
-        co_return co_await acls.create(rules, session.deadline());
-    }
+    Task<Status> run(Session session) override { co_return co_await create_acls(session, rules); }
 };
 
 /// Decides here as a broker would, with its rules and its settings, and says why.
@@ -101,9 +106,13 @@ Result<std::unique_ptr<Command>> read_check(Arguments& arguments) {
     if (!resource) return fail(ErrorCode::invalid_argument, std::string(kAclUsage));
     TRY(check->question, parse_resource(*resource));
     TRY(const auto operations, parse_operations(*operation));
+    if (operations.size() > 1 || check->question.pattern != security::PatternType::literal)
+        return usage_error(
+            "acl check takes one operation and one resource, not a list or a prefix");
     check->question.principal = principal_named(*user);
     check->question.operation = operations.front();
     TRY(check->question.host, arguments.option_or("--host", "127.0.0.1"));
+    TRY_STATUS(check_can_match(check->question));
     return check;
 }
 
@@ -115,17 +124,13 @@ Result<std::unique_ptr<Command>> read_add(Arguments& arguments, security::Effect
     while (auto word = arguments.word()) resources.push_back(*std::move(word));
     if (resources.empty()) return fail(ErrorCode::invalid_argument, std::string(kAclUsage));
     TRY(const auto operations, parse_operations(*words));
-    TRY(const std::string host, arguments.option_or("--host", security::kEverything));
+    Acl shared;
+    shared.principal = principal_named(*user);
+    shared.effect = effect;
+    TRY(shared.host, arguments.option_or("--host", security::kEverything));
     for (const std::string& resource : resources) {
-        TRY(Acl rule, parse_resource(resource));
-        rule.principal = principal_named(*user);
-        rule.host = host;
-        rule.effect = effect;
-        TRY_STATUS(check_can_match(rule));
-        for (const security::Operation operation : operations) {
-            rule.operation = operation;
-            add->rules.push_back(rule);
-        }
+        TRY(const auto rules, make_acls(shared, operations, resource));
+        add->rules.insert(add->rules.end(), rules.begin(), rules.end());
     }
     return add;
 }
@@ -137,8 +142,7 @@ Result<std::unique_ptr<Command>> read_list(Arguments& arguments, bool removes) {
     TRY(const auto operation, arguments.option("--operation"));
     if (user) list->filter.principal = principal_named(*user);
     if (operation) {
-        TRY(const auto operations, parse_operations(*operation));
-        list->filter.operation = operations.front();
+        TRY(list->operations, parse_operations(*operation));
     }
     if (const auto resource = arguments.word()) {
         TRY(const Acl rule, parse_resource(*resource));

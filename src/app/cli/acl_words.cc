@@ -4,10 +4,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "ottla/settings.h"
 
+#include "app/common/output.h"
 #include "base/ip_address.h"
+#include "base/java_text.h"
+#include "base/printable.h"
 
 namespace ottla::app {
 
@@ -84,21 +88,86 @@ Status check_can_match(const security::Acl& rule) {
         !parse_ip_address(rule.host)) {
         return never(rule.host, "--host must be an IP address or a CIDR range, not a host name");
     }
-    if (rule.resource == security::ResourceType::topic && rule.name != security::kEverything &&
-        rule.name.contains('*')) {
-        return never(rule.name, "* is allowed only alone or at the end of a name");
+    if (rule.principal == "User:") return never(rule.principal, "the name is empty");
+    return check_resource_name(rule);
+}
+
+Status check_resource_name(const security::Acl& rule) {
+    constexpr size_t kMaxTopicName = 249;
+    const auto never = [&rule](std::string_view why) {
+        return bad_acl(fmt::format("an ACL for {} would never match: {}", rule.name, why));
+    };
+    if (rule.name.empty()) return bad_acl("the name of a resource is empty");
+    const bool is_literal = rule.pattern == security::PatternType::literal;
+    if (rule.name == security::kEverything && is_literal) return {};
+    if (rule.resource == security::ResourceType::cluster && rule.name != security::kCluster)
+        return never("write the resource as cluster, without a name");
+    if (rule.resource != security::ResourceType::topic) return {};
+    if (rule.name.contains(','))
+        return never("a topic name has no comma; give each resource separately");
+    if (rule.name.contains('*'))
+        return never(
+            "* is allowed only alone or at the end of a name; kafka-acls takes a prefix without "
+            "it, with --resource-pattern-type prefixed");
+    const auto is_allowed = [](unsigned char c) {
+        return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-';
+    };
+    if (rule.name.size() <= kMaxTopicName && std::ranges::all_of(rule.name, is_allowed)) return {};
+    return never("a topic name has up to 249 letters, digits, '.', '_' or '-'");
+}
+
+Status check_single_names(const security::Acl& rule) {
+    const std::string_view user =
+        std::string_view(rule.principal).substr(rule.principal.find(':') + 1);
+    for (const std::string_view name : {user, std::string_view(rule.name)}) {
+        // The subject of a certificate can have commas and stars.
+        const bool is_several = !name.contains('=') && name != security::kEverything &&
+                                name.find_first_of(",;*") != std::string_view::npos;
+        const bool has_second_type = name.contains(",User:") || name.contains(";User:") ||
+                                     name.contains(" User:") || name.contains(" topic:") ||
+                                     name.contains(" group:");
+        if (!is_several && !has_second_type && java_trim(name) == name) continue;
+        return bad_acl(
+            fmt::format("{} is one name, not a list or a pattern; give each name separately, "
+                        "without spaces around it",
+                        ottla::quoted(name)));
     }
     return {};
 }
 
+Result<std::vector<security::Acl>> make_acls(security::Acl shared,
+                                             const std::vector<security::Operation>& operations,
+                                             std::string_view resource) {
+    TRY(const security::Acl pattern, parse_resource(resource));
+    shared.resource = pattern.resource;
+    shared.name = pattern.name;
+    shared.pattern = pattern.pattern;
+    TRY_STATUS(check_can_match(shared));
+    if (const Status single = check_single_names(shared); !single)
+        return bad_acl(single.error().detail + " (kafka-acls takes such a name as it is)");
+    std::vector<security::Acl> acls;
+    bool applies = false;
+    for (const security::Operation operation : operations) {
+        shared.operation = operation;
+        acls.push_back(shared);
+        applies = applies || operation == security::Operation::all ||
+                  (security::operations_on(shared.resource) & security::bits_of({operation})) != 0;
+    }
+    if (applies) return acls;
+    return bad_acl(fmt::format("an ACL for {} would never match: it has no operation {}", resource,
+                               security::name_of(shared.operation)));
+}
+
 std::string kafka_pattern(const security::Acl& rule) {
     return fmt::format("ResourcePattern(resourceType={}, name={}, patternType={})",
-                       security::name_of(rule.resource), rule.name, security::name_of(rule.pattern));
+                       security::name_of(rule.resource), escaped(rule.name),
+                       security::name_of(rule.pattern));
 }
 
 std::string kafka_entry(const security::Acl& rule) {
-    return fmt::format("(principal={}, host={}, operation={}, permissionType={})", rule.principal,
-                       rule.host, security::name_of(rule.operation), security::name_of(rule.effect));
+    return fmt::format("(principal={}, host={}, operation={}, permissionType={})",
+                       escaped(rule.principal), escaped(rule.host),
+                       security::name_of(rule.operation), security::name_of(rule.effect));
 }
 
 std::string explain(const security::Verdict& verdict) {
@@ -107,7 +176,7 @@ std::string explain(const security::Verdict& verdict) {
         case security::Verdict::Ground::super_user:
             return fmt::format("{}: a super user may do everything", answer);
         case security::Verdict::Ground::rule:
-            return fmt::format("{} by the rule: {}", answer, to_string(*verdict.rule));
+            return fmt::format("{} by the rule: {}", answer, escaped(to_string(*verdict.rule)));
         case security::Verdict::Ground::nothing_ruled:
             return fmt::format("{}: no rule covers this resource, and "
                                "allow.everyone.if.no.acl.found is true",

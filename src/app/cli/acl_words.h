@@ -22,6 +22,14 @@ std::string principal_named(std::string_view text);
 /// invalid_argument for a rule that no request can match. Brokers store such rules, as Kafka does, and
 /// then a denial protects nothing.
 Status check_can_match(const security::Acl& rule);
+/// The part of that which is about the resource.
+Status check_resource_name(const security::Acl& rule);
+/// invalid_argument for a name that is possible, but looks like a list or a pattern.
+Status check_single_names(const security::Acl& rule);
+/// `shared`, which has a principal, host and effect, for each operation on `resource`, with all checks.
+Result<std::vector<security::Acl>> make_acls(security::Acl shared,
+                                             const std::vector<security::Operation>& operations,
+                                             std::string_view resource);
 
 /// As Kafka's tools print them: ResourcePattern(resourceType=TOPIC, name=t, patternType=LITERAL) and
 /// (principal=User:a, host=*, operation=READ, permissionType=ALLOW).

@@ -7,9 +7,11 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "app/cli/acl_changes.h"
 #include "app/cli/acl_words.h"
 #include "app/cli/apply_file.h"
 #include "app/cli/partition_states.h"
+#include "app/cli/retention_change.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "app/common/text_file.h"
@@ -55,8 +57,7 @@ public:
         const Status valid = co_await change(session, true);
         if (!valid)
             co_return fail(valid.error().code, error_text(valid.error()) + "; nothing was changed");
-        if (!plan_.rows.empty() || session.format == OutputFormat::json)
-            print(render(plan_, session.format));
+        print_plan(session.format);
         if (plan_.rows.empty()) {
             notice("the cluster already matches the file");
         } else if (is_dry_run) {
@@ -74,9 +75,50 @@ public:
     }
 
 private:
-    void note(std::string action, std::string type, std::string name, std::string detail) {
-        plan_.rows.push_back(
-            {std::move(action), std::move(type), std::move(name), std::move(detail)});
+    void note(std::string action,
+              std::string type,
+              std::string name,
+              std::string detail,
+              const std::string& warning = "") {
+        if (!warning.empty()) shrinking_topics_.insert(name);
+        plan_.rows.push_back({std::move(action), std::move(type), std::move(name),
+                              std::move(detail),
+                              warning.empty() ? Cell(std::monostate()) : Cell(warning)});
+    }
+
+    void print_plan(OutputFormat format) {
+        if (format == OutputFormat::table && shrinking_topics_.empty()) {
+            plan_.columns.pop_back();
+            for (auto& row : plan_.rows) row.pop_back();
+        }
+        if (!plan_.rows.empty() || format == OutputFormat::json) print(render(plan_, format));
+        if (shrinking_topics_.empty()) return;
+        notice(fmt::format("warning: this plan deletes data in {} topic(s)",
+                           shrinking_topics_.size()));
+    }
+
+    /// What topics fall back to. It fails for a user who may not describe the brokers.
+    static Task<Result<Settings>> broker_defaults(Session session) {
+        CO_TRY(const auto brokers, co_await session.client.brokers(session.deadline()));
+        if (brokers.empty()) co_return fail(ErrorCode::broker_not_available);
+        CO_TRY(const auto entries,
+               co_await client::describe_configs(session.client, client::ConfigOf::broker,
+                                                 std::to_string(brokers.front().value()),
+                                                 session.deadline()));
+        Settings settings;
+        for (const client::ConfigEntry& entry : entries) {
+            if (entry.value && client::source_of(entry) != client::ConfigSource::default_value)
+                (void)settings.set(entry.name, *entry.value, Settings::Source::file);
+        }
+        co_return settings;
+    }
+
+    template <class T>
+    [[nodiscard]] Result<T> with_line(const std::string& topic, Result<T> result) const {
+        if (!result)
+            result.error().detail.insert(0,
+                                         fmt::format("line {}: ", desired.topics.at(topic).line));
+        return result;
     }
 
     Task<Status> plan_topics(Session session) {
@@ -94,15 +136,16 @@ private:
                 replicas =
                     std::min(replicas, partition.replica_nodes.size() -
                                            partition_state(topic, partition, moves).removing);
-            CO_TRY_STATUS(plan_size(wanted->first, static_cast<int32_t>(topic.partitions.size()),
-                                    static_cast<int32_t>(replicas)));
+            CO_TRY_STATUS(
+                with_line(wanted->first,
+                          plan_size(wanted->first, static_cast<int32_t>(topic.partitions.size()),
+                                    static_cast<int32_t>(replicas))));
         }
         CO_TRY(const auto configs, co_await client::describe_topic_configs(
                                        session.client, std::move(existing), session.deadline()));
         for (const auto& [name, topic] : desired.topics) {
             if (configs.contains(name)) {
-                plan_configs(name,
-                             client::values_from(configs.at(name), client::ConfigSource::topic));
+                co_await plan_configs(session, name, &configs.at(name));
             } else {
                 plan_creation(name, topic);
             }
@@ -174,11 +217,32 @@ private:
         note("create", "topic", name, detail);
     }
 
-    void plan_configs(const std::string& name, const std::map<std::string, std::string>& current) {
+    Task<> plan_configs(Session session,
+                        std::string name,
+                        const std::vector<client::ConfigEntry>* entries) {
+        const auto current = client::values_from(*entries, client::ConfigSource::topic);
         auto wanted = desired.topics.at(name).configs;
         for (const auto& [key, value] : current) {
             // Throttles belong to a reassignment that is in progress.
             if (prunes && !key.ends_with(".throttled.replicas")) wanted.try_emplace(key);
+        }
+        TopicOverrides before;
+        for (const client::ConfigEntry& entry : *entries)
+            before[entry.name] = entry.value.value_or("");
+        TopicOverrides after = before;
+        for (const auto& [key, value] : wanted) {
+            if (value) after[key] = *value;
+            if (value || !current.contains(key) || find_topic_setting(key) == nullptr) continue;
+            if (!defaults_) {
+                const auto found = co_await broker_defaults(session);
+                if (!found)
+                    notice(
+                        "cannot read the brokers' settings, so the plan's warnings assume Kafka's "
+                        "defaults: " +
+                        error_text(found.error()));
+                defaults_ = found.value_or(Settings());
+            }
+            after[key] = defaults_->topic_default(key).value_or("");
         }
         for (const auto& [key, value] : wanted) {
             const auto now = current.find(key);
@@ -187,7 +251,8 @@ private:
             config_changes_[name].push_back({key, value});
             note("alter", "topic", name,
                  fmt::format("{}: {} -> {}", key, is_set ? now->second : "(default)",
-                             value.value_or("(default)")));
+                             value.value_or("(default)")),
+                 data_deleted_by(key, before, after));
         }
     }
 
@@ -212,8 +277,7 @@ private:
         for (const Acl& acl : current) {
             if (!prunes || !principals.contains(acl.principal) || desired.acls.contains(acl))
                 continue;
-            old_acls_.push_back({acl.resource, acl.name, acl.pattern, acl.principal, acl.host,
-                                 acl.operation, acl.effect});
+            old_acls_.push_back(acl);
             note_acl("delete", acl);
         }
         co_return Status();
@@ -251,12 +315,14 @@ private:
     Task<Status> change(Session session, bool validate_only) {
         for (TopicToCreate topic : new_topics_) {
             topic.validate_only = validate_only;
-            CO_TRY_STATUS(co_await create_topic(session, std::move(topic)));
+            const auto created = co_await create_topic(session, topic);
+            CO_TRY_STATUS(with_line(topic.topic.name, created));
         }
         for (const auto& [name, changes] : config_changes_) {
-            CO_TRY_STATUS(co_await client::alter_configs(session.client, client::ConfigOf::topic,
-                                                         name, changes, session.deadline(),
-                                                         validate_only));
+            const Status altered =
+                co_await client::alter_configs(session.client, client::ConfigOf::topic, name,
+                                               changes, session.deadline(), validate_only);
+            CO_TRY_STATUS(with_line(name, altered));
         }
         for (const auto& [name, count] : partition_counts_) {
             const std::vector<std::string> names(1, name);
@@ -268,19 +334,21 @@ private:
                 co_await quotas.change(entity, changes, session.deadline(), validate_only));
         }
         // ACLs come last, because they may take rights from this very user.
-        if (validate_only) co_return Status();
-        client::Acls acls(session.client);
-        if (!new_acls_.empty()) CO_TRY_STATUS(co_await acls.create(new_acls_, session.deadline()));
-        if (!old_acls_.empty()) CO_TRY_STATUS(co_await acls.remove(old_acls_, session.deadline()));
-        co_return Status();
+        if (new_acls_.empty() && old_acls_.empty()) co_return Status();
+        if (validate_only && is_dry_run) co_return Status();
+        if (validate_only) co_return co_await check_may_change_acls(session);
+        CO_TRY_STATUS(co_await create_acls(session, std::move(new_acls_)));
+        co_return co_await delete_acls(session, std::move(old_acls_));
     }
 
-    Rows plan_{.columns = {"action", "type", "name", "change"}, .rows = {}};
+    Rows plan_{.columns = {"action", "type", "name", "change", "warning"}, .rows = {}};
+    std::set<std::string> shrinking_topics_;
+    std::optional<Settings> defaults_;
     std::vector<TopicToCreate> new_topics_;
     std::map<std::string, int32_t> partition_counts_;
     std::map<std::string, std::vector<client::ConfigChange>> config_changes_;
     std::vector<Acl> new_acls_;
-    std::vector<security::AclFilter> old_acls_;
+    std::vector<Acl> old_acls_;
     std::map<client::QuotaEntity, std::map<std::string, std::optional<double>>> quota_changes_;
 };
 

@@ -5,19 +5,19 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 
 #include "app/cli/acl_words.h"
+#include "app/cli/quota_words.h"
 #include "app/common/spelling.h"
 #include "app/common/yaml_tree.h"
 #include "base/numbers.h"
+#include "ottla/settings.h"
 
 namespace ottla::app {
 namespace {
 
 using NodeKind = YamlNode::Kind;
-using Fields = std::map<std::string, const YamlNode*>;
+using YamlFields = std::map<std::string, const YamlNode*>;
 
 constexpr size_t kMaxAcls = 1'000'000;
 
@@ -25,18 +25,32 @@ std::unexpected<Error> invalid_at(const YamlNode& node, std::string_view why) {
     return fail(ErrorCode::invalid_config, fmt::format("line {}: {}", node.line, why));
 }
 
+/// A key without a value is often the rest of the value before it, or has swallowed its own.
+std::string_view flow_hint(const YamlNode& item) {
+    if (item.kind != NodeKind::null || !item.text.empty()) return "";
+    if (item.key.contains(':') || item.key.contains('='))
+        return "; write KEY: VALUE, with a space after the colon";
+    return "; inside { } a comma ends a value, so write numbers without commas, and lists in [ ]";
+}
+
+/// An empty value, as a template leaves it for an unset variable, must not remove anything.
+Status check_not_empty(const YamlNode& item) {
+    if (item.kind != NodeKind::null || !item.text.empty()) return {};
+    return invalid_at(item, item.key + " has no value; write null to remove it");
+}
+
 /// Null for the keys that are missing. A dash in a key counts as an underscore.
-Result<Fields> fields_of(const YamlNode& node, const std::vector<std::string>& known) {
+Result<YamlFields> fields_of(const YamlNode& node, const std::vector<std::string>& known) {
     const std::string names = fmt::format("{}", fmt::join(known, ", "));
     if (node.kind != NodeKind::map && node.kind != NodeKind::null)
         return invalid_at(node, "expected a map with the keys " + names);
-    Fields fields;
+    YamlFields fields;
     for (const YamlNode& item : node.items) {
         std::string key = item.key;
         std::ranges::replace(key, '-', '_');
         if (std::ranges::find(known, key) == known.end()) {
-            return invalid_at(item, fmt::format("unknown key {}{}; the keys are {}", item.key,
-                                                suggestion(key, known), names));
+            return invalid_at(item, fmt::format("unknown key {}{}; the keys are {}{}", item.key,
+                                                suggestion(key, known), names, flow_hint(item)));
         }
         if (std::exchange(fields[key], &item) != nullptr)
             return invalid_at(item, key + " is given twice");
@@ -69,54 +83,63 @@ Result<std::optional<int32_t>> count_of(const YamlNode* node, int32_t max) {
     return invalid_at(*node, fmt::format("{} must be a number from 1 to {}", node->key, max));
 }
 
+Result<std::optional<std::string>> config_value(const YamlNode& config) {
+    const Setting* const setting = find_topic_setting(config.key);
+    if (setting == nullptr) {
+        std::vector<std::string> names;
+        for (const Setting& known : topic_settings()) names.emplace_back(known.name);
+        return invalid_at(config, fmt::format("unknown topic setting {}{}{}", config.key,
+                                              suggestion(config.key, names), flow_hint(config)));
+    }
+    TRY_STATUS(check_not_empty(config));
+    if (config.kind == NodeKind::null) return std::nullopt;
+    TRY(const auto items, scalars_of(config));
+    std::string value = fmt::format("{}", fmt::join(items, ","));
+    if (const Status valid = check_value(*setting, value); !valid)
+        return invalid_at(config, valid.error().detail);
+    return value;
+}
+
 Status read_topic(const YamlNode& node, DesiredState& state) {
-    TRY(Fields fields, fields_of(node, {"name", "partitions", "replication_factor", "configs"}));
+    TRY(YamlFields fields,
+        fields_of(node, {"name", "partitions", "replication_factor", "configs"}));
     std::string name = node.key;
     if (fields["name"] != nullptr) {
         TRY(name, scalar_of(*fields["name"]));
     }
+    if (!node.key.empty() && name != node.key)
+        return invalid_at(node, fmt::format("topic {} has a second name, {}", node.key, name));
     if (name.empty()) return invalid_at(node, "a topic requires a name");
     const auto [entry, is_new] = state.topics.try_emplace(name);
     if (!is_new) return invalid_at(node, fmt::format("topic {} is given twice", name));
     DesiredTopic& topic = entry->second;
+    topic.line = node.line;
     TRY(topic.partitions, count_of(fields["partitions"], 1'000'000));
     TRY(topic.replication_factor, count_of(fields["replication_factor"], INT16_MAX));
     const YamlNode* const configs = fields["configs"];
     if (configs == nullptr || configs->kind == NodeKind::null) return {};
     if (configs->kind != NodeKind::map) return invalid_at(*configs, "configs must be a map");
     for (const YamlNode& config : configs->items) {
-        std::optional<std::string>& value = topic.configs[config.key];
-        if (config.kind == NodeKind::null) continue;
-        TRY(const auto items, scalars_of(config));
-        value = fmt::format("{}", fmt::join(items, ","));
+        TRY(topic.configs[config.key], config_value(config));
     }
     return {};
 }
 
-Status add_acls(security::Acl shared,
-                const std::vector<std::string>& operations,
+Status add_acls(const security::Acl& shared,
+                const std::vector<std::string>& words,
                 const std::string& resource,
                 DesiredState& state) {
-    TRY(const security::Acl pattern, parse_resource(resource));
-    shared.resource = pattern.resource;
-    shared.name = pattern.name;
-    shared.pattern = pattern.pattern;
-    TRY_STATUS(check_can_match(shared));
-    for (const std::string& text : operations) {
-        TRY(const auto parsed, parse_operations(text));
-        for (const security::Operation operation : parsed) {
-            shared.operation = operation;
-            TRY_STATUS(security::check_new(shared));
-            state.acls.insert(shared);
-        }
-    }
+    TRY(const auto operations, parse_operations(fmt::format("{}", fmt::join(words, ","))));
+    TRY(const auto acls, make_acls(shared, operations, resource));
+    state.acls.insert(acls.begin(), acls.end());
     if (state.acls.size() > kMaxAcls)
         return fail(ErrorCode::invalid_config, "more than a million ACLs");
     return {};
 }
 
 Status read_acl(const YamlNode& node, DesiredState& state) {
-    TRY(Fields fields, fields_of(node, {"principal", "effect", "operations", "resources", "host"}));
+    TRY(YamlFields fields,
+        fields_of(node, {"principal", "effect", "operations", "resources", "host"}));
     for (const char* required : {"principal", "operations", "resources"}) {
         if (fields[required] == nullptr)
             return invalid_at(node, fmt::format("an ACL requires {}", required));
@@ -134,6 +157,7 @@ Status read_acl(const YamlNode& node, DesiredState& state) {
     acl.effect = effect == "allow" ? security::Effect::allow : security::Effect::deny;
     TRY(const auto operations, scalars_of(*fields["operations"]));
     TRY(const auto resources, scalars_of(*fields["resources"]));
+    if (resources.empty()) return invalid_at(*fields["resources"], "resources is empty");
     for (const std::string& resource : resources) {
         const Status added = add_acls(acl, operations, resource, state);
         if (!added) return invalid_at(node, added.error().detail);
@@ -142,18 +166,18 @@ Status read_acl(const YamlNode& node, DesiredState& state) {
 }
 
 Result<std::optional<double>> quota_value(const YamlNode& node) {
+    TRY_STATUS(check_not_empty(node));
     if (node.kind == NodeKind::null) return std::nullopt;
-    double value = 0;
-    const char* const end = node.text.data() + node.text.size();
-    const auto [stop, error] = std::from_chars(node.text.data(), end, value);
-    if (error != std::errc{} || stop != end || !std::isfinite(value) || value <= 0) {
-        return invalid_at(node, node.key + " must be a positive number, or null to remove it");
+    const auto value = parse_quota_value(node.text);
+    if (!value) {
+        return invalid_at(
+            node, node.key + " must be a positive number without separators, or null to remove it");
     }
     return value;
 }
 
 Status read_quota(const YamlNode& node, DesiredState& state) {
-    TRY(const Fields fields,
+    TRY(const YamlFields fields,
         fields_of(node,
                   {"user", "client_id", "ip", "producer_byte_rate", "consumer_byte_rate",
                    "request_percentage", "controller_mutation_rate", "connection_creation_rate"}));
@@ -182,7 +206,7 @@ Status read_quota(const YamlNode& node, DesiredState& state) {
 Result<DesiredState> parse_apply_file(const std::string& text) {
     TRY(const YamlNode root, parse_yaml_tree(text));
     if (root.kind == NodeKind::null) return fail(ErrorCode::invalid_config, "the file is empty");
-    TRY(const Fields sections, fields_of(root, {"topics", "acls", "quotas"}));
+    TRY(const YamlFields sections, fields_of(root, {"topics", "acls", "quotas"}));
     DesiredState state;
     for (const auto& [name, section] : sections) {
         const bool is_topic_map = name == "topics" && section->kind == NodeKind::map;

@@ -13,6 +13,7 @@
 namespace ottla::app {
 
 struct DesiredTopic {
+    int line = 0;
     std::optional<int32_t> partitions;
     std::optional<int32_t> replication_factor;
     /// A null value removes the override.

@@ -3,10 +3,8 @@
 // rotated files or on standard input. It needs no broker.
 #include <fmt/format.h>
 
-#include <fstream>
-#include <iostream>
-
 #include "app/cli/cli.h"
+#include "app/cli/line_reader.h"
 #include "app/cli/usage.h"
 #include "app/common/text_file.h"
 #include "audit/file_sink.h"
@@ -23,13 +21,18 @@ class Verification {
 public:
     explicit Verification(audit::VerifyOptions options) : verifier_(std::move(options)) {}
 
-    void read(std::istream& input, std::string_view name) {
-        std::string line;
-        for (uint64_t number = 1; std::getline(input, line); ++number) {
-            const Status checked = verifier_.check(line);
-            if (!checked) fault(fmt::format("{}:{}: {}", name, number, checked.error().detail));
+    /// "-" is standard input.
+    void read(const std::string& path) {
+        const std::string name = path == "-" ? "standard input" : path;
+        LineReader reader(path, false, size_t{1} << 20U);
+        if (!reader.open()) return fault(name + ": cannot be read");
+        reader.keep_all_bytes();
+        for (auto line = reader.next(); !line || *line; line = reader.next()) {
+            const Status checked = line ? verifier_.check(**line) : std::unexpected(line.error());
+            if (!checked)
+                fault(fmt::format("{}:{}: {}", name, reader.line_number(), checked.error().detail));
+            if (!line) return;
         }
-        if (!input.eof()) fault(fmt::format("{}: cannot be read", name));
     }
 
     /// The exit code.
@@ -73,10 +76,7 @@ Task<int> verify_files(Ports ports, std::string path, Verification& verification
     auto paths = co_await audit::rotated_files(ports.files, path);
     if (!paths) co_return complain(paths.error());
     paths->push_back(path);
-    for (const std::string& one : *paths) {
-        std::ifstream input(one);
-        verification.read(input, one);
-    }
+    for (const std::string& one : *paths) verification.read(one);
     co_return verification.conclude();
 }
 
@@ -91,7 +91,7 @@ int audit_command(Arguments arguments) {
     if (verb != "verify") return complain({ErrorCode::invalid_argument, std::string(kAuditUsage)});
     Verification verification(*std::move(options));
     if (!path) {
-        verification.read(std::cin, "standard input");
+        verification.read("-");
         return verification.conclude();
     }
     io::Backend backend({.shards = 1});

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <cstdlib>
 
 #include "app/cli/client_file.h"
@@ -11,10 +12,12 @@
 #include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
 #include "app/common/core_dumps.h"
+#include "app/common/java_exception.h"
 #include "app/common/java_web_options.h"
 #include "app/common/mounted_secrets.h"
 #include "base/printable.h"
 #include "io/backend.h"
+#include "ottla/settings.h"
 #include "ottla/sync.h"
 #include "protocol/describe_cluster.h"
 
@@ -36,7 +39,30 @@ int complain(const Error& error) {
     return error.code == ErrorCode::invalid_argument ? 2 : 1;
 }
 
-Result<SessionOptions> take_session_options(Arguments& arguments) {
+Status SessionOptions::load_properties(const std::optional<std::string>& file,
+                                       const std::vector<std::string>& overrides,
+                                       PropertyUser user) {
+    command_config = file.value_or("");
+    TRY(properties, read_checked_properties(file, overrides, user));
+    TRY(connection, connection_options(file.value_or("client properties"), properties));
+    if (const int64_t ms = number_property(properties, "default.api.timeout.ms", 0); ms > 0)
+        timeout = std::chrono::milliseconds(std::min<int64_t>(ms, INT32_MAX));
+    return {};
+}
+
+Status SessionOptions::set_bootstrap(std::string_view servers) {
+    std::vector<std::string> addresses = split_list(servers);
+    for (std::string& address : addresses) {
+        const size_t scheme = address.find("://");
+        if (scheme != std::string::npos) address.erase(0, scheme + 3);
+    }
+    TRY(bootstrap, client::parse_bootstrap(fmt::to_string(fmt::join(addresses, ","))));
+    return {};
+}
+
+Result<SessionOptions> take_session_options(Arguments& arguments, PropertyUser user) {
+    for (const char* option : {"--output", "--timeout-ms", "--wait-ms"})
+        TRY_STATUS(arguments.keep_last(option));
     SessionOptions options;
     TRY(auto servers, arguments.option("--bootstrap-server"));
     TRY(auto file, arguments.option("--command-config"));
@@ -47,9 +73,12 @@ Result<SessionOptions> take_session_options(Arguments& arguments) {
         if (profile && !servers) servers = profile->bootstrap_servers;
         if (profile && !file && !profile->command_config.empty()) file = profile->command_config;
     }
-    TRY(options.bootstrap, client::parse_bootstrap(servers.value_or("localhost:9092")));
-    if (file) {
-        TRY(options.connection, read_client_file(*file));
+    TRY_STATUS(options.load_properties(file, {}, user));
+    if (servers) {
+        TRY(options.bootstrap, client::parse_bootstrap(*servers));
+    } else {
+        TRY_STATUS(options.set_bootstrap(
+            property_or(options.properties, "bootstrap.servers", "localhost:9092")));
     }
     TRY(const std::string format, arguments.option_or("--output", "table"));
     TRY(options.format, parse_output_format(format));
@@ -179,7 +208,10 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
     co_await client.close();
     if (done) co_return 0;
     const Error error = co_await with_diagnosis(ports, options, done.error());
-    co_return complain(with_advice(error, options.connection));
+    const int code = complain(with_advice(error, options.connection));
+    const auto exception = as_java_exception(done.error());
+    if (options.names_java_exception && exception) print_error(printable(*exception) + "\n");
+    co_return code;
 }
 
 }  // namespace
@@ -191,8 +223,8 @@ int run_session(const SessionOptions& options, Command& command) {
     return backend.run(run_command(backend, options, command));
 }
 
-int run_parsed(Arguments arguments, ReadCommand read) {
-    const auto options = take_session_options(arguments);
+int run_parsed(Arguments arguments, ReadCommand read, PropertyUser user) {
+    const auto options = take_session_options(arguments, user);
     if (!options) return complain(options.error());
     return run_read(*options, std::move(arguments), read);
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "app/cli/property_rules.h"
 #include "app/common/arguments.h"
 #include "app/common/error_text.h"
 #include "app/common/output.h"
@@ -45,12 +46,23 @@ struct SessionOptions {
     Duration wait{};
     /// How brokers are reached: --command-config says so.
     client::ConnectionOptions connection{};
-    /// The file that `connection` was read from, for Kafka's tools; empty: none.
+    /// The file that `connection` was read from; empty: none.
     std::string command_config{};
     /// `bootstrap` names controllers; the command then talks to the active one (KIP-919).
     bool is_of_controllers = false;
+    KeyValues properties{};
+    /// A failure also prints the exception that Kafka's tool would print.
+    bool names_java_exception = false;
+
+    /// Reads client properties, and takes `connection` and `timeout` from them.
+    Status load_properties(const std::optional<std::string>& file,
+                           const std::vector<std::string>& overrides,
+                           PropertyUser user);
+    /// Kafka's clients accept the syntax of a listener too: PLAINTEXT://kafka:9092.
+    Status set_bootstrap(std::string_view servers);
 };
-Result<SessionOptions> take_session_options(Arguments& arguments);
+Result<SessionOptions> take_session_options(Arguments& arguments,
+                                            PropertyUser user = kAdminCommand);
 
 /// Work of one command against a broker.
 class Command {
@@ -67,7 +79,7 @@ int run_session(const SessionOptions& options, Command& command);
 /// Takes the command's own words from what a session's options left.
 using ReadCommand = Result<std::unique_ptr<Command>> (*)(Arguments&);
 /// Reads the whole command line, refuses what nobody took, and runs it.
-int run_parsed(Arguments arguments, ReadCommand read);
+int run_parsed(Arguments arguments, ReadCommand read, PropertyUser user = kAdminCommand);
 /// The same once the session's options have been taken.
 int run_read(const SessionOptions& options, Arguments arguments, ReadCommand read);
 

@@ -3,10 +3,12 @@
 
 #include <fmt/format.h>
 
+#include "app/cli/repeated_notices.h"
 #include "app/common/config_providers.h"
 #include "app/common/environment.h"
 #include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
+#include "base/java_text.h"
 #include "config/node_facts.h"
 #include "config/tls_settings.h"
 #include "security/login_config.h"
@@ -30,16 +32,13 @@ bool is_client_setting(std::string_view name) {
            find_broker_setting(name) != nullptr;
 }
 
-/// The settings that a connection needs, with their references to providers replaced.
-Result<KeyValues> client_settings(KeyValues values) {
-    TRY(const ConfigProviders providers,
-        ConfigProviders::make(values, environment_variables(), &read_text_file));
-    std::erase_if(values, [](const auto& entry) { return !is_client_setting(entry.first); });
-    for (auto& [name, value] : values) {
-        auto resolved = providers.resolve(value);
-        if (!resolved) return fail(resolved.error().code, name + "=" + resolved.error().detail);
-        value = *std::move(resolved);
-    }
+Result<KeyValues> read_with_lines(const std::string& name, std::vector<size_t>* lines) {
+    TRY(const std::string text, read_file_up_to(name, kMaxSettingsFile));
+    auto values = parse_properties(text, lines);
+    if (!values) return bad_client_file(name, values.error().detail);
+    if (values->size() > kMaxSettings)
+        return bad_client_file(name,
+                               fmt::format("too large: the limit is {} settings", kMaxSettings));
     return values;
 }
 
@@ -97,22 +96,47 @@ Result<security::SaslIdentity> read_identity(const std::string& file, const KeyV
 }  // namespace
 
 Result<KeyValues> read_properties_file(const std::string& name) {
-    TRY(const std::string text, read_text_file(name));
-    auto values = parse_properties(text);
-    if (!values) return bad_client_file(name, values.error().detail);
-    return values;
+    return read_with_lines(name, nullptr);
 }
 
-Result<client::ConnectionOptions> read_client_file(const std::string& name) {
-    TRY(KeyValues values, read_properties_file(name));
-    return connection_options(name, std::move(values));
+Result<KeyValues> read_checked_properties(const std::optional<std::string>& file,
+                                          const std::vector<std::string>& overrides,
+                                          PropertyUser user) {
+    KeyValues values;
+    std::vector<size_t> lines;
+    if (file) {
+        TRY(values, read_with_lines(*file, &lines));
+    }
+    for (const std::string& text : overrides) {
+        const size_t equals = text.find('=');
+        if (equals == std::string::npos)
+            return fail(ErrorCode::invalid_argument,
+                        fmt::format("property {}: must be key=value", text));
+        values.emplace_back(java_trim(text.substr(0, equals)), text.substr(equals + 1));
+    }
+    const auto providers = ConfigProviders::make(values, environment_variables(), &read_text_file);
+    if (!providers) return bad_client_file(file.value_or("properties"), providers.error().detail);
+    KeyValues checked;
+    RepeatedNotices warnings;
+    for (size_t i = 0; i < values.size(); ++i) {
+        const auto& [key, written] = values[i];
+        if (find_property(values, key) != &written) continue;  // Overridden.
+        const bool is_in_file = i < lines.size();
+        const std::string where =
+            is_in_file ? fmt::format("{}: line {}", *file, lines[i]) : "command line";
+        const auto value = providers->resolve(written);
+        if (!value && (is_client_setting(key) || is_obeyed(user, key)))
+            return bad_client_file(where, key + "=" + value.error().detail);
+        checked.emplace_back(key, value.value_or(written));
+        const auto warning = check_property(user, key, checked.back().second, is_in_file);
+        if (!warning) return fail(warning.error().code, where + ": " + warning.error().detail);
+        if (!warning->empty()) warnings.add("warning: " + where, *warning);
+    }
+    return checked;
 }
 
-Result<client::ConnectionOptions> connection_options(const std::string& name,
-                                                     KeyValues properties) {
-    const Result<KeyValues> parsed = client_settings(std::move(properties));
-    if (!parsed) return bad_client_file(name, parsed.error().detail);
-    const KeyValues& values = *parsed;
+Result<client::ConnectionOptions> connection_options(const std::string& name, KeyValues values) {
+    std::erase_if(values, [](const auto& entry) { return !is_client_setting(entry.first); });
     const std::string written = trimmed_property(values, "security.protocol");
     const std::string protocol = written.empty() ? "PLAINTEXT" : broker::listener_name(written);
     const bool has_tls = protocol == "SSL" || protocol == "SASL_SSL";

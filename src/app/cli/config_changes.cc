@@ -2,6 +2,12 @@
 #include "app/cli/config_changes.h"
 
 #include <fmt/format.h>
+#include <algorithm>
+
+#include "app/common/spelling.h"
+#include "base/listener_settings.h"
+#include "ottla/settings.h"
+#include "protocol/list_config_resources.h"
 
 namespace ottla::app {
 
@@ -46,12 +52,59 @@ Result<std::vector<client::ConfigChange>> parse_added_configs(std::string_view t
         std::string& value = *change.value;
         if (value.starts_with('[') && value.ends_with(']'))
             value = value.substr(1, value.size() - 2);
+        for (const client::ConfigChange& earlier : changes) {
+            if (earlier.name == change.name && earlier.value != change.value)
+                notice(fmt::format("warning: {} is given twice; as in Kafka, the last value counts",
+                                   change.name));
+        }
         std::erase_if(changes,
                       [&change](const auto& earlier) { return earlier.name == change.name; });
         changes.push_back(std::move(change));
         text.remove_prefix(std::min(end + 1, text.size()));
     }
     return changes;
+}
+
+Task<Status> change_configs(Session session,
+                            client::ConfigOf what,
+                            std::string name,
+                            std::vector<client::ConfigChange> changes) {
+    for (const client::ConfigChange& change : changes) {
+        const bool is_known =
+            what == client::ConfigOf::broker
+                ? find_broker_setting(change.name) != nullptr ||
+                      find_listener_setting(change.name) != nullptr
+                : what == client::ConfigOf::topic && find_topic_setting(change.name) != nullptr;
+        if (change.value || is_known) continue;
+        CO_TRY(const auto entries,
+               co_await client::describe_configs(session.client, what, name, session.deadline()));
+        std::vector<std::string> names;
+        names.reserve(entries.size());
+        for (const client::ConfigEntry& entry : entries) names.push_back(entry.name);
+        if (std::ranges::count(names, change.name) > 0) continue;
+        co_return fail(ErrorCode::invalid_config,
+                       fmt::format("cannot remove {}: unknown setting{}; nothing was changed",
+                                   change.name, suggestion(change.name, names)));
+    }
+    co_return co_await client::alter_configs(session.client, what, std::move(name),
+                                             std::move(changes), session.deadline());
+}
+
+Task<Result<std::vector<std::string>>> configured_names(Session session, client::ConfigOf what) {
+    CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
+    protocol::ListConfigResourcesRequest request;
+    CO_TRY(const int16_t version, connection->version_of(request.kApiKey));
+    if (version == 0 && what != client::ConfigOf::client_metrics)
+        co_return fail(ErrorCode::unsupported_version);
+    request.resource_types = {static_cast<int8_t>(what)};
+    CO_TRY(const auto response, co_await connection->call(std::move(request), session.deadline()));
+    const auto code = static_cast<ErrorCode>(response.error_code);
+    if (code != ErrorCode::none) {
+        co_return fail(code, fmt::format("cannot list config resources: {}", name_of(code)));
+    }
+    std::vector<std::string> names;
+    for (const auto& resource : response.config_resources) names.push_back(resource.resource_name);
+    co_return names;
 }
 
 }  // namespace ottla::app

@@ -118,7 +118,7 @@ Result<Collected> read_sources(Arguments& arguments) {
     sources.file_name = arguments.word().value_or("");
     if (sources.file_name.empty()) return usage_error(kConfigUsage);
     TRY_STATUS(arguments.finish());
-    TRY(sources.file_text, read_text_file(sources.file_name));
+    TRY(sources.file_text, read_file_up_to(sources.file_name, kMaxSettingsFile));
     TRY(sources.mounted, mounted_secrets(sources.environment, &read_text_file));
     return collect(sources);
 }

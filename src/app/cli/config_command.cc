@@ -54,6 +54,19 @@ std::string_view word_for(ConfigSource source) {
     }
 }
 
+void tell_if_overridden(const client::ConfigEntry& entry) {
+    const ConfigSource source = client::source_of(entry);
+    if (source != ConfigSource::this_broker && source != ConfigSource::all_brokers) return;
+    for (const auto& synonym : entry.synonyms) {
+        if (static_cast<ConfigSource>(synonym.source) != ConfigSource::file ||
+            synonym.value == entry.value)
+            continue;
+        notice(fmt::format("{}={} in the broker's file is overridden by the stored {}={}",
+                           synonym.name, synonym.value.value_or(""), entry.name,
+                           entry.value.value_or("")));
+    }
+}
+
 class Describe final : public Command {
 public:
     Resource resource;
@@ -67,6 +80,7 @@ public:
         for (const client::ConfigEntry& entry : configs) {
             const ConfigSource source = client::source_of(entry);
             if (!all && source == ConfigSource::default_value) continue;
+            tell_if_overridden(entry);
             const Cell value = entry.value ? Cell(*entry.value) : Cell(std::monostate{});
             rows.rows.push_back({entry.name, value, std::string(word_for(source))});
         }
@@ -81,8 +95,7 @@ public:
     std::vector<client::ConfigChange> changes;
 
     Task<Status> run(Session session) override {
-        co_return co_await client::alter_configs(session.client, resource.what, resource.name,
-                                                 changes, session.deadline());
+        co_return co_await change_configs(session, resource.what, resource.name, changes);
     }
 };
 

@@ -18,6 +18,7 @@ class Consume final : public ConsumeLoop {
 public:
     std::optional<RecordFormat> format;
     bool has_own_format = false;
+    std::optional<std::string> isolation;
     std::optional<std::string> since;
     std::optional<std::string> until;
 
@@ -27,6 +28,13 @@ public:
                 co_return usage_error("--format cannot be combined with --output json");
             format.reset();
         }
+        const KeyValues& properties = session.options->properties;
+        if (!isolation && find_property(properties, "isolation.level") != nullptr) {
+            isolation = trimmed_property(properties, "isolation.level");
+            CO_TRY_STATUS(options.set_isolation(*isolation));
+        }
+        options.commits = !is_false(properties, "enable.auto.commit");
+        options.marks_transactions = !isolation || !format;
         const WallTime now = session.client.runtime().wall_time();
         if (since) {
             CO_TRY(options.start, parse_time_bound("--since", *since, now));
@@ -44,7 +52,8 @@ private:
         for (const client::ConsumedRecord& record : records) {
             const RecordView view{
                 topic,      record.partition, record.offset.value(), record.timestamp.value(),
-                record.key, record.value,     record.headers};
+                record.key, record.value,     record.headers,        record.transaction};
+            warn_if_uncommitted(view);
             if (format) {
                 format->append(text, view, for_terminal_);
             } else {
@@ -55,6 +64,21 @@ private:
         return try_print(text);
     }
 
+    /// Once for each outcome, and not if the user chose the isolation level.
+    void warn_if_uncommitted(const RecordView& record) {
+        if (record.transaction == client::TransactionOutcome::committed || isolation ||
+            !warned_.insert(record.transaction).second)
+            return;
+        notice(
+            fmt::format("warning: the output has records of {}, first at offset {} of {}-{}; "
+                        "--isolation-level read_committed leaves them out",
+                        record.transaction == client::TransactionOutcome::aborted
+                            ? "aborted transactions"
+                            : "transactions that may still be aborted",
+                        record.offset, record.topic, record.partition));
+    }
+
+    std::set<client::TransactionOutcome> warned_;
     const bool for_terminal_ = output_is_terminal();
 };
 
@@ -104,10 +128,12 @@ Status take_share(Arguments& arguments, ConsumeOptions& options) {
 Result<std::unique_ptr<Command>> read_consume(Arguments& arguments) {
     auto consume = std::make_unique<Consume>();
     ConsumeOptions& options = consume->options;
-    TRY(options.group, arguments.option_or("--group", ""));
+    TRY(const auto group, arguments.option("--group"));
+    if (group == "") return usage_error("--group is empty");
+    options.group = group.value_or("");
     TRY_STATUS(take_range(arguments, *consume));
-    TRY(const std::string isolation, arguments.option_or("--isolation-level", "read_uncommitted"));
-    TRY_STATUS(options.set_isolation(isolation));
+    TRY(consume->isolation, arguments.option("--isolation-level"));
+    if (consume->isolation) TRY_STATUS(options.set_isolation(*consume->isolation));
     TRY(options.max_records, arguments.number("--max-messages", 0, INT64_MAX));
     TRY(const auto idle, arguments.number("--idle-ms", 1, 86'400'000));
     if (idle) options.idle_timeout = std::chrono::milliseconds(*idle);
@@ -127,6 +153,8 @@ Result<std::unique_ptr<Command>> read_consume(Arguments& arguments) {
 
 }  // namespace
 
-int consume_command(Arguments arguments) { return run_parsed(std::move(arguments), read_consume); }
+int consume_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), read_consume, kOttlaConsume);
+}
 
 }  // namespace ottla::app

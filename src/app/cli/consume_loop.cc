@@ -58,7 +58,7 @@ Task<Status> ConsumeLoop::run(Session session) {
         co_await consumer.close();
         co_return done;
     }
-    client::GroupMember member(session.client, options.group, options.topics);
+    client::GroupMember member(session.client, options.group, options.topics, options.member);
     member_ = &member;
     const Status done = co_await read(session);
     member_ = nullptr;
@@ -95,7 +95,8 @@ Task<Status> ConsumeLoop::find_partitions(Session session) {
         CO_TRY(const auto metadata, co_await ask_metadata(session, {}));
         CO_TRY(const TopicFilter filter, TopicFilter::parse(*options.include));
         for (const auto& topic : metadata.topics) {
-            if (topic.name && !topic.is_internal && filter.matches(*topic.name))
+            if (topic.name && (options.includes_internal || !topic.is_internal) &&
+                filter.matches(*topic.name))
                 options.topics.push_back(*topic.name);
         }
         if (options.topics.empty()) {
@@ -108,6 +109,7 @@ Task<Status> ConsumeLoop::find_partitions(Session session) {
             consumers_.try_emplace(name, session.client, name, options.fetch_bytes);
         if (!is_new) continue;
         entry->second.set_isolation(options.isolation);
+        if (options.marks_transactions) entry->second.mark_transactions();
         CO_TRY(const client::Topic topic, co_await wait_for_topic(session, name));
         for (const int32_t index : options.partitions) CO_TRY_STATUS(check_partition(topic, index));
         for (const auto& [index, leader] : topic.leaders) {
@@ -288,7 +290,7 @@ Task<Result<bool>> ConsumeLoop::keep_up(Session session) {
 }
 
 Task<Status> ConsumeLoop::commit() {
-    if (next_ == committed_) co_return Status();
+    if (!options.commits || next_ == committed_) co_return Status();
     const auto done = co_await member_->commit(next_);
     if (!done && !client::is_retriable(done.error().code)) co_return std::unexpected(done.error());
     if (!done) {

@@ -19,12 +19,15 @@ namespace ottla::app {
 
 struct ConsumeOptions {
     std::vector<std::string> topics;
-    /// Adds the topics that match at the start, except internal ones.
+    /// Adds the topics that match at the start, except internal ones by default.
     std::optional<std::string> include;
+    bool includes_internal = false;
     bool creates_topics = false;
     /// Until they exist, or for `idle_timeout`; otherwise a missing topic is an error.
     bool waits_for_topics = false;
-    std::string group;             ///< empty: none
+    std::string group;  ///< empty: none
+    client::MemberOptions member;
+    bool commits = true;
     std::set<int32_t> partitions;  ///< empty: all
     /// Without `offset`: a time in milliseconds, or ListOffsets' -1 (log end) or -2 (log start).
     int64_t start = -1;
@@ -34,6 +37,7 @@ struct ConsumeOptions {
     std::optional<int64_t> until;
     bool stops_at_end = false;
     client::Isolation isolation = client::Isolation::read_uncommitted;
+    bool marks_transactions = false;
     std::optional<int64_t> max_records;
     std::optional<Duration> idle_timeout;
     int32_t fetch_bytes = 1024 * 1024;  ///< per partition

@@ -58,9 +58,14 @@ private:
     bool ok_ = true;
 };
 
-/// Minutes east of Greenwich: "Z", "+01", "+0130", "+01:30", or nothing.
+/// Minutes east of Greenwich: "Z", "UTC", "+01", "+0130", "+01:30", or nothing.
 int take_zone(Taker& in) {
+    in.take(' ');
     if (in.take('Z')) return 0;
+    if (in.take('U')) {
+        in.expect('T');
+        in.expect('C');
+    }
     const bool is_west = in.at('-');
     if (!is_west && !in.at('+')) return 0;
     in.take(is_west ? '-' : '+');
@@ -81,7 +86,7 @@ Result<WallTime> parse_date_time(std::string_view text) {
     const int month = in.digits(2, 1, 12);
     in.expect('-');
     const int day = in.digits(2, 1, 31);
-    in.expect('T');
+    if (!in.take(' ')) in.expect('T');
     const int hour = in.digits(2, 0, 23);
     in.expect(':');
     const int minute = in.digits(2, 0, 59);
@@ -98,7 +103,7 @@ Result<WallTime> parse_date_time(std::string_view text) {
     if (!in.is_done() || !date.ok()) {
         return fail(ErrorCode::invalid_argument,
                     fmt::format("{}: must be a time such as 2026-12-17T12:30:00.000 (UTC) or "
-                                "2026-12-17T12:30:00+01:00",
+                                "'2026-12-17 12:30:00 +01:00'",
                                 text));
     }
     const milliseconds time = std::chrono::sys_days{date}.time_since_epoch() +
@@ -109,7 +114,13 @@ Result<WallTime> parse_date_time(std::string_view text) {
 
 Result<int64_t> parse_time_bound(std::string_view option, std::string_view text, WallTime now) {
     if (text == "now") return now.value();
-    if (const auto number = whole_number<int64_t>(text); number && *number >= 0) return *number;
+    if (const auto number = whole_number<int64_t>(text); number && *number >= 0) {
+        if (text.size() != 10 && (text.size() != 8 || !text.starts_with("20"))) return *number;
+        return fail(ErrorCode::invalid_argument,
+                    fmt::format("{} {}: as milliseconds this is a time in 1970; append 000 to "
+                                "seconds, or write a date as 2026-01-31",
+                                option, text));
+    }
     constexpr std::pair<std::string_view, int64_t> kUnits[] = {
         {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
     for (const auto& [unit, length] : kUnits) {
@@ -119,7 +130,7 @@ Result<int64_t> parse_time_bound(std::string_view option, std::string_view text,
     }
     const auto span = parse_duration(text);
     if (span && span->count() >= 0) return std::max<int64_t>(now.value() - span->count(), 0);
-    const auto time = parse_date_time(std::string(text) + (text.contains('T') ? "" : "T00:00"));
+    const auto time = parse_date_time(std::string(text) + (text.contains(':') ? "" : "T00:00"));
     if (time) return std::max<int64_t>(time->value(), 0);
     return fail(ErrorCode::invalid_argument,
                 fmt::format("{} {}: must be a time (2026-01-31T12:00:00), milliseconds since 1970, "

@@ -11,7 +11,7 @@
 
 namespace ottla::app {
 
-/// "2026-12-17T12:30:00.250+01:00"; without a zone it is UTC, and seconds and what is behind them may be
+/// "2026-12-17T12:30:00.250+01:00", or as the console shows it, "2026-12-17 12:30:00 UTC"; without a zone it is UTC, and seconds and what is behind them may be
 /// missing. invalid_argument otherwise.
 Result<WallTime> parse_date_time(std::string_view text);
 

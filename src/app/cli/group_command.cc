@@ -194,11 +194,6 @@ public:
                                  cell_of(one.from), one.to.value()});
         }
         print(render(rows, session.format));
-        for (const PlannedOffset& one : plan) {
-            if (one.note.empty()) continue;
-            print_error(fmt::format("ottla: {}-{}: {}\n", one.partition.topic,
-                                    one.partition.partition.value(), one.note));
-        }
         if (!wish.execute)
             print_error("ottla: dry run, nothing was changed: add --execute to apply this plan\n");
         co_return Status{};

@@ -7,6 +7,9 @@
 #include <set>
 
 #include "app/cli/log_ranges.h"
+#include "app/cli/repeated_notices.h"
+#include "app/cli/requests.h"
+#include "app/common/spelling.h"
 #include "client/consumer.h"
 #include "client/offsets.h"
 
@@ -184,11 +187,24 @@ Task<Result<std::vector<TopicPartition>>> partitions_of(client::Client& client,
 
 namespace {
 
+/// Not an error, because a reset is also the way to give a new group its first offsets.
+Task<> warn_of_new_group(client::Client& client, std::string group, Instant deadline) {
+    client::Groups groups(client);
+    const auto listed = co_await groups.list(deadline);
+    std::vector<std::string> names;
+    if (listed)
+        std::ranges::transform(*listed, std::back_inserter(names), &client::ListedGroup::id);
+    notice(fmt::format("warning: group {} does not exist{}; setting its offsets creates it", group,
+                       suggestion(group, names)));
+}
+
 Task<Status> check_inactive(client::Client& client, std::string group, Instant deadline) {
     const auto described = co_await client::describe_group(client, group, std::nullopt, deadline);
     if (!described) {
-        if (described.error().code == ErrorCode::group_id_not_found) co_return Status{};
-        co_return std::unexpected(described.error());
+        if (described.error().code != ErrorCode::group_id_not_found)
+            co_return std::unexpected(described.error());
+        co_await warn_of_new_group(client, group, deadline);
+        co_return Status{};
     }
     if (described->is_inactive()) co_return Status{};
     co_return fail(ErrorCode::non_empty_group,
@@ -242,6 +258,7 @@ Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
         CO_TRY(at_time, co_await client::offsets_at(client, partitions, std::max<int64_t>(time, 0),
                                                     deadline));
     }
+    RepeatedNotices notes;
     std::vector<PlannedOffset> plan;
     for (const TopicPartition& partition : partitions) {
         const KnownOffsets known{.start = starts.at(partition),
@@ -256,7 +273,8 @@ Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
                            fmt::format("{}-{}: {}", partition.topic, partition.partition.value(),
                                        offset.error().detail));
         }
-        plan.push_back({partition, known.committed, offset->offset, std::move(offset->note)});
+        if (!offset->note.empty()) notes.add(partition_name(partition), offset->note);
+        plan.push_back({partition, known.committed, offset->offset});
     }
     co_return plan;
 }
@@ -268,6 +286,7 @@ Task<Status> commit_plan(client::Client& client,
                          Instant deadline) {
     GroupOffsets offsets;
     for (const PlannedOffset& one : plan) offsets[one.partition] = one.to;
+    if (offsets.empty()) co_return Status();
     if (kind == client::GroupKind::share) {
         co_return co_await client::alter_share_offsets(client, group, std::move(offsets), deadline);
     }

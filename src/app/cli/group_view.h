@@ -50,10 +50,9 @@ struct PlannedOffset {
     TopicPartition partition;
     std::optional<Offset> from;
     Offset to;
-    std::string note;  ///< why it is not what was asked for
 };
 /// Where each partition would be read from; commits nothing. non_empty_group while the group has members; one that
-/// is not there yet is planned too.
+/// is not there yet is planned too. It says so on standard error, and where an offset is not the one requested.
 Task<Result<std::vector<PlannedOffset>>> plan_reset(client::Client& client,
                                                     std::string group,
                                                     client::GroupKind kind,

@@ -9,10 +9,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <iostream>
 #include <system_error>
 
 #include "app/cli/cli.h"
+#include "app/cli/line_reader.h"
 #include "app/cli/usage.h"
 #include "app/inspect/file_source.h"
 #include "app/inspect/printers.h"
@@ -23,34 +23,14 @@ namespace ottla::app {
 
 namespace {
 
-/// Longer lines are answered with an error and skipped: a body of 128 MiB is more than any broker
-/// takes.
-constexpr size_t kMaxLine = size_t{256} * 1024 * 1024;
-
-/// One line without its end; false at the end of the input. `whole` tells whether it fitted.
-bool read_line(std::streambuf& in, std::string& line, bool& whole) {
-    line.clear();
-    whole = true;
-    int c = in.sbumpc();
-    if (c == std::streambuf::traits_type::eof()) return false;
-    for (; c != std::streambuf::traits_type::eof() && c != '\n'; c = in.sbumpc()) {
-        if (line.size() < kMaxLine) {
-            line.push_back(static_cast<char>(c));
-        } else {
-            whole = false;
-        }
-    }
-    if (line.ends_with('\r')) line.pop_back();
-    return true;
-}
-
 int inspect_messages(OutputFormat format) {
-    std::ios::sync_with_stdio(false);
-    std::string line;
-    bool whole = true;
-    while (read_line(*std::cin.rdbuf(), line, whole)) {
-        print(whole ? protocol::inspect_line(line, format == OutputFormat::json)
-                    : std::string("error: the line is too long"));
+    LineReader reader("-", false);
+    if (const Status opened = reader.open(); !opened) return complain(opened.error());
+    for (auto line = reader.next(); !line || *line; line = reader.next()) {
+        if (!line && line.error().code != ErrorCode::message_too_large)
+            return complain(line.error());
+        print(line ? protocol::inspect_line(**line, format == OutputFormat::json)
+                   : "error: the line is too long");
         print("\n");
     }
     return 0;

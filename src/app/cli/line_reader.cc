@@ -9,10 +9,12 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/java_text.h"
+
 namespace ottla::app {
 
-LineReader::LineReader(std::string path, bool is_whole)
-    : path_(std::move(path)), is_whole_(is_whole) {}
+LineReader::LineReader(std::string path, bool is_whole, size_t max_bytes)
+    : path_(std::move(path)), is_whole_(is_whole), max_bytes_(max_bytes) {}
 
 LineReader::~LineReader() {
     if (descriptor_ > STDIN_FILENO) ::close(descriptor_);
@@ -26,15 +28,16 @@ Status LineReader::open() {
 }
 
 bool LineReader::has_line() {
+    if (is_skipping_) {
+        const size_t end = buffer_.find('\n', start_);
+        is_skipping_ = end == std::string::npos;
+        start_ = scanned_ = is_skipping_ ? buffer_.size() : end + 1;
+    }
     scanned_ = is_whole_ ? buffer_.size() : std::min(buffer_.find('\n', scanned_), buffer_.size());
-    return scanned_ < buffer_.size() || is_at_end_;
+    return scanned_ < buffer_.size() || is_at_end_ || scanned_ - start_ > max_bytes_;
 }
 
 void LineReader::fill() {
-    if (scanned_ - start_ > kMaxLineBytes) {
-        is_too_long_ = true;
-        start_ = scanned_;
-    }
     buffer_.erase(0, start_);
     scanned_ -= std::exchange(start_, 0);
     char bytes[65536];
@@ -64,14 +67,24 @@ Result<std::optional<std::string>> LineReader::next() {
                                 std::strerror(error_)));
     }
     const bool is_empty_file = is_whole_ && line_number_ == 0;
-    if (start_ == buffer_.size() && !is_too_long_ && !is_empty_file) return std::nullopt;
+    if (start_ == buffer_.size() && !is_empty_file) return std::nullopt;
     ++line_number_;
-    std::string line = buffer_.substr(start_, scanned_ - start_);
+    const bool is_too_long = scanned_ - start_ > max_bytes_;
+    std::string line = is_too_long ? "" : buffer_.substr(start_, scanned_ - start_);
+    is_skipping_ = is_too_long && scanned_ == buffer_.size();
+    is_at_end_ = is_at_end_ || is_whole_;
     start_ = scanned_ = std::min(scanned_ + 1, buffer_.size());
-    if (std::exchange(is_too_long_, false) || line.size() > kMaxLineBytes) {
-        return fail(ErrorCode::message_too_large, "the record is larger than 100 MiB");
+    if (constexpr size_t kMaxKeptBytes = size_t{4} << 20U; start_ > kMaxKeptBytes) {
+        buffer_.substr(start_).swap(buffer_);  // Frees the memory of a long line.
+        start_ = scanned_ = 0;
     }
-    if (!is_whole_ && line.ends_with('\r')) line.pop_back();
+    if (is_too_long) {
+        return fail(ErrorCode::message_too_large,
+                    fmt::format("larger than {} MiB, which is the limit", max_bytes_ >> 20U));
+    }
+    if (is_whole_ || keeps_all_bytes_) return line;
+    if (line.ends_with('\r')) line.pop_back();
+    if (line_number_ == 1) line.erase(0, line.size() - without_byte_order_mark(line).size());
     return line;
 }
 

@@ -18,6 +18,23 @@ public:
     std::optional<std::string> key_separator;
     std::vector<client::Header> headers;
 
+    Task<Status> run(Session session) override {
+        const Status done = co_await ProduceLoop::run(session);
+        if (unsplit_ > 0)
+            notice(fmt::format(
+                "warning: {} line(s) have no key, because they lack the --key-separator",
+                unsplit_));
+        if (aborted_ > 0)
+            notice(fmt::format("warning: skipped {} record(s) of aborted transactions", aborted_));
+        if (open_ > 0)
+            notice(
+                fmt::format("warning: {} record(s) were in transactions that may still have been "
+                            "aborted, and are now ordinary records; dump with --isolation-level "
+                            "read_committed to leave them out",
+                            open_));
+        co_return done;
+    }
+
 private:
     Status check_topic(const client::Topic& found) override {
         return partition ? check_partition(found, *partition) : Status();
@@ -29,10 +46,16 @@ private:
         if (reads_json) {
             if (without_blanks(line).empty()) return std::nullopt;
             TRY(record, parse_record_json(line));
+            open_ += record.transaction == client::TransactionOutcome::open ? 1 : 0;
+            if (record.transaction == client::TransactionOutcome::aborted) {
+                ++aborted_;
+                return std::nullopt;
+            }
         } else if (at != std::string::npos) {
             record.key = line.substr(0, at);
             record.value = line.substr(at + key_separator->size());
         } else {
+            unsplit_ += key_separator && !key ? 1 : 0;
             record.value = std::move(line);
         }
         if (!record.key) record.key = key;
@@ -40,6 +63,10 @@ private:
         record.headers.insert(record.headers.end(), headers.begin(), headers.end());
         return record;
     }
+
+    int64_t unsplit_ = 0;
+    int64_t aborted_ = 0;
+    int64_t open_ = 0;
 };
 
 Result<std::unique_ptr<Command>> read_produce(Arguments& arguments) {
@@ -47,6 +74,7 @@ Result<std::unique_ptr<Command>> read_produce(Arguments& arguments) {
     TRY(const auto partition, arguments.number("--partition", 0, 1'000'000));
     if (partition) produce->partition = static_cast<int32_t>(*partition);
     TRY(const auto separator, arguments.option("--key-separator"));
+    if (separator == "") return usage_error("--key-separator is empty");
     if (separator) produce->key_separator = unescape(*separator);
     TRY(produce->key, arguments.option("--key"));
     TRY(const auto headers, arguments.options("--header"));
@@ -57,7 +85,7 @@ Result<std::unique_ptr<Command>> read_produce(Arguments& arguments) {
         produce->headers.push_back({header.substr(0, equals), header.substr(equals + 1)});
     }
     TRY(const std::string codec, arguments.option_or("--compression", "none"));
-    TRY(produce->producer_options.compression.codec, parse_codec("--compression", codec));
+    TRY(produce->settings.options.compression.codec, parse_codec("--compression", codec));
     TRY(auto files, arguments.options("--file"));
     if (!files.empty()) produce->files = std::move(files);
     TRY(const std::string input, arguments.option_or("--input", "lines"));
@@ -76,6 +104,8 @@ Result<std::unique_ptr<Command>> read_produce(Arguments& arguments) {
 
 }  // namespace
 
-int produce_command(Arguments arguments) { return run_parsed(std::move(arguments), read_produce); }
+int produce_command(Arguments arguments) {
+    return run_parsed(std::move(arguments), read_produce, kOttlaProduce);
+}
 
 }  // namespace ottla::app

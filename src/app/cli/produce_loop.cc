@@ -24,27 +24,36 @@ Result<Codec> parse_codec(std::string_view option, std::string_view name) {
     return usage_error(fmt::format("{} {}: must be none, gzip, snappy, lz4 or zstd", option, name));
 }
 
+Task<Result<client::Topic>> ProducerSettings::wait_for_topic(Session session,
+                                                             std::string name) const {
+    session.timeout = metadata_timeout.value_or(session.timeout);
+    return find_topic(session, std::move(name), true);
+}
+
 Task<Status> ProduceLoop::run(Session session) {
     // A missing file fails the command before anything is sent. Pipes can be opened only once.
     std::list<LineReader> readers;
     for (const std::string& file : files)
         CO_TRY_STATUS(readers.emplace_back(file, sends_whole_files).open());
-    CO_TRY(metadata_, co_await find_topic(session, topic, true));
+    CO_TRY(metadata_, co_await settings.wait_for_topic(session, topic));
+    session.timeout = settings.delivery_timeout.value_or(session.timeout);
     if (metadata_.leaders.empty())
         co_return fail(ErrorCode::malformed, fmt::format("topic {} has no partitions", topic));
     CO_TRY_STATUS(check_topic(metadata_));
-    producer_options.observer = this;
-    client::Producer producer(session.client, producer_options);
+    partitioner_.emplace(metadata_, settings.partitioning, session.client.runtime().random());
+    settings.options.observer = this;
+    client::Producer producer(session.client, settings.options);
     for (; !readers.empty(); readers.pop_front()) {
         CO_TRY_STATUS(co_await send_file(session, producer, readers.front()));
     }
+    notices_.flush();
     if (session.format == OutputFormat::json) {
         print(render(
             {.columns = {"topic", "records", "rejected"}, .rows = {{topic, sent_, rejected_}}},
             session.format));
     }
     if (rejected_ == 0) co_return Status();
-    co_return fail(ErrorCode::invalid_record,
+    co_return fail(last_rejection_,
                    fmt::format("{} of {} records were rejected{}", rejected_, rejected_ + sent_,
                                sent_ > 0 ? "; the others were stored" : ""));
 }
@@ -57,11 +66,10 @@ Task<Status> ProduceLoop::send_file(Session session,
         const int64_t first_line = reader.line_number() + 1;
         CO_TRY(has_more, read_round(reader, round));
         std::vector<Task<Status>> sends;
-        for (const auto& [partition, records] : round)
+        for (auto& [partition, records] : round)
             sends.push_back(send(session, producer, partition, records));
         const auto results = co_await when_all(session.client.runtime(), std::move(sends));
-        for (const auto& [line, why] : rejections_)
-            notice(fmt::format("{}: {}", reader.position(line), why));
+        for (const auto& [line, why] : rejections_) notices_.add(reader.position(line), why);
         rejected_ += std::ssize(std::exchange(rejections_, {}));
         for (const Status& result : results) {
             if (result) continue;
@@ -71,9 +79,8 @@ Task<Status> ProduceLoop::send_file(Session session,
             co_return result;
         }
         // With acks=0 nothing above has waited, and the connection writes only while this task does.
-        if (producer_options.acks == 0) CO_TRY_STATUS(co_await flush_requests(session, metadata_));
-        sticky_partition_ =
-            (sticky_partition_ + 1) % static_cast<int32_t>(metadata_.leaders.size());
+        if (settings.options.acks == 0) CO_TRY_STATUS(co_await flush_requests(session, metadata_));
+        partitioner_->end_batch();
     }
     co_return Status();
 }
@@ -88,9 +95,12 @@ Result<bool> ProduceLoop::read_round(LineReader& reader, Round& round) {
             return std::unexpected(line.error());
         if (line && !*line) return false;
         if (line) bytes += (*line)->size() + kRecordOverhead;
+        const bool is_too_long = !line;
         const Status added = line ? add(**std::move(line), reader.line_number(), round)
                                   : std::unexpected(line.error());
         if (!added) rejections_[reader.line_number()] = added.error().detail;
+        if (is_too_long)
+            break;  // Reported now, because the rest of the line may take long to skip.
     }
     return true;
 }
@@ -98,14 +108,11 @@ Result<bool> ProduceLoop::read_round(LineReader& reader, Round& round) {
 Status ProduceLoop::add(std::string line, int64_t number, Round& round) {
     TRY(auto input, parse(std::move(line)));
     if (!input) return {};
-    int32_t partition = sticky_partition_;
-    if (input->partition) {
-        partition = *input->partition;
-        TRY_STATUS(check_partition(metadata_, partition));
-    } else if (input->key) {
-        partition =
-            client::partition_of_key(*input->key, static_cast<int32_t>(metadata_.leaders.size()));
-    }
+    const int32_t partition =
+        input->partition ? *input->partition : partitioner_->choose(input->key);
+    if (const Status exists = check_partition(metadata_, partition); !exists)
+        return usage_error(exists.error().detail +
+                           "; --repartition ignores the partitions of the input");
     client::RecordToSend record{std::move(input->key), std::move(input->value),
                                 std::move(input->headers)};
     if (input->timestamp) record.timestamp = WallTime{*input->timestamp};
@@ -117,10 +124,18 @@ Status ProduceLoop::add(std::string line, int64_t number, Round& round) {
 Task<Status> ProduceLoop::send(Session session,
                                client::Producer& producer,
                                int32_t partition,
-                               std::span<const Pending> records) {
+                               std::span<Pending> records) {
+    // A large record ends its round. It is sent alone, because a single record need not be copied.
+    const client::RecordToSend& last = records.back().record;
+    if (records.size() > 1 && last.value && last.value->size() > kMaxRoundBytes) {
+        CO_TRY_STATUS(
+            co_await send(session, producer, partition, records.first(records.size() - 1)));
+        records = records.last(1);
+    }
     std::vector<client::RecordToSend> batch;
     batch.reserve(records.size());
-    for (const Pending& pending : records) batch.push_back(pending.record);
+    for (Pending& pending : records)
+        batch.push_back(records.size() == 1 ? std::move(pending.record) : pending.record);
     const auto appended =
         co_await producer.append(topic, partition, std::move(batch), session.deadline());
     if (appended) {
@@ -129,6 +144,7 @@ Task<Status> ProduceLoop::send(Session session,
         co_return std::unexpected(appended.error());
     } else if (records.size() == 1) {
         rejections_[records.front().line] = error_text(appended.error());
+        last_rejection_ = appended.error().code;
     } else {
         CO_TRY_STATUS(
             co_await send(session, producer, partition, records.first(records.size() / 2)));

@@ -12,12 +12,25 @@
 #include "app/cli/cli.h"
 #include "app/cli/line_reader.h"
 #include "app/cli/record_text.h"
-#include "client/producer.h"
+#include "app/cli/repeated_notices.h"
+#include "client/partitioner.h"
 
 namespace ottla::app {
 
 /// none, gzip, snappy, lz4 or zstd. The error names `option`.
 Result<Codec> parse_codec(std::string_view option, std::string_view name);
+
+struct ProducerSettings {
+    client::ProducerOptions options;
+    client::Partitioning partitioning = client::Partitioning::by_key;
+    /// max.block.ms and delivery.timeout.ms; by default, the session's timeout.
+    std::optional<Duration> metadata_timeout;
+    std::optional<Duration> delivery_timeout;
+
+    /// The brokers may create it.
+    [[nodiscard]] Task<Result<client::Topic>> wait_for_topic(Session session,
+                                                             std::string name) const;
+};
 
 class ProduceLoop : public Command, client::RetryObserver {
 public:
@@ -25,7 +38,7 @@ public:
     std::vector<std::string> files{"-"};
     bool sends_whole_files = false;
     size_t max_batch_records = 5000;
-    client::ProducerOptions producer_options;
+    ProducerSettings settings;
 
     Task<Status> run(Session session) override;
 
@@ -51,14 +64,16 @@ private:
     Task<Status> send(Session session,
                       client::Producer& producer,
                       int32_t partition,
-                      std::span<const Pending> records);
+                      std::span<Pending> records);
     void trying_again(const Error& why, Duration so_far) override;
 
     client::Topic metadata_;
     std::map<int64_t, std::string> rejections_;  ///< of this round, by line
     int64_t sent_ = 0;
     int64_t rejected_ = 0;
-    int32_t sticky_partition_ = 0;
+    std::optional<client::Partitioner> partitioner_;
+    RepeatedNotices notices_;
+    ErrorCode last_rejection_ = ErrorCode::invalid_record;
     ErrorCode reported_ = ErrorCode::none;
 };
 

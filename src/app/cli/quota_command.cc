@@ -2,9 +2,8 @@
 // ottla quota list|set|remove
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "app/cli/cli.h"
+#include "app/cli/quota_words.h"
 #include "app/cli/usage.h"
 #include "client/quotas.h"
 
@@ -72,21 +71,6 @@ public:
     }
 };
 
-/// "producer_byte_rate=1048576"
-Result<std::pair<std::string, double>> parse_quota(const std::string& text) {
-    const size_t equals = std::min(text.find('='), text.size());
-    const std::string_view number =
-        std::string_view(text).substr(std::min(equals + 1, text.size()));
-    double value = 0;
-    const auto [stop, error] = std::from_chars(number.data(), number.data() + number.size(), value);
-    if (equals == 0 || error != std::errc{} || stop != number.data() + number.size() || value < 0) {
-        return fail(ErrorCode::invalid_argument,
-                    fmt::format("{}: must be QUOTA=NUMBER with a number that is not negative, for "
-                                "example producer_byte_rate=1048576",
-                                text));
-    }
-    return std::pair{text.substr(0, equals), value};
-}
 
 Result<std::unique_ptr<Command>> read_quota_command(Arguments& arguments) {
     const std::string verb = arguments.word().value_or("");
@@ -109,11 +93,13 @@ Result<std::unique_ptr<Command>> read_quota_command(Arguments& arguments) {
     change->entity = entity;
     for (const std::string& word : words) {
         if (verb == "remove") {
-            change->changes[word] = std::nullopt;
+            TRY_STATUS(add_quota_change(change->changes, word, std::nullopt));
             continue;
         }
-        TRY(const auto quota, parse_quota(word));
-        change->changes[quota.first] = quota.second;
+        const size_t equals = word.find('=');
+        if (equals == std::string::npos) return usage_error(word + ": must be QUOTA=NUMBER");
+        TRY_STATUS(
+            add_quota_change(change->changes, word.substr(0, equals), word.substr(equals + 1)));
     }
     return change;
 }

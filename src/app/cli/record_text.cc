@@ -5,9 +5,9 @@
 
 #include <chrono>
 
+#include "app/common/json_view.h"
 #include "base/base64.h"
 #include "base/java_text.h"
-#include "base/json.h"
 #include "base/json_string.h"
 #include "base/numbers.h"
 #include "base/printable.h"
@@ -33,48 +33,43 @@ std::string headers_json(const std::vector<client::Header>& headers) {
     return "[" + list + "]";
 }
 
-Result<Bytes> read_text(const Json* value, std::string_view name) {
-    if (value == nullptr || value->kind() == Json::Kind::null) return std::nullopt;
-    if (value->kind() == Json::Kind::text) return value->value();
-    return fail(ErrorCode::malformed, fmt::format("{} must be a string or null", quoted(name)));
+Bytes nullable_text(const JsonView& json) { return json.is_null() ? Bytes() : json.text(); }
+
+Result<Bytes> read_bytes(JsonView::Fields& fields,
+                         std::string_view name,
+                         std::string_view encoded_name) {
+    const JsonView encoded = fields[encoded_name];
+    if (encoded.is_null()) return nullable_text(fields[name]);
+    if (Bytes bytes = from_any_base64(encoded.text()); bytes && encoded.is_string()) return bytes;
+    return encoded.error(fmt::format("\"{}\" is not base64", encoded_name));
 }
 
-Result<Bytes> read_bytes(const Json& object, const std::string& name) {
-    const std::string encoded_name = name + "_base64";
-    TRY(const Bytes encoded, read_text(object.find(encoded_name), encoded_name));
-    if (!encoded) return read_text(object.find(name), name);
-    if (Bytes bytes = from_any_base64(*encoded)) return bytes;
-    return fail(ErrorCode::malformed, fmt::format("\"{}\" is not base64", encoded_name));
-}
-
-Result<std::vector<client::Header>> read_headers(const Json* json) {
-    std::vector<client::Header> headers;
-    if (json == nullptr || json->kind() == Json::Kind::null) return headers;
-    const auto malformed =
-        fail(ErrorCode::malformed,
-             R"("headers" must be an object, or a list of objects with "key" and "value")");
-    const bool is_object = json->kind() == Json::Kind::object;
-    if (!is_object && json->kind() != Json::Kind::list) return malformed;
-    for (size_t i = 0; i < json->items().size(); ++i) {
-        const Json& item = json->items()[i];
-        TRY(Bytes key, is_object ? Result<Bytes>(json->keys()[i]) : read_bytes(item, "key"));
-        if (!key) return malformed;
-        TRY(Bytes value, is_object ? read_text(&item, *key) : read_bytes(item, "value"));
-        headers.push_back({*std::move(key), std::move(value)});
+Status read_headers(const JsonView& json, InputRecord& record) {
+    constexpr std::string_view kFields[] = {"key", "value", "key_base64", "value_base64"};
+    constexpr std::string_view kShape =
+        R"("headers" must be an object, or a list of objects with "key" and "value")";
+    if (!json.is_null() && !json.is_object() && !json.is_list()) return json.error(kShape);
+    for (auto item = json.first_item(); item; item = item->next_item()) {
+        if (json.is_object()) {
+            std::string name = item->text();
+            item = item->next_item();
+            TRY_STATUS(record.add_header(std::move(name), nullable_text(*item)));
+            continue;
+        }
+        if (!item->is_object()) return json.error(kShape);
+        TRY(auto fields, item->fields(kFields));
+        TRY(Bytes key, read_bytes(fields, "key", "key_base64"));
+        if (!key) return json.error(kShape);
+        TRY(Bytes value, read_bytes(fields, "value", "value_base64"));
+        TRY_STATUS(record.add_header(*std::move(key), std::move(value)));
     }
-    return headers;
+    return {};
 }
 
-Result<std::optional<int64_t>> read_integer(const Json& object,
-                                            std::string_view name,
-                                            int64_t min,
-                                            int64_t max) {
-    const Json* const json = object.find(name);
-    if (json == nullptr || json->kind() == Json::Kind::null) return std::nullopt;
-    const auto number = json->as_integer();
-    if (number && *number >= min && *number <= max) return number;
-    return fail(ErrorCode::malformed,
-                fmt::format("\"{}\" must be an integer from {} to {}", name, min, max));
+std::string_view transaction_field(client::TransactionOutcome outcome) {
+    if (outcome == client::TransactionOutcome::committed) return "";
+    return outcome == client::TransactionOutcome::open ? R"(, "transaction": "open")"
+                                                       : R"(, "transaction": "aborted")";
 }
 
 std::string iso_time(int64_t timestamp) {
@@ -114,24 +109,43 @@ std::string unescape(std::string_view text) {
 
 std::string record_json(const RecordView& record) {
     return fmt::format(
-        R"({{"partition": {}, "offset": {}, "timestamp": {}, {}, {}, "headers": {}, "topic": {}}})",
+        R"({{"partition": {}, "offset": {}, "timestamp": {}, {}, {}, "headers": {}, "topic": {}{}}})",
         record.partition, record.offset, record.timestamp, json_field("key", record.key),
-        json_field("value", record.value), headers_json(record.headers), json_string(record.topic));
+        json_field("value", record.value), headers_json(record.headers), json_string(record.topic),
+        transaction_field(record.transaction));
+}
+
+Status InputRecord::add_header(std::string name, std::optional<std::string> content) {
+    if (headers.size() == kMaxInputHeaders) {
+        return fail(ErrorCode::message_too_large,
+                    fmt::format("more than {} headers, which is the limit", kMaxInputHeaders));
+    }
+    headers.push_back({std::move(name), std::move(content)});
+    return {};
 }
 
 Result<InputRecord> parse_record_json(std::string_view line) {
-    const auto json = Json::parse(line);
-    if (!json) return fail(ErrorCode::malformed, "not valid JSON");
-    if (json->find("value") == nullptr && json->find("value_base64") == nullptr) {
-        return fail(ErrorCode::malformed,
-                    R"(must be a JSON object with "value" or "value_base64")");
+    // "topic" and "offset" only say where a dumped record came from.
+    constexpr std::string_view kFields[] = {
+        "key",        "value",        "headers",     "timestamp", "partition",
+        "key_base64", "value_base64", "transaction", "topic",     "offset"};
+    TRY(const JsonView json, JsonView::parse(line, JsonView::Source::line));
+    TRY(auto fields, json.fields(kFields));
+    if (!fields.contains("value") && !fields.contains("value_base64")) {
+        return json.error(R"(must be a JSON object with "value" or "value_base64")");
     }
     InputRecord record;
-    TRY(record.key, read_bytes(*json, "key"));
-    TRY(record.value, read_bytes(*json, "value"));
-    TRY(record.headers, read_headers(json->find("headers")));
-    TRY(record.timestamp, read_integer(*json, "timestamp", -1, INT64_MAX));
-    TRY(const auto partition, read_integer(*json, "partition", 0, INT32_MAX));
+    TRY(record.key, read_bytes(fields, "key", "key_base64"));
+    TRY(record.value, read_bytes(fields, "value", "value_base64"));
+    TRY_STATUS(read_headers(fields["headers"], record));
+    if (const Bytes outcome = nullable_text(fields["transaction"])) {
+        if (outcome != "open" && outcome != "aborted")
+            return json.error(R"("transaction" must be "open" or "aborted")");
+        record.transaction = outcome == "open" ? client::TransactionOutcome::open
+                                               : client::TransactionOutcome::aborted;
+    }
+    TRY(record.timestamp, fields["timestamp"].integer("timestamp", -1, INT64_MAX));
+    TRY(const auto partition, fields["partition"].integer("partition", 0, INT32_MAX));
     if (partition) record.partition = static_cast<int32_t>(*partition);
     return record;
 }

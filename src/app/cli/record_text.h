@@ -25,10 +25,13 @@ struct RecordView {
     const std::optional<std::string>& key;
     const std::optional<std::string>& value;
     const std::vector<client::Header>& headers;
+    client::TransactionOutcome transaction = client::TransactionOutcome::committed;
 };
 
 /// One object, without a line end.
 std::string record_json(const RecordView& record);
+
+inline constexpr size_t kMaxInputHeaders = 500'000;
 
 struct InputRecord {
     std::optional<std::string> key;
@@ -36,8 +39,13 @@ struct InputRecord {
     std::vector<client::Header> headers;
     std::optional<int64_t> timestamp;
     std::optional<int32_t> partition;
+    client::TransactionOutcome transaction = client::TransactionOutcome::committed;
+
+    /// Fails beyond kMaxInputHeaders.
+    Status add_header(std::string name, std::optional<std::string> content);
 };
 /// Reads what record_json writes. Only "value" is required, and "headers" may be an object too.
+/// A key or value that is not a string is taken as it is written. An unknown field is an error.
 Result<InputRecord> parse_record_json(std::string_view line);
 
 class RecordFormat {

@@ -93,8 +93,8 @@ Result<std::unique_ptr<Command>> read_token_command(Arguments& arguments) {
     const std::string verb = arguments.word().value_or("");
     if (verb == "create") {
         auto create = std::make_unique<Create>();
-        TRY(const auto owners, principals(arguments, "--owner"));
-        if (!owners.empty()) create->wanted.owner = owners.back();
+        TRY(const auto owner, arguments.option("--owner"));
+        if (owner) create->wanted.owner = principal_named(*owner);
         TRY(create->wanted.renewers, principals(arguments, "--renewer"));
         TRY(const auto lifetime, arguments.number("--max-lifetime-ms", 1, INT64_MAX));
         create->wanted.max_lifetime_ms = lifetime.value_or(-1);

@@ -179,8 +179,9 @@ public:
     Task<Status> run(Session session) override {
         // Settings first: they can be set again, partitions cannot be taken away.
         if (!configs.empty()) {
-            CO_TRY_STATUS(co_await client::alter_configs(session.client, client::ConfigOf::topic,
-                                                         name, configs, session.deadline()));
+            if (partitions)
+                CO_TRY_STATUS(co_await add_partitions(session, {name}, *partitions, {}, true));
+            CO_TRY_STATUS(co_await change_configs(session, client::ConfigOf::topic, name, configs));
         }
         if (partitions) CO_TRY_STATUS(co_await add_partitions(session, {name}, *partitions));
         co_return Status{};

@@ -52,12 +52,15 @@ Status confirm_deletion(const std::vector<std::string>& names) {
 
 Task<Result<client::Topic>> find_topic(Session session, std::string name, bool creates) {
     constexpr int kMaxAttempts = 100;
+    const Instant deadline = session.deadline();
     for (int attempt = 1;; ++attempt) {
         auto found = co_await session.client.topic(name, creates, session.deadline());
         const ErrorCode code = found ? ErrorCode::none : found.error().code;
         const bool is_coming = code == ErrorCode::unknown_topic_or_partition ||
                                code == ErrorCode::leader_not_available;
-        if (!creates || !is_coming || attempt == kMaxAttempts) co_return found;
+        if (!creates || !is_coming || attempt == kMaxAttempts ||
+            session.client.runtime().now() >= deadline)
+            co_return found;
         co_await session.client.runtime().sleep_for(std::chrono::milliseconds(50));
     }
 }

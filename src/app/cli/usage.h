@@ -55,8 +55,8 @@ inline constexpr std::string_view kGroupUsage =
     "       ottla group reset-offsets GROUP --all-topics | --topic TOPIC[:0,1,2]...\n"
     "             --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |\n"
     "             --to-datetime TIME | --by-duration SPAN  [--execute]\n"
-    "       TIME: 2026-01-31T12:00:00.000, in UTC unless it has a zone; SPAN: ISO 8601, such as "
-    "PT15M";
+    "       TIME: 2026-01-31T12:00:00.000 (UTC), or '2026-01-31 12:00:00 +01:00'\n"
+    "       SPAN: ISO 8601, such as PT15M";
 inline constexpr std::string_view kTxnUsage =
     "usage: ottla txn list | describe ID... | find-hanging [TOPIC]...\n"
     "       ottla txn abort ID    (in all its partitions; the producer is fenced)\n"

@@ -2,9 +2,8 @@
 // ottla user list|set|remove: names and passwords for SCRAM
 #include <fmt/format.h>
 
-#include <iostream>
-
 #include "app/cli/cli.h"
+#include "app/cli/line_reader.h"
 #include "app/cli/usage.h"
 #include "base/java_text.h"
 #include "client/access.h"
@@ -61,8 +60,11 @@ public:
 
 /// On the command line others of the machine could read it.
 Result<std::string> read_password() {
-    std::string line;
-    std::getline(std::cin, line);
+    LineReader reader("-", false, size_t{1} << 20U);
+    TRY_STATUS(reader.open());
+    const auto first = reader.next();
+    if (!first) return usage_error("the password: " + first.error().detail);
+    std::string line = first->value_or("");
     line.resize(std::min(line.find('\r'), line.size()));
     auto decoded = decode_text_file(line);
     if (!decoded) return fail(ErrorCode::invalid_argument, "standard input: " + decoded.error().detail);

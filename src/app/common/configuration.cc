@@ -10,6 +10,7 @@
 #include "app/common/config_providers.h"
 #include "app/common/environment.h"
 #include "app/common/setting_warnings.h"
+#include "app/common/text_file.h"
 #include "base/java_text.h"
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
@@ -113,6 +114,11 @@ private:
         }
     }
     void warn_unknown(std::string_view key, std::string_view from) {
+        constexpr size_t kMaxUnknownNamed = 100;
+        if (unknown_ == kMaxUnknownNamed)
+            configured_.warnings.push_back(
+                fmt::format("{}: further unknown settings are ignored too", from));
+        if (unknown_++ >= kMaxUnknownNamed) return;
         const std::string_view near = nearest_broker_setting(key);
         configured_.warnings.push_back(
             near.empty() ? fmt::format("{}: unknown setting {}, ignored", from, key)
@@ -120,6 +126,7 @@ private:
                                        key, near));
     }
     Configured configured_;
+    size_t unknown_ = 0;
     std::set<std::string> of_listeners_;
     std::string zookeeper_in_;  ///< where zookeeper.connect stands
 };
@@ -134,6 +141,10 @@ Result<KeyValues> read_file_text(const Sources& sources) {
     const auto is_known = [](const auto& value) {
         return find_broker_setting(value.first) != nullptr;
     };
+    if (values->size() > kMaxSettings) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("{}: too large: the limit is {} settings", name, kMaxSettings));
+    }
     if (std::ranges::any_of(*values, is_known)) return values;
     const std::string_view near =
         values->empty() ? "" : nearest_broker_setting(values->front().first);

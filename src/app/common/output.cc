@@ -58,6 +58,8 @@ Shown number_list(const std::vector<int32_t>& numbers) {
     return {fmt::format("{}", fmt::join(numbers, ",")), JsonWriter::spaced().list(numbers).take()};
 }
 
+std::string escaped(std::string_view name) { return printable(name, SIZE_MAX); }
+
 std::string byte_size(int64_t bytes) {
     if (bytes < 1024) return fmt::format("{} B", bytes);
     auto size = static_cast<double>(bytes) / 1024;

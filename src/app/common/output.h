@@ -38,6 +38,8 @@ struct Rows {
 
 /// "1,2" in a table, [1, 2] in JSON.
 Shown number_list(const std::vector<int32_t>& numbers);
+/// A name that someone else chose, in full, with its control characters and line breaks escaped.
+std::string escaped(std::string_view name);
 /// "1.5 GiB"
 std::string byte_size(int64_t bytes);
 

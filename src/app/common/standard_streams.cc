@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <new>
 
 #include "base/printable.h"
 
@@ -29,16 +30,22 @@ std::string why_unwritten(int error) {
 }
 
 /// Names and values are chosen by others, and a terminal would obey their control characters.
+std::string printable_lines(std::string_view text) {
+    std::string shown;
+    while (!text.empty()) {
+        const size_t end = std::min(text.find_first_of("\n\t"), text.size());
+        shown += printable(text.substr(0, end), SIZE_MAX);
+        shown += text.substr(end, 1);
+        text.remove_prefix(std::min(end + 1, text.size()));
+    }
+    return shown;
+}
+
 bool write_output(std::string_view text) {
     const auto is_plain = [](char c) { return (c >= ' ' && c <= '~') || c == '\n' || c == '\t'; };
     std::string shown;
     if (!std::ranges::all_of(text, is_plain) && output_is_terminal()) {
-        while (!text.empty()) {
-            const size_t end = std::min(text.find_first_of("\n\t"), text.size());
-            shown += printable(text.substr(0, end), SIZE_MAX);
-            shown += text.substr(end, 1);
-            text.remove_prefix(std::min(end + 1, text.size()));
-        }
+        shown = printable_lines(text);
         text = shown;
     }
     return std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
@@ -71,7 +78,19 @@ Result<bool> try_print(std::string_view text) {
     return fail(ErrorCode::io_error, why_unwritten(errno));
 }
 
-void print_error(std::string_view text) { (void)std::fwrite(text.data(), 1, text.size(), stderr); }
+void print_error(std::string_view text) {
+    const std::string shown = printable_lines(text);
+    (void)std::fwrite(shown.data(), 1, shown.size(), stderr);
+}
+
+void exit_when_out_of_memory() {
+    std::set_new_handler([] {
+        (void)std::fputs(
+            "ottla: out of memory: raise this command's memory limit, or give it less input\n",
+            stderr);
+        std::_Exit(1);
+    });
+}
 
 bool output_is_terminal() { return isatty(STDOUT_FILENO) == 1; }
 
@@ -80,7 +99,8 @@ bool input_is_terminal() { return isatty(STDIN_FILENO) == 1; }
 std::string prompt(std::string_view question) {
     print_error(question);
     std::string line;
-    for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar())
+    for (int c = std::getchar(); c != EOF && c != '\n' && line.size() < kMostOfLine;
+         c = std::getchar())
         line += static_cast<char>(c);
     return line;
 }

@@ -17,9 +17,11 @@ namespace ottla::app {
 /// First of all: a standard stream that the caller closed must not become the number of a socket or of
 /// a file of ours, where messages would then go; and a reader that leaves is an error like others.
 void hold_standard_streams();
+/// With a message and exit code 1, instead of an abort.
+void exit_when_out_of_memory();
 
-/// `print` is seen at once, `print_later` with the next `print` or at the end. At a terminal, control
-/// characters other than line breaks and tabs are escaped.
+/// `print` is seen at once, `print_later` with the next `print` or at the end. At a terminal, and
+/// always on standard error, control characters other than line breaks and tabs are escaped.
 void print(std::string_view text);
 void print_later(std::string_view text);
 void print_error(std::string_view text);

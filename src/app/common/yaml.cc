@@ -7,8 +7,10 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <sstream>
+#include <utility>
 
 #include "app/common/configuration.h"
 #include "app/common/yaml_tree.h"
@@ -47,9 +49,8 @@ std::string_view separator_of(std::string_view key) {
 }
 
 /// Other programs give tags such as !env or !!binary a meaning, which would be lost here.
-bool has_plain_tag(const YAML::Node& node) {
+bool is_plain_tag(const std::string& tag) {
     constexpr std::string_view kCore = "tag:yaml.org,2002:";
-    const std::string& tag = node.Tag();
     if (!tag.starts_with(kCore)) return tag.empty() || tag == "?" || tag == "!";
     return tag.substr(kCore.size()) != "binary";
 }
@@ -81,7 +82,7 @@ private:
         if (++nodes_ > kMaxNodes || bytes_ > kMaxBytes) {
             return wrong(node, key, "makes the configuration too large");
         }
-        if (has_plain_tag(node)) return {};
+        if (is_plain_tag(node.Tag())) return {};
         return wrong(node, key, "has a YAML tag; quote a value that starts with '!'");
     }
 
@@ -144,8 +145,15 @@ private:
         for (const auto& entry : node) {
             const std::string& name = entry.first.Scalar();
             if (name == "<<") continue;
+            const std::string key = prefix.empty() ? name : fmt::format("{}.{}", prefix, name);
+            if (node.Style() == YAML::EmitterStyle::Flow && entry.second.IsNull() &&
+                row_of(key) == nullptr) {
+                return wrong(entry.first, prefix.empty() ? "the file" : prefix,
+                             "has a key without a value; inside { }, a comma ends a value unless "
+                             "it is in quotes, and a colon needs a space after it");
+            }
             const size_t before = values.size();
-            TRY_STATUS(add(entry.second, prefix.empty() ? name : prefix + "." + name, depth + 1));
+            TRY_STATUS(add(entry.second, key, depth + 1));
             // Some settings, such as sasl.oauthbearer.scope, are also the prefix of others.
             if (row_of(prefix) != nullptr && prefix != "config.providers" &&
                 values.size() > before && row_of(values.back().first) == nullptr) {
@@ -215,47 +223,151 @@ Result<std::string> decode(const std::string& bytes) {
     return text;
 }
 
-class TreeBuilder {
+/// yaml-cpp does not name the two causes that an editor does not show.
+std::unexpected<Error> syntax_error(const YAML::Exception& error, std::string_view text) {
+    const std::string_view before =
+        text.substr(0, text.find('\n', static_cast<size_t>(error.mark.pos)));
+    std::string_view hint;
+    if (before.contains("\n\t")) hint = "; YAML must be indented with spaces, not tabs";
+    if (before.contains("\u00a0"))
+        hint = "; the file has no-break spaces, which are not spaces to YAML";
+    return fail(ErrorCode::invalid_config,
+                fmt::format("line {}: {}{}", error.mark.line + 1, error.msg, hint));
+}
+
+/// yaml-cpp scans all of a `[...]` or `{...}` before its first event, at 100 bytes for each token.
+Status check_entry_count(std::string_view text, size_t max_entries) {
+    size_t entries = 0;
+    for (size_t at = 1; at < text.size(); ++at) {
+        const char c = text[at];
+        const bool ends_key =
+            c == ':' && (text[at - 1] == '"' || text.substr(at).starts_with(": "));
+        entries += c == ',' || c == '[' || c == '{' || ends_key ? 1 : 0;
+    }
+    if (entries <= max_entries) return {};
+    return fail(ErrorCode::invalid_config,
+                fmt::format("too large: the limit is {} keys, commas and brackets", max_entries));
+}
+
+/// Builds the tree from the parser's events, because yaml-cpp's own nodes take several times the
+/// memory. After an error it cuts the input short, and ignores the remaining events.
+class TreeBuilder final : public YAML::EventHandler {
 public:
-    Result<YamlNode> build(const YAML::Node& node, int depth) {
-        constexpr size_t kMaxTreeNodes = 1'000'000;
-        YamlNode tree;
-        tree.line = node.Mark().line + 1;
-        bytes_ += node.Scalar().size();
-        if (depth > kMaxDepth || ++nodes_ > kMaxTreeNodes || bytes_ > kMaxBytes) {
-            return error_at(tree.line, "the document is too large or nested too deeply");
-        }
-        if (!has_plain_tag(node)) return error_at(tree.line, "YAML tags are not supported");
-        if (node.IsScalar()) {
-            tree.kind = YamlNode::Kind::scalar;
-            tree.text = node.Scalar();
-        } else if (node.IsSequence()) {
-            tree.kind = YamlNode::Kind::list;
-            for (const auto& item : node) {
-                TRY(tree.items.emplace_back(), build(item, depth + 1));
+    explicit TreeBuilder(const std::string& text) : text_(text), input_(text) {}
+
+    Result<YamlNode> build() {
+        try {
+            YAML::Parser parser(input_);
+            while (status_ && parser.HandleNextDocument(*this)) {
             }
-        } else if (node.IsMap()) {
-            tree.kind = YamlNode::Kind::map;
-            TRY_STATUS(fill_map(node, tree, depth));
+        } catch (const YAML::Exception& error) {
+            if (status_) return syntax_error(error, text_);
         }
-        return tree;
+        TRY_STATUS(status_);
+        return std::move(root_).value_or(YamlNode());
+    }
+
+    void OnDocumentStart(const YAML::Mark& mark) override {
+        if (++documents_ > kMaxDocuments)
+            return stop(mark.line + 1, "malformed YAML after the first document");
+    }
+    void OnDocumentEnd() override {}
+    void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+        if (root_) return;
+        const std::string word =
+            ascii_lower(text_.substr(std::min(static_cast<size_t>(mark.pos), text_.size()), 4));
+        // Positions in UTF-16 are not those of the bytes.
+        const bool is_written = word == "null" || word.starts_with('~') || is_utf16(text_);
+        open(mark, "", anchor, YamlNode::Kind::null, is_written ? "null" : "");
+        close();
+    }
+    void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+        if (!status_) return;
+        const auto found = anchors_.find(anchor);
+        if (found == anchors_.end()) return stop(mark.line + 1, "an alias refers to itself");
+        charge(found->second, open_.size());
+        open_.emplace_back(found->second, YAML::NullAnchor);
+        close();
+    }
+    void OnScalar(const YAML::Mark& mark,
+                  const std::string& tag,
+                  YAML::anchor_t anchor,
+                  const std::string& value) override {
+        open(mark, tag, anchor, YamlNode::Kind::scalar, value);
+        close();
+    }
+    void OnSequenceStart(const YAML::Mark& mark,
+                         const std::string& tag,
+                         YAML::anchor_t anchor,
+                         YAML::EmitterStyle::value) override {
+        open(mark, tag, anchor, YamlNode::Kind::list, "");
+    }
+    void OnSequenceEnd() override { close(); }
+    void OnMapStart(const YAML::Mark& mark,
+                    const std::string& tag,
+                    YAML::anchor_t anchor,
+                    YAML::EmitterStyle::value) override {
+        open(mark, tag, anchor, YamlNode::Kind::map, "");
+    }
+    void OnMapEnd() override {
+        if (status_) pair_up(open_.back().first);
+        close();
     }
 
 private:
-    static std::unexpected<Error> error_at(int line, std::string_view why) {
-        return fail(ErrorCode::invalid_config, fmt::format("line {}: {}", line, why));
+    void stop(int line, const std::string& why) {
+        if (status_)
+            status_ = fail(ErrorCode::invalid_config, fmt::format("line {}: {}", line, why));
+        input_.str("");
     }
 
-    Status fill_map(const YAML::Node& node, YamlNode& map, int depth) {
+    void charge(const YamlNode& node, size_t depth) {
+        constexpr size_t kMaxTreeNodes = 1'500'000;
+        bytes_ += node.key.size() + node.text.size();
+        if (std::cmp_greater(depth, kMaxDepth) || ++nodes_ > kMaxTreeNodes || bytes_ > kMaxBytes) {
+            return stop(node.line, "the document is too large or nested too deeply");
+        }
+        for (const YamlNode& item : node.items) charge(item, depth + 1);
+    }
+
+    void open(const YAML::Mark& mark,
+              const std::string& tag,
+              YAML::anchor_t anchor,
+              YamlNode::Kind kind,
+              const std::string& text) {
+        if (!status_) return;
+        const int line = mark.line + 1;
+        if (root_) return stop(line, "a second YAML document begins; put all settings into one");
+        if (!is_plain_tag(tag)) return stop(line, "YAML tags are not supported");
+        YamlNode node{kind, line, "", text, {}};
+        charge(node, open_.size());
+        open_.emplace_back(std::move(node), anchor);
+    }
+
+    void close() {
+        if (!status_) return;
+        auto [node, anchor] = std::move(open_.back());
+        open_.pop_back();
+        if (anchor != YAML::NullAnchor) {
+            charge(node, 0);
+            anchors_[anchor] = node;
+        }
+        (open_.empty() ? root_.emplace() : open_.back().first.items.emplace_back()) =
+            std::move(node);
+    }
+
+    /// Turns keys and values in turn into items with keys, and expands `<<`.
+    void pair_up(YamlNode& map) {
+        std::vector<YamlNode> parts = std::exchange(map.items, {});
+        map.items.reserve(parts.size() / 2);
         std::set<std::string> keys;
         std::vector<YamlNode> merged;
-        for (const auto& entry : node) {
-            TRY(const YamlNode key, build(entry.first, depth + 1));
+        for (size_t i = 0; i + 1 < parts.size(); i += 2) {
+            const YamlNode& key = parts[i];
+            YamlNode& item = parts[i + 1];
             if (key.kind != YamlNode::Kind::scalar)
-                return error_at(key.line, "a key must be plain text");
-            if (!keys.insert(key.text).second)
-                return error_at(key.line, key.text + " is given twice");
-            TRY(YamlNode item, build(entry.second, depth + 1));
+                return stop(key.line, "a key must be plain text");
+            if (!keys.insert(key.text).second) return stop(key.line, key.text + " is given twice");
             item.key = key.text;
             item.line = key.line;
             if (key.text != "<<") {
@@ -268,14 +380,20 @@ private:
         }
         for (YamlNode& other : merged) {
             if (other.kind != YamlNode::Kind::map)
-                return error_at(other.line, "<< must refer to a map");
+                return stop(other.line, "<< must refer to a map");
             for (YamlNode& item : other.items) {
                 if (keys.insert(item.key).second) map.items.push_back(std::move(item));
             }
         }
-        return {};
     }
 
+    std::string_view text_;
+    std::istringstream input_;
+    Status status_;
+    std::optional<YamlNode> root_;
+    std::vector<std::pair<YamlNode, YAML::anchor_t>> open_;
+    std::map<YAML::anchor_t, YamlNode> anchors_;
+    int documents_ = 0;
     size_t nodes_ = 0;
     size_t bytes_ = 0;
 };
@@ -285,17 +403,13 @@ private:
 Result<YamlNode> parse_yaml_tree(const std::string& bytes) {
     if (bytes.size() > kMaxBytes) return fail(ErrorCode::invalid_config, "larger than 16 MiB");
     TRY(const std::string text, decode(bytes));
-    try {
-        TRY_STATUS(check_single_document(text));
-        return TreeBuilder().build(YAML::Load(text), 0);
-    } catch (const YAML::Exception& error) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("line {}: {}", error.mark.line + 1, error.msg));
-    }
+    TRY_STATUS(check_entry_count(text, 1'000'000));
+    return TreeBuilder(text).build();
 }
 
 Result<KeyValues> parse_yaml(const std::string& bytes) {
     TRY(const std::string text, decode(bytes));
+    TRY_STATUS(check_entry_count(text, kMaxNodes));
     try {
         TRY_STATUS(check_single_document(text));
         const YAML::Node root = YAML::Load(text);
@@ -305,8 +419,7 @@ Result<KeyValues> parse_yaml(const std::string& bytes) {
         TRY_STATUS(flattener.add(root, "", 0));
         return std::move(flattener.values);
     } catch (const YAML::Exception& error) {
-        return fail(ErrorCode::invalid_config,
-                    fmt::format("line {}: {}", error.mark.line + 1, error.msg));
+        return syntax_error(error, text);
     }
 }
 

@@ -14,13 +14,13 @@ struct YamlNode {
 
     Kind kind = Kind::null;
     int line = 0;
-    std::string key;  ///< of an item of a map
-    std::string text;
+    std::string key;   ///< of an item of a map
+    std::string text;  ///< of a null: empty unless it is written, as `null` or `~`
     std::vector<YamlNode> items;
 };
 
 /// invalid_config with the line for malformed YAML, a repeated key, a tag, a second document, or more
-/// than 16 MiB, a million nodes or 16 levels.
+/// than 16 MiB, a million entries or 16 levels.
 Result<YamlNode> parse_yaml_tree(const std::string& bytes);
 
 }  // namespace ottla::app

@@ -18,7 +18,7 @@ Result<Configured> read_node_configuration(std::string file,
     sources.environment = environment_variables();
     if (as_image) return container::enter_image(std::move(sources));
     if (!sources.file_name.empty()) {
-        TRY(sources.file_text, read_text_file(sources.file_name));
+        TRY(sources.file_text, read_file_up_to(sources.file_name, kMaxSettingsFile));
     }
     TRY(sources.mounted, mounted_secrets(sources.environment, &read_text_file));
     return configure(sources);

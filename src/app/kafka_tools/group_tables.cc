@@ -111,7 +111,7 @@ std::string share_group_table(const GroupView& view, GroupAspect aspect, bool is
                         if_known(row.share->start_offset), if_known(row.lag())});
     }
     if (rows.empty())
-        return fmt::format("\nShare group '{}' has no offset information.\n", group.id);
+        return fmt::format("\nShare group '{}' has no offset information.\n", escaped(group.id));
     return "\n" + group_table({{"GROUP"},
                                {"TOPIC"},
                                {"PARTITION", 10},

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "app/cli/acl_changes.h"
 #include "app/cli/acl_words.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "client/access.h"
@@ -40,14 +41,8 @@ Grouped grouped(const std::vector<Acl>& rules) {
     return groups;
 }
 
-security::AclFilter filter_of(const Acl& rule, bool whole_resource) {
-    security::AclFilter filter{.resource = rule.resource, .name = rule.name, .pattern = rule.pattern};
-    if (whole_resource) return filter;
-    filter.principal = rule.principal;
-    filter.host = rule.host;
-    filter.operation = rule.operation;
-    filter.effect = rule.effect;
-    return filter;
+security::AclFilter filter_of(const Acl& rule) {
+    return {.resource = rule.resource, .name = rule.name, .pattern = rule.pattern};
 }
 
 /// What the command line says about whom and from where.
@@ -86,7 +81,7 @@ public:
     Task<Status> run(Session session) override {
         client::Acls acls(session.client);
         for (const auto& [pattern, wanted] : grouped(rules)) {
-            auto asking = acls.list(filter_of(wanted.front(), true), session.deadline());
+            auto asking = acls.list(filter_of(wanted.front()), session.deadline());
             CO_TRY(const auto known, co_await std::move(asking));
             std::vector<Acl> fresh;
             for (const Acl& rule : wanted) {
@@ -99,7 +94,7 @@ public:
             }
             if (fresh.empty()) continue;
             print(fmt::format("Adding ACLs for resource `{}`: \n {}\n", pattern, entries_of(fresh)));
-            CO_TRY_STATUS(co_await acls.create(fresh, session.deadline()));
+            CO_TRY_STATUS(co_await create_acls(session, fresh));
         }
         co_return Status{};
     }
@@ -112,14 +107,12 @@ public:
     bool asks = true;
 
     Task<Status> run(Session session) override {
-        client::Acls acls(session.client);
         for (const auto& [resource, rules] : resources) {
             CO_TRY(const bool goes, asks ? is_sure(resource, rules) : Result<bool>(true));
             if (!goes) continue;
-            std::vector<security::AclFilter> filters;
-            for (const Acl& rule : rules) filters.push_back(filter_of(rule, false));
-            if (filters.empty()) filters.push_back(filter_of(resource, true));
-            CO_TRY_STATUS(co_await acls.remove(std::move(filters), session.deadline()));
+            if (rules.empty())
+                CO_TRY_STATUS(co_await delete_matching_acls(session, filter_of(resource)));
+            CO_TRY_STATUS(co_await delete_acls(session, rules));
         }
         co_return Status{};
     }
@@ -150,7 +143,7 @@ public:
         client::Acls acls(session.client);
         std::set<Acl> found;
         std::vector<security::AclFilter> filters;
-        for (const Acl& resource : resources) filters.push_back(filter_of(resource, true));
+        for (const Acl& resource : resources) filters.push_back(filter_of(resource));
         if (filters.empty()) filters.emplace_back();
         for (const security::AclFilter& filter : filters) {
             CO_TRY(const auto some, co_await acls.list(filter, session.deadline()));
@@ -215,6 +208,8 @@ Result<std::vector<Acl>> take_resources(Arguments& arguments, PatternType patter
     }
     // Scripts often give its name, though there is only one.
     const bool names_cluster = arguments.flag_or_option("--cluster").has_value();
+    if (names_cluster && pattern == PatternType::prefixed)
+        notice("warning: --cluster is ignored with --resource-pattern-type prefixed, as in Kafka");
     if ((names_cluster || idempotent) && pattern != PatternType::prefixed) {
         Acl cluster;
         cluster.resource = ResourceType::cluster;
@@ -229,6 +224,8 @@ Result<Who> take_who(Arguments& arguments, security::Effect effect) {
     Who who{.effect = effect, .principals = {}, .hosts = {}};
     TRY(who.principals, take_names(arguments, "--" + word + "-principal"));
     TRY(who.hosts, take_names(arguments, "--" + word + "-host"));
+    if (who.principals.empty() && !who.hosts.empty())
+        return bad(fmt::format("--{0}-host requires --{0}-principal", word));
     if (who.hosts.empty()) who.hosts.emplace_back(security::kEverything);
     for (const std::string& principal : who.principals) {
         if (security::split_principal(principal)) continue;
@@ -294,6 +291,13 @@ Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& argu
     }
     TRY_STATUS(roles.check(resources));
     const bool by_role = roles.produces || roles.consumes;
+    // Without a principal, --remove takes all ACLs of the resource.
+    if ((by_role || !words.empty()) && whom.front().principals.empty() &&
+        whom.back().principals.empty()) {
+        return bad(
+            "--allow-principal or --deny-principal must be given with --operation, --producer or "
+            "--consumer");
+    }
     if (by_role && !(words.empty() && whom.back().principals.empty())) {
         return bad(
             "--producer and --consumer cannot be combined with --operation or "
@@ -302,7 +306,10 @@ Result<std::vector<std::pair<Acl, std::vector<Acl>>>> take_rules(Arguments& argu
     std::vector<std::pair<Acl, std::vector<Acl>>> rules;
     for (const Acl& resource : resources) {
         const auto what = by_role ? roles.operations_on(resource.resource) : operations;
-        if (what.empty()) continue;
+        if (what.empty()) {
+            notice(fmt::format("warning: this role has no ACLs for {}", kafka_pattern(resource)));
+            continue;
+        }
         for (const Operation operation : what) {
             const int32_t possible = security::operations_on(resource.resource);
             if (operation == Operation::all || (possible & security::bits_of({operation})) != 0) continue;
@@ -336,10 +343,19 @@ Result<std::unique_ptr<Command>> read_command(Arguments& arguments) {
         return bad("--resource-pattern-type must be literal or prefixed when adding ACLs");
     }
     auto add = std::make_unique<Add>();
+    std::set<std::string> warnings;
     for (const auto& [resource, some] : rules) {
         if (some.empty()) return bad("--allow-principal or --deny-principal must be given");
-        add->rules.insert(add->rules.end(), some.begin(), some.end());
+        TRY_STATUS(check_resource_name(resource));
+        for (const Acl& rule : some) {
+            // Kafka takes these, and its plugins can give them a meaning.
+            for (const Status& check : {check_can_match(rule), check_single_names(rule)}) {
+                if (!check) warnings.insert(check.error().detail);
+            }
+            add->rules.push_back(rule);
+        }
     }
+    for (const std::string& warning : warnings) notice("warning: " + warning);
     return add;
 }
 

@@ -14,7 +14,6 @@
 #include "app/kafka_tools/kafka_user_configs.h"
 #include "client/configs.h"
 #include "client/groups.h"
-#include "protocol/list_config_resources.h"
 
 namespace ottla::app {
 
@@ -60,7 +59,13 @@ Result<Entity> take_by_type(Arguments& arguments, const std::string& word) {
     }
     Entity entity{.type = type, .name = {}};
     TRY(entity.name, arguments.option("--entity-name"));
-    if (arguments.flag("--entity-default")) entity.name = "";
+    if (entity.name == "")
+        return usage_error("--entity-name is empty; use --entity-default for the defaults");
+    if (arguments.flag("--entity-default")) {
+        if (entity.name)
+            return usage_error("--entity-name and --entity-default cannot be used together");
+        entity.name = "";
+    }
     return entity;
 }
 
@@ -86,23 +91,6 @@ Result<Entity> take_entity(Arguments& arguments) {
                     "this entity type has no default config; use --entity-name");
     }
     return named.front();
-}
-
-Task<Result<std::vector<std::string>>> configured_names(Session session, ConfigOf what) {
-    CO_TRY(auto* connection, co_await session.client.any(session.deadline()));
-    protocol::ListConfigResourcesRequest request;
-    CO_TRY(const int16_t version, connection->version_of(request.kApiKey));
-    if (version == 0 && what != ConfigOf::client_metrics)
-        co_return fail(ErrorCode::unsupported_version);
-    request.resource_types = {static_cast<int8_t>(what)};
-    CO_TRY(const auto answer, co_await connection->call(std::move(request), session.deadline()));
-    const auto code = static_cast<ErrorCode>(answer.error_code);
-    if (code != ErrorCode::none) {
-        co_return fail(code, fmt::format("cannot list config resources: {}", name_of(code)));
-    }
-    std::vector<std::string> names;
-    for (const auto& resource : answer.config_resources) names.push_back(resource.resource_name);
-    co_return names;
 }
 
 class Describe final : public Command {
@@ -166,7 +154,7 @@ private:
         std::string text =
             name.empty() ? fmt::format("Default configs for {} in the cluster are:\n", type.plural)
                          : fmt::format("{} configs for {} {} are:\n", all ? "All" : "Dynamic",
-                                       type.singular, name);
+                                       type.singular, escaped(name));
         const ConfigSource dynamic = name.empty() ? ConfigSource::all_brokers : type.dynamic;
         for (const ConfigEntry& entry : configs) {
             if (!all && client::source_of(entry) != dynamic) continue;
@@ -174,10 +162,10 @@ private:
             for (const auto& one : entry.synonyms) {
                 synonyms.push_back(
                     fmt::format("{}:{}={}", client::name_of(static_cast<ConfigSource>(one.source)),
-                                one.name, one.value.value_or("null")));
+                                one.name, escaped(one.value.value_or("null"))));
             }
             text += fmt::format("  {}={} sensitive={} synonyms={{{}}}\n", entry.name,
-                                entry.value.value_or("null"), entry.is_sensitive,
+                                escaped(entry.value.value_or("null")), entry.is_sensitive,
                                 fmt::join(synonyms, ", "));
         }
         return text;
@@ -194,12 +182,12 @@ public:
     Task<Status> run(Session session) override {
         const EntityType& type = *entity.type;
         const std::string name = entity.name.value_or("");
-        CO_TRY_STATUS(co_await client::alter_configs(session.client, type.what, name, changes,
-                                                     session.deadline()));
+        CO_TRY_STATUS(co_await change_configs(session, type.what, name, changes));
         print(name.empty()
                   ? fmt::format("Completed updating default config for {} in the cluster.\n",
                                 type.plural)
-                  : fmt::format("Completed updating config for {} {}.\n", type.singular, name));
+                  : fmt::format("Completed updating config for {} {}.\n", type.singular,
+                                escaped(name)));
         co_return Status{};
     }
 };
@@ -217,7 +205,7 @@ Result<std::vector<client::ConfigChange>> take_changes(Arguments& arguments) {
     }
     TRY(const auto file, arguments.option("--add-config-file"));
     if (file) {
-        TRY(const std::string text, read_text_file(*file));
+        TRY(const std::string text, read_file_up_to(*file, kMaxSettingsFile));
         const auto values = parse_properties(text);
         if (!values) return fail(values.error().code, *file + ": " + values.error().detail);
         for (const auto& [name, value] : *values) changes.push_back({name, value});

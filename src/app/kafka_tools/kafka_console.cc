@@ -5,8 +5,8 @@
 
 #include "app/cli/produce_loop.h"
 #include "app/kafka_tools/client_properties.h"
+#include "app/kafka_tools/java_formats.h"
 #include "app/kafka_tools/kafka_tools.h"
-#include "base/printable.h"
 #include "client/offsets.h"
 
 namespace ottla::app {
@@ -14,10 +14,6 @@ namespace console_tools {
 namespace {
 
 using Nullable = std::optional<std::string>;
-
-std::string_view simple_name(std::string_view java_class) {
-    return java_class.substr(java_class.rfind('.') + 1);
-}
 
 std::unexpected<Error> no_plugin(std::string_view java_class) {
     return usage_error(fmt::format(
@@ -63,14 +59,12 @@ private:
 
     Status parse_headers(std::string_view text, InputRecord& record) const {
         while (!text.empty()) {
-            const size_t end = headers_separator_.empty()
-                                   ? text.size()
-                                   : std::min(text.find(headers_separator_), text.size());
+            const size_t end = std::min(text.find(headers_separator_), text.size());
             std::string_view pair = text.substr(0, end);
             text.remove_prefix(std::min(end + headers_separator_.size(), text.size()));
             TRY(const auto key, take_until(pair, header_key_separator_, "header key separator"));
-            record.headers.push_back(
-                {std::string(key.value_or(pair)), key ? nullable(pair) : std::nullopt});
+            TRY_STATUS(record.add_header(std::string(key.value_or(pair)),
+                                         key ? nullable(pair) : std::nullopt));
         }
         return {};
     }
@@ -101,47 +95,71 @@ private:
     Nullable null_marker_;
 };
 
+Status check_separators(const KeyValues& reader) {
+    for (const std::string_view key :
+         {"key.separator", "headers.delimiter", "headers.separator", "headers.key.separator"}) {
+        const std::string* const separator = find_property(reader, key);
+        const char* const needed = key == "key.separator" ? "parse.key" : "parse.headers";
+        if (separator == nullptr) continue;
+        if (!is_true(reader, needed)) {
+            notice(fmt::format("warning: {} has no effect without {}=true", key, needed));
+        } else if (separator->empty()) {
+            return usage_error(
+                fmt::format("{} is empty; put a separator such as ; or | in quotes", key));
+        } else if (key == "headers.separator" && separator->size() > 1 &&
+                   separator->find_first_of("\\[") != std::string::npos) {
+            return usage_error("headers.separator must be plain text, not a regular expression");
+        }
+    }
+    return {};
+}
+
 Result<std::unique_ptr<Command>> read_producer(Arguments& arguments, const KeyValues& given) {
-    TRY(const KeyValues reader, take_properties(arguments, "--reader-config", "--reader-property"));
+    TRY(const KeyValues reader,
+        take_properties(arguments, "--reader-config", "--reader-property", kMessageReader));
+    TRY_STATUS(check_separators(reader));
     auto producer = std::make_unique<ConsoleProducer>(reader);
     TRY(producer->topic, required_option(arguments, "--topic"));
     TRY(const std::string line_reader, arguments.option_or("--line-reader", "LineMessageReader"));
-    if (!line_reader.ends_with("LineMessageReader")) return no_plugin(line_reader);
+    if (kafka_class_name(line_reader) != "LineMessageReader") return no_plugin(line_reader);
     KeyValues properties = given;
     if (const auto codec = arguments.flag_or_option("--compression-codec")) {
         properties.emplace_back("compression.type", codec->empty() ? "gzip" : *codec);
     }
     for (const auto& [option, key] : {std::pair{"--request-required-acks", "acks"},
                                       std::pair{"--request-timeout-ms", "request.timeout.ms"},
+                                      std::pair{"--max-block-ms", "max.block.ms"},
+                                      std::pair{"--message-send-max-retries", "retries"},
                                       std::pair{"--retry-backoff-ms", "retry.backoff.ms"}}) {
         TRY(const auto value, arguments.option(option));
-        if (value) properties.emplace_back(key, *value);
+        if (!value) continue;
+        TRY_STATUS(check_property(kConsoleProducer, key, *value, false));
+        properties.emplace_back(key, *value);
     }
-    TRY(producer->producer_options, producer_options_of(properties));
+    TRY(producer->settings, producer_settings_of(properties));
     if (arguments.flag("--sync")) producer->max_batch_records = 1;
-    // These tune the buffers and retries of the Java producer.
-    for (const char* option : {"--batch-size", "--max-block-ms", "--max-memory-bytes",
-                               "--max-partition-memory-bytes", "--message-send-max-retries",
+    // These tune the buffers of the Java producer.
+    for (const char* option : {"--batch-size", "--max-memory-bytes", "--max-partition-memory-bytes",
                                "--metadata-expiry-ms", "--socket-buffer-size", "--timeout"}) {
         TRY_STATUS(arguments.number(option, -1, INT64_MAX));
     }
     return producer;
 }
 
-/// The size of the big-endian integer that a deserializer reads; 0 for text.
-Result<size_t> integer_size(std::string_view deserializer) {
-    const std::string_view name = simple_name(deserializer);
-    if (name.empty() || name == "StringDeserializer") return 0;
-    if (name == "ShortDeserializer") return 2;
-    if (name == "IntegerDeserializer") return 4;
-    if (name == "LongDeserializer") return 8;
-    return no_plugin(deserializer);
+Result<Deserializer> deserializer_named(std::string_view name) {
+    const Deserializer found =
+        find_deserializer(name.empty() ? "StringDeserializer" : kafka_class_name(name));
+    if (found == nullptr) return no_plugin(name);
+    return found;
 }
 
 class ConsoleConsumer final : public ConsumeLoop {
 public:
-    size_t key_size = 0;
-    size_t value_size = 0;
+    Deserializer of_keys = nullptr;
+    Deserializer of_values = nullptr;
+    Deserializer of_headers = nullptr;
+    /// Null for the default formatter.
+    RecordFormatter record_formatter = nullptr;
     bool prints = true;
     bool skips_errors = false;
 
@@ -149,7 +167,8 @@ public:
         : separator_(property_or(formatter, "key.separator", "\t")),
           line_separator_(property_or(formatter, "line.separator", "\n")),
           headers_separator_(property_or(formatter, "headers.separator", ",")),
-          null_literal_(property_or(formatter, "null.literal", "null")) {
+          null_literal_(property_or(formatter, "null.literal", "null")),
+          record_end_(property_or(formatter, "line.separator", for_terminal_ ? "\n" : "")) {
         for (const std::string_view field :
              {"timestamp", "partition", "offset", "delivery", "epoch", "headers", "key", "value"}) {
             const std::string key = fmt::format("print.{}", field);
@@ -163,27 +182,23 @@ public:
 
     Task<Status> run(Session session) override {
         const Status done = co_await ConsumeLoop::run(session);
+        skipped_.flush();
         print_error(fmt::format("Processed a total of {} messages\n", delivered()));
         co_return done;
     }
 
 private:
-    [[nodiscard]] Result<std::string> deserialize(const Nullable& bytes, size_t size) const {
+    [[nodiscard]] Result<std::string> deserialize(const Nullable& bytes,
+                                                  Deserializer deserializer) const {
         if (!bytes) return null_literal_;
-        if (size == 0) return for_terminal_ ? printable(*bytes, SIZE_MAX) : *bytes;
-        if (bytes->size() != size)
-            return fail(
-                ErrorCode::malformed,
-                fmt::format("the deserializer requires {} bytes, not {}", size, bytes->size()));
-        uint64_t number = static_cast<uint8_t>(bytes->front()) >= 0x80 ? UINT64_MAX : 0;
-        for (const char byte : *bytes) number = number << 8U | static_cast<uint8_t>(byte);
-        return std::to_string(static_cast<int64_t>(number));
+        TRY(std::string text, deserializer(*bytes));
+        return for_terminal_ ? escaped(text) : std::move(text);
     }
 
     [[nodiscard]] Result<std::string> field_text(std::string_view field,
                                                  const client::ConsumedRecord& record) const {
-        if (field == "value") return deserialize(record.value, value_size);
-        if (field == "key") return deserialize(record.key, key_size);
+        if (field == "value") return deserialize(record.value, of_values);
+        if (field == "key") return deserialize(record.key, of_keys);
         if (field == "partition") return fmt::format("Partition:{}", record.partition);
         if (field == "offset") return fmt::format("Offset:{}", record.offset.value());
         if (field == "delivery" && record.delivery_count > 0)
@@ -199,13 +214,19 @@ private:
         }
         std::string text;
         for (const client::Header& header : record.headers) {
+            TRY(const std::string value, deserialize(header.value, of_headers));
             text += fmt::format("{}{}:{}", text.empty() ? "" : headers_separator_,
-                                *deserialize(header.key, 0), *deserialize(header.value, 0));
+                                for_terminal_ ? escaped(header.key) : header.key, value);
         }
         return text.empty() ? "NO_HEADERS" : text;
     }
 
     [[nodiscard]] Result<std::string> line_of(const client::ConsumedRecord& record) const {
+        if (record_formatter != nullptr) {
+            if (!record.key) return "";
+            TRY(const std::string json, record_formatter(*record.key, record.value));
+            return json.empty() ? "" : json + record_end_;
+        }
         std::string line;
         for (size_t i = 0; i < fields_.size(); ++i) {
             TRY(const std::string text, field_text(fields_[i], record));
@@ -225,13 +246,14 @@ private:
                 text += *line;
                 continue;
             }
-            std::string why = fmt::format("{}-{}, offset {}: {}", topic, record.partition,
-                                          record.offset.value(), line.error().detail);
+            const std::string where =
+                fmt::format("{}-{}, offset {}", topic, record.partition, record.offset.value());
+            const std::string& why = line.error().detail;
             if (!skips_errors) {
                 TRY_STATUS(try_print(text));
-                return fail(ErrorCode::invalid_record, std::move(why));
+                return fail(ErrorCode::malformed, fmt::format("{}: {}", where, why));
             }
-            notice(why + (options.acknowledgement ? "; rejected" : "; skipped"));
+            skipped_.add(where, why + (options.acknowledgement ? "; rejected" : "; skipped"));
             reject(topic, record);
         }
         return try_print(text);
@@ -243,6 +265,9 @@ private:
     std::string line_separator_;
     std::string headers_separator_;
     std::string null_literal_;
+    /// After a record of an internal topic. Kafka's formatters write none.
+    std::string record_end_;
+    RepeatedNotices skipped_;
 };
 
 Status take_position(Arguments& arguments, ConsumeOptions& options) {
@@ -264,8 +289,8 @@ Status take_position(Arguments& arguments, ConsumeOptions& options) {
 /// The options that both console consumers have.
 Result<std::unique_ptr<ConsoleConsumer>> make_consumer(Arguments& arguments,
                                                        const KeyValues& properties) {
-    TRY(const KeyValues formatter,
-        take_properties(arguments, "--formatter-config", "--formatter-property"));
+    TRY(const KeyValues formatter, take_properties(arguments, "--formatter-config",
+                                                   "--formatter-property", kMessageFormatter));
     auto consumer = std::make_unique<ConsoleConsumer>(formatter);
     ConsumeOptions& options = consumer->options;
     TRY_STATUS(take_subscription(arguments, properties, options));
@@ -274,15 +299,21 @@ Result<std::unique_ptr<ConsoleConsumer>> make_consumer(Arguments& arguments,
     TRY(const auto timeout, arguments.number("--timeout-ms", -1, INT32_MAX));
     if (timeout.value_or(-1) >= 0) options.idle_timeout = std::chrono::milliseconds(*timeout);
     TRY(const std::string name, arguments.option_or("--formatter", "DefaultMessageFormatter"));
-    consumer->prints = simple_name(name) == "DefaultMessageFormatter";
-    if (!consumer->prints && simple_name(name) != "NoOpMessageFormatter") return no_plugin(name);
+    const std::string_view simple_name = kafka_class_name(name);
+    consumer->prints = simple_name != "NoOpMessageFormatter";
+    consumer->record_formatter = find_record_formatter(simple_name);
+    if (consumer->prints && consumer->record_formatter == nullptr &&
+        simple_name != "DefaultMessageFormatter")
+        return no_plugin(name);
     TRY(const std::string of_keys,
         arguments.option_or("--key-deserializer", trimmed_property(formatter, "key.deserializer")));
     TRY(const std::string of_values,
         arguments.option_or("--value-deserializer",
                             trimmed_property(formatter, "value.deserializer")));
-    TRY(consumer->key_size, integer_size(of_keys));
-    TRY(consumer->value_size, integer_size(of_values));
+    TRY(consumer->of_keys, deserializer_named(of_keys));
+    TRY(consumer->of_values, deserializer_named(of_values));
+    TRY(consumer->of_headers,
+        deserializer_named(trimmed_property(formatter, "headers.deserializer")));
     return consumer;
 }
 
@@ -318,21 +349,22 @@ int kafka_console_producer(Arguments arguments) {
     arguments.alias("--producer.config", "--command-config");
     arguments.alias("--producer-property", "--command-property");
     arguments.alias("--property", "--reader-property");
-    return run_kafka_client(std::move(arguments), console_tools::read_producer);
+    return run_kafka_client(std::move(arguments), console_tools::read_producer, kConsoleProducer);
 }
 
 int kafka_console_consumer(Arguments arguments) {
     arguments.alias("--consumer.config", "--command-config");
     arguments.alias("--consumer-property", "--command-property");
     arguments.alias("--property", "--formatter-property");
-    return run_kafka_client(std::move(arguments), console_tools::read_consumer);
+    return run_kafka_client(std::move(arguments), console_tools::read_consumer, kKafkaConsumer);
 }
 
 int kafka_console_share_consumer(Arguments arguments) {
     arguments.alias("--consumer-config", "--command-config");
     arguments.alias("--consumer-property", "--command-property");
     arguments.alias("--property", "--formatter-property");
-    return run_kafka_client(std::move(arguments), console_tools::read_share_consumer);
+    return run_kafka_client(std::move(arguments), console_tools::read_share_consumer,
+                            kShareConsumer);
 }
 
 }  // namespace ottla::app

@@ -9,11 +9,11 @@
 #include <set>
 
 #include "app/cli/group_view.h"
-#include "app/common/text_file.h"
+#include "app/cli/repeated_notices.h"
 #include "app/kafka_tools/group_tables.h"
 #include "app/kafka_tools/internal_topic_choice.h"
 #include "app/kafka_tools/kafka_tools.h"
-#include "app/kafka_tools/offset_csv.h"
+#include "app/kafka_tools/offset_file.h"
 #include "base/java_text.h"
 #include "coordinator/topic_pattern.h"
 #include "ottla/settings.h"
@@ -45,7 +45,8 @@ using Line = std::vector<std::string>;
 /// A line for each, the first one being the heads; names make their columns wider.
 std::string table(const std::vector<Line>& lines, std::vector<size_t> least) {
     for (const Line& line : lines) {
-        for (size_t i = 0; i < least.size(); ++i) least[i] = std::max(least[i], line[i].size());
+        for (size_t i = 0; i < least.size(); ++i)
+            least[i] = std::max(least[i], escaped(line[i]).size());
     }
     std::string text;
     for (const Line& line : lines) text += "\n" + columns(least, line);
@@ -132,19 +133,13 @@ public:
     }
 
 private:
-    static std::string lower(std::string text) {
-        for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-        return text;
-    }
     static std::string capital(std::string text) {
-        if (!text.empty() && text[0] >= 'a' && text[0] <= 'z')
-            text[0] = static_cast<char>(text[0] - 32);
-        return text;
+        return text.replace(0, 1, ascii_upper(text.substr(0, 1)));
     }
     static bool lets_in(const std::optional<std::string>& filter, const std::string& word) {
         if (!filter || filter->empty()) return true;
-        const std::vector<std::string> words = split_list(lower(*filter));
-        return std::ranges::find(words, lower(word)) != words.end();
+        const std::vector<std::string> words = split_list(ascii_lower(*filter));
+        return std::ranges::find(words, ascii_lower(word)) != words.end();
     }
     static Status check(std::string_view option,
                         const std::optional<std::string>& filter,
@@ -173,9 +168,10 @@ private:
 void tell_state(const client::DescribedGroup& group) {
     if (group.state == "Empty") {
         print_error(fmt::format("\n{} group '{}' has no active members.\n", kind_title(group.kind),
-                                group.id));
+                                escaped(group.id)));
     } else if (group.state != "Stable" && group.kind == GroupKind::consumer) {
-        print_error(fmt::format("\nWarning: Consumer group '{}' is rebalancing.\n", group.id));
+        print_error(
+            fmt::format("\nWarning: Consumer group '{}' is rebalancing.\n", escaped(group.id)));
     }
 }
 
@@ -300,7 +296,7 @@ public:
         Status done;
         for (const std::string& name : names) {
             const Status removed = co_await remove(session, name);
-            if (removed) deleted.push_back(name);
+            if (removed) deleted.push_back(escaped(name));
             if (!removed && done) done = removed;
         }
         if (!deleted.empty()) {
@@ -328,24 +324,42 @@ private:
     }
 };
 
-/// A group that cannot be reset, an active one for instance, does not hold up the others.
+/// All groups are planned before the first is changed. An active one does not hold up the others.
 class Reset final : public Command {
 public:
     GroupChoice choice;
     ResetWish wish;
-    std::optional<OffsetsByGroup> from_file;
+    std::optional<OffsetFile> from_file;
     bool exports = false;
     InternalTopicChoice internal_topics;
 
     Task<Status> run(Session session) override {
         CO_TRY(const auto names, co_await names_of(session, choice));
+        if (from_file) {
+            CO_TRY(listed_, co_await from_file->select(session, names, choice.names.empty()));
+        }
         Status last_failure;
+        RepeatedNotices failures;
+        const auto skip = [&](const Error& error) {
+            if (!last_failure) failures.add("not reset", error_text(last_failure.error()));
+            last_failure = std::unexpected(error);
+        };
+        std::map<std::string, Plan> plans;
         for (const std::string& name : names) {
-            if (from_file && choice.names.empty() && !from_file->contains(name)) continue;
-            Status done = co_await reset(session, name);
-            if (done) continue;
-            if (!last_failure) complain(last_failure.error());
-            last_failure = std::move(done);
+            if (from_file && choice.names.empty() && !listed_.contains(name)) continue;
+            auto plan = co_await plan_group(session, name);
+            if (plan) {
+                plans[name] = *std::move(plan);
+            } else if (plan.error().code == ErrorCode::non_empty_group ||
+                       (choice.names.empty() && !from_file)) {
+                skip(plan.error());
+            } else {
+                co_return std::unexpected(plan.error());
+            }
+        }
+        for (auto& [name, plan] : plans) {
+            const Status done = co_await carry_out(session, name, std::move(plan));
+            if (!done) skip(done.error());
         }
         if (!last_failure && planned_.empty()) co_return last_failure;
         print(exports ? offset_csv(planned_, !choice.only_one()) : planned_table());
@@ -357,32 +371,37 @@ public:
     }
 
 private:
-    Task<Status> reset(Session session, std::string group) {
+    struct Plan {
+        std::vector<PlannedOffset> offsets;
+        std::vector<std::string> topics_to_delete;
+    };
+
+    Task<Result<Plan>> plan_group(Session session, std::string group) {
         if (choice.kind == GroupKind::streams)
             CO_TRY_STATUS(co_await check_kind(session, group, choice.kind));
         CO_TRY(auto topics, co_await internal_topics.resolve(session, group));
         ResetWish own = wish;
         if (from_file) {
-            const auto found = from_file->find(group);
-            if (found == from_file->end()) {
+            const auto found = listed_.find(group);
+            if (found == listed_.end()) {
                 co_return fail(ErrorCode::not_found,
                                fmt::format("--from-file has no offsets for group {}", group));
             }
             own.listed = found->second;
         }
-        CO_TRY(const auto plan,
+        CO_TRY(auto offsets,
                co_await plan_reset(session.client, group, choice.kind, own, session.deadline()));
+        co_return Plan{std::move(offsets), std::move(topics)};
+    }
+
+    Task<Status> carry_out(Session session, std::string group, Plan plan) {
         if (wish.execute) {
+            CO_TRY_STATUS(co_await commit_plan(session.client, group, choice.kind, plan.offsets,
+                                               session.deadline()));
             CO_TRY_STATUS(
-                co_await commit_plan(session.client, group, choice.kind, plan, session.deadline()));
-            CO_TRY_STATUS(co_await delete_internal_topics(session, std::move(topics)));
+                co_await delete_internal_topics(session, std::move(plan.topics_to_delete)));
         }
-        for (const PlannedOffset& one : plan) {
-            planned_[group][one.partition] = one.to;
-            if (one.note.empty()) continue;
-            print_error(fmt::format("{}-{}: {}\n", one.partition.topic,
-                                    one.partition.partition.value(), one.note));
-        }
+        for (const PlannedOffset& one : plan.offsets) planned_[group][one.partition] = one.to;
         co_return Status{};
     }
 
@@ -398,6 +417,7 @@ private:
         return table(lines, {width, width, 10, 15});
     }
 
+    OffsetsByGroup listed_;
     OffsetsByGroup planned_;
 };
 
@@ -428,7 +448,8 @@ public:
                                           group, name_of(code)));
         }
         if (done)
-            print(fmt::format("Request succeeded for deleting offsets from group {}.\n", group));
+            print(fmt::format("Request succeeded for deleting offsets from group {}.\n",
+                              escaped(group)));
         print(table(lines, {kLeastName, 10, 15}));
         co_return done;
     }
@@ -488,13 +509,10 @@ Result<std::unique_ptr<Command>> read_reset(Arguments& arguments, GroupKind kind
         TRY(reset->wish, take_reset_wish(arguments));
         return reset;
     }
-    // As in Kafka these may stand there, but the file alone says which partitions are meant.
     arguments.flag("--all-topics");
-    TRY_STATUS(take_topic_choices(arguments));
+    TRY(const auto topics, take_topic_choices(arguments));
     TRY(reset->wish.execute, take_execute(arguments));
-    TRY(const std::string bytes, read_text_file(*file));
-    TRY(const std::string text, decode_text_file(bytes));
-    TRY(reset->from_file, parse_offset_csv(text, reset->choice.only_one()));
+    TRY(reset->from_file, OffsetFile::read(*file, reset->choice.only_one(), topics));
     return reset;
 }
 

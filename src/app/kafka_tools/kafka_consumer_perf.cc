@@ -125,7 +125,9 @@ Result<std::unique_ptr<Command>> read_test(Arguments& arguments, const KeyValues
     TRY_STATUS(take_subscription(arguments, properties, options));
     if (options.group.empty())
         options.group = fmt::format("perf-consumer-{}", std::random_device()() % 100'000);
-    options.start = arguments.flag("--from-latest") ? client::kLogEnd : client::kLogStart;
+    if (find_property(properties, "auto.offset.reset") == nullptr)
+        options.start = client::kLogStart;
+    if (arguments.flag("--from-latest")) options.start = client::kLogEnd;
     TRY(options.max_records, required_number(arguments, "--num-records", 0, INT64_MAX));
     TRY(const auto timeout, arguments.number("--timeout", 0, INT32_MAX));
     options.idle_timeout = std::chrono::milliseconds(timeout.value_or(10'000));
@@ -134,6 +136,9 @@ Result<std::unique_ptr<Command>> read_test(Arguments& arguments, const KeyValues
     TRY(const auto interval, arguments.number("--reporting-interval", 1, INT32_MAX));
     test->reporting_interval_ms = interval.value_or(test->reporting_interval_ms);
     TRY(test->date_format, arguments.option_or("--date-format", "yyyy-MM-dd HH:mm:ss:SSS"));
+    if (format_time(WallTime{0}, test->date_format).find_first_of("GyYMLwWDdFEuaHkKhmsSzX") !=
+        std::string::npos)
+        return usage_error("--date-format supports only yyyy, MM, dd, HH, mm, ss and SSS");
     test->is_detailed = arguments.flag("--show-detailed-stats");
     test->has_header = !arguments.flag("--hide-header");
     // The kernel sizes the socket buffer, and Kafka ignores the threads too.
@@ -151,7 +156,7 @@ int kafka_consumer_perf_test(Arguments arguments) {
     arguments.alias("--broker-list", "--bootstrap-server");
     arguments.alias("--consumer.config", "--command-config");
     arguments.alias("--messages", "--num-records");
-    return run_kafka_client(std::move(arguments), consumer_perf::read_test);
+    return run_kafka_client(std::move(arguments), consumer_perf::read_test, kKafkaConsumer);
 }
 
 }  // namespace ottla::app

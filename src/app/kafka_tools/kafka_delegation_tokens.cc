@@ -31,7 +31,8 @@ std::string list_text(const std::vector<std::string>& items) {
 
 void show(std::span<const DelegationToken> tokens) {
     const auto row = [](const auto&... cells) {
-        print(fmt::format("\n{:15} {:30} {:15} {:15} {:25} {:15} {:15} {:15}\n", cells...));
+        print(
+            fmt::format("\n{:15} {:30} {:15} {:15} {:25} {:15} {:15} {:15}\n", escaped(cells)...));
     };
     row("TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE");
     for (const DelegationToken& token : tokens) {

@@ -6,8 +6,10 @@
 
 #include <algorithm>
 
+#include "app/cli/repeated_notices.h"
 #include "app/cli/requests.h"
 #include "app/cli/topics.h"
+#include "app/common/java_exception.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "app/kafka_tools/partition_file.h"
 #include "base/java_text.h"
@@ -130,15 +132,18 @@ public:
     PartitionFile file;
 
     Task<Status> run(Session session) override {
+        CO_TRY_STATUS(co_await check_file(session));
         print("Executing records delete operation\n");
         std::string lines;
         size_t failures = 0;
         for (const auto& [partition, entry] : file) {
             const auto start = co_await delete_before(session, partition, *entry.offset);
             failures += start ? 0U : 1U;
-            lines += fmt::format("partition: {}\t{}\n", printable(partition_name(partition)),
-                                 start ? fmt::format("low_watermark: {}", *start)
-                                       : "error: " + printable(error_text(start.error())));
+            lines += fmt::format(
+                "partition: {}\t{}\n", printable(partition_name(partition)),
+                start ? fmt::format("low_watermark: {}", *start)
+                      : "error: " + printable(as_java_exception(start.error())
+                                                  .value_or(error_text(start.error()))));
         }
         print("Records delete operation completed:\n" + lines);
         if (failures == 0) co_return Status();
@@ -147,6 +152,38 @@ public:
     }
 
 private:
+    /// Deleting cannot be undone, so one wrong entry stops all. A partition without a leader fails later, alone.
+    Task<Status> check_file(Session session) const {
+        const auto refuse = [this](const TopicPartition& partition, ErrorCode code,
+                                   const std::string& why) {
+            return fail(code, fmt::format("line {}: {}; nothing was deleted",
+                                          file.at(partition).line, why));
+        };
+        std::vector<TopicPartition> online;
+        Result<client::Topic> topic;
+        for (const auto& [partition, entry] : file) {
+            if (topic->name != partition.topic)
+                topic = co_await find_topic(session, partition.topic, false);
+            if (!topic) co_return refuse(partition, topic.error().code, error_text(topic.error()));
+            const Status exists = check_partition(*topic, partition.partition.value());
+            if (!exists)
+                co_return refuse(partition, ErrorCode::unknown_topic_or_partition,
+                                 exists.error().detail);
+            if (topic->leaders.at(partition.partition.value()) != kNoBroker)
+                online.push_back(partition);
+        }
+        CO_TRY(const auto ends, co_await client::offsets_at(session.client, std::move(online),
+                                                            client::kLogEnd, session.deadline()));
+        for (const auto& [partition, end] : ends) {
+            const int64_t offset = *file.at(partition).offset;
+            if (offset <= end.value()) continue;
+            co_return refuse(partition, ErrorCode::offset_out_of_range,
+                             fmt::format("{}: offset {} is beyond the log end offset, {}",
+                                         partition_name(partition), offset, end.value()));
+        }
+        co_return Status();
+    }
+
     static Task<Result<int64_t>> delete_before(Session session,
                                                TopicPartition partition,
                                                int64_t offset) {
@@ -173,7 +210,8 @@ Result<std::unique_ptr<Command>> read_delete_records(Arguments& arguments) {
     for (const auto& [partition, entry] : command->file) {
         if (!entry.offset)
             return fail(ErrorCode::invalid_config,
-                        partition_name(partition) + " has no \"offset\"");
+                        fmt::format("line {}: {} has no \"offset\"", entry.line,
+                                    partition_name(partition)));
     }
     return command;
 }
@@ -203,14 +241,16 @@ public:
         CO_TRY(const auto elections,
                co_await administration.elect(kind, std::move(partitions), session.deadline()));
         std::vector<std::string> elected;
+        RepeatedNotices failures;
         for (const client::Election& one : elections) {
             const std::string name = fmt::format("{}-{}", one.topic, one.partition);
             unchanged.erase(name);
             if (one.error == ErrorCode::none) {
                 elected.push_back(name);
             } else {
-                notice(fmt::format("Error completing leader election ({}) for partition: {}: {}",
-                                   type, name, error_text({one.error, one.why})));
+                failures.add(fmt::format("Error completing leader election ({}) for partition: {}",
+                                         type, name),
+                             error_text({one.error, one.why}));
             }
         }
         if (!elected.empty())

@@ -39,7 +39,7 @@ public:
                                        .client_software_version = "1"};
             CO_TRY(auto answer, co_await connection->call(std::move(request), session.deadline()));
             print(fmt::format("{}:{} (id: {} rack: {} isFenced: {}) -> (\n\t{}\n)\n", broker.host,
-                              broker.port, broker.broker_id, broker.rack.value_or("null"),
+                              broker.port, broker.broker_id, escaped(broker.rack.value_or("null")),
                               broker.is_fenced, fmt::join(lines_of(std::move(answer)), ",\n\t")));
         }
         co_return Status{};
@@ -92,6 +92,9 @@ int kafka_broker_api_versions(Arguments arguments) {
 }
 
 int kafka_cluster(Arguments arguments) {
+    arguments.alias("-b", "--bootstrap-server");
+    arguments.alias("-c", "--command-config");
+    arguments.alias("--config", "--command-config");
     return run_kafka_tool(std::move(arguments), read_cluster);
 }
 

@@ -95,11 +95,17 @@ public:
             for (char& letter : letters_) letter = static_cast<char>('A' + draw() % 26);
         }
         if (!file) return {};
-        TRY(const std::string text, read_text_file(*file));
+        constexpr size_t kMaxMebibytes = 256;
+        constexpr size_t kMaxPayloads = 4'000'000;
+        TRY(file_, read_file_up_to(*file, kMaxMebibytes));
+        const std::string_view text = file_;
         const std::string delimiter = unescape(escaped);
         if (text.empty() || delimiter.empty())
             return usage_error("the payload file and its delimiter must not be empty");
         for (size_t at = 0; at < text.size(); at += payloads_.back().size() + delimiter.size()) {
+            if (payloads_.size() == kMaxPayloads)
+                return usage_error(
+                    fmt::format("{}: the limit is {} payloads", *file, kMaxPayloads));
             payloads_.push_back(text.substr(at, text.find(delimiter, at) - at));
         }
         return {};
@@ -125,8 +131,8 @@ public:
         if (!letters_.empty()) {
             record.value = letters_.substr(draw() % (letters_.size() - record_size_), record_size_);
         } else {
-            record.value =
-                payloads_.empty() ? std::to_string(number) : payloads_[draw() % payloads_.size()];
+            record.value = payloads_.empty() ? std::to_string(number)
+                                             : std::string(payloads_[draw() % payloads_.size()]);
         }
         return record;
     }
@@ -141,7 +147,8 @@ private:
     uint64_t state_;
     size_t record_size_ = 0;
     std::string letters_;
-    std::vector<std::string> payloads_;
+    std::string file_;
+    std::vector<std::string_view> payloads_;  ///< in `file_`
     uint64_t key_range_ = 0;
     bool has_random_keys_ = false;
 };
@@ -157,7 +164,7 @@ struct Plan {
     int64_t batch_bytes = 0;
     int64_t buffer_bytes = 0;
     int64_t in_flight = 0;
-    client::ProducerOptions producer;
+    ProducerSettings producer;
 };
 
 class Run {
@@ -167,10 +174,11 @@ public:
           runtime_(session.client.runtime()),
           plan_(plan),
           topic_(std::move(topic)),
+          partitioner_(topic_, plan.producer.partitioning, runtime_.random()),
           buffer_(runtime_, plan.buffer_bytes),
           finished_one_(runtime_) {
         for (int64_t i = 0; i < plan.in_flight; ++i)
-            producers_.emplace_back(session.client, plan.producer);
+            producers_.emplace_back(session.client, plan.producer.options);
     }
 
     Task<Status> run(Workload& workload) {
@@ -186,7 +194,7 @@ public:
             if (number == plan_.warmup_records && number > 0) print("In steady state.\n");
             const auto full = add(workload.record(number), number);
             if (full) co_await flush(*full);
-            if (plan_.producer.transactional_id &&
+            if (plan_.producer.options.transactional_id &&
                 runtime_.now() - transaction_start >= plan_.transaction_duration) {
                 co_await finish();
                 transaction_start = runtime_.now();
@@ -215,8 +223,7 @@ private:
     std::optional<int32_t> add(client::RecordToSend record, int64_t number) {
         constexpr int64_t kFramingBytes = 10;
         constexpr int64_t kBatchOverhead = 61;
-        const int32_t partition =
-            record.key ? client::partition_of_key(*record.key, partition_count()) : sticky_;
+        const int32_t partition = partitioner_.choose(record.key);
         Batch& batch = open_[partition];
         const int64_t size =
             std::ssize(*record.value) + (record.key ? std::ssize(*record.key) : 0) + kFramingBytes;
@@ -227,10 +234,6 @@ private:
         batch.bytes += size;
         return batch.bytes + size + kBatchOverhead > plan_.batch_bytes ? std::optional(partition)
                                                                        : std::nullopt;
-    }
-
-    [[nodiscard]] int32_t partition_count() const {
-        return std::max(static_cast<int32_t>(topic_.leaders.size()), 1);
     }
 
     /// Meanwhile it sends the batches that have lingered long enough.
@@ -250,7 +253,7 @@ private:
 
     Task<> flush(int32_t partition) {
         Batch batch = std::move(open_.extract(partition).mapped());
-        sticky_ = (sticky_ + 1) % partition_count();
+        partitioner_.end_batch();
         const int64_t reserved = std::min(batch.bytes, buffer_.capacity());
         (void)co_await buffer_.take(reserved);
         ++sending_;
@@ -258,7 +261,7 @@ private:
         runtime_.spawn(send(producers_[producer], partition, std::move(batch), reserved));
         co_await runtime_.yield();
         // Without acknowledgements, only a round trip shows that the brokers keep up.
-        unconfirmed_bytes_ += plan_.producer.acks == 0 ? reserved : 0;
+        unconfirmed_bytes_ += plan_.producer.options.acks == 0 ? reserved : 0;
         if (unconfirmed_bytes_ >= buffer_.capacity()) co_await confirm();
     }
 
@@ -300,7 +303,7 @@ private:
     std::deque<client::Producer> producers_;
     std::map<int32_t, Batch> open_;
     std::map<int32_t, size_t> batches_sent_;
-    int32_t sticky_ = 0;
+    client::Partitioner partitioner_;
     Budget buffer_;
     Event finished_one_;
     size_t sending_ = 0;
@@ -318,7 +321,8 @@ public:
     Workload workload;
 
     Task<Status> run(Session session) override {
-        CO_TRY(client::Topic topic, co_await find_topic(session, plan.topic, true));
+        CO_TRY(client::Topic topic, co_await plan.producer.wait_for_topic(session, plan.topic));
+        session.timeout = plan.producer.delivery_timeout.value_or(session.timeout);
         if (plan.warmup_records > 0) {
             print(
                 fmt::format("Warmup first {} records. Steady state results will print after the "
@@ -331,15 +335,15 @@ public:
 };
 
 Status read_batching(const KeyValues& properties, Plan& plan) {
-    TRY(plan.producer, producer_options_of(properties));
-    TRY(const int64_t linger, number_property(properties, "linger.ms", 5));
-    plan.linger = milliseconds(linger);
-    TRY(plan.batch_bytes, number_property(properties, "batch.size", 16'384));
-    TRY(plan.buffer_bytes, number_property(properties, "buffer.memory", 33'554'432));
-    TRY(plan.in_flight, number_property(properties, "max.in.flight.requests.per.connection", 5));
-    plan.buffer_bytes = std::max<int64_t>(plan.buffer_bytes, 1);
-    plan.batch_bytes = std::min<int64_t>(plan.batch_bytes, 100'000'000);
-    plan.in_flight = std::clamp<int64_t>(plan.in_flight, 1, 100);
+    TRY(plan.producer, producer_settings_of(properties));
+    plan.linger = milliseconds(number_property(properties, "linger.ms", 5));
+    plan.buffer_bytes =
+        std::max<int64_t>(number_property(properties, "buffer.memory", 33'554'432), 1);
+    plan.batch_bytes = std::min({number_property(properties, "batch.size", 16'384),
+                                 number_property(properties, "max.request.size", INT32_MAX),
+                                 int64_t{100'000'000}});
+    plan.in_flight = std::clamp<int64_t>(
+        number_property(properties, "max.in.flight.requests.per.connection", 5), 1, 100);
     return {};
 }
 
@@ -365,8 +369,9 @@ Result<std::unique_ptr<Command>> read_test(Arguments& arguments, const KeyValues
                                             trimmed_property(properties, "transactional.id")));
     if (id.empty() && duration) id = fmt::format("performance-producer-{}", std::random_device()());
     if (!id.empty()) {
-        if (plan.producer.acks != -1) return usage_error("transactions require acks=all");
-        plan.producer.transactional_id = id;
+        if (plan.producer.options.acks != -1 || !plan.producer.options.is_idempotent)
+            return usage_error("transactions require acks=all and idempotence");
+        plan.producer.options.transactional_id = id;
         plan.in_flight = 1;
     }
     if (arguments.flag("--print-metrics"))
@@ -382,7 +387,7 @@ Result<std::unique_ptr<Command>> read_test(Arguments& arguments, const KeyValues
 int kafka_producer_perf_test(Arguments arguments) {
     arguments.alias("--producer.config", "--command-config");
     arguments.alias("--producer-props", "--command-property");
-    return run_kafka_client(std::move(arguments), producer_perf::read_test);
+    return run_kafka_client(std::move(arguments), producer_perf::read_test, kPerfProducer);
 }
 
 }  // namespace ottla::app

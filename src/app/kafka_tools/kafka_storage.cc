@@ -82,25 +82,16 @@ struct FormatParams {
     std::vector<raft::VersionedRecord> records;
 };
 
-Result<std::vector<std::string>> flag_values(Arguments& arguments,
-                                             std::string_view short_name,
-                                             std::string_view name) {
-    TRY(auto values, arguments.options(short_name));
-    TRY(auto more, arguments.options(name));
-    std::ranges::move(more, std::back_inserter(values));
-    return values;
-}
-
 /// The levels of the release, as far as Ottla serves them, and those of --feature.
 Status take_levels(Arguments& arguments, FormatParams& params) {
-    TRY(const auto texts, flag_values(arguments, "-f", "--feature"));
+    TRY(const auto texts, arguments.options("--feature"));
     TRY(LevelMap levels, parse_levels(texts, false));
-    TRY(const auto releases, flag_values(arguments, "-r", "--release-version"));
+    TRY(const auto release, arguments.option("--release-version"));
     int16_t& version = params.metadata_version;
     if (const auto given = levels.extract(std::string(metadata::kMetadataVersion)))
         version = given.mapped();
-    if (!releases.empty()) {
-        TRY(version, parse_release(releases.back()));
+    if (release) {
+        TRY(version, parse_release(*release));
     }
     if (version < metadata::kMinMetadataVersion) {
         notice("using metadata.version 3.9-IV0, the oldest that Ottla supports");
@@ -132,30 +123,40 @@ Status take_levels(Arguments& arguments, FormatParams& params) {
 }
 
 Result<FormatParams> read_format(Arguments& arguments) {
-    const auto flag = [&arguments](std::string_view short_name, std::string_view name) {
-        const bool is_short = arguments.flag(short_name);
-        return arguments.flag(name) || is_short;
-    };
-    TRY(const auto ids, flag_values(arguments, "-t", "--cluster-id"));
-    TRY(const auto files, flag_values(arguments, "-c", "--config"));
-    if (ids.empty() || ids.back().empty() || files.empty()) {
+    constexpr std::pair<std::string_view, std::string_view> kShortNames[] = {
+        {"-c", "--config"},
+        {"-f", "--feature"},
+        {"-g", "--ignore-formatted"},
+        {"-I", "--initial-controllers"},
+        {"-N", "--no-initial-controllers"},
+        {"-r", "--release-version"},
+        {"-S", "--add-scram"},
+        {"-s", "--standalone"},
+        {"-t", "--cluster-id"}};
+    for (const auto& [short_name, name] : kShortNames) arguments.alias(short_name, name);
+    FormatParams params;
+    TRY(params.cluster_id, arguments.option_or("--cluster-id", ""));
+    TRY(params.file, arguments.option_or("--config", ""));
+    if (params.cluster_id.empty() || params.file.empty()) {
         return usage_error("format requires --cluster-id ID and --config FILE");
     }
-    FormatParams params;
-    params.file = files.back();
-    params.cluster_id = ids.back();
-    params.ignores_formatted = flag("-g", "--ignore-formatted");
-    if (flag("-N", "--no-initial-controllers")) params.beginning = raft::Beginning::joins;
-    TRY(const auto controllers, flag_values(arguments, "-I", "--initial-controllers"));
-    if (!controllers.empty() && split_list(controllers.back()).size() > 1) {
+    params.ignores_formatted = arguments.flag("--ignore-formatted");
+    if (arguments.flag("--no-initial-controllers")) params.beginning = raft::Beginning::joins;
+    TRY(const auto controllers, arguments.option("--initial-controllers"));
+    if (controllers && split_list(*controllers).size() > 1) {
         return usage_error(
             "--initial-controllers with several controllers is not supported: list them in "
             "controller.quorum.voters, or use --standalone on one and add the others later");
     }
-    if (flag("-s", "--standalone") || !controllers.empty())
+    if (arguments.flag("--standalone") || controllers) {
+        if (params.beginning)
+            return usage_error(
+                "--no-initial-controllers cannot be combined with --standalone or "
+                "--initial-controllers");
         params.beginning = raft::Beginning::alone;
+    }
     TRY_STATUS(take_levels(arguments, params));
-    TRY(const auto users, flag_values(arguments, "-S", "--add-scram"));
+    TRY(const auto users, arguments.options("--add-scram"));
     for (const std::string& user : users) {
         TRY(params.records.emplace_back(), parse_scram_user(user));
     }

@@ -13,48 +13,80 @@
 #include "app/container/this_container.h"
 #include "app/kafka_tools/tool_usage.h"
 #include "base/printable.h"
+#include "base/version.h"
 
 namespace ottla::app {
 
 namespace {
 
+/// `run_as` has handled the classes that exist.
+int kafka_run_class(Arguments arguments) {
+    const auto name = arguments.word();
+    if (const Status finished = arguments.finish(); !name && !finished)
+        return complain(finished.error());
+    return complain({ErrorCode::invalid_argument,
+                     fmt::format("cannot run {}: there is no Java, only the main classes of the "
+                                 "tools that `ottla help tools` lists",
+                                 name.value_or(""))});
+}
+
 constexpr std::array kTools = {
-    KafkaTool{"kafka-acls", kafka_acls, kKafkaAclsUsage},
-    KafkaTool{"kafka-delegation-tokens", kafka_delegation_tokens, kKafkaDelegationTokensUsage},
-    KafkaTool{"kafka-topics", kafka_topics, kKafkaTopicsUsage},
-    KafkaTool{"kafka-configs", kafka_configs, kKafkaConfigsUsage},
-    KafkaTool{"kafka-consumer-groups", kafka_consumer_groups, kKafkaConsumerGroupsUsage},
-    KafkaTool{"kafka-broker-api-versions", kafka_broker_api_versions, kKafkaBrokerApiVersionsUsage},
-    KafkaTool{"kafka-cluster", kafka_cluster, kKafkaClusterUsage},
-    KafkaTool{"kafka-storage", kafka_storage, kKafkaStorageUsage},
-    KafkaTool{"kafka-console-consumer", kafka_console_consumer, kKafkaConsoleConsumerUsage},
-    KafkaTool{"kafka-console-producer", kafka_console_producer, kKafkaConsoleProducerUsage},
+    KafkaTool{"kafka-acls", kafka_acls, kKafkaAclsUsage, "AclCommand"},
+    KafkaTool{"kafka-delegation-tokens", kafka_delegation_tokens, kKafkaDelegationTokensUsage,
+              "DelegationTokenCommand"},
+    KafkaTool{"kafka-topics", kafka_topics, kKafkaTopicsUsage, "TopicCommand"},
+    KafkaTool{"kafka-configs", kafka_configs, kKafkaConfigsUsage, "ConfigCommand"},
+    KafkaTool{"kafka-consumer-groups", kafka_consumer_groups, kKafkaConsumerGroupsUsage,
+              "ConsumerGroupCommand"},
+    KafkaTool{"kafka-broker-api-versions", kafka_broker_api_versions, kKafkaBrokerApiVersionsUsage,
+              "BrokerApiVersionsCommand"},
+    KafkaTool{"kafka-cluster", kafka_cluster, kKafkaClusterUsage, "ClusterTool"},
+    KafkaTool{"kafka-storage", kafka_storage, kKafkaStorageUsage, "StorageTool"},
+    KafkaTool{"kafka-console-consumer", kafka_console_consumer, kKafkaConsoleConsumerUsage,
+              "ConsoleConsumer"},
+    KafkaTool{"kafka-console-producer", kafka_console_producer, kKafkaConsoleProducerUsage,
+              "ConsoleProducer"},
     KafkaTool{"kafka-console-share-consumer", kafka_console_share_consumer,
-              kKafkaConsoleShareConsumerUsage},
-    KafkaTool{"kafka-consumer-perf-test", kafka_consumer_perf_test, kKafkaConsumerPerfTestUsage},
-    KafkaTool{"kafka-delete-records", kafka_delete_records, kKafkaDeleteRecordsUsage},
-    KafkaTool{"kafka-features", kafka_features, kKafkaFeaturesUsage},
-    KafkaTool{"kafka-get-offsets", kafka_get_offsets, kKafkaGetOffsetsUsage},
-    KafkaTool{"kafka-groups", kafka_groups, kKafkaGroupsUsage},
-    KafkaTool{"kafka-leader-election", kafka_leader_election, kKafkaLeaderElectionUsage},
-    KafkaTool{"kafka-log-dirs", kafka_log_dirs, kKafkaLogDirsUsage},
-    KafkaTool{"kafka-metadata-quorum", kafka_metadata_quorum, kKafkaMetadataQuorumUsage},
-    KafkaTool{"kafka-producer-perf-test", kafka_producer_perf_test, kKafkaProducerPerfTestUsage},
-    KafkaTool{"kafka-reassign-partitions", kafka_reassign_partitions,
-              kKafkaReassignPartitionsUsage},
-    KafkaTool{"kafka-share-groups", kafka_share_groups, kKafkaShareGroupsUsage},
-    KafkaTool{"kafka-streams-groups", kafka_streams_groups, kKafkaStreamsGroupsUsage},
-    KafkaTool{"kafka-transactions", kafka_transactions, kKafkaTransactionsUsage},
+              kKafkaConsoleShareConsumerUsage, "ConsoleShareConsumer"},
+    KafkaTool{"kafka-consumer-perf-test", kafka_consumer_perf_test, kKafkaConsumerPerfTestUsage,
+              "ConsumerPerformance"},
+    KafkaTool{"kafka-delete-records", kafka_delete_records, kKafkaDeleteRecordsUsage,
+              "DeleteRecordsCommand"},
+    KafkaTool{"kafka-features", kafka_features, kKafkaFeaturesUsage, "FeatureCommand"},
+    KafkaTool{"kafka-get-offsets", kafka_get_offsets, kKafkaGetOffsetsUsage, "GetOffsetShell"},
+    KafkaTool{"kafka-groups", kafka_groups, kKafkaGroupsUsage, "GroupsCommand"},
+    KafkaTool{"kafka-leader-election", kafka_leader_election, kKafkaLeaderElectionUsage,
+              "LeaderElectionCommand"},
+    KafkaTool{"kafka-log-dirs", kafka_log_dirs, kKafkaLogDirsUsage, "LogDirsCommand"},
+    KafkaTool{"kafka-metadata-quorum", kafka_metadata_quorum, kKafkaMetadataQuorumUsage,
+              "MetadataQuorumCommand"},
+    KafkaTool{"kafka-producer-perf-test", kafka_producer_perf_test, kKafkaProducerPerfTestUsage,
+              "ProducerPerformance"},
+    KafkaTool{"kafka-reassign-partitions", kafka_reassign_partitions, kKafkaReassignPartitionsUsage,
+              "ReassignPartitionsCommand"},
+    KafkaTool{"kafka-share-groups", kafka_share_groups, kKafkaShareGroupsUsage,
+              "ShareGroupCommand"},
+    KafkaTool{"kafka-streams-groups", kafka_streams_groups, kKafkaStreamsGroupsUsage,
+              "StreamsGroupCommand"},
+    KafkaTool{"kafka-transactions", kafka_transactions, kKafkaTransactionsUsage,
+              "TransactionsCommand"},
+    KafkaTool{"kafka-client-metrics", kafka_client_metrics, kKafkaClientMetricsUsage,
+              "ClientMetricsCommand"},
+    KafkaTool{"kafka-run-class", kafka_run_class, kKafkaRunClassUsage, ""},
 };
 
-/// Kafka's clients accept the syntax of a listener too: PLAINTEXT://kafka:9092.
-std::string without_listener_names(std::string_view servers) {
-    std::vector<std::string> addresses = split_list(servers);
-    for (std::string& address : addresses) {
-        const size_t scheme = address.find("://");
-        if (scheme != std::string::npos) address.erase(0, scheme + 3);
+/// Removes what only tunes or names a Java process, and then the class if it is that of a tool.
+const KafkaTool* take_main_class(std::vector<std::string>& words) {
+    while (words.size() > 1 && (words[0] == "-name" || words[0] == "-loggc" ||
+                                words[0].starts_with("-X") || words[0].starts_with("-Dlog4j"))) {
+        words.erase(words.begin(), words.begin() + (words[0] == "-name" ? 2 : 1));
     }
-    return fmt::to_string(fmt::join(addresses, ","));
+    if (words.empty()) return nullptr;
+    const auto* tool =
+        std::ranges::find(kTools, kafka_class_name(words[0]), &KafkaTool::main_class);
+    if (tool == kTools.end() || tool->main_class.empty()) return nullptr;
+    words.erase(words.begin());
+    return tool;
 }
 
 /// In the container of a ZooKeeper-mode broker, --zookeeper means that broker.
@@ -73,26 +105,25 @@ Result<std::optional<std::string>> take_servers(Arguments& arguments, std::strin
     return container::local_broker_address();
 }
 
-Result<SessionOptions> take_options(Arguments& arguments,
-                                    std::string_view bootstrap_option,
-                                    const KeyValues& properties = {}) {
-    TRY(auto servers, take_servers(arguments, bootstrap_option));
-    if (const std::string* listed = find_property(properties, "bootstrap.servers");
-        !servers && listed != nullptr)
-        servers = *listed;
-    if (!servers) {
-        return fail(ErrorCode::invalid_argument,
-                    fmt::format("{} HOST:PORT must be given", bootstrap_option));
-    }
-    SessionOptions options;
-    TRY(options.bootstrap, client::parse_bootstrap(without_listener_names(*servers)));
+/// Call it after the properties were loaded.
+Status take_bootstrap(Arguments& arguments, std::string_view option, SessionOptions& options) {
+    TRY(const auto given, take_servers(arguments, option));
+    const std::string servers =
+        given.value_or(trimmed_property(options.properties, "bootstrap.servers"));
+    if (servers.empty()) return usage_error(fmt::format("{} HOST:PORT must be given", option));
+    options.names_java_exception = true;
     // Init containers start beside the broker, and rely on Java's default.api.timeout.ms.
-    if (container::is_in_image()) options.wait = std::chrono::seconds(60);
+    if (container::is_in_image())
+        options.wait = std::chrono::milliseconds(
+            number_property(options.properties, "default.api.timeout.ms", 60'000));
+    return options.set_bootstrap(servers);
+}
+
+Result<SessionOptions> take_options(Arguments& arguments, std::string_view bootstrap_option) {
+    SessionOptions options;
     TRY(const auto file, arguments.option("--command-config"));
-    if (file) {
-        TRY(options.connection, read_client_file(*file));
-        options.command_config = *file;
-    }
+    TRY_STATUS(options.load_properties(file, {}, kAdminCommand));
+    TRY_STATUS(take_bootstrap(arguments, bootstrap_option, options));
     TRY(const auto timeout, arguments.number("--timeout", 1, 86'400'000));
     if (timeout) options.timeout = std::chrono::milliseconds(*timeout);
     return options;
@@ -129,6 +160,22 @@ const KafkaTool* find_kafka_tool(std::string_view program) {
     return found == kTools.end() ? nullptr : found;
 }
 
+int run_as(const KafkaTool& tool, std::vector<std::string> words) {
+    const KafkaTool* const named = tool.main_class.empty() ? take_main_class(words) : nullptr;
+    if (named != nullptr) return run_as(*named, std::move(words));
+    const bool is_empty = words.empty();
+    Arguments arguments(std::move(words));
+    arguments.allow_single_dash();
+    if (arguments.flag("--version")) {
+        print(fmt::format("ottla {}\n", version()));
+        return 0;
+    }
+    if (!is_empty && !arguments.flag("--help") && !arguments.flag("-h"))
+        return tool.run(std::move(arguments));
+    print(fmt::format("{}\n", tool.usage));
+    return is_empty ? 2 : 0;
+}
+
 int run_kafka_tool(Arguments arguments, ReadCommand read) {
     const auto options = take_options(arguments, "--bootstrap-server");
     if (!options) return complain(options.error());
@@ -147,30 +194,22 @@ int run_kafka_tool_at_any_node(Arguments arguments, ReadCommand read) {
 
 Result<KeyValues> take_properties(Arguments& arguments,
                                   std::string_view file_option,
-                                  std::string_view option) {
-    KeyValues values;
+                                  std::string_view option,
+                                  PropertyUser user) {
     TRY(const auto file, arguments.option(file_option));
-    if (file) {
-        TRY(values, read_properties_file(*file));
-    }
-    for (const std::string& text : arguments.option_words(option)) {
-        const size_t equals = std::min(text.find('='), text.size());
-        const std::string key = text.substr(0, equals);
-        std::erase_if(values, [&key](const auto& entry) { return entry.first == key; });
-        values.emplace_back(key, text.substr(std::min(equals + 1, text.size())));
-    }
-    return values;
+    return read_checked_properties(file, arguments.option_words(option), user);
 }
 
-int run_kafka_client(Arguments arguments, ReadClient read) {
+int run_kafka_client(Arguments arguments, ReadClient read, PropertyUser user) {
     const auto run = [&]() -> Result<int> {
-        TRY(const KeyValues properties,
-            take_properties(arguments, "--command-config", "--command-property"));
-        TRY(const auto command, read(arguments, properties));
-        TRY(SessionOptions options, take_options(arguments, "--bootstrap-server", properties));
-        TRY(options.connection, connection_options("client properties", properties));
-        // Java's default.api.timeout.ms and max.block.ms.
-        options.timeout = std::chrono::seconds(60);
+        SessionOptions options;
+        options.timeout =
+            std::chrono::seconds(60);  // Java's default.api.timeout.ms and max.block.ms.
+        TRY(const auto file, arguments.option("--command-config"));
+        TRY_STATUS(
+            options.load_properties(file, arguments.option_words("--command-property"), user));
+        TRY(const auto command, read(arguments, options.properties));
+        TRY_STATUS(take_bootstrap(arguments, "--bootstrap-server", options));
         TRY_STATUS(arguments.finish());
         return run_session(options, *command);
     };
@@ -233,9 +272,9 @@ Result<std::string_view> take_action(Arguments& arguments,
 std::string columns(std::span<const size_t> widths, std::span<const std::string> cells) {
     std::string line;
     for (size_t i = 0; i + 1 < cells.size(); ++i) {
-        line += fmt::format("{:<{}} ", cells[i], widths[i]);
+        line += fmt::format("{:<{}} ", escaped(cells[i]), widths[i]);
     }
-    return line + cells.back();
+    return line + escaped(cells.back());
 }
 
 }  // namespace ottla::app

@@ -23,6 +23,8 @@ struct KafkaTool {
     std::string_view name;
     int (*run)(Arguments);
     std::string_view usage;
+    /// Without its package, which has changed between Kafka's versions.
+    std::string_view main_class;
 };
 /// The one list of the tools: the build, the packages and the image make their links from it.
 std::span<const KafkaTool> kafka_tools();
@@ -31,6 +33,10 @@ const KafkaTool* find_kafka_tool(std::string_view program);
 /// What to tell who calls this program by the name of another of Kafka's tools; empty for any other name.
 std::string unknown_kafka_tool(std::string_view program);
 
+/// Also handles --help and --version.
+int run_as(const KafkaTool& tool, std::vector<std::string> words);
+
+int kafka_client_metrics(Arguments arguments);
 int kafka_acls(Arguments arguments);
 int kafka_delegation_tokens(Arguments arguments);
 int kafka_topics(Arguments arguments);
@@ -67,11 +73,12 @@ int run_kafka_tool_at_any_node(Arguments arguments, ReadCommand read);
 /// The same for a producer or a consumer. Its properties are those of --command-config and
 /// --command-property, and may name the bootstrap servers.
 using ReadClient = Result<std::unique_ptr<Command>> (*)(Arguments&, const KeyValues& properties);
-int run_kafka_client(Arguments arguments, ReadClient read);
+int run_kafka_client(Arguments arguments, ReadClient read, PropertyUser user);
 /// The file that `file_option` names, overridden by each key=value of `option`.
 Result<KeyValues> take_properties(Arguments& arguments,
                                   std::string_view file_option,
-                                  std::string_view option);
+                                  std::string_view option,
+                                  PropertyUser user);
 Result<std::string> required_option(Arguments& arguments, std::string_view name);
 Result<int64_t> required_number(Arguments& arguments,
                                 std::string_view name,
@@ -83,7 +90,7 @@ Result<Content> required_file(Arguments& arguments,
                               std::string_view option,
                               Result<Content> (*parse)(std::string_view)) {
     TRY(const std::string name, required_option(arguments, option));
-    TRY(const std::string text, read_text_file(name));
+    TRY(const std::string text, read_file_up_to(name, kMaxPlanFile));
     Result<Content> content = parse(text);
     if (!content) content.error().detail.insert(0, name + ": ");
     return content;
@@ -95,7 +102,7 @@ Result<std::vector<int32_t>> parse_numbers(std::string_view option, std::string_
 Result<std::string_view> take_action(Arguments& arguments,
                                      std::span<const std::string_view> actions);
 
-/// Cells in columns of at least these widths, with a blank between them; the last one is not filled up.
+/// Escaped cells in columns of at least these widths, with a blank between them; the last one is not filled up.
 std::string columns(std::span<const size_t> widths, std::span<const std::string> cells);
 /// Every cell is padded to the width of its column, and followed by a tab.
 std::string tabbed_table(const std::vector<std::vector<std::string>>& rows);

@@ -7,6 +7,7 @@
 
 #include "app/cli/partition_states.h"
 #include "app/cli/topics.h"
+#include "app/common/java_exception.h"
 #include "app/container/this_container.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "base/uuid.h"
@@ -64,10 +65,10 @@ public:
     [[nodiscard]] Status nothing_found() const {
         if (has_id()) {
             return fail(ErrorCode::unknown_topic_id,
-                        fmt::format("TopicId '{}' does not exist", to_string(id_)));
+                        fmt::format("TopicId '{}' does not exist as expected", to_string(id_)));
         }
         return fail(ErrorCode::unknown_topic_or_partition,
-                    fmt::format("Topic '{}' does not exist", text_.value_or("")));
+                    fmt::format("Topic '{}' does not exist as expected", text_.value_or("")));
     }
     [[nodiscard]] bool is_of_some() const { return text_ || has_id(); }
 
@@ -104,6 +105,11 @@ public:
                runtime.now() < deadline) {
             co_await runtime.sleep_for(std::chrono::milliseconds(200));
             created = co_await create_topic(session, topic);
+        }
+        if (!created && created.error().code == ErrorCode::topic_already_exists) {
+            // Scripts search standard output for it.
+            print(fmt::format("Error while executing topic command : {}\n",
+                              broker_message(created.error())));
         }
         CO_TRY_STATUS(created);
         if (*created) print(fmt::format("Created topic {}.\n", (*created)->name));

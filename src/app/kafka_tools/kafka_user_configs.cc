@@ -5,8 +5,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
+#include <cmath>
 
+#include "app/cli/quota_words.h"
 #include "base/numbers.h"
 #include "client/access.h"
 
@@ -28,19 +29,13 @@ std::unexpected<Error> bad_entity(std::string why) {
     return fail(ErrorCode::invalid_argument, std::move(why));
 }
 
-std::optional<double> number_in(std::string_view text) {
-    double value = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, value);
-    return error == std::errc{} && stop == end ? std::optional(value) : std::nullopt;
-}
 
 std::string entity_text(const client::QuotaEntity& entity) {
     std::vector<std::string> parts;
     for (const QuotaEntityType& type : kQuotaEntityTypes) {
         const auto found = entity.find(type.type);
         if (found == entity.end()) continue;
-        parts.push_back(found->second ? fmt::format("{} '{}'", type.shown, *found->second)
+        parts.push_back(found->second ? fmt::format("{} '{}'", type.shown, escaped(*found->second))
                                       : fmt::format("the default {}", type.shown));
     }
     return fmt::format("{}", fmt::join(parts, ", "));
@@ -60,7 +55,8 @@ public:
             if (!is_of_types(one.entity)) continue;
             std::vector<std::string> values;
             for (const auto& [key, value] : one.values) {
-                values.push_back(fmt::format("{}={:.1f}", key, value));
+                values.push_back(value == std::floor(value) ? fmt::format("{}={:.1f}", key, value)
+                                                            : fmt::format("{}={}", key, value));
             }
             print(fmt::format("Quota configs for {} are {}\n", entity_text(one.entity),
                               fmt::join(values, ", ")));
@@ -95,8 +91,8 @@ private:
                 fmt::format("{}=iterations={}", security::name_of(one.mechanism), one.iterations));
         }
         for (const auto& [user, some] : values) {
-            print(fmt::format("SCRAM credential configs for user-principal '{}' are {}\n", user,
-                              fmt::join(some, ", ")));
+            print(fmt::format("SCRAM credential configs for user-principal '{}' are {}\n",
+                              escaped(user), fmt::join(some, ", ")));
         }
         co_return Status{};
     }
@@ -131,6 +127,7 @@ Result<Credential> parse_credential(security::ScramMechanism mechanism,
         return bad_entity(fmt::format("{} must look like [iterations=4096,password=secret]",
                                       security::name_of(mechanism)));
     }
+    if (rest.contains(",iterations=")) return bad_entity("iterations must come before password");
     credential.password = rest.substr(kPassword.size());
     return credential;
 }
@@ -158,10 +155,11 @@ public:
         const auto* const type =
             std::ranges::find(kQuotaEntityTypes, named->first, &QuotaEntityType::type);
         const std::string_view plural = type->plural;
-        print(name.empty() ? fmt::format("Completed updating default config for {} in the cluster.\n",
-                                         plural)
-                           : fmt::format("Completed updating config for {} {}.\n",
-                                         plural.substr(0, plural.size() - 1), name));
+        print(
+            name.empty()
+                ? fmt::format("Completed updating default config for {} in the cluster.\n", plural)
+                : fmt::format("Completed updating config for {} {}.\n",
+                              plural.substr(0, plural.size() - 1), escaped(name)));
         co_return Status{};
     }
 };
@@ -174,7 +172,11 @@ Result<std::optional<QuotaEntities>> take_quota_entities(Arguments& arguments) {
     for (const QuotaEntityType& type : kQuotaEntityTypes) {
         TRY(const auto name, arguments.option(type.flag));
         if (name) entity[type.type] = name;
-        if (arguments.flag(fmt::format("{}-defaults", type.flag))) entity[type.type] = std::nullopt;
+        if (!arguments.flag(fmt::format("{}-defaults", type.flag))) continue;
+        if (name)
+            return bad_entity(
+                fmt::format("{0} and {0}-defaults cannot be used together", type.flag));
+        entity[type.type] = std::nullopt;
     }
     Arguments rest = arguments;
     TRY(const auto types, rest.options("--entity-type"));
@@ -182,7 +184,10 @@ Result<std::optional<QuotaEntities>> take_quota_entities(Arguments& arguments) {
     for (size_t i = 0; i < types.size(); ++i) {
         const auto* const type =
             std::ranges::find(kQuotaEntityTypes, types[i], &QuotaEntityType::plural);
-        if (type == std::end(kQuotaEntityTypes)) return std::nullopt;
+        if (type == std::end(kQuotaEntityTypes) && entity.empty()) return std::nullopt;
+        if (type == std::end(kQuotaEntityTypes) || entity.contains(type->type))
+            return bad_entity(
+                fmt::format("--entity-type {} cannot be combined with the other entity", types[i]));
         whose.is_all = whose.is_all || i >= names.size();
         entity[type->type] = i < names.size() ? names[i] : std::nullopt;
     }
@@ -209,14 +214,16 @@ Result<std::unique_ptr<Command>> alter_user_configs(
             alter->credentials.push_back(std::move(credential));
             continue;
         }
-        std::optional<double> value;
-        if (change.value) {
-            value = number_in(*change.value);
-            if (!value)
-                return bad_entity(
-                    fmt::format("{}={}: must be a number", change.name, *change.value));
-        }
-        alter->quotas[change.name] = value;
+        TRY_STATUS(add_quota_change(alter->quotas, change.name, change.value));
+    }
+    // The brokers check credentials only after the quotas have been changed.
+    for (const Credential& one : alter->credentials) {
+        if (one.iterations >= security::kLeastIterations &&
+            one.iterations <= security::kMostIterations)
+            continue;
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("iterations must be from {} to {}", security::kLeastIterations,
+                                security::kMostIterations));
     }
     return alter;
 }

@@ -23,10 +23,11 @@ struct PartitionEntry {
     /// One for each replica; "any" where the file leaves the choice to the broker.
     std::vector<std::string> log_dirs;
     std::optional<int64_t> offset;
+    int64_t line = 0;
 };
 using PartitionFile = std::map<TopicPartition, PartitionEntry>;
 
-/// invalid_config if it is malformed or empty, or repeats a partition or a replica.
+/// It fails with the line if the file is malformed or empty, has an unknown field, or repeats a partition or a replica.
 Result<PartitionFile> parse_partition_file(std::string_view text);
 Result<std::set<std::string>> parse_topics_file(std::string_view text);
 /// With replicas and log_dirs, in one line.

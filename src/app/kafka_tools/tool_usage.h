@@ -7,6 +7,15 @@
 
 namespace ottla::app {
 
+inline constexpr std::string_view kKafkaClientMetricsUsage =
+    R"~(usage: kafka-client-metrics --bootstrap-server HOST:PORT [--command-config FILE]
+  --list | --describe [--name NAME] | --delete --name NAME
+  --alter --name NAME | --generate-name  [--metrics PREFIX,...] [--interval MS] [--match k=v,...]
+  an empty value restores the default)~";
+inline constexpr std::string_view kKafkaRunClassUsage =
+    R"~(usage: kafka-run-class CLASS [OPTION]...
+  CLASS: the main class of a tool that `ottla help tools` lists, from Kafka 3 or 4, such as
+      kafka.tools.GetOffsetShell or org.apache.kafka.tools.TopicCommand)~";
 inline constexpr std::string_view kKafkaConsoleConsumerUsage =
     R"~(usage: kafka-console-consumer --bootstrap-server HOST:PORT [--command-config FILE]
   --topic TOPIC | --include REGEX  [--group GROUP | --partition N [--offset N|earliest|latest]]
@@ -14,7 +23,8 @@ inline constexpr std::string_view kKafkaConsoleConsumerUsage =
   [--command-property key=value]... [--formatter-property key=value]... [--formatter-config FILE]
   formatter properties: print.timestamp, print.partition, print.offset, print.headers, print.key,
       print.value, key.separator, line.separator, headers.separator, null.literal, and
-      key.deserializer and value.deserializer (Kafka's for String, Long, Integer and Short))~";
+      key.deserializer, value.deserializer and headers.deserializer (Kafka's, except for List)
+  [--formatter CLASS]: Kafka's Default, NoOp, Offsets, GroupMetadata or TransactionLog formatter)~";
 inline constexpr std::string_view kKafkaConsoleShareConsumerUsage =
     R"~(usage: kafka-console-share-consumer --bootstrap-server HOST:PORT [--command-config FILE]
   --topic TOPIC [--group GROUP] [--release | --reject] [--reject-message-on-error]

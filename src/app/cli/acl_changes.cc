@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/acl_changes.h"
+
+#include <algorithm>
+
+#include "app/cli/requests.h"
+#include "client/access.h"
+#include "protocol/describe_cluster.h"
+#include "security/authorizer.h"
+
+namespace ottla::app {
+namespace {
+
+/// Half of a controller's limit, which leaves space for the cluster's ACLs in the last request.
+constexpr size_t kAclsPerRequest = 5000;
+
+std::vector<std::vector<security::Acl>> acl_batches(std::vector<security::Acl> acls,
+                                                    security::Effect first) {
+    const auto is_of_cluster = [](const security::Acl& acl) {
+        return acl.resource == security::ResourceType::cluster;
+    };
+    std::ranges::sort(acls, {}, [&](const security::Acl& acl) {
+        return std::pair(is_of_cluster(acl), acl.effect != first);
+    });
+    std::vector<std::vector<security::Acl>> batches;
+    for (security::Acl& acl : acls) {
+        const size_t max_size = kAclsPerRequest * (is_of_cluster(acl) ? 2 : 1);
+        if (batches.empty() || batches.back().size() >= max_size) batches.emplace_back();
+        batches.back().push_back(std::move(acl));
+    }
+    return batches;
+}
+
+}  // namespace
+
+Task<Status> check_may_change_acls(Session session) {
+    protocol::DescribeClusterRequest request;
+    request.include_cluster_authorized_operations = true;
+    CO_TRY(const auto cluster, co_await call_any(session, request));
+    const int32_t allowed = cluster.cluster_authorized_operations;
+    if (allowed < 0 || (allowed & security::bits_of({security::Operation::alter})) != 0)
+        co_return Status();
+    co_return fail(ErrorCode::cluster_authorization_failed,
+                   "changing ACLs requires the operation alter on the cluster");
+}
+
+Task<Status> create_acls(Session session, std::vector<security::Acl> acls) {
+    client::Acls admin(session.client);
+    for (auto& batch : acl_batches(std::move(acls), security::Effect::deny)) {
+        CO_TRY_STATUS(co_await admin.create(std::move(batch), session.deadline()));
+    }
+    co_return Status();
+}
+
+Task<Status> delete_acls(Session session, std::vector<security::Acl> acls) {
+    client::Acls admin(session.client);
+    for (const auto& batch : acl_batches(std::move(acls), security::Effect::allow)) {
+        std::vector<security::AclFilter> filters;
+        filters.reserve(batch.size());
+        for (const security::Acl& acl : batch) {
+            filters.push_back({acl.resource, acl.name, acl.pattern, acl.principal, acl.host,
+                               acl.operation, acl.effect});
+        }
+        CO_TRY_STATUS(co_await admin.remove(std::move(filters), session.deadline()));
+    }
+    co_return Status();
+}
+
+Task<Result<std::vector<security::Acl>>> delete_matching_acls(Session session,
+                                                              security::AclFilter filter) {
+    client::Acls admin(session.client);
+    const std::vector filters(1, filter);
+    auto deleted = co_await admin.remove(filters, session.deadline());
+    // That is also the error for a filter that matches too many.
+    if (deleted || deleted.error().code != ErrorCode::invalid_request) co_return deleted;
+    CO_TRY(auto matching, co_await admin.list(filter, session.deadline()));
+    CO_TRY_STATUS(co_await delete_acls(session, matching));
+    co_return matching;
+}
+
+}  // namespace ottla::app
