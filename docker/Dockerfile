@@ -3,6 +3,7 @@
 #   docker build -t ottla -f docker/Dockerfile .        from the root of the source
 #   docker run -p 9092:9092 ottla                       one node; docker/compose.yaml runs three
 #
+# With `--target nonroot`, the image never runs as root.
 # If docker/ottla exists, that binary is used (it must be built on the same Debian release). Otherwise the source is
 # compiled, which takes some minutes.
 
@@ -30,7 +31,7 @@ COPY --from=program /built /built
 RUN /built/docker/install /built && rm -r /built
 
 # One layer, because a file that a later layer removes would still take its space.
-FROM scratch
+FROM scratch AS common
 COPY --from=installed / /
 WORKDIR /home/appuser
 ENV PATH=/opt/kafka/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
@@ -40,5 +41,11 @@ VOLUME /etc/kafka/secrets /var/lib/kafka/data /mnt/shared/config
 EXPOSE 9092
 # A short interval, because dependent containers wait for this check; it costs a millisecond.
 HEALTHCHECK --interval=1s --timeout=5s --start-period=60s --retries=10 CMD ["ottla-ready", "--or-no-node"]
-# It starts as root to take over a volume that root owns, and then runs as appuser.
 CMD ["/etc/kafka/docker/run"]
+
+# appuser by its number, because Kubernetes cannot check a name against runAsNonRoot.
+FROM common AS nonroot
+USER 1000:1000
+
+# The default starts as root to take over a volume that root owns, and then runs as appuser.
+FROM common

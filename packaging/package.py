@@ -137,7 +137,9 @@ class Packer:
         shutil.copytree(HERE / "debian", root / "DEBIAN")
         for path in (root / "DEBIAN", *(root / "DEBIAN").iterdir()):
             path.chmod(0o755)
-        (root / "DEBIAN/conffiles").write_text("/etc/ottla/server.properties\n")
+        (root / "etc/needrestart/conf.d").mkdir(parents=True)
+        shutil.copyfile(HERE / "needrestart.conf", root / "etc/needrestart/conf.d/ottla.conf")
+        (root / "DEBIAN/conffiles").write_text("/etc/needrestart/conf.d/ottla.conf\n/etc/ottla/server.properties\n")
         fields = {
             "Section": "net",
             "Depends": f"{self.dependencies()}, passwd",

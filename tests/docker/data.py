@@ -8,7 +8,7 @@ import tarfile
 import tempfile
 import unittest
 
-from engine import IMAGE, ROOT, container, run, variables, wait_ready, warnings_in
+from engine import IMAGE, ROOT, build_image, container, inspect, run, variables, wait_ready, warnings_in
 
 CONFLUENT = variables(KAFKA_NODE_ID=1, KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://localhost:9092")
 BITNAMI = variables(KAFKA_CFG_NODE_ID=1, ALLOW_PLAINTEXT_LISTENER="yes")
@@ -102,6 +102,22 @@ class Data(unittest.TestCase):
             listed = inside(name, "kafka-topics", "--bootstrap-server", "localhost:9092", "--list").split()
             self.assertTrue(stored and stored <= set(listed), (stored, listed))
         self.assertEqual(list(volume.iterdir()), [])
+
+    def test_the_nonroot_target_needs_no_capability_for_a_new_or_a_released_volume(self):
+        image = f"{IMAGE}-nonroot"
+        build_image(image, "--target", "nonroot")
+        self.assertEqual(inspect(image)["Config"]["User"], "1000:1000")  # runAsNonRoot requires a number.
+        released = self.folder()
+        with tarfile.open(ROOT / "tests/released/78792b5/one-node-killed.tar.xz") as archive:
+            archive.extractall(released)
+        (meta,) = released.rglob("meta.properties")
+        run("chown", "-R", "1000:1000", meta.parent)
+        for volume in ([], ["-v", f"{meta.parent}:/var/lib/kafka/data"], ["-v", f"{meta.parent}:/tmp/kafka-logs"]):
+            with self.subTest(volume), container("--cap-drop", "ALL", *volume, *CONFLUENT, image) as name:
+                wait_ready(name)
+                self.assertEqual(broker_user(name), 1000)
+                self.assertEqual("orders" in inside(name, "ottla", "topic", "list"), bool(volume))
+                inside(name, "ottla", "produce", "t", stdin="new\n")
 
     def test_writing_beside_a_volume_is_a_warning(self):
         words = ["-v", f"{self.folder()}:/var/lib/kafka/data", "-e", "KAFKA_LOG_DIRS=/tmp/kraft-combined-logs"]

@@ -40,15 +40,15 @@ def ottla(*words, **options):
     return run(os.environ["OTTLA"], *words, **options)
 
 
-def build_image():
+def build_image(tag=IMAGE, *options):
     if os.environ.get("OTTLA_FROM_SOURCE"):
-        run("docker", "build", "-q", "-t", IMAGE, "-f", ROOT / "docker/Dockerfile", ROOT, timeout=3600)
+        run("docker", "build", "-q", "-t", tag, *options, "-f", ROOT / "docker/Dockerfile", ROOT, timeout=3600)
         return
     with tempfile.TemporaryDirectory() as context:
         shutil.copytree(ROOT / "docker", f"{context}/docker")
         shutil.copy(ROOT / "LICENSE", context)
         run("strip", "-o", f"{context}/docker/ottla", os.environ["OTTLA"])
-        run("docker", "build", "-q", "-t", IMAGE, "-f", f"{context}/docker/Dockerfile", context, timeout=900)
+        run("docker", "build", "-q", "-t", tag, *options, "-f", f"{context}/docker/Dockerfile", context, timeout=900)
 
 
 def inspect(name):

@@ -113,9 +113,18 @@ class Rendering(unittest.TestCase):
 
     def test_settings_keep_their_values(self):
         config = {"log.segment.bytes": 1073741824, "log.cleaner.min.cleanable.ratio": 0.25, "x": "a\\b", "y": [1, 2]}
-        objects = helm("template", "ottla", CHART, values={"config": config}).stdout.decode()
-        for line in ("log.segment.bytes=1073741824", "log.cleaner.min.cleanable.ratio=0.25", r"x=a\\b", "y=1,2"):
+        config |= {"z": [1000000], "log.retention.ms": str(2**63 - 1), "broker.rack": "a\rb"}
+        config |= {"ottla.first.users": ["a:1", "b:2"]}
+        auth = {"usersSecretName": "users", "acls": True, "superUsers": ["User:a", "b"]}
+        values = {"config": config, "image": {"tag": 20261229}, "auth": auth}
+        objects = helm("template", "ottla", CHART, values=values).stdout.decode()
+        for line in (
+            *("log.segment.bytes=1073741824", "log.cleaner.min.cleanable.ratio=0.25", r"x=a\\b", "y=1,2", "z=1000000"),
+            *("log.retention.ms=9223372036854775807", r"broker.rack=a\rb", "ottla.first.users=a:1;b:2"),
+            *('"ottla:20261229"', "super.users=User:ANONYMOUS;User:a;User:b"),
+        ):
             self.assertIn(f" {line}\n", objects)
+        self.assertNotIn("name: ZONE", objects)
 
     def test_mistakes_are_named(self):
         for values, named in (
@@ -123,6 +132,11 @@ class Rendering(unittest.TestCase):
             ({"controllers": 2}, "controllers"),
             ({"controllers": 5}, "has 5 controllers"),
             ({"config": {"node.id": 1}}, "sets node.id itself"),
+            ({"config": {"log.retention.ms": 2**63 - 1}}, "log.retention.ms: Helm rounds"),
+            ({"config": {"log.retention.ms": 604, "800": None}}, "800"),
+            ({"config": {"a=b": 1}}, "not the name of a setting"),
+            ({"config": {"ssl.key.password": 7}}, "ssl.key.password in quotes"),
+            ({"image": {"tag": 1.10}}, "image.tag"),
             ({"auth": {"acls": True}}, "auth.usersSecretName"),
             (SECURE | {"tls": {"secretName": "tls"}}, "tls.nodePrincipal"),
             ({"external": {"enabled": True, "type": "LoadBalancer"}}, "external.hosts"),
@@ -279,6 +293,9 @@ class Operation(Release):
                 self.ottla("topic", "create", "later", "--if-not-exists")
                 self.assertEqual(self.ready(), PODS[:2])
             self.assertEqual(len(KUBELET.starts), 1)
+            usable = "jsonpath={.items[*].endpoints[*].conditions.ready}"
+            words = ["get", "endpointslices", "-l", "kubernetes.io/service-name=ottla", "-o", usable]
+            self.wait(lambda: self.kubectl(*words).stdout == b"true true true")
         self.wait(lambda: len(KUBELET.starts) == 3)
         self.wait_ready()
         self.assert_complete()
@@ -318,11 +335,30 @@ class Operation(Release):
     def test_it_grows_from_one_node(self):
         self.deploy("--wait", replicas=1)
         self.write()
-        self.deploy("--wait", replicas=3)
+        self.ottla("txn", "describe", "any", check=False)  # Creates __transaction_state.
+        self.assertEqual([self.min_isr("orders"), self.min_isr("__transaction_state")], [1, 1])
+        self.assertIn(b"--replication-factor 3", self.deploy("--wait", replicas=3).stdout)
+        self.wait_logged("ottla-0", "stored min.insync.replicas=2 for topic")
         self.wait_ready()
+        self.assertEqual([self.min_isr("orders"), self.min_isr("__transaction_state")], [2, 2])
         self.ottla("topic", "reassign", "orders", "--replication-factor", "3", "--execute")
         self.assert_complete()
+
+        # The chart's part of growing the volumes: no pod restarts, and the quorum stays as it is.
+        KUBELET.starts.clear()
+        self.kubectl("delete", "statefulset", "ottla", "--cascade=orphan")
+        self.deploy("--wait", persistence={"size": "50Gi"})
+        self.assertEqual(KUBELET.starts, [])
         self.assertIn(b"controllers cannot change", self.deploy(controllers=3, check=False).stderr)
+
+        KUBELET.unschedulable.update(PODS[1:])
+        self.kubectl("delete", "pods", *PODS[1:])
+        done = self.ottla("produce", "orders", "--timeout-ms", "3000", stdin=b"x\n", check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(b"min.insync.replicas", done.stderr)
+
+    def min_isr(self, topic):
+        return int(re.search(rb"min.insync.replicas +(\d)", self.ottla("config", "describe", "topic", topic).stdout)[1])
 
 
 class Creation(Release):

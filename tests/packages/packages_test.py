@@ -132,17 +132,47 @@ class DebianPackage(InContainer):
         self.assertIn(f"cluster.id={cluster}\n", self.shell("cat /var/lib/ottla/data/meta.properties"))
         self.assertRegex(self.shell("ottla topic describe orders"), r"\b\d,\d,\d\b")
 
-    def test_systemd_runs_the_unit(self):
+    def install_with_systemd(self, *packages):
         # What systemd needs to manage its own part of the control groups, and to build the unit's sandbox.
         rights = ["--cap-add", "SYS_ADMIN", "--security-opt", "apparmor=unconfined", "--cgroupns", "private"]
+        rights += ["--cap-add", "SYS_PTRACE"]  # needrestart reads the memory maps of the container's services.
         init = "until [ -e /go ]; do sleep 0.1; done; umount -R /sys/fs/cgroup; exec /lib/systemd/systemd"
         self.boot(BOOKWORM, *rights, "--tmpfs", "/run", "--env", "container=docker", command=("sh", "-c", init))
-        self.install("systemd", "man-db")
-        self.assertEqual(self.shell("systemd-analyze verify ottla.service 2>&1"), "")
+        self.install("systemd", *packages)
+
+    def start_systemd(self):
         self.shell("""
-            systemd-analyze security --offline=true --threshold=20 ottla.service
             systemctl mask getty.target systemd-sysctl systemd-binfmt; touch /go
             timeout 120 sh -c 'until systemctl --quiet is-active multi-user.target; do sleep 0.2; done'""")
+
+    def test_the_boot_does_not_wait_for_the_quorum(self):
+        self.install_with_systemd()
+        self.shell("""
+            printf '%s\\n' log.dirs=/var/lib/ottla/data node.id=1 process.roles=broker,controller \\
+                cluster.id=$(ottla cluster new-id) controller.listener.names=CONTROLLER \\
+                listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093 \\
+                controller.quorum.voters=1@127.0.0.1:9093,2@127.0.0.1:9094,3@127.0.0.1:9095 \\
+                >/etc/ottla/server.properties
+            systemctl enable ottla""")
+        self.start_systemd()
+        self.shell("timeout 60 sh -c 'until systemctl status ottla | grep -q Status.*quorum; do sleep 0.2; done'")
+        self.assertEqual(self.shell("systemctl show --value -p SubState ottla"), "start\n")
+
+    def test_needrestart_leaves_an_upgraded_node_running(self):
+        self.install_with_systemd("needrestart")
+        self.start_systemd()
+        pid = "systemctl show -p MainPID ottla"
+        before = self.shell(f"systemctl start ottla; {pid}")
+        self.shell("dpkg -i /packages/ottla_*.deb; needrestart -l -r a")
+        self.assertEqual(self.shell(pid), before)
+        self.shell("rm /etc/needrestart/conf.d/ottla.conf; needrestart -l -r a")
+        self.assertNotEqual(self.shell(pid), before)
+
+    def test_systemd_runs_the_unit(self):
+        self.install_with_systemd("man-db")
+        self.assertEqual(self.shell("systemd-analyze verify ottla.service 2>&1"), "")
+        self.shell("systemd-analyze security --offline=true --threshold=20 ottla.service")
+        self.start_systemd()
         # Neither command waits for the node: systemctl does.
         self.shell("systemctl enable --now ottla; : <>/dev/tcp/127.0.0.1/9092; write; systemctl restart ottla")
         self.assertEqual(self.shell("read_back"), "hello\n")

@@ -20,12 +20,13 @@ clusterId: ""
 # If you apply the output of `helm template`, set it to false after the first start.
 allowNewCluster: null
 
-# Broker settings (docs/CONFIG.md). They win over the chart's own.
+# Broker settings (docs/CONFIG.md). They win over the chart's own. Put text, and numbers above 2^53, in quotes.
 config: {}
 #  num.partitions: 6
 #  log.retention.hours: 72
 
 persistence:
+  # To change it later, see docs/KUBERNETES.md#grow-the-volumes.
   size: 20Gi
   # The cluster's default if empty.
   storageClass: ""

@@ -39,17 +39,41 @@ update_keystore() {
     (umask 077; printf '%s\n' "$pem" >/tmp/keystore.pem) && keystore=$pem
 }
 
+serves() { (: <>/dev/tcp/127.0.0.1/9095) 2>/dev/null; }
+admin() { ottla "$@" --bootstrap-server "$host:9095" --command-config /mnt/shared/config/node-client.properties; }
+
+# store_min_isr SETTING brokers|topic [NAME]: the cluster stores a minimum ISR when it or an internal topic is created,
+# and that wins over the file. Each new value of the chart is stored once, so a restart keeps an operator's change.
+store_min_isr() {
+    local variable=KAFKA_${1//./_} applied=/var/lib/kafka/data/chart.$1 value topics
+    variable=${variable^^}
+    value=${!variable:-$(sed -n "s/^$1=//p" /mnt/shared/config/server.properties)}
+    [[ -n $value && $value != "$(cat "$applied" 2>/dev/null)" ]] || return 0
+    topics=$(admin topic list) || return
+    if [[ $2 == brokers ]] || grep -q "^$3 " <<<"$topics"; then
+        admin config alter "${@:2}" --set "min.insync.replicas=$value" || return
+        echo "the chart has stored min.insync.replicas=$value for ${*:2}" >&2
+    fi
+    echo "$value" >"$applied"
+}
+
+store_settings() {
+    until serves; do sleep 0.2; done
+    until store_min_isr min.insync.replicas brokers &&
+        store_min_isr transaction.state.log.min.isr topic __transaction_state &&
+        store_min_isr share.coordinator.state.topic.min.isr topic __share_group_state; do sleep 2; done
+}
+
 # Sets the users whose password has changed since the last call. It fails until the node serves.
 declare -A passwords
 update_users() {
     local file user
-    (: <>/dev/tcp/127.0.0.1/9095) 2>/dev/null || return
+    serves || return
     for file in /etc/ottla/users/*; do
         user=${file##*/}
         [[ -s $file && $(<"$file") != "${passwords[$user]:-}" ]] || continue
         local password; password=$(<"$file")
-        ottla user set "$user" --bootstrap-server "$host:9095" --command-config /mnt/shared/config/node-client.properties \
-            <<<"$password" && passwords[$user]=$password
+        admin user set "$user" <<<"$password" && passwords[$user]=$password
     done
     return 0
 }
@@ -63,6 +87,8 @@ follow_secrets() {
 
 [[ ! -d /etc/ottla/tls ]] || update_keystore
 if [[ -d /etc/ottla/tls || -d /etc/ottla/users ]]; then follow_secrets & fi
+# An update reaches pod 0 last, when the others are in sync.
+if (( ordinal == 0 )); then store_settings & fi
 
 # The data is in a folder of the volume, beside its lost+found.
 exec ottla start /mnt/shared/config/server.properties --override "node.id=$ordinal" --override "process.roles=$roles" \

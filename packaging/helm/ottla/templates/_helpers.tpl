@@ -17,8 +17,25 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
+{{/* A value as it was written, from (list NAME VALUE). Helm reads numbers as floats, and prints them with an exponent. */}}
+{{- define "ottla.text" -}}
+{{- $value := last . -}}
+{{- if kindIs "float64" $value -}}
+  {{- if or (ge $value 9007199254740992.0) (le $value -9007199254740992.0) -}}
+    {{- fail (printf "%s: Helm rounds a number of this size; put it in quotes" (first .)) -}}
+  {{- end -}}
+  {{- toJson $value -}}
+{{- else -}}
+  {{- $value -}}
+{{- end -}}
+{{- end }}
+
 {{- define "ottla.image" -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- $tag := include "ottla.text" (list "image.tag" (.Values.image.tag | default .Chart.AppVersion)) -}}
+{{- if and (kindIs "float64" .Values.image.tag) (contains "." $tag) -}}
+  {{- fail "image.tag: put it in quotes, because YAML reads 1.10 as 1.1" -}}
+{{- end -}}
+{{ .Values.image.repository }}:{{ $tag }}
 {{- end }}
 
 {{/* A pod's DNS name is its name, a dot and this. */}}
@@ -31,12 +48,16 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ .Values.clusterId | default (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21 | printf "%sA") }}
 {{- end }}
 
-{{/* The number of controllers. The quorum is static, so an installed release keeps its own. */}}
+{{/* The number of controllers. The quorum is static, so existing volumes keep their own. */}}
 {{- define "ottla.controllers" -}}
 {{- $replicas := int .Values.replicas -}}
 {{- $count := .Values.controllers | default (ge $replicas 3 | ternary 3 1) | int -}}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" (include "ottla.name" .)) -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ottla.name" .) -}}
-  {{- $installed := get (first .spec.volumeClaimTemplates).metadata.annotations "ottla/controllers" | int -}}
+  {{- $claim = first .spec.volumeClaimTemplates -}}
+{{- end -}}
+{{- with dig "metadata" "annotations" "ottla/controllers" "" $claim -}}
+  {{- $installed := int . -}}
   {{- if and $.Values.controllers (ne $count $installed) -}}
     {{- fail (printf "controllers cannot change: this cluster was installed with %d" $installed) -}}
   {{- end -}}
@@ -104,20 +125,33 @@ which never ran. Without access to Kubernetes (`helm template`), `lookup` finds 
   {{- $node := "ANONYMOUS" -}}
   {{- if $tls }}{{ $node = required "auth.acls needs tls.nodePrincipal" .Values.tls.nodePrincipal }}{{ end -}}
   {{- $_ := set $all "authorizer.class.name" "org.apache.kafka.metadata.authorizer.StandardAuthorizer" -}}
-  {{- $_ := set $all "super.users" (prepend .Values.auth.superUsers $node | join ";User:" | printf "User:%s") -}}
+  {{- $users := list -}}
+  {{- range prepend .Values.auth.superUsers $node -}}
+    {{- if contains ";" . }}{{ fail (printf "auth.superUsers: %s must be one name" .) }}{{ end -}}
+    {{- $users = trimPrefix "User:" . | printf "User:%s" | append $users -}}
+  {{- end -}}
+  {{- $_ := set $all "super.users" (join ";" $users) -}}
 {{- end -}}
 {{- range $key, $value := .Values.config -}}
   {{- if has $key (list "node.id" "broker.id" "cluster.id" "process.roles" "listeners" "advertised.listeners" "log.dirs"
-                        "controller.quorum.voters" "ottla.allow.new.cluster") -}}
+                        "log.dir" "controller.quorum.voters" "ottla.allow.new.cluster") -}}
     {{- fail (printf "config: the chart sets %s itself" $key) -}}
   {{- end -}}
-  {{- /* Helm reads numbers as floats, and would print 1073741824 with an exponent. */ -}}
-  {{- if kindIs "float64" $value }}{{ $value = toJson $value }}{{ end -}}
-  {{- if kindIs "slice" $value }}{{ $value = join (eq $key "super.users" | ternary ";" ",") $value }}{{ end -}}
-  {{- $_ := set $all $key $value -}}
+  {{- if not (regexMatch "^[A-Za-z][A-Za-z0-9._-]*$" $key) -}}
+    {{- fail (printf "config: %q is not the name of a setting" $key) -}}
+  {{- end -}}
+  {{- if and (regexMatch "[.](password|secret|key|rack|name)$" $key) (or (kindIs "float64" $value) (kindIs "bool" $value)) -}}
+    {{- fail (printf "config: put the value of %s in quotes, because YAML changes text such as 007, 1.10 or no" $key) -}}
+  {{- end -}}
+  {{- $items := list -}}
+  {{- range kindIs "slice" $value | ternary $value (list $value) -}}
+    {{- $items = include "ottla.text" (list $key .) | append $items -}}
+  {{- end -}}
+  {{- $_ := set $all $key (join (has $key (list "super.users" "ottla.first.users") | ternary ";" ",") $items) -}}
 {{- end -}}
 {{- range $key, $value := $all }}
-{{ $key }}={{ $value | toString | replace "\\" "\\\\" | replace "\n" "\\n" }}
+{{ $key }}={{ $value | toString | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r"
+  | replace "\u0085" "\\u0085" | replace "\u2028" "\\u2028" | replace "\u2029" "\\u2029" }}
 {{- end }}
 {{- end }}
 

@@ -1,7 +1,8 @@
 {{/* The template of the brokers' pods. Any change of it restarts them. */}}
 {{- define "ottla.pod" }}
 {{- $name := include "ottla.name" . }}
-{{- $readsNode := and .Values.rack.fromZone .Values.rack.kubectlImage }}
+{{- $usesZone := and .Values.rack.fromZone (not (hasKey .Values.config "broker.rack")) }}
+{{- $readsNode := and $usesZone .Values.rack.kubectlImage }}
 metadata:
   labels:
     {{- include "ottla.selector" . | nindent 4 }}
@@ -68,7 +69,7 @@ spec:
         - {name: CLUSTER_ID, value: {{ include "ottla.clusterId" . | quote }}}
         - {name: CONTROLLERS, value: {{ include "ottla.controllers" . | quote }}}
         - {name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: {{ include "ottla.voters" . | quote }}}
-        {{- if .Values.rack.fromZone }}
+        {{- if $usesZone }}
         - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
         {{- end }}
         {{- with .Values.external }}
@@ -80,6 +81,7 @@ spec:
         {{- range $ordinal := until (int $.Values.replicas) }}
           {{- $host := "" }}
           {{- with $.Values.external.hosts }}{{ $host = index . $ordinal }}{{ end }}
+          {{- if and (contains ":" $host) (not (hasPrefix "[" $host)) }}{{ $host = printf "[%s]" $host }}{{ end }}
           {{- $port := eq $.Values.external.type "NodePort" | ternary (add $.Values.external.firstNodePort $ordinal) $.Values.external.port }}
           {{- $addresses = printf "%s:%d" $host (int $port) | append $addresses }}
         {{- end }}

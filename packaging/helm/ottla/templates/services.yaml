@@ -26,6 +26,8 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "ottla.labels" . | nindent 4 }}
 spec:
+  # A broker serves while its replicas catch up, and all may be in that state. Clients retry one that is still starting.
+  publishNotReadyAddresses: true
   selector: {{- include "ottla.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 9092, targetPort: client}
@@ -44,7 +46,7 @@ metadata:
   {{- with $external.annotations }}
   annotations:
     {{- range $key, $value := . }}
-    {{ $key | quote }}: {{ $value | toString | replace "{host}" $host | quote }}
+    {{ $key | quote }}: {{ include "ottla.text" (list $key $value) | replace "{host}" $host | quote }}
     {{- end }}
   {{- end }}
 spec:
