@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/java_text.h"
 #include "base/json_string.h"
+#include "base/json_writer.h"
 #include "base/numbers.h"
 #include "base/printable.h"
 
@@ -17,20 +18,24 @@ namespace {
 
 using Bytes = std::optional<std::string>;
 
-std::string json_field(std::string_view name, const Bytes& bytes) {
-    if (!bytes) return fmt::format("\"{}\": null", name);
-    std::string field = fmt::format("\"{}\": {}", name, json_string(*bytes));
-    if (!is_utf8(*bytes)) field += fmt::format(", \"{}_base64\": \"{}\"", name, to_base64(*bytes));
-    return field;
+void write_bytes_field(const std::string& name, const Bytes& bytes, JsonWriter& out) {
+    if (!bytes) {
+        out.key(name).null();
+        return;
+    }
+    out.key(name).text(*bytes);
+    if (!is_utf8(*bytes)) out.key(name + "_base64").text(to_base64(*bytes));
 }
 
 std::string headers_json(const std::vector<client::Header>& headers) {
-    std::string list;
+    JsonWriter out = JsonWriter::spaced();
+    out.open('[');
     for (const client::Header& header : headers) {
-        list += fmt::format("{}{{{}, {}}}", list.empty() ? "" : ", ", json_field("key", header.key),
-                            json_field("value", header.value));
+        write_bytes_field("key", header.key, out.open('{'));
+        write_bytes_field("value", header.value, out);
+        out.close('}');
     }
-    return "[" + list + "]";
+    return out.close(']').take();
 }
 
 Bytes nullable_text(const JsonView& json) { return json.is_null() ? Bytes() : json.text(); }
@@ -64,12 +69,6 @@ Status read_headers(const JsonView& json, InputRecord& record) {
         TRY_STATUS(record.add_header(*std::move(key), std::move(value)));
     }
     return {};
-}
-
-std::string_view transaction_field(client::TransactionOutcome outcome) {
-    if (outcome == client::TransactionOutcome::committed) return "";
-    return outcome == client::TransactionOutcome::open ? R"(, "transaction": "open")"
-                                                       : R"(, "transaction": "aborted")";
 }
 
 std::string iso_time(int64_t timestamp) {
@@ -108,11 +107,16 @@ std::string unescape(std::string_view text) {
 }
 
 std::string record_json(const RecordView& record) {
-    return fmt::format(
-        R"({{"partition": {}, "offset": {}, "timestamp": {}, {}, {}, "headers": {}, "topic": {}{}}})",
-        record.partition, record.offset, record.timestamp, json_field("key", record.key),
-        json_field("value", record.value), headers_json(record.headers), json_string(record.topic),
-        transaction_field(record.transaction));
+    JsonWriter out = JsonWriter::spaced();
+    out.open('{').key("partition").number(record.partition).key("offset").number(record.offset);
+    out.key("timestamp").number(record.timestamp);
+    write_bytes_field("key", record.key, out);
+    write_bytes_field("value", record.value, out);
+    out.key("headers").raw(headers_json(record.headers)).key("topic").text(record.topic);
+    if (record.transaction != client::TransactionOutcome::committed)
+        out.key("transaction")
+            .text(record.transaction == client::TransactionOutcome::open ? "open" : "aborted");
+    return out.close('}').take();
 }
 
 Status InputRecord::add_header(std::string name, std::optional<std::string> content) {

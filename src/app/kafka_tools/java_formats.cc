@@ -10,6 +10,7 @@
 #include <cmath>
 
 #include "base/java_text.h"
+#include "base/json_writer.h"
 #include "base/numbers.h"
 #include "protocol/message.h"
 
@@ -102,14 +103,14 @@ Result<std::string> record_text(const std::string& name,
     TRY(const int16_t actual_type, big_endian<int16_t>(key.substr(0, 2)));
     if (actual_type != type) return "";
     TRY(const std::string key_text, message_text(name + "Key", 0, key.substr(2)));
-    std::string value_text = "null";
-    if (value) {
-        TRY(const int16_t version, big_endian<int16_t>(value->substr(0, 2)));
-        TRY(const std::string data, message_text(name + "Value", version, value->substr(2)));
-        value_text = fmt::format(R"({{"version":{},"data":{}}})", version, data);
-    }
-    return fmt::format(R"({{"key":{{"type":{},"data":{}}},"value":{}}})", type, key_text,
-                       value_text);
+    JsonWriter out;
+    out.open('{').key("key").open('{').key("type").number(type).key("data").raw(key_text).close(
+        '}');
+    if (!value) return out.key("value").null().close('}').take();
+    TRY(const int16_t version, big_endian<int16_t>(value->substr(0, 2)));
+    TRY(const std::string data, message_text(name + "Value", version, value->substr(2)));
+    out.key("value").open('{').key("version").number(version).key("data").raw(data).close('}');
+    return out.close('}').take();
 }
 
 Result<std::string> offset_text(std::string_view key, const std::optional<std::string>& value) {
