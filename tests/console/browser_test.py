@@ -370,7 +370,7 @@ class Work(BrowserTest):
             self.fill(search, "Search", "2 records · 3 searched")
             expect(page.locator("button.record .key")).to_have_text(["int3241"] * 2)
             self.assertEqual(len(set(page.locator("button.record .partition").all_inner_texts())), 1)
-        self.fill({"Keys as": "hex"}, "Search", "00 00 00 2a")
+        self.fill({"Keys as": "hex"}, "Search", "00 00 00 29")
 
     def test_searches_and_records_have_urls(self):
         page = self.open(self.node, zone="Asia/Kolkata")
