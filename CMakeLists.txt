@@ -1,20 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
+include(cmake/defaults.cmake)
 project(ottla VERSION 0.3.0 LANGUAGES CXX)
 
-include(cmake/compiler.cmake)
-include(cmake/dependencies.cmake)
-include(cmake/ottla.cmake)
-
-option(OTTLA_TESTS "Build unit tests and the simulator" ON)
+option(BUILD_TESTING "The default of OTTLA_TESTS" ON)
+option(OTTLA_TESTS "Build the unit tests and the simulator" ${BUILD_TESTING})
 option(OTTLA_BENCH "Build the benchmarks" OFF)
 option(OTTLA_FUZZ "Build the fuzzers (clang, libFuzzer)" OFF)
+option(OTTLA_PLANTED_BUGS "Compile the bugs that test the simulator (include/ottla/test_faults.h)" OFF)
+option(CMAKE_UNITY_BUILD "Compile the files of each unit together" ON)
+
+include(cmake/compiler.cmake)
+include(cmake/hardening.cmake)
+include(cmake/dependencies.cmake)
 include(cmake/static.cmake)
 include(cmake/pgo.cmake)
-
-if(OTTLA_TESTS)
-    target_compile_definitions(ottla_flags INTERFACE OTTLA_PLANTED_BUGS=1)  # include/ottla/test_faults.h
-endif()
+include(cmake/ottla.cmake)
 
 add_subdirectory(src)
 include(cmake/install.cmake)

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "coordinator/cluster_facts.h"
 #include "coordinator/state_records.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/groups.h"

@@ -1,14 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The compiled part of fmt 9, for static linking (static.cmake): its functions, and the templates
 // that its headers declare `extern`.
-#include <fmt/format.h>
-
-// fmt_format_to.cc compiles it. The declaration has to precede its use in the next header.
-extern template void fmt::detail::vformat_to<char>(fmt::detail::buffer<char>&,
-                                                   fmt::string_view,
-                                                   fmt::format_args,
-                                                   fmt::detail::locale_ref);
-
 #include <fmt/format-inl.h>
 
 #include <locale>

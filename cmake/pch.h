@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one precompiled header: the standard headers that most units use, fmt, and the vocabulary.
+// The smallest precompiled header: the standard headers that most units use, fmt, and the vocabulary.
 #pragma once
 
 #include <fmt/format.h>
@@ -45,5 +45,3 @@
 #include "ottla/sync.h"
 #include "ottla/task.h"
 #include "ottla/types.h"
-
-#include "pch_templates.h"

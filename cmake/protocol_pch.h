@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Precompiled on top of pch.h: the generated messages, with the containers that they instantiate.
+// The precompiled header of the modules that use the generated messages.
 #pragma once
 
+#include "pch.h"
 #include "protocol/all_messages.h"
 #include "protocol/codec.h"
 #include "protocol/frame.h"

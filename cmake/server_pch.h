@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Precompiled on top of protocol_pch.h: the headers that nearly every handler includes.
+// The precompiled header of the features: the headers that nearly every handler includes.
 #pragma once
 
 #include "coordinator/coordinators.h"
@@ -7,6 +7,7 @@
 #include "metadata/effective_settings.h"
 #include "metadata/image.h"
 #include "peers/peers.h"
+#include "protocol_pch.h"
 #include "replication/partition.h"
 #include "server/api_row.h"
 #include "server/api_table.h"

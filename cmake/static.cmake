@@ -1,12 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # OTTLA_STATIC links the libraries whose soname changes between distributions, or that a minimal system lacks, into the
 # program. The C and C++ runtimes, OpenSSL, Kerberos, SASL, PCRE2, zlib, zstd and lz4 stay shared, so that the system's
-# security updates apply. Builds with tests link everything shared, which is faster.
-if(OTTLA_TESTS)
-    option(OTTLA_STATIC "Link fmt, spdlog, yaml-cpp, RE2, snappy, xxHash and libunistring statically" OFF)
-else()
-    option(OTTLA_STATIC "Link fmt, spdlog, yaml-cpp, RE2, snappy, xxHash and libunistring statically" ON)
-endif()
+# security updates apply.
+option(OTTLA_STATIC "Link fmt, spdlog, yaml-cpp, RE2, snappy, xxHash, liburing and libunistring statically" OFF)
 set(OTTLA_SPDLOG spdlog::spdlog)
 if(NOT OTTLA_STATIC)
     return()
@@ -26,7 +22,7 @@ function(ottla_prefer_archives variable)
 endfunction()
 
 ottla_prefer_archives(UNISTRING_LIBRARY)
-foreach(target PkgConfig::re2 PkgConfig::xxhash Snappy::snappy yaml-cpp yaml-cpp::yaml-cpp)
+foreach(target PkgConfig::re2 PkgConfig::uring PkgConfig::xxhash Snappy::snappy yaml-cpp yaml-cpp::yaml-cpp)
     if(NOT TARGET ${target})
         continue()
     endif()
@@ -51,8 +47,8 @@ set(OTTLA_SPDLOG spdlog::spdlog_header_only)
 target_link_options(ottla_flags INTERFACE LINKER:--as-needed)
 if(fmt_VERSION VERSION_LESS 10)
     add_library(ottla_fmt OBJECT ${CMAKE_CURRENT_LIST_DIR}/fmt_library.cc)
-    target_link_libraries(ottla_fmt PRIVATE fmt::fmt)
-    set_property(GLOBAL APPEND PROPERTY OTTLA_HOT_MODULES ottla_fmt)
+    target_link_libraries(ottla_fmt PRIVATE ottla_flags fmt::fmt)
+    set_property(GLOBAL APPEND PROPERTY OTTLA_MODULES ottla_fmt)
 else()
     target_compile_definitions(ottla_flags INTERFACE FMT_HEADER_ONLY=1)
 endif()

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # Modules from the ground up; tests/tidy/layers.py says which may include which. Every folder of features/ is one.
-add_custom_target(ottla_generated)  # what generate.py writes; protocol/ hangs its commands here
 file(GLOB features RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS features/*)
 foreach(module base protocol records storage raft metadata controller replication security audit client peers health
         config shard coordinator server http ${features} node io app)

@@ -4,12 +4,11 @@
 ottla_precompiled(ottla_test_pch ${CMAKE_CURRENT_SOURCE_DIR}/test_pch.h)
 target_link_libraries(ottla_test_pch PUBLIC GTest::gtest)
 
-add_executable(ottla_unit unit_main.cc)
+ottla_executable(ottla_unit unit_main.cc)
 target_include_directories(ottla_unit PRIVATE ${CMAKE_SOURCE_DIR})
-ottla_use_precompiled(ottla_unit ottla_test_pch)
+target_precompile_headers(ottla_unit REUSE_FROM ottla_test_pch)
 target_link_libraries(ottla_unit PRIVATE GTest::gtest GTest::gmock)
 ottla_link_all(ottla_unit)
-add_dependencies(ottla_unit ottla_generated)
 
 # Unit tests are compiled more often than they run: the dev preset does not optimize them.
 set(OTTLA_TEST_FLAGS "" CACHE STRING "more compiler flags of the unit tests")

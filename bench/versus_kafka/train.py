@@ -90,10 +90,11 @@ def store(profdata: str, inputs: list[str], folder: pathlib.Path) -> None:
     subprocess.run([profdata, "merge", "--text", "--sparse", "-o", text, *inputs], check=True)
     text.write_text(without_rare_functions(text.read_text(encoding="utf-8")), encoding="utf-8")
     subprocess.run([profdata, "merge", "-o", indexed, text], check=True)
-    member = tarfile.TarInfo(indexed.name)  # Without an owner or a time.
-    member.size = indexed.stat().st_size
     with tarfile.open(ARCHIVE, "w:xz") as archive:
-        archive.addfile(member, io.BytesIO(indexed.read_bytes()))
+        for file in (indexed, folder.parent / "profile_inputs.txt"):
+            member = tarfile.TarInfo(file.name)  # Without an owner or a time.
+            member.size = file.stat().st_size
+            archive.addfile(member, io.BytesIO(file.read_bytes()))
 
 
 def main() -> int:

@@ -234,7 +234,7 @@ concept ValueFor =
 /// A value or an Error: the part of std::expected<T, Error> that we use. The program has hundreds of
 /// these types, and the standard one takes several times as long to compile.
 template <class T>
-class Result {
+class [[nodiscard]] Result {
 public:
     using value_type = T;
 
@@ -339,7 +339,7 @@ private:
 };
 
 template <>
-class Result<void> {
+class [[nodiscard]] Result<void> {
 public:
     using value_type = void;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runtime: one shard's world - its clock, its randomness, its run queue, its way to other shards.
-// Implemented twice: src/io (a thread with an epoll loop) and tests/sim (an event heap).
+// Implemented twice: src/io (a thread with an Asio event loop) and tests/sim (an event heap).
 //
 // Contract. All calls come from the shard's own thread. `now` is monotonic and does not change within
 // one turn of the run loop; `wall_time` may step. `ready` resumes an Op in a later turn, in order of the

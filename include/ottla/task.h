@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Task<T>: a lazy coroutine with one awaiter. It starts when awaited, hands control over by symmetric
 // transfer, and its frame dies with the Task object: destroying a Task destroys the whole chain under
-// it. Frames come from a pool except under sanitizers. Nothing is thrown: a Task that lets an exception
+// it. Nothing is thrown: a Task that lets an exception
 // escape aborts the process.
 //
 // Coroutines are named functions with parameters by value (or members of objects that outlive them),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Planted bugs. The simulator proves that it would find each of them (tests/sim/bugs.h). They are switches only in
-// builds with tests (OTTLA_PLANTED_BUGS). In a release they are the constant `false`, so their code is compiled out.
+// the developers' presets (OTTLA_PLANTED_BUGS). Elsewhere they are the constant `false`, so their code is compiled out.
 // pure
 #pragma once
 
@@ -110,9 +110,9 @@ struct TestFaults {
     /// A leader applies min.insync.replicas before the leadership of the same image, and ignores the ELR.
     OTTLA_FAULT apply_min_isr_first = false;
     /// Not a bug: as Apache Kafka's does, the controller writes nothing for an unchanged ISR.
-    OTTLA_FAULT ignore_unchanged_isr = false;
+    bool ignore_unchanged_isr = false;
     /// Not a bug: the controller treats decisions of a few records as it treats those of many thousands.
-    OTTLA_FAULT small_metadata_batches = false;
+    bool small_metadata_batches = false;
     /// A voter votes for a candidate whose metadata log has less than its own.
     OTTLA_FAULT vote_for_shorter_log = false;
     /// A voter that has voted in an epoch votes for a second candidate too.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Transport: byte streams between processes. Implemented by src/io (TCP over epoll; TLS behind the same
+// Transport: byte streams between processes. Implemented by src/io (TCP over Asio; TLS behind the same
 // seam) and tests/sim (delay, loss of connections, resets in mid-frame, partitions).
 //
 // Contract. A Stream is reliable, ordered bytes until it ends. At most one read and one write are

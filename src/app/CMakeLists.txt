@@ -11,10 +11,10 @@ ottla_module(app PROTOCOL COLD
         common/json_view.cc kafka_tools/java_formats.cc
         kafka_tools/kafka_consumer_perf.cc kafka_tools/kafka_producer_perf.cc)
 # The users of yaml-cpp and spdlog.
-ottla_module(app_libraries EXCEPTIONS UNOPTIMIZED
+ottla_module(app_libraries EXCEPTIONS COLD
     UNIT common/yaml.cc daemon/console_log.cc daemon/log_queue.cc
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
-ottla_module(app_commands PROTOCOL UNOPTIMIZED
+ottla_module(app_commands PROTOCOL COLD
     UNIT cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc cli/audit_command.cc
         cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc
         cli/completion.cc cli/config_changes.cc cli/config_check.cc cli/config_command.cc cli/date_time.cc
@@ -38,13 +38,14 @@ ottla_module(app_commands PROTOCOL UNOPTIMIZED
         kafka_tools/kafka_storage.cc kafka_tools/kafka_tools.cc kafka_tools/kafka_topics.cc
         cli/acl_changes.cc cli/property_rules.cc cli/quota_words.cc cli/repeated_notices.cc cli/retention_change.cc
         common/java_exception.cc kafka_tools/kafka_client_metrics.cc kafka_tools/offset_file.cc
-        kafka_tools/kafka_user_configs.cc kafka_tools/offset_csv.cc kafka_tools/partition_file.cc)
-ottla_module(app_container UNOPTIMIZED
+        kafka_tools/kafka_user_configs.cc kafka_tools/offset_csv.cc kafka_tools/partition_file.cc
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)
 
-ottla_application(ottla SOURCES main.cc)
-target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands ottla_app_container ottla_app_libraries)
+ottla_executable(ottla main.cc)
+set_target_properties(ottla PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+ottla_link_all(ottla)
+target_link_libraries(ottla PRIVATE ottla_app ottla_app_commands ottla_app_libraries)
 # The names under which it is Kafka's own tools come from the program's table of them.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS kafka_tools/kafka_tools.cc)
 file(READ kafka_tools/kafka_tools.cc source)

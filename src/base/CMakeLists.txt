@@ -1,4 +1,4 @@
-ottla_module(base EXCEPTIONS HOT
+ottla_module(base EXCEPTIONS
     UNIT base64.cc buffer.cc check.cc dialer.cc file.cc growing_buffer.cc ip_address.cc iso_duration.cc
         java_text.cc json_string.cc listener_settings.cc metrics.cc name_cache.cc printable.cc properties.cc
         json_writer.cc
@@ -7,9 +7,8 @@ ottla_module(base EXCEPTIONS HOT
         settings/process.cc settings/quorum.cc settings/quotas.cc settings/remote_storage.cc settings/replication.cc
         settings/requests.cc settings/resources.cc settings/sasl.cc settings/share_delivery.cc settings/share_groups.cc
         settings/tls.cc settings/topic.cc settings/transactions.cc settings_document.cc sync.cc transport.cc uuid.cc
-    UNIT allocation_cache.cc crc32c.cc
+    UNIT crc32c.cc
     UNIT json.cc
     UNIT version.cc
     LINK OpenSSL::Crypto ${BOOST_JSON_LIBRARY})
 set_source_files_properties(version.cc PROPERTIES COMPILE_DEFINITIONS OTTLA_VERSION="${PROJECT_VERSION}")
-target_sources(ottla_base PRIVATE ${CMAKE_SOURCE_DIR}/cmake/fmt_format_to.cc)

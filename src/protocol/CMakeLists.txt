@@ -13,7 +13,7 @@ endforeach()
 set(units ${generated}/registry.cc ${generated}/tables.cc)
 
 add_custom_command(
-    OUTPUT ${units} ${generated}/admin_tables.cc
+    OUTPUT ${units}
     BYPRODUCTS ${headers}
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/generate.py --out ${generated}
     DEPENDS ${schemas} ${generators} ${CMAKE_CURRENT_SOURCE_DIR}/generate.py
@@ -22,9 +22,7 @@ add_custom_command(
 add_custom_target(ottla_protocol_generated DEPENDS ${units})
 add_dependencies(ottla_generated ottla_protocol_generated)
 
-ottla_module(protocol PROTOCOL HOT
+ottla_module(protocol PROTOCOL
     UNIT api_table.cc codec.cc frame.cc from_json.cc inspect.cc json.cc message.cc metadata_frame.cc well_formed.cc
         wire.cc)
 target_sources(ottla_protocol PRIVATE ${units})
-set_source_files_properties(${units} PROPERTIES COMPILE_OPTIONS "${OTTLA_COLD_FLAGS}")
-ottla_module(protocol_admin PROTOCOL UNOPTIMIZED UNIT ${generated}/admin_tables.cc)

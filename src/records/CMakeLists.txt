@@ -1,4 +1,4 @@
-ottla_module(records HOT
+ottla_module(records
     UNIT batch.cc codec.cc control.cc records.cc
     UNIT snappy_framing.cc
     UNIT validate.cc

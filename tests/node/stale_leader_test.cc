@@ -95,12 +95,14 @@ TEST_F(StaleLeader, NorUnderAControllerThatIgnoresAnUnchangedIsr) {
     EXPECT_EQ(lines_with("ignored an unchanged ISR"), 1);
 }
 
+#ifdef OTTLA_PLANTED_BUGS
 TEST_F(StaleLeader, TheLateRequestIsAcceptedIfTheLeaderForgetsIt) {
     faults_.forget_uncertain_proposal = true;
     begin({kLeader, kFollower}, "1");
     send_late_request();
     EXPECT_TRUE(has_joined_) << "else the tests above show nothing";
 }
+#endif
 
 class StaleMinIsr : public StaleLeader {
 protected:
@@ -125,10 +127,12 @@ TEST_F(StaleMinIsr, ALeaderCommitsNothingAloneByTheOldMinIsr) {
     EXPECT_NE(write_after_min_isr_was_raised(), 0);
 }
 
+#ifdef OTTLA_PLANTED_BUGS
 TEST_F(StaleMinIsr, ItDoesIfItTakesTheIsrFromTheResponse) {
     faults_.take_isr_from_response = true;
     EXPECT_EQ(write_after_min_isr_was_raised(), 0) << "else the test above shows nothing";
 }
+#endif
 
 TEST_F(StaleLeader, APausedLeaderAcknowledgesNothingThatWasQueuedWhileItWasReplaced) {
     begin({kLeader, kFollower, kObserver}, "2");

@@ -1,4 +1,3 @@
 # Our side of the suite in `run`, which builds it.
-add_executable(ottla_read_config EXCLUDE_FROM_ALL read_config.cc)
-target_link_libraries(ottla_read_config PRIVATE ottla_base ottla_security ottla_security_files Threads::Threads)
-ottla_use_precompiled(ottla_read_config ottla_exceptions_pch)
+ottla_executable(ottla_read_config EXCLUDE_FROM_ALL read_config.cc)
+target_link_libraries(ottla_read_config PRIVATE ottla_base ottla_security)

@@ -129,6 +129,10 @@ int run(std::span<char*> arguments) {
         fmt::print(stderr, "usage: ottla_search [--faults 1..{}] [--bug NAME]\n", kMaxFaults);
         return 2;
     }
+    if (!bug.empty() && !sim::kHasPlantedBugs) {
+        fmt::print(stderr, "{}\n", sim::kNoPlantedBugs);
+        return 2;
+    }
     TestFaults bugs;
     sim::set_bug(bugs, bug);
     const Scope chosen{.replicas = {1, 2, 3}, .faults = static_cast<uint8_t>(*faults)};

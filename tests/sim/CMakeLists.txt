@@ -22,17 +22,16 @@ ottla_units(ottla_simulator
     UNIT workload_flood.cc
     UNIT workload_pacer.cc)
 foreach(part ottla_machines ottla_simulator)
-    target_include_directories(${part} PUBLIC ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/include
-        ${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/generated)
+    target_include_directories(${part} PUBLIC ${CMAKE_SOURCE_DIR})
     add_dependencies(${part} ottla_generated)
     target_link_libraries(${part} PUBLIC ottla_flags fmt::fmt)
     target_compile_options(${part} PRIVATE -fno-exceptions)
-    ottla_use_precompiled(${part} ottla_pch)
+    target_precompile_headers(${part} REUSE_FROM ottla_pch)
     target_link_libraries(ottla_unit PRIVATE ${part})
 endforeach()
 target_link_libraries(ottla_machines PRIVATE PkgConfig::xxhash)
 
-add_executable(ottla_sim sim_main.cc)
+ottla_executable(ottla_sim sim_main.cc)
 set_target_properties(ottla_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 target_link_libraries(ottla_sim PRIVATE ottla_simulator ottla_machines)
 ottla_link_all(ottla_sim)

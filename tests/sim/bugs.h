@@ -11,6 +11,16 @@
 
 namespace ottla::sim {
 
+#ifdef OTTLA_PLANTED_BUGS
+inline constexpr bool kHasPlantedBugs = true;
+#define OTTLA_BUG_FLAG(name) (&TestFaults::name)
+#else
+inline constexpr bool kHasPlantedBugs = false;
+#define OTTLA_BUG_FLAG(name) nullptr
+#endif
+inline constexpr std::string_view kNoPlantedBugs =
+    "this build has no planted bugs: use the dev preset, or -DOTTLA_PLANTED_BUGS=ON";
+
 struct PlantedBug {
     const char* name;
     bool TestFaults::* flag;
@@ -18,35 +28,35 @@ struct PlantedBug {
 
 /// Of coordinators: the groups scenario finds them.
 inline constexpr std::array kGroupBugs = {
-    PlantedBug{"tell-before-committed", &TestFaults::tell_before_committed},
-    PlantedBug{"commit-old-generation", &TestFaults::commit_old_generation},
-    PlantedBug{"assign-unreleased-task", &TestFaults::assign_unreleased_task},
-    PlantedBug{"ignore-task-process", &TestFaults::ignore_task_process},
+    PlantedBug{"tell-before-committed", OTTLA_BUG_FLAG(tell_before_committed)},
+    PlantedBug{"commit-old-generation", OTTLA_BUG_FLAG(commit_old_generation)},
+    PlantedBug{"assign-unreleased-task", OTTLA_BUG_FLAG(assign_unreleased_task)},
+    PlantedBug{"ignore-task-process", OTTLA_BUG_FLAG(ignore_task_process)},
 };
 
 /// Of connections: the cluster scenario finds them.
 inline constexpr std::array kServerBugs = {
-    PlantedBug{"move-drops-request", &TestFaults::move_drops_request},
+    PlantedBug{"move-drops-request", OTTLA_BUG_FLAG(move_drops_request)},
 };
 
 /// Of transactions: the transactions scenario finds them.
 inline constexpr std::array kTransactionBugs = {
-    PlantedBug{"admit-unasked", &TestFaults::admit_unasked},
+    PlantedBug{"admit-unasked", OTTLA_BUG_FLAG(admit_unasked)},
 };
 
 /// Of replicas of compacted logs: the quorum-expiry scenario finds them.
 inline constexpr std::array kExpiryBugs = {
-    PlantedBug{"ignore-purges", &TestFaults::ignore_purges},
+    PlantedBug{"ignore-purges", OTTLA_BUG_FLAG(ignore_purges)},
 };
 inline constexpr std::array kExpiryBugNames = {kExpiryBugs[0].name};
 
 /// Of share partitions: the quorum-share scenario finds them.
 inline constexpr std::array kShareBugs = {
-    PlantedBug{"confirm-share-ack-early", &TestFaults::confirm_share_ack_early},
-    PlantedBug{"skip-share-state-holes", &TestFaults::skip_share_state_holes},
-    PlantedBug{"release-other-members", &TestFaults::release_other_members},
-    PlantedBug{"ignore-delivery-limit", &TestFaults::ignore_delivery_limit},
-    PlantedBug{"drop-dead-letter", &TestFaults::drop_dead_letter},
+    PlantedBug{"confirm-share-ack-early", OTTLA_BUG_FLAG(confirm_share_ack_early)},
+    PlantedBug{"skip-share-state-holes", OTTLA_BUG_FLAG(skip_share_state_holes)},
+    PlantedBug{"release-other-members", OTTLA_BUG_FLAG(release_other_members)},
+    PlantedBug{"ignore-delivery-limit", OTTLA_BUG_FLAG(ignore_delivery_limit)},
+    PlantedBug{"drop-dead-letter", OTTLA_BUG_FLAG(drop_dead_letter)},
 };
 inline constexpr std::array kShareBugNames = {kShareBugs[0].name, kShareBugs[1].name,
                                               kShareBugs[2].name, kShareBugs[3].name,
@@ -54,59 +64,59 @@ inline constexpr std::array kShareBugNames = {kShareBugs[0].name, kShareBugs[1].
 
 /// Of replication: the quorum scenario finds them.
 inline constexpr std::array kReplicationBugs = {
-    PlantedBug{"fetch-before-sync", &TestFaults::fetch_before_sync},
-    PlantedBug{"ignore-divergence", &TestFaults::ignore_divergence},
-    PlantedBug{"join-isr-early", &TestFaults::join_isr_early},
-    PlantedBug{"shrink-isr-unconfirmed", &TestFaults::shrink_isr_unconfirmed},
-    PlantedBug{"forget-uncertain-proposal", &TestFaults::forget_uncertain_proposal},
-    PlantedBug{"take-isr-from-response", &TestFaults::take_isr_from_response},
-    PlantedBug{"apply-min-isr-first", &TestFaults::apply_min_isr_first},
+    PlantedBug{"fetch-before-sync", OTTLA_BUG_FLAG(fetch_before_sync)},
+    PlantedBug{"ignore-divergence", OTTLA_BUG_FLAG(ignore_divergence)},
+    PlantedBug{"join-isr-early", OTTLA_BUG_FLAG(join_isr_early)},
+    PlantedBug{"shrink-isr-unconfirmed", OTTLA_BUG_FLAG(shrink_isr_unconfirmed)},
+    PlantedBug{"forget-uncertain-proposal", OTTLA_BUG_FLAG(forget_uncertain_proposal)},
+    PlantedBug{"take-isr-from-response", OTTLA_BUG_FLAG(take_isr_from_response)},
+    PlantedBug{"apply-min-isr-first", OTTLA_BUG_FLAG(apply_min_isr_first)},
 };
 
 /// Of the metadata quorum: the quorum scenario finds them.
 inline constexpr std::array kRaftBugs = {
-    PlantedBug{"vote-for-shorter-log", &TestFaults::vote_for_shorter_log},
-    PlantedBug{"vote-twice", &TestFaults::vote_twice},
-    PlantedBug{"commit-without-majority", &TestFaults::commit_without_majority},
-    PlantedBug{"ignore-metadata-divergence", &TestFaults::ignore_metadata_divergence},
-    PlantedBug{"vote-before-durable", &TestFaults::vote_before_durable},
+    PlantedBug{"vote-for-shorter-log", OTTLA_BUG_FLAG(vote_for_shorter_log)},
+    PlantedBug{"vote-twice", OTTLA_BUG_FLAG(vote_twice)},
+    PlantedBug{"commit-without-majority", OTTLA_BUG_FLAG(commit_without_majority)},
+    PlantedBug{"ignore-metadata-divergence", OTTLA_BUG_FLAG(ignore_metadata_divergence)},
+    PlantedBug{"vote-before-durable", OTTLA_BUG_FLAG(vote_before_durable)},
 };
 
 /// Of the controller: the quorum scenario finds them.
 inline constexpr std::array kControllerBugs = {
-    PlantedBug{"elect-outside-isr", &TestFaults::elect_outside_isr},
-    PlantedBug{"restart-keeps-leader-epochs", &TestFaults::restart_keeps_leader_epochs},
+    PlantedBug{"elect-outside-isr", OTTLA_BUG_FLAG(elect_outside_isr)},
+    PlantedBug{"restart-keeps-leader-epochs", OTTLA_BUG_FLAG(restart_keeps_leader_epochs)},
 };
 
 inline constexpr std::array kPlantedBugs = {
-    PlantedBug{"acknowledge-before-durable", &TestFaults::acknowledge_before_durable},
-    PlantedBug{"forget-last-journal-group", &TestFaults::forget_last_journal_group},
-    PlantedBug{"accept-out-of-sequence", &TestFaults::accept_out_of_sequence},
-    PlantedBug{"replay-recycled-block", &TestFaults::replay_recycled_block},
-    PlantedBug{"trust-bytes-in-cache", &TestFaults::trust_bytes_in_cache},
-    PlantedBug{"late-flush-undoes-truncation", &TestFaults::late_flush_undoes_truncation},
-    PlantedBug{"count-unwritten-rest", &TestFaults::count_unwritten_rest},
-    PlantedBug{"keep-part-over-truncation", &TestFaults::keep_part_over_truncation},
-    PlantedBug{"keep-producers-over-truncation", &TestFaults::keep_producers_over_truncation},
-    PlantedBug{"keep-snapshots-over-truncation", &TestFaults::keep_snapshots_over_truncation},
-    PlantedBug{"retry-failed-sync", &TestFaults::retry_failed_sync},
-    PlantedBug{"count-flushes-during-sync", &TestFaults::count_flushes_during_sync},
-    PlantedBug{"free-journal-before-names", &TestFaults::free_journal_before_names},
-    PlantedBug{"believe-sync-all", &TestFaults::believe_sync_all},
-    PlantedBug{"sync-active-segment-only", &TestFaults::sync_active_segment_only},
-    PlantedBug{"forget-log-start", &TestFaults::forget_log_start},
-    PlantedBug{"swap-before-sync", &TestFaults::swap_before_sync},
-    PlantedBug{"recreate-inherits", &TestFaults::recreate_inherits},
-    PlantedBug{"relax-whole-group", &TestFaults::relax_whole_group},
-    PlantedBug{"list-aborted-later", &TestFaults::list_aborted_later},
-    PlantedBug{"forget-reserved-tail", &TestFaults::forget_reserved_tail},
-    PlantedBug{"forget-move-mark", &TestFaults::forget_move_mark},
-    PlantedBug{"copy-ignores-truncation", &TestFaults::copy_ignores_truncation},
-    PlantedBug{"drop-journals-before-sweep", &TestFaults::drop_journals_before_sweep},
-    PlantedBug{"trust-torn-direct-write", &TestFaults::trust_torn_direct_write},
-    PlantedBug{"journal-outruns-segment", &TestFaults::journal_outruns_segment},
-    PlantedBug{"direct-write-before-name", &TestFaults::direct_write_before_name},
-    PlantedBug{"keep-verified-range", &TestFaults::keep_verified_range},
+    PlantedBug{"acknowledge-before-durable", OTTLA_BUG_FLAG(acknowledge_before_durable)},
+    PlantedBug{"forget-last-journal-group", OTTLA_BUG_FLAG(forget_last_journal_group)},
+    PlantedBug{"accept-out-of-sequence", OTTLA_BUG_FLAG(accept_out_of_sequence)},
+    PlantedBug{"replay-recycled-block", OTTLA_BUG_FLAG(replay_recycled_block)},
+    PlantedBug{"trust-bytes-in-cache", OTTLA_BUG_FLAG(trust_bytes_in_cache)},
+    PlantedBug{"late-flush-undoes-truncation", OTTLA_BUG_FLAG(late_flush_undoes_truncation)},
+    PlantedBug{"count-unwritten-rest", OTTLA_BUG_FLAG(count_unwritten_rest)},
+    PlantedBug{"keep-part-over-truncation", OTTLA_BUG_FLAG(keep_part_over_truncation)},
+    PlantedBug{"keep-producers-over-truncation", OTTLA_BUG_FLAG(keep_producers_over_truncation)},
+    PlantedBug{"keep-snapshots-over-truncation", OTTLA_BUG_FLAG(keep_snapshots_over_truncation)},
+    PlantedBug{"retry-failed-sync", OTTLA_BUG_FLAG(retry_failed_sync)},
+    PlantedBug{"count-flushes-during-sync", OTTLA_BUG_FLAG(count_flushes_during_sync)},
+    PlantedBug{"free-journal-before-names", OTTLA_BUG_FLAG(free_journal_before_names)},
+    PlantedBug{"believe-sync-all", OTTLA_BUG_FLAG(believe_sync_all)},
+    PlantedBug{"sync-active-segment-only", OTTLA_BUG_FLAG(sync_active_segment_only)},
+    PlantedBug{"forget-log-start", OTTLA_BUG_FLAG(forget_log_start)},
+    PlantedBug{"swap-before-sync", OTTLA_BUG_FLAG(swap_before_sync)},
+    PlantedBug{"recreate-inherits", OTTLA_BUG_FLAG(recreate_inherits)},
+    PlantedBug{"relax-whole-group", OTTLA_BUG_FLAG(relax_whole_group)},
+    PlantedBug{"list-aborted-later", OTTLA_BUG_FLAG(list_aborted_later)},
+    PlantedBug{"forget-reserved-tail", OTTLA_BUG_FLAG(forget_reserved_tail)},
+    PlantedBug{"forget-move-mark", OTTLA_BUG_FLAG(forget_move_mark)},
+    PlantedBug{"copy-ignores-truncation", OTTLA_BUG_FLAG(copy_ignores_truncation)},
+    PlantedBug{"drop-journals-before-sweep", OTTLA_BUG_FLAG(drop_journals_before_sweep)},
+    PlantedBug{"trust-torn-direct-write", OTTLA_BUG_FLAG(trust_torn_direct_write)},
+    PlantedBug{"journal-outruns-segment", OTTLA_BUG_FLAG(journal_outruns_segment)},
+    PlantedBug{"direct-write-before-name", OTTLA_BUG_FLAG(direct_write_before_name)},
+    PlantedBug{"keep-verified-range", OTTLA_BUG_FLAG(keep_verified_range)},
 };
 
 /// The storage scenario does all that they need.
@@ -158,6 +168,7 @@ inline constexpr std::array kQuorumBugNames = {kBugNames[0],
                                                kControllerBugs[1].name};
 
 inline void set_bug(TestFaults& faults, std::string_view name) {
+    CHECK(kHasPlantedBugs || name.empty(), "only a build with planted bugs is asked for one");
     const auto plant = [&faults, name](const PlantedBug& bug) {
         if (name == bug.name) faults.*bug.flag = true;
     };

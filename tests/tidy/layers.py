@@ -68,7 +68,7 @@ THIRD_PARTY = {
     "snappy": ("src/records/codec", "src/records/snappy_framing", "tests/records/"),
     "zlib.h": ("src/records/codec", "tests/records/"),
     "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/common/config_providers"),
-    "xxhash.h": ("src/coordinator/cluster_facts", "tests/sim/random.cc"),
+    "xxhash.h": ("src/features/groups/cluster_facts", "tests/sim/random.cc"),
     "gtest/": ("tests/",),
     "gmock/": ("tests/",),
     "benchmark/": ("bench/",),

@@ -29,7 +29,7 @@ BANNED = [
     (r"\bstd\s*::\s*atomic\w*\b",
      _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics"),
      "shards share nothing: no atomics outside src/io, buffer counts and metrics"),
-    (r"\bthread_local\b", ("include/ottla/activity.h", "src/base/allocation_cache", "src/io/", "tests/io/"),
+    (r"\bthread_local\b", ("include/ottla/activity.h", "src/io/", "tests/io/"),
      "pass the object instead"),
     (r"\b(secure_)?getenv\s*\(", _SHELL + ("tests/raft/",), "configuration is read in src/app and passed down"),
     (r"(?<![\w.>:])(?:::)?\s*\b(pread|pwrite|preadv2?|pwritev2?|fsync|fdatasync|ftruncate|fallocate|mmap|munmap|"
@@ -52,7 +52,7 @@ BANNED = [
     (r"\bcatch\s*\(", ("src/io/", "src/app/", "src/base/log", "src/features/telemetry/otlp", "tests/", "bench/"),
      "only third parties throw; catch them where they are called"),
     (r"\bshrink_to_fit\b", (), "it does nothing without exceptions: use base/capacity.h"),
-    (r"\bthrow\b", ("src/base/allocation_cache", "src/io/", "bench/"), "errors are values: return Error"),
+    (r"\bthrow\b", ("src/io/", "bench/"), "errors are values: return Error"),
 ]
 _BANNED = [(re.compile(pattern), allowed, instead) for pattern, allowed, instead in BANNED]
 

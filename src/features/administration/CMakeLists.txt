@@ -1,7 +1,5 @@
 ottla_module(administration SERVER COLD
     UNIT administration.cc configs.cc controller_apis.cc controllers.cc describe_topics.cc failover.cc
-        find_coordinator.cc metadata.cc)
-# What only an administrator's requests run.
-ottla_module(administration_requests SERVER UNOPTIMIZED
+        find_coordinator.cc metadata.cc
     UNIT access.cc alter_configs.cc apis.cc cluster.cc delete_records.cc log_dirs.cc loggers.cc partitions.cc quotas.cc
         tokens.cc topics.cc)

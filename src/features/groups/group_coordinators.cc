@@ -5,7 +5,7 @@
 #include "base/settings/groups.h"
 #include "base/settings/share_groups.h"
 #include "config/internal_topic_names.h"
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/feature.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/handlers/apis.h"

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "coordinator/membership.h"
 #include "features/groups/group_settings.h"
+#include "features/groups/membership.h"
 
 namespace ottla::coordinator {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "ottla/test_faults.h"
 #include "ottla/types.h"
 

@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "coordinator/machine.h"
-#include "coordinator/membership.h"
 #include "coordinator/periodic_walk.h"
+#include "features/groups/membership.h"
 
 namespace ottla::coordinator {
 

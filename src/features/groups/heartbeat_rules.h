@@ -9,7 +9,7 @@
 
 #include "coordinator/errors.h"
 #include "coordinator/machine.h"
-#include "coordinator/rebalance_causes.h"
+#include "features/groups/rebalance_causes.h"
 #include "protocol/coordinator_record.h"
 
 namespace ottla::coordinator {

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "coordinator/cluster_facts.h"
 #include "features/groups/classic/classic_group.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/consumer/consumer_group.h"
 
 namespace ottla::coordinator {

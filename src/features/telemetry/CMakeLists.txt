@@ -1,1 +1,1 @@
-ottla_module(telemetry EXCEPTIONS SERVER COLD UNIT client_table.cc otlp.cc subscriptions.cc telemetry.cc)
+ottla_module(telemetry EXCEPTIONS COLD UNIT client_table.cc otlp.cc subscriptions.cc telemetry.cc)

@@ -9,11 +9,6 @@ TYPES = {"bool": ("bool", "boolean"), "int8": ("int8_t", "int8"), "int16": ("int
          "int64": ("int64_t", "int64"), "float64": ("double", "float64"), "uuid": ("Uuid", "uuid"),
          "string": ("std::string", "string"), "bytes": ("Buffer", "bytes"), "records": ("Buffer", "bytes")}
 MAY_BE_NULL = ("string", "bytes", "records")
-# The schemas that only administration uses. Their tables are compiled without optimization.
-ADMIN_PREFIXES = ("alter_client", "alter_configs", "alter_partition_reassignments", "alter_replica", "alter_share",
-                  "alter_user", "create_", "delete_", "describe_", "elect_", "incremental_", "list_config",
-                  "list_partition", "list_transactions", "offset_delete", "share_group_describe",
-                  "streams_group_describe", "streams_group_topology", "update_features")
 
 
 def inner_namespace(message):
@@ -268,13 +263,9 @@ def registry(schema):
     return "\n".join(out) + "\n"
 
 
-def all_headers(schema, stems):
+def all_headers(stems):
     out = [BANNER, "// Every message, for cmake/protocol_pch.h.\n#pragma once\n"]
     out += [f'#include "protocol/{stem}.h"' for stem in stems]
-    out.append("\nnamespace ottla::precompiled {\n\ninline void use_messages() {")
-    out += [f"    {{ protocol::{message.name} message; [[maybe_unused]] auto moved = std::move(message); }}"
-            for message in schema.messages]
-    out.append("}\n\n}  // namespace ottla::precompiled")
     return "\n".join(out) + "\n"
 
 
@@ -285,10 +276,8 @@ def files(schema):
         by_stem.setdefault(message.file, []).append(message)
     stems = sorted(by_stem)
     texts = {"api_key.h": api_key(schema), "registry.cc": registry(schema),
-             "all_messages.h": all_headers(schema, stems)}
+             "all_messages.h": all_headers(stems)}
     for stem in stems:
         texts[f"{stem}.h"] = header(stem, by_stem[stem], schema.file_prose.get(stem, []))
-    for name, is_admin in (("tables.cc", False), ("admin_tables.cc", True)):
-        chosen = [stem for stem in stems if stem.startswith(ADMIN_PREFIXES) == is_admin]
-        texts[name] = tables([m for stem in chosen for m in by_stem[stem]], chosen)
+    texts["tables.cc"] = tables([message for stem in stems for message in by_stem[stem]], stems)
     return texts

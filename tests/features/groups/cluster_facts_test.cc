@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Hashes are those that Apache Kafka 4.3.1 computes for the same topics (Utils.computeTopicHash and computeGroupHash).
 // Covers coordinator/topic_pattern.
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 
 #include <gtest/gtest.h>
 

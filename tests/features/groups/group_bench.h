@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/groups.h"
 #include "features/groups/heartbeat_requests.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records of `__consumer_offsets`: the versions that every Kafka 4 reads, and what is made of those that
 // other brokers left, served here or not.
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/group_records.h"
 
 #include <gtest/gtest.h>

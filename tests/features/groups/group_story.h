@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/cluster_facts.h"
 #include "features/groups/classic/classic_groups.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/groups.h"

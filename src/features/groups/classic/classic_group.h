@@ -24,7 +24,7 @@
 #include <vector>
 
 #include "coordinator/machine.h"
-#include "coordinator/rebalance_causes.h"
+#include "features/groups/rebalance_causes.h"
 #include "protocol/group_records.h"
 
 namespace ottla::coordinator {

@@ -5,7 +5,7 @@
 // pure
 #pragma once
 
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/consumer/consumer_group.h"
 #include "protocol/consumer_protocol.h"
 

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/consumer/assignors.h"
 #include "features/groups/consumer/consumer_group.h"
 #include "features/groups/consumer/reconciliation.h"

@@ -19,8 +19,8 @@
 #include <string_view>
 
 #include "coordinator/machine.h"
-#include "coordinator/membership.h"
-#include "coordinator/rebalance_causes.h"
+#include "features/groups/membership.h"
+#include "features/groups/rebalance_causes.h"
 #include "protocol/group_records.h"
 
 namespace ottla::coordinator {

@@ -19,9 +19,9 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/cluster_facts.h"
 #include "coordinator/deadlines.h"
 #include "coordinator/machine.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/consumer/consumer_change.h"
 #include "features/groups/consumer/consumer_group.h"
 #include "features/groups/consumer/owner.h"

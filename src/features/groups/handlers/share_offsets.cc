@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "config/internal_topic_names.h"
-#include "coordinator/membership.h"
 #include "features/groups/handlers/coordinator_call.h"
+#include "features/groups/membership.h"
 #include "features/groups/share/share_state_driver.h"
 #include "protocol/alter_share_group_offsets.h"
 #include "protocol/delete_share_group_offsets.h"

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/interval.h"
-#include "coordinator/cluster_facts.h"
 #include "coordinator/java_string.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_requests.h"
 #include "features/groups/group_settings.h"

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/membership.h"
 #include "features/groups/heartbeat_rules.h"
+#include "features/groups/membership.h"
 #include "protocol/group_records.h"
 
 namespace ottla::coordinator {

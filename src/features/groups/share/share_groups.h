@@ -10,7 +10,7 @@
 // pure
 #pragma once
 
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/heartbeat_groups.h"
 #include "features/groups/share/share_group.h"

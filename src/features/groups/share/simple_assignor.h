@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "coordinator/membership.h"
+#include "features/groups/membership.h"
 
 namespace ottla::coordinator {
 

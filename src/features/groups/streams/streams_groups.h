@@ -7,7 +7,7 @@
 // pure
 #pragma once
 
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/heartbeat_groups.h"
 #include "features/groups/streams/streams_group.h"

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 #include "features/groups/heartbeat_requests.h"
 #include "features/groups/streams/tasks.h"
 

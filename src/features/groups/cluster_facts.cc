@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "coordinator/cluster_facts.h"
+#include "features/groups/cluster_facts.h"
 
 #include <xxhash.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "coordinator/rebalance_causes.h"
+#include "features/groups/rebalance_causes.h"
 
 #include <fmt/chrono.h>
 
