@@ -21,7 +21,7 @@ pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
 # It asks for -pthread, which the precompiled header does not know; Threads::Threads is linked anyway.
 set_target_properties(PkgConfig::re2 PROPERTIES INTERFACE_COMPILE_OPTIONS "")
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
-pkg_check_modules(uring REQUIRED IMPORTED_TARGET liburing>=2.2)
+pkg_check_modules(uring REQUIRED IMPORTED_TARGET liburing>=2.3)
 pkg_check_modules(gssapi REQUIRED libsasl2 krb5-gssapi krb5)
 pkg_check_modules(pcre2 REQUIRED libpcre2-8)
 find_library(UNISTRING_LIBRARY unistring REQUIRED)

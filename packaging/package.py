@@ -26,6 +26,7 @@ UNSTABLE_LIBRARIES = re.compile(r"lib(fmt|spdlog|yaml-cpp|re2|unistring|boost_\w
 COMPILED_IN = [
     "boost/version.hpp",
     "fmt/core.h",
+    "liburing.h",
     "protozero/version.hpp",
     "re2/re2.h",
     "snappy.h",

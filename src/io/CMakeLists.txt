@@ -1,13 +1,13 @@
-ottla_module(io
-    UNIT auth_threads.cc backend.cc block_alignment.cc block_pool.cc certificate_name.cc certificate_probe.cc commit_priority.cc
-        control_group.cc cpu_limit.cc io_threads.cc memory_limit.cc name_threads.cc net_address.cc page_cache.cc
-        posix_error.cc posix_file.cc posix_file_system.cc process_usage.cc reactor.cc receive_buffer.cc runtime_loop.cc
-        saslauthd.cc scheduling.cc shard_ports.cc step_monitor.cc tcp_listener.cc tcp_send.cc tcp_stream.cc
-        tcp_transport.cc thread.cc tls.cc write_back.cc write_ring.cc
-        descriptor_budget.cc mapped_files.cc process_files.cc vector_registers.cc
+ottla_module(io EXCEPTIONS
+    UNIT auth_threads.cc block_alignment.cc block_pool.cc certificate_name.cc certificate_probe.cc commit_priority.cc
+        control_group.cc cpu_limit.cc descriptor_budget.cc io_threads.cc mapped_files.cc memory_limit.cc name_threads.cc
+        net_address.cc page_cache.cc posix_error.cc process_files.cc process_usage.cc receive_buffer.cc saslauthd.cc
+        scheduling.cc shard_ports.cc step_monitor.cc tcp_send.cc thread.cc tls.cc vector_registers.cc write_back.cc
+    UNIT backend.cc posix_file.cc posix_file_system.cc reactor.cc runtime_loop.cc signals.cc tcp_listener.cc
+        tcp_stream.cc tcp_transport.cc write_ring.cc
     UNIT gssapi_session.cc
     UNIT http_fetch.cc
-    LINK OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})
+    LINK Boost::headers PkgConfig::uring OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})
 set_source_files_properties(gssapi_session.cc PROPERTIES COMPILE_OPTIONS "${gssapi_CFLAGS}")
 set_source_files_properties(http_fetch.cc PROPERTIES COMPILE_OPTIONS "${curl_CFLAGS}"
     COMPILE_DEFINITIONS OTTLA_VERSION="${PROJECT_VERSION}")

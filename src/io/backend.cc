@@ -1,92 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/backend.h"
 
-#include <sys/signalfd.h>
-#include <unistd.h>
-
 #include <atomic>
 #include <csignal>
 
 #include "io/auth_threads.h"
 #include "io/io_threads.h"
-#include "io/posix_error.h"
 #include "io/posix_file_system.h"
 #include "io/runtime_loop.h"
+#include "io/signals.h"
 #include "io/tcp_transport.h"
 
 namespace ottla::io {
-
-// ---- Signals ----------------------------------------------------------------------------------
-
-namespace {
-
-/// As nohup leaves a signal: whoever did wants the process to live on.
-bool is_ignored(int signal) {
-    struct sigaction action{};
-    return sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
-}
-
-}  // namespace
-
-/// Every other thread has all signals blocked, so blocking them here leaves them to the signalfd.
-class Signals final : public OpOwner, private Reactor::Watcher {
-public:
-    explicit Signals(RuntimeLoop& loop) : loop_(loop) {}
-    Signals(const Signals&) = delete;
-    Signals& operator=(const Signals&) = delete;
-    ~Signals() {
-        if (descriptor_ < 0) return;
-        while (next()) continue;  // A repeated signal must not end a process that is exiting.
-        loop_.reactor().remove(descriptor_, *this);
-        ::close(descriptor_);
-        ::pthread_sigmask(SIG_SETMASK, &mask_before_, nullptr);
-    }
-    void start(SignalOp& op) {
-        CHECK(pending_ == nullptr, "one wait for signals at a time");
-        op.begin(*this);
-        pending_ = &op;
-        if (descriptor_ < 0) install();
-        on_events(0);
-    }
-    void cancel(Op& op) noexcept override {
-        pending_ = nullptr;
-        op.set_error({ErrorCode::cancelled, {}});
-        loop_.ready(op);
-    }
-
-private:
-    void install() {
-        sigset_t set;
-        ::sigemptyset(&set);
-        ::sigaddset(&set, SIGINT);
-        ::sigaddset(&set, SIGTERM);
-        if (!is_ignored(SIGHUP)) ::sigaddset(&set, SIGHUP);
-        ::pthread_sigmask(SIG_BLOCK, &set, &mask_before_);
-        descriptor_ =
-            required_descriptor(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC), "signalfd");
-        loop_.reactor().add(descriptor_, *this, EPOLLIN);
-    }
-    [[nodiscard]] std::optional<int> next() const {
-        signalfd_siginfo signal{};
-        if (::read(descriptor_, &signal, sizeof signal) <= 0) return std::nullopt;
-        return static_cast<int>(signal.ssi_signo);
-    }
-    void on_events(uint32_t /*events*/) override {
-        const std::optional<int> signal = pending_ == nullptr ? std::nullopt : next();
-        if (!signal) return;
-        pending_->signal = *signal;
-        loop_.ready(*std::exchange(pending_, nullptr));
-    }
-
-    RuntimeLoop& loop_;
-    int descriptor_ = -1;
-    sigset_t mask_before_{};
-    SignalOp* pending_ = nullptr;
-};
-
-void SignalOp::start() { signals_.start(*this); }
-
-// ---- Backend ----------------------------------------------------------------------------------
 
 namespace {
 

@@ -66,10 +66,9 @@ void exit_at_startup(std::string_view why) {
     std::_Exit(1);
 }
 
-int required_descriptor(int descriptor, std::string_view call) {
-    if (descriptor >= 0) return descriptor;
+void exit_without_descriptor(std::string_view call, int error) {
     exit_at_startup(fmt::format("{} failed: {}; check the limit on open files (ulimit -n)", call,
-                                words(errno)));
+                                words(error)));
 }
 
 }  // namespace ottla::io

@@ -21,7 +21,7 @@ Error socket_error(std::string_view doing, int error);
 
 /// The kernel refuses something that the process needs before it can serve. Prints why and exits with code 1.
 [[noreturn]] void exit_at_startup(std::string_view why);
-/// Returns `descriptor`, the result of `call`, or exits if that is an error.
-int required_descriptor(int descriptor, std::string_view call);
+/// The same for a call that failed with `error` where it should have opened a descriptor.
+[[noreturn]] void exit_without_descriptor(std::string_view call, int error);
 
 }  // namespace ottla::io

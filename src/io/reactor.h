@@ -1,73 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reactor: the epoll instance of one shard. A descriptor is registered once, edge-triggered, for reading and
-// writing, so waiting for it again costs no system call. Its watcher has to remember an edge until a call
-// says that there is nothing more to read, or no more room to write.
+// Reactor: the Boost.Asio event loop of one shard. Its sockets, acceptors and signals belong to `context()`.
+//
+// Completion handlers never resume a task. They make Ops ready, which the shard then runs as one batch
+// (runtime_loop.h). Only `wake` may be called from another thread.
 #pragma once
 
-#include <sys/epoll.h>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 
-#include <array>
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <span>
+#include <chrono>
+#include <memory>
 
 #include "ottla/op.h"
-#include "ottla/types.h"
 
 namespace ottla::io {
 
+namespace asio = boost::asio;
+using AsioError = boost::system::error_code;
+/// The concrete type saves the type erasure of Asio's default executor in every operation.
+using Executor = asio::io_context::executor_type;
+
 class Reactor {
 public:
-    /// Callbacks must not resume tasks; they make Ops ready.
-    class Watcher : public Link {
+    using TimePoint = std::chrono::steady_clock::time_point;
+
+    /// Work that waits for the end of the shard's step. It must not resume a task.
+    class Deferred : public Link {
     public:
-        /// `events`: epoll's bits.
-        virtual void on_events(uint32_t events) = 0;
-        /// After `defer`.
-        virtual void on_deferred() {}
+        virtual void on_deferred() = 0;
 
     protected:
-        ~Watcher() = default;
+        ~Deferred() = default;
     };
 
-    /// The peer has closed its side, or a read may stop short for another reason than an empty
-    /// queue. No later edge follows, so reads have to go on until they fail.
-    static constexpr uint32_t kFinalEvents = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI;
-    static constexpr uint32_t kReadEvents = EPOLLIN | kFinalEvents;
-    static constexpr uint32_t kWriteEvents = EPOLLOUT | EPOLLHUP | EPOLLERR;
+    /// Exits if the kernel refuses the loop's descriptors.
+    static std::unique_ptr<Reactor> create();
 
-    Reactor();
-    ~Reactor();
-    Reactor(const Reactor&) = delete;
-    Reactor& operator=(const Reactor&) = delete;
+    asio::io_context& context() { return context_; }
 
-    /// If the kernel has no room for it (fs.epoll.max_user_watches), events begin once it has.
-    void add(int descriptor, Watcher& watcher, uint32_t events = kReadEvents | kWriteEvents);
-    /// The watcher gets no callback after this.
-    void remove(int descriptor, Watcher& watcher);
-    /// Calls on_deferred once, after the shard's current step.
-    void defer(Watcher& watcher);
-    /// `watcher` is told when the kernel interrupts a wait, which is how io_uring delivers completions.
-    void tell_interruptions(Watcher& watcher) { interrupted_ = &watcher; }
-
+    void defer(Deferred& work);
     void run_deferred();
     [[nodiscard]] bool has_deferred() const { return !deferred_.empty(); }
-    /// One wait for events, and their callbacks.
-    void poll(std::optional<Duration> timeout);
+
+    /// Blocks until an event, `wake` or `deadline`. It may return earlier.
+    void sleep_until(TimePoint deadline);
+    /// Runs the handlers that are ready, without blocking.
+    void poll();
+    void wake();
 
 private:
-    void retry_registrations();
-    int wait_for_events(std::optional<Duration> timeout);
+    Reactor() = default;
 
-    const int epoll_;
-    /// What epoll has not accepted yet, by descriptor.
-    std::map<int, epoll_event> unregistered_;
-    bool has_precise_timeouts_ = true;
-    std::array<epoll_event, 128> events_{};
-    std::span<epoll_event> undelivered_;
-    LinkList<Watcher> deferred_;
-    Watcher* interrupted_ = nullptr;
+    /// Only this thread uses the sockets, so they need no locks.
+    asio::io_context context_{BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO};
+    asio::executor_work_guard<Executor> keeps_running_{context_.get_executor()};
+    asio::steady_timer::rebind_executor<Executor>::other timer_{context_};
+    TimePoint timer_expiry_ = TimePoint::max();
+    LinkList<Deferred> deferred_;
 };
 
 }  // namespace ottla::io

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "io/reactor.h"
 #include "io/runtime_loop.h"
 
-#include <sys/eventfd.h>
 #include <sys/random.h>
 #include <unistd.h>
 
 #include <algorithm>
 
 #include "io/io_threads.h"
-#include "io/posix_error.h"
 #include "io/process_usage.h"
 #include "io/vector_registers.h"
 
@@ -54,14 +53,12 @@ RuntimeLoop::RuntimeLoop(ShardIndex shard,
                          uint32_t data_shards,
                          Clock::time_point origin,
                          std::optional<uint64_t> seed)
-    : shard_(shard), shards_(shards), data_shards_(data_shards), origin_(origin) {
+    : shard_(shard), shards_(shards), data_shards_(data_shards), origin_(origin), reactor_(Reactor::create()) {
     if (seed) seed_ = *seed + uint64_t{shard.value()} * 0xd1342543de82ef95U;
     read_clock();
-    bell_.descriptor = required_descriptor(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC), "eventfd");
-    reactor_.add(bell_.descriptor, bell_, EPOLLIN);
 }
 
-RuntimeLoop::~RuntimeLoop() { ::close(bell_.descriptor); }
+RuntimeLoop::~RuntimeLoop() = default;
 
 void RuntimeLoop::read_clock() { now_ = precise_now(); }
 
@@ -121,7 +118,7 @@ void RuntimeLoop::start_work(WorkOp& op) {
 }
 
 void RuntimeLoop::deliver(Message& message) {
-    if (mailbox_.push(message)) (void)::eventfd_write(bell_.descriptor, 1);
+    if (mailbox_.push(message)) reactor_->wake();
 }
 
 void RuntimeLoop::step(Duration at_most) {
@@ -154,32 +151,33 @@ void RuntimeLoop::run_message(Message& message) {
     steps_.end_step();
 }
 
-std::optional<Duration> RuntimeLoop::sleep_time(Duration at_most, Instant precise) {
+Instant RuntimeLoop::wake_time(Duration at_most) {
     const uint64_t tick = wheel_.next_tick();
     const bool has_timer = tick != TimerWheel::kNoTick;
     const Instant timer = has_timer ? Instant{kTick * static_cast<int64_t>(tick)} : kNever;
     const Instant limit = at_most == kNever.since_start ? kNever : now_ + at_most;
-    const Instant until = std::min(timer, limit);
-    if (until == kNever) return std::nullopt;
-    return std::max(until - precise, Duration{});
+    return std::min(timer, limit);
 }
 
 void RuntimeLoop::wait(Duration at_most) {
     name_activity("network");
-    reactor_.run_deferred();
-    const bool sleeps = !has_work() && !reactor_.has_deferred() && mailbox_.prepare_to_sleep();
+    reactor_->run_deferred();
+    const bool sleeps = !has_work() && !reactor_->has_deferred() && mailbox_.prepare_to_sleep();
     const Instant idle_from = precise_now();
     if (std::exchange(has_stepped_, true)) {
         stats_.busy += idle_from - now_;
         note_delay(idle_from - now_);
     }
-    const std::optional<Duration> timeout = sleeps ? sleep_time(at_most, idle_from) : Duration{};
-    if (sleeps) clear_vector_registers();
-    reactor_.poll(timeout);
+    const Instant until = sleeps ? std::max(wake_time(at_most), idle_from) : idle_from;
+    if (until > idle_from) {
+        clear_vector_registers();
+        reactor_->sleep_until(until == kNever ? Clock::time_point::max() : origin_ + until.since_start);
+    }
+    reactor_->poll();
     steps_.end_step(/*has_slept=*/true);
     read_clock();
     // A late wake-up means that the process was paused or got no CPU.
-    if (timeout) note_delay(now_ - idle_from - *timeout);
+    if (until != kNever) note_delay(now_ - until);
 }
 
 void RuntimeLoop::note_delay(Duration delay) {

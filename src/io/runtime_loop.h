@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// RuntimeLoop: the production Runtime, one thread with an epoll reactor.
+// RuntimeLoop: the production Runtime, one thread with an Asio event loop (reactor.h).
 //
 // A step: look at the sockets, blocking until the next timer only when nothing is ready; read the clock;
 // run the messages that came, fire the timers that are due; finish the Ops that are ready, in batches
-// (what becomes ready meanwhile is the next batch). The timeout of epoll_wait drives the timer
-// wheel: no timer descriptor, no system call to arm one. `now` is the same for a whole step.
+// (what becomes ready meanwhile is the next batch). One Asio timer drives the timer
+// wheel. `now` is the same for a whole step.
 // Everything but `deliver` and `is_quiet` belongs to the thread that calls `step`.
 #pragma once
 
@@ -12,12 +12,12 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "base/process_stats.h"
 #include "io/mailbox.h"
-#include "io/reactor.h"
 #include "io/step_monitor.h"
 #include "io/timer_wheel.h"
 #include "ottla/precise_clock.h"
@@ -27,6 +27,7 @@ namespace ottla::io {
 
 class IoHome;
 class IoQueue;
+class Reactor;
 class RuntimeLoop;
 /// Every shard of the process, by index; complete before the first `step`.
 using Shards = std::vector<RuntimeLoop*>;
@@ -72,14 +73,14 @@ public:
 
     /// Waits for something to do, `at_most` so long (kNever's span: without limit); then one turn.
     void step(Duration at_most);
-    Reactor& reactor() { return reactor_; }
+    Reactor& reactor() { return *reactor_; }
 
 private:
     void run_turn();
     void run_batch();
     void run_message(Message& message);
     void wait(Duration at_most);
-    [[nodiscard]] std::optional<Duration> sleep_time(Duration at_most, Instant precise);
+    [[nodiscard]] Instant wake_time(Duration at_most);
     void note_delay(Duration delay);
     void read_clock();
     [[nodiscard]] bool has_work() { return !ready_[filling_].empty() || !own_messages_.empty(); }
@@ -97,13 +98,7 @@ private:
     std::optional<uint64_t> seed_;
     std::array<uint64_t, 32> entropy_{};
     size_t entropy_left_ = 0;
-    Reactor reactor_;
-    /// An eventfd that other threads write to when this one sleeps. Every write is an edge, so it is never read.
-    struct Bell final : Reactor::Watcher {
-        void on_events(uint32_t /*events*/) override {}
-        int descriptor = -1;
-    };
-    Bell bell_;
+    const std::unique_ptr<Reactor> reactor_;
     Mailbox mailbox_;
     LinkList<Message> own_messages_;
     TimerWheel wheel_;

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/tcp_listener.h"
 
-#include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
+
+#include <boost/asio/ip/v6_only.hpp>
 
 #include <cerrno>
 
 #include "io/net_address.h"
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
-#include "io/watched_descriptor.h"
 
 namespace ottla::io {
 
@@ -52,44 +51,43 @@ private:
     const Warn& warn_;
 };
 
-Result<int> open_listening(const SocketAddress& address,
-                           int backlog,
-                           const SocketBuffers& buffers,
-                           const std::string& name) {
-    const int descriptor =
-        ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (descriptor < 0) return std::unexpected(socket_error("listen on " + name, errno));
-    const int on = 1;
-    const int off = 0;
-    ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    // Accepted sockets inherit them. The receive window is agreed on before accept returns.
-    set_socket_buffer(descriptor, SO_SNDBUF, buffers.accepted_send);
-    set_socket_buffer(descriptor, SO_RCVBUF, buffers.accepted_receive);
-    if (address.family() == AF_INET6) {  // "::" takes IPv4 too, as a Java server socket does.
-        ::setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
+Result<ListeningSocket> open_listening(const SocketAddress& address,
+                                       int backlog,
+                                       const ShardNetwork& network,
+                                       const std::string& name) {
+    const Tcp::endpoint endpoint = to_asio(address);
+    ListeningSocket socket(network.runtime.reactor().context());
+    AsioError error;
+    socket.open(endpoint.protocol(), error);
+    if (!error) {
+        AsioError ignored;
+        socket.set_option(Socket::reuse_address(true), ignored);
+        // "::" takes IPv4 too, as a Java server socket does.
+        if (endpoint.address().is_v6()) socket.set_option(asio::ip::v6_only(false), ignored);
+        // Accepted sockets inherit them. The receive window is agreed on before accept returns.
+        set_socket_buffer(socket.native_handle(), SO_SNDBUF, network.buffers.accepted_send);
+        set_socket_buffer(socket.native_handle(), SO_RCVBUF, network.buffers.accepted_receive);
+        socket.non_blocking(true, error);
     }
-    const bool bound = ::bind(descriptor, address.get(), address.size) == 0;
-    if (!bound || ::listen(descriptor, backlog) != 0) {
-        const Error error = socket_error("listen on " + name, errno);
-        ::close(descriptor);
-        return std::unexpected(error);
-    }
-    return descriptor;
+    if (!error) socket.bind(endpoint, error);
+    if (!error) socket.listen(backlog, error);
+    if (error) return std::unexpected(socket_error("listen on " + name, error.value()));
+    return socket;
 }
 
-Result<int> open_listening(const Endpoint& endpoint, int backlog, const SocketBuffers& buffers) {
+Result<ListeningSocket> open_listening(const Endpoint& endpoint, int backlog, const ShardNetwork& network) {
     TRY(const auto addresses, resolve(endpoint));
     const std::string name = to_string(endpoint);
     if (to_endpoint(addresses.front()).host == "0.0.0.0" && !endpoint.host.contains(':')) {
         // Java binds this address as "::", so Kafka accepts IPv6 on it too.
         TRY(const auto both, parse_literal({"::", endpoint.port}));
-        if (auto dual_stack = open_listening(both, backlog, buffers, name)) return dual_stack;
+        if (auto dual_stack = open_listening(both, backlog, network, name)) return dual_stack;
     }
-    auto opened = open_listening(addresses.front(), backlog, buffers, name);
+    auto opened = open_listening(addresses.front(), backlog, network, name);
     const bool any_address = endpoint.host.empty() || endpoint.host == "::";
     if (opened || !any_address || opened.error().code != ErrorCode::invalid_argument) return opened;
     TRY(const auto v4, parse_literal({"0.0.0.0", endpoint.port}));  // A machine without IPv6.
-    return open_listening(v4, backlog, buffers, name);
+    return open_listening(v4, backlog, network, name);
 }
 
 }  // namespace
@@ -195,6 +193,7 @@ Acceptor::Burst Acceptor::accept_burst(std::string& problem) {
     for (int i = 0; i < kAcceptsPerTurn; ++i) {
         auto seat = pick();
         if (!seat) return Burst::all_full;
+        // Asio's accept would register the connection here, before its shard is known.
         SocketAddress peer;
         const int descriptor =
             ::accept4(descriptor_, peer.get(), &peer.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -221,13 +220,13 @@ Acceptor::Burst Acceptor::accept_burst(std::string& problem) {
 }
 
 Task<> Acceptor::serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const Warn& warn) {
-    WatchedDescriptor socket(home);
-    socket.reset(self->descriptor_);
+    // The socket has to be closed on its own shard, and any shard may drop `self` last.
+    ListeningSocket socket = std::move(self->socket_);
     while (!self->is_closing()) {
         std::string problem;
         const Burst burst = self->accept_burst(problem);
         if (burst == Burst::drained) {
-            auto wait = socket.readable();
+            auto wait = wait_for_socket(home, socket, Socket::wait_read);
             (void)co_await wait;
         } else if (burst == Burst::go_on) {
             co_await home.yield();
@@ -255,10 +254,10 @@ Result<std::unique_ptr<Listener>> Acceptors::listen(ShardNetwork& network,
             return std::make_unique<TcpListener>(acceptor, std::move(queue));
         }
     }
-    TRY(const int descriptor, open_listening(endpoint, backlog, network.buffers));
-    const Endpoint bound = local_endpoint(descriptor);
+    TRY(ListeningSocket socket, open_listening(endpoint, backlog, network));
+    const Endpoint bound = local_endpoint(socket.native_handle());
     const Endpoint local{endpoint.host.empty() ? bound.host : endpoint.host, bound.port};
-    auto acceptor = std::make_shared<Acceptor>(descriptor, endpoint, local);
+    auto acceptor = std::make_shared<Acceptor>(std::move(socket), endpoint, local);
     auto queue = acceptor->join(network, backlog, std::move(tls));
     open_.push_back(acceptor);
     network.runtime.deliver(*new StartServing(acceptor, network.runtime, warn_));

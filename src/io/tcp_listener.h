@@ -72,8 +72,8 @@ private:
 
 class Acceptor {
 public:
-    Acceptor(int descriptor, Endpoint asked, Endpoint local)
-        : descriptor_(descriptor), asked_(std::move(asked)), local_(std::move(local)) {}
+    Acceptor(ListeningSocket socket, Endpoint asked, Endpoint local)
+        : socket_(std::move(socket)), descriptor_(socket_.native_handle()), asked_(std::move(asked)), local_(std::move(local)) {}
     /// Accepts until the last seat is gone.
     static Task<> serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const Warn& warn);
 
@@ -92,6 +92,7 @@ private:
     std::shared_ptr<ListenQueue> pick();
     std::shared_ptr<ListenQueue> seat_for(uint16_t source_port, std::shared_ptr<ListenQueue> emptiest);
 
+    ListeningSocket socket_;  ///< Until `serve` takes it.
     const int descriptor_;
     const Endpoint asked_;
     const Endpoint local_;

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/tcp_stream.h"
 
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cerrno>
 
 #include "io/net_address.h"
 #include "io/posix_error.h"
@@ -23,14 +20,6 @@ constexpr size_t kMostInline = 256UZ * 1024;
 constexpr size_t kBytesPerTurn = 1024UZ * 1024;
 
 Error closed_error() { return {ErrorCode::cancelled, "the stream is closed"}; }
-
-ssize_t receive_bytes(int descriptor, std::span<std::byte> into) {
-    ssize_t count = 0;
-    do {
-        count = ::recv(descriptor, into.data(), into.size(), MSG_DONTWAIT);
-    } while (count < 0 && errno == EINTR);
-    return count;
-}
 
 class DetachedSocket final : public DetachedStream {
 public:
@@ -73,28 +62,34 @@ TcpConnection::TcpConnection(ShardNetwork& network,
                              ListenerLoad listener)
     : network_(network),
       listener_(std::move(listener)),
-      descriptor_(descriptor),
+      socket_(network.runtime.reactor().context()),
       local_(local_endpoint(descriptor)),
       peer_(peer_endpoint(descriptor)),
       tls_(std::move(tls)),
       more_expected_(tls_ != nullptr) {  // A session may hold bytes that the socket no longer has.
-    const int on = 1;
-    ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    ::setsockopt(descriptor, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));  // As Kafka's brokers do.
-    network.runtime.reactor().add(descriptor, *this);
+    AsioError error;
+    socket_.assign(local_.host.contains(':') ? Tcp::v6() : Tcp::v4(), descriptor, error);
+    if (error) {
+        tls_.reset();
+        ::close(descriptor);
+        return;
+    }
+    socket_.non_blocking(true, error);
+    socket_.set_option(Tcp::no_delay(true), error);
+    socket_.set_option(Socket::keep_alive(true), error);  // As Kafka's brokers do.
 }
 
 TcpConnection::~TcpConnection() { close(); }
 
 void TcpConnection::start(ReadOp& op) {
-    CHECK(lending_ == nullptr && filling_ == nullptr, "one read is pending on a stream");
+    CHECK(!is_reading(), "one read is pending on a stream");
     op.begin(*this);
     lending_ = &op;
     start_reading(op);
 }
 
 void TcpConnection::start(FillOp& op) {
-    CHECK(lending_ == nullptr && filling_ == nullptr, "one read is pending on a stream");
+    CHECK(!is_reading(), "one read is pending on a stream");
     CHECK(op.size > 0 && op.offset + op.size <= op.block->capacity(), "a read fits its block");
     op.begin(*this);
     filling_ = &op;
@@ -107,8 +102,13 @@ void TcpConnection::start_reading(Op& op) {
         filling_ = nullptr;
         op.set_error(closed_error());
         op.complete_inline();
-    } else if (more_expected_ || reads_to_the_end_) {
+    } else if (!socket_.is_open()) {
+        finish_read({ErrorCode::connection_reset,
+                     "the kernel cannot watch another socket (fs.epoll.max_user_watches)"});
+    } else if (more_expected_) {
         receive();
+    } else {
+        watch(Socket::wait_read);
     }
 }
 
@@ -126,16 +126,17 @@ void TcpConnection::receive() {
         receive_sealed(space);
         return;
     }
-    const ssize_t count = receive_bytes(descriptor_, space);
-    if (count > 0) {
-        more_expected_ = static_cast<size_t>(count) == space.size();
-        take_received(static_cast<size_t>(count));
-    } else if (count == 0) {
+    AsioError error;
+    const size_t count = socket_.read_some(asio::buffer(space.data(), space.size()), error);
+    more_expected_ = count == space.size();
+    if (!error) {
+        take_received(count);
+    } else if (error == asio::error::eof) {
         finish_read({ErrorCode::end_of_stream, "the peer closed the connection"});
-    } else if (errno == EAGAIN) {
-        more_expected_ = false;
+    } else if (error == asio::error::would_block || error == asio::error::interrupted) {
+        watch(Socket::wait_read);
     } else {
-        finish_read({ErrorCode::connection_reset, socket_error("receive", errno).detail});
+        finish_read({ErrorCode::connection_reset, socket_error("receive", error.value()).detail});
     }
 }
 
@@ -145,18 +146,14 @@ void TcpConnection::receive_sealed(std::span<std::byte> space) {
     more_expected_ = outcome.end != wants_read;
     if (outcome.bytes > 0) {
         take_received(outcome.bytes);
-    } else if (outcome.end == wants_read) {
-        return;
-    } else if (outcome.end == wants_write) {
-        read_wants_room_ = true;
+    } else if (outcome.end == wants_read || outcome.end == wants_write) {
+        wait_for_tls(outcome.end);
     } else {
         fail_read(outcome);
     }
 }
 
 Task<> TcpConnection::advance_handshake(std::shared_ptr<TcpConnection> self) {
-    // Events that arrive meanwhile set these again.
-    self->more_expected_ = self->may_have_room_ = false;
     self->is_in_handshake_ = true;
     auto advance = [&session = *self->tls_] { return session.shake_hands(); };
     const TlsOutcome outcome = co_await run_on_worker(self->network_.runtime, advance);
@@ -168,10 +165,15 @@ void TcpConnection::on_handshake(const TlsOutcome& outcome) {
     using enum TlsOutcome::End;
     if (closed_) return close_socket();
     if (writing_ != nullptr) on_writable();
-    read_wants_room_ = outcome.end == wants_write && !may_have_room_;
-    more_expected_ = more_expected_ || (outcome.end != wants_read && !read_wants_room_);
+    more_expected_ = outcome.end != wants_read;
     if (outcome.end == ended || outcome.end == failed) return fail_read(outcome);
-    if (more_expected_ && (lending_ != nullptr || filling_ != nullptr)) receive();
+    if (outcome.end != done) return wait_for_tls(outcome.end);
+    if (is_reading()) receive();
+}
+
+void TcpConnection::wait_for_tls(TlsOutcome::End wanted) {
+    read_wants_room_ = wanted == TlsOutcome::End::wants_write;
+    watch(read_wants_room_ ? Socket::wait_write : Socket::wait_read);
 }
 
 void TcpConnection::fail_read(const TlsOutcome& outcome) {
@@ -203,16 +205,23 @@ void TcpConnection::finish_read(Error error) {
     network_.runtime.ready(*op);
 }
 
-void TcpConnection::on_events(uint32_t events) {
-    const bool has_room = (events & Reactor::kWriteEvents) != 0;
-    const bool has_bytes = (events & Reactor::kReadEvents) != 0;
-    reads_to_the_end_ = reads_to_the_end_ || (events & Reactor::kFinalEvents) != 0;
-    if (has_bytes || (has_room && std::exchange(read_wants_room_, false))) {
+void TcpConnection::watch(Socket::wait_type event) {
+    CHECK(!closed_, "a closed connection waits for nothing");
+    if (std::exchange(event == Socket::wait_read ? watches_read_ : watches_write_, true)) return;
+    // The next call on the socket reports any error.
+    socket_.async_wait(event, [weak = weak_from_this(), event](const AsioError& /*error*/) {
+        if (const auto self = weak.lock(); self && !self->closed_) self->on_ready(event);
+    });
+}
+
+void TcpConnection::on_ready(Socket::wait_type event) {
+    const bool has_bytes = event == Socket::wait_read;
+    (has_bytes ? watches_read_ : watches_write_) = false;
+    if (has_bytes || std::exchange(read_wants_room_, false)) {
         more_expected_ = true;
-        if (lending_ != nullptr || filling_ != nullptr) receive();
+        if (is_reading()) receive();
     }
-    may_have_room_ = may_have_room_ || has_room;
-    if (has_room && waits_for_room_) on_writable();
+    if (!has_bytes || std::exchange(write_wants_bytes_, false)) on_writable();
 }
 
 /// A large part of a write, sent by a thread that may copy as long as it likes.
@@ -221,10 +230,11 @@ public:
     SendJob(std::shared_ptr<TcpConnection> connection, Chain chain, SendPlace from)
         : IoJob(connection->network_.home),
           place(from),
+          descriptor_(connection->socket_.native_handle()),
           connection_(std::move(connection)),
           chain_(std::move(chain)) {}
     void perform(IoScratch&) override {
-        sent = send_pieces(connection_->descriptor_, chain_, place, chain_.size());
+        sent = send_pieces(descriptor_, chain_, place, chain_.size());
     }
     void come_home() override { connection_->on_sent(*this); }
 
@@ -232,6 +242,7 @@ public:
     Sent sent;
 
 private:
+    const int descriptor_;
     const std::shared_ptr<TcpConnection> connection_;
     const Chain chain_;
 };
@@ -260,7 +271,7 @@ void TcpConnection::start(WriteOp& op) {
         writing_ = nullptr;
         op.complete_inline();
     } else {
-        wait_writable();
+        wait_writable(sent);
     }
 }
 
@@ -273,17 +284,15 @@ bool TcpConnection::is_for_threads() const { return left_ > kMostInline && !tls_
 Sent TcpConnection::send_here() {
     const size_t at_most = kBytesPerTurn - std::min(sent_in_turn_, kBytesPerTurn);
     const Sent sent = tls_ ? tls_->send(writing_->bytes, place_, at_most)
-                           : send_pieces(descriptor_, writing_->bytes, place_, at_most);
+                           : send_pieces(socket_.native_handle(), writing_->bytes, place_, at_most);
     sent_in_turn_ += sent.bytes;
     left_ -= sent.bytes;
-    may_have_room_ = sent.end != Sent::End::blocked;
     return sent;
 }
 
 void TcpConnection::hand_over() {
     auto job = std::make_unique<SendJob>(shared_from_this(), writing_->bytes, place_);
     job_ = job.get();
-    may_have_room_ = false;
     network_.sends.push(std::move(job));
 }
 
@@ -312,7 +321,7 @@ void TcpConnection::go_on(const Sent& sent) {
         finish(op, sent);
         network_.runtime.ready(op);
     } else {
-        wait_writable();
+        wait_writable(sent);
     }
 }
 
@@ -321,15 +330,13 @@ void TcpConnection::finish(WriteOp& op, const Sent& sent) {
     op.set_error({ErrorCode::connection_reset, socket_error("send", sent.error).detail});
 }
 
-/// The edge may have come already, while a thread was sending. A write that stopped to let others
-/// go first gets none.
-void TcpConnection::wait_writable() {
-    waits_for_room_ = !may_have_room_;
-    if (may_have_room_) network_.runtime.reactor().defer(*this);
+void TcpConnection::wait_writable(const Sent& sent) {
+    if (sent.end == Sent::End::limit) return network_.runtime.reactor().defer(*this);
+    write_wants_bytes_ = tls_ && tls_->wants_read();
+    watch(write_wants_bytes_ ? Socket::wait_read : Socket::wait_write);
 }
 
 void TcpConnection::on_writable() {
-    waits_for_room_ = false;
     sent_in_turn_ = 0;
     if (closed_ || writing_ == nullptr || job_ != nullptr || is_in_handshake_) return;
     if (is_for_threads()) {
@@ -353,9 +360,9 @@ void TcpConnection::cancel(Op& op) noexcept {
     network_.runtime.ready(op);
 }
 
-void TcpConnection::limit_receive_window(int bytes) const {
+void TcpConnection::limit_receive_window(int bytes) {
     if (closed_ || network_.buffers.accepted_receive) return;
-    set_socket_buffer(descriptor_, SO_RCVBUF, bytes);
+    set_socket_buffer(socket_.native_handle(), SO_RCVBUF, bytes);
 }
 
 void TcpConnection::close() {
@@ -366,10 +373,10 @@ void TcpConnection::close() {
         network_.runtime.ready(*op);
     }
     network_.remove_connection(listener_);
-    network_.runtime.reactor().remove(descriptor_, *this);
     if (is_in_handshake_ || (job_ != nullptr && !take_job_back())) {
         // A thread still has the descriptor, which is closed when that thread is done.
-        ::shutdown(descriptor_, SHUT_RDWR);
+        AsioError ignored;
+        socket_.shutdown(Socket::shutdown_both, ignored);
     } else {
         close_socket();
     }
@@ -377,19 +384,19 @@ void TcpConnection::close() {
 
 void TcpConnection::close_socket() {
     if (tls_) tls_->say_goodbye();
-    ::close(descriptor_);
+    AsioError ignored;
+    socket_.close(ignored);
 }
 
 std::unique_ptr<DetachedStream> TcpConnection::detach() {
-    CHECK(lending_ == nullptr && filling_ == nullptr && writing_ == nullptr,
+    CHECK(!is_reading() && writing_ == nullptr,
           "a stream moves between operations");
-    if (closed_ || torn_ || job_ != nullptr || is_in_handshake_ || reads_to_the_end_) {
+    if (closed_ || torn_ || job_ != nullptr || is_in_handshake_ || !socket_.is_open()) {
         return nullptr;
     }
     closed_ = true;
     network_.remove_connection(listener_);
-    network_.runtime.reactor().remove(descriptor_, *this);
-    return std::make_unique<DetachedSocket>(descriptor_, std::move(tls_), listener_);
+    return std::make_unique<DetachedSocket>(socket_.release(), std::move(tls_), listener_);
 }
 
 std::unique_ptr<Stream> make_tcp_stream(ShardNetwork& network,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// TcpStream: one connection on one shard. The reactor says when the socket is ready; receiving and sending
-// are our own calls, so that memory is chosen only when bytes are there.
+// TcpStream: one connection on one shard. Asio says when the socket is ready, and memory is chosen only then, so an
+// idle connection holds none.
 //
-// Reading: a read tries at once if the reactor has reported bytes since the last receive that came back
-// short; else it waits for that.
+// Reading: a read tries at once if the last receive filled its buffer; else it waits for the socket. A cancelled read
+// loses no bytes.
 //
 // Writing: a small write tries at once and is usually done inside `start`; after a mebibyte of them the
 // connection goes on in the shard's next step, so that others have their turn. A large one is
@@ -25,6 +25,7 @@
 #include "io/options.h"
 #include "io/receive_buffer.h"
 #include "io/runtime_loop.h"
+#include "io/socket.h"
 #include "io/tcp_send.h"
 #include "io/tls.h"
 #include "ottla/receive_window.h"
@@ -60,7 +61,7 @@ void set_socket_buffer(int descriptor, int option, std::optional<int> bytes);
 /// The connection itself; a send job shares it, so a closed stream may go before the job comes back.
 class TcpConnection final : public std::enable_shared_from_this<TcpConnection>,
                             public OpOwner,
-                            private Reactor::Watcher {
+                            private Reactor::Deferred {
 public:
     /// Takes over a connected, non-blocking descriptor, already counted by `add_connection`.
     TcpConnection(ShardNetwork& network,
@@ -74,7 +75,7 @@ public:
     void start(WriteOp& op);
     void close();
     std::unique_ptr<DetachedStream> detach();
-    void limit_receive_window(int bytes) const;
+    void limit_receive_window(int bytes);
     void cancel(Op& op) noexcept override;
     [[nodiscard]] const Endpoint& local() const { return local_; }
     [[nodiscard]] const Endpoint& peer() const { return peer_; }
@@ -85,7 +86,10 @@ public:
 private:
     class SendJob;
 
-    void on_events(uint32_t events) override;
+    [[nodiscard]] bool is_reading() const { return lending_ != nullptr || filling_ != nullptr; }
+    void watch(Socket::wait_type event);
+    void on_ready(Socket::wait_type event);
+    void wait_for_tls(TlsOutcome::End wanted);
     void on_deferred() override { on_writable(); }
     void start_reading(Op& op);
     void receive();
@@ -94,7 +98,7 @@ private:
     void on_handshake(const TlsOutcome& outcome);
     void fail_read(const TlsOutcome& outcome);
     void take_received(size_t size);
-    void wait_writable();
+    void wait_writable(const Sent& sent);
     void on_writable();
     void finish_read(Error error);
     Sent send_here();
@@ -109,11 +113,12 @@ private:
 
     ShardNetwork& network_;
     const ListenerLoad listener_;
-    int descriptor_;
+    Socket socket_;  ///< Never opened if the kernel could not watch it.
     Endpoint local_;
     Endpoint peer_;
     std::unique_ptr<TlsSession> tls_;  ///< Null: plaintext.
     bool read_wants_room_ = false;     ///< OpenSSL has to send before it can receive.
+    bool write_wants_bytes_ = false;   ///< OpenSSL has to receive before it can send.
     bool is_in_handshake_ = false;     ///< A worker thread has the session and the descriptor.
 
     ReadOp* lending_ = nullptr;  ///< The pending read is one of these two.
@@ -124,9 +129,8 @@ private:
     size_t sent_in_turn_ = 0;  ///< Since the reactor last said that there is room.
     SendJob* job_ = nullptr;   ///< On its way.
     bool more_expected_ = false;
-    bool reads_to_the_end_ = false;  ///< Reactor::kFinalEvents
-    bool may_have_room_ = true;      ///< No send was refused since the reactor last reported room.
-    bool waits_for_room_ = false;
+    bool watches_read_ = false;  ///< Asio has a pending wait. It outlives a cancelled operation.
+    bool watches_write_ = false;
     bool torn_ = false;
     bool closed_ = false;
 };

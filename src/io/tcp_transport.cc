@@ -4,8 +4,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cerrno>
-
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
 #include "ottla/sync.h"
@@ -64,12 +62,14 @@ void TcpTransport::shut_down() {
     dialer_.shut_down();
 }
 
-Task<Status> TcpTransport::wait_until_ready(WatchedDescriptor::Wait& wait, Instant deadline) {
+Task<Status> TcpTransport::complete(SocketOp& operation, Instant deadline) {
     if (!is_shut_down_) {
         auto timer = network_.runtime.sleep_until(deadline);
         auto shutting_down = shutting_down_.wait();
-        (void)co_await when_any(wait, timer, shutting_down);
-        if (!wait.failed()) co_return Status();
+        (void)co_await when_any(operation, timer, shutting_down);
+        const AsioError error = operation.result();
+        if (!error) co_return Status();
+        if (!operation.failed()) co_return std::unexpected(socket_error("connect", error.value()));
     }
     if (is_shut_down_) co_return fail(ErrorCode::cancelled, "the process is stopping");
     co_return fail(ErrorCode::request_timed_out, "the operation timed out");
@@ -77,7 +77,7 @@ Task<Status> TcpTransport::wait_until_ready(WatchedDescriptor::Wait& wait, Insta
 
 /// Before there is a stream: who opens a connection speaks first, and has to know to whom.
 Task<Status> TcpTransport::shake_hands(TlsSession& session,
-                                       WatchedDescriptor& socket,
+                                       Socket& socket,
                                        Instant deadline) {
     auto advance = [&session] { return session.shake_hands(); };
     while (true) {
@@ -90,30 +90,30 @@ Task<Status> TcpTransport::shake_hands(TlsSession& session,
                                                  "handshake"
                                                : outcome.why);
         }
-        auto wait = reads ? socket.readable() : socket.writable();
-        CO_TRY_STATUS(co_await wait_until_ready(wait, deadline));
+        auto wait = wait_for_socket(network_.runtime, socket, reads ? Socket::wait_read : Socket::wait_write);
+        CO_TRY_STATUS(co_await complete(wait, deadline));
     }
 }
 
 /// Gives `socket` a new descriptor and connects it.
-Task<Status> TcpTransport::connect_socket(WatchedDescriptor& socket,
+Task<Status> TcpTransport::connect_socket(Socket& socket,
                                           SocketAddress address,
                                           Instant deadline) {
     const Runtime& here = network_.runtime;
-    socket.reset(-1);
+    AsioError error;
+    socket.close(error);
     CO_TRY(const int descriptor, open_socket_of(here.shard(), here.shard_count(), address));
     set_socket_buffer(descriptor, SO_RCVBUF, network_.buffers.outgoing_receive);
-    const int error = ::connect(descriptor, address.get(), address.size) == 0 ? 0 : errno;
-    socket.reset(descriptor);  // Only now: epoll reports an unconnected socket as hung up.
-    if (error == 0) co_return Status();
-    if (error != EINPROGRESS) co_return std::unexpected(socket_error("connect", error));
-    auto wait = socket.writable();
-    CO_TRY_STATUS(co_await wait_until_ready(wait, deadline));
-    int failure = 0;
-    socklen_t size = sizeof(failure);
-    ::getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &size);
-    if (failure != 0) co_return std::unexpected(socket_error("connect", failure));
-    co_return Status();
+    const Tcp::endpoint peer = to_asio(address);
+    socket.assign(peer.protocol(), descriptor, error);
+    if (error) {
+        ::close(descriptor);
+        co_return std::unexpected(socket_error("connect", error.value()));
+    }
+    SocketOp connecting(network_.runtime, [&socket, peer](SocketOp::Handler handler) {
+        socket.async_connect(peer, std::move(handler));
+    });
+    co_return co_await complete(connecting, deadline);
 }
 
 Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
@@ -122,7 +122,7 @@ Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
                                                       TlsProfilePtr tls) {
     CO_TRY(const TlsContextPtr context, contexts_.of(tls, TlsSide::client));
     CO_TRY(const SocketAddress target, parse_literal({std::move(address), endpoint.port}));
-    WatchedDescriptor socket(network_.runtime);
+    Socket socket(network_.runtime.reactor().context());
     while (true) {
         const Instant until = std::min(deadline, network_.runtime.now() + kSocketLifetime);
         const Status connected = co_await connect_socket(socket, target, until);
@@ -131,7 +131,7 @@ Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
             co_return std::unexpected(connected.error());
         }
     }
-    const int descriptor = socket.get();
+    const int descriptor = socket.native_handle();
     std::unique_ptr<TlsSession> session;
     if (context) {
         session = std::make_unique<TlsSession>(context, descriptor, endpoint.host, tls->checks_host);

@@ -6,8 +6,8 @@
 #include "base/dialer.h"
 #include "io/name_threads.h"
 #include "io/net_address.h"
+#include "io/socket.h"
 #include "io/tcp_listener.h"
-#include "io/watched_descriptor.h"
 
 namespace ottla::io {
 
@@ -35,9 +35,9 @@ private:
                                             std::string address,
                                             Instant deadline,
                                             TlsProfilePtr tls) override;
-    Task<Status> connect_socket(WatchedDescriptor& socket, SocketAddress address, Instant deadline);
-    Task<Status> shake_hands(TlsSession& session, WatchedDescriptor& socket, Instant deadline);
-    Task<Status> wait_until_ready(WatchedDescriptor::Wait& wait, Instant deadline);
+    Task<Status> connect_socket(Socket& socket, SocketAddress address, Instant deadline);
+    Task<Status> shake_hands(TlsSession& session, Socket& socket, Instant deadline);
+    Task<Status> complete(SocketOp& operation, Instant deadline);
 
     ShardNetwork& network_;
     Acceptors& acceptors_;

@@ -90,6 +90,8 @@ public:
     Sent send(const Chain& chain, SendPlace& place, size_t at_most);
     /// Bytes are sealed that the socket has not taken: the next send has to repeat them.
     [[nodiscard]] bool is_amid_record() const { return amid_record_; }
+    /// The last call stopped because it needs bytes from the peer.
+    [[nodiscard]] bool wants_read() const { return SSL_want_read(session_); }
     /// Tells the other side that this was all, if there is room for it.
     void say_goodbye();
     /// The name in the peer's certificate (io/certificate_name.h); empty without one.

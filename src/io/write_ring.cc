@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "io/write_ring.h"
 
-#include <sys/mman.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <utility>
 
@@ -14,110 +9,83 @@
 
 namespace ottla::io {
 
-namespace {
-
-constexpr uint32_t kRingEntries = 64;
-
-/// Empty if it fails.
-std::span<std::byte> map_ring(int descriptor, size_t bytes, uint64_t offset) {
-    void* const memory = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE,
-                                descriptor, static_cast<off_t>(offset));
-    if (memory == MAP_FAILED) return {};
-    return {static_cast<std::byte*>(memory), bytes};
-}
-
-}  // namespace
-
 std::unique_ptr<WriteRing> WriteRing::create(Reactor& reactor) {
-    io_uring_params layout{};
     // Completions do not interrupt a busy shard. Kernels before 5.19 reject the flag, and are not used.
-    layout.flags = IORING_SETUP_COOP_TASKRUN | IORING_SETUP_SUBMIT_ALL;
-    const auto descriptor = static_cast<int>(::syscall(SYS_io_uring_setup, kRingEntries, &layout));
-    if (descriptor < 0) return nullptr;
-    std::unique_ptr<WriteRing> ring(new WriteRing(reactor, descriptor, layout));
-    const bool may_submit = ::syscall(SYS_io_uring_enter, descriptor, 0, 0, 0, nullptr, 0) == 0;
-    if (!may_submit || ring->rings_.empty() || ring->requests_.empty()) return nullptr;
+    constexpr unsigned kFlags = IORING_SETUP_COOP_TASKRUN | IORING_SETUP_SUBMIT_ALL;
+    io_uring queues{};
+    if (::io_uring_queue_init(kEntries, &queues, kFlags) != 0) return nullptr;
+    std::unique_ptr<WriteRing> ring(new WriteRing(reactor, queues));
+    AsioError error;
+    ring->descriptor_.assign(queues.ring_fd, error);
+    // A sandbox may allow creating a ring, and forbid using it.
+    if (error || ::io_uring_get_events(&ring->ring_) < 0) return nullptr;
+    ring->watch();
     return ring;
 }
 
-WriteRing::WriteRing(Reactor& reactor, int descriptor, const io_uring_params& layout)
-    : reactor_(reactor), descriptor_(descriptor), layout_(layout) {
-    const size_t submissions_end = layout.sq_off.array + layout.sq_entries * sizeof(uint32_t);
-    const size_t completions_end = layout.cq_off.cqes + layout.cq_entries * sizeof(io_uring_cqe);
-    rings_ = map_ring(descriptor, std::max(submissions_end, completions_end), IORING_OFF_SQ_RING);
-    requests_ = map_ring(descriptor, layout.sq_entries * sizeof(io_uring_sqe), IORING_OFF_SQES);
-    reactor.add(descriptor, *this, EPOLLIN);
-    reactor.tell_interruptions(*this);
-}
+WriteRing::WriteRing(Reactor& reactor, const io_uring& ring)
+    : reactor_(reactor), ring_(ring), descriptor_(reactor.context()) {}
 
 WriteRing::~WriteRing() {
-    reactor_.remove(descriptor_, *this);
-    if (!rings_.empty()) ::munmap(rings_.data(), rings_.size());
-    if (!requests_.empty()) ::munmap(requests_.data(), requests_.size());
-    ::close(descriptor_);
-}
-
-uint32_t& WriteRing::word(uint32_t offset) const {
-    return *reinterpret_cast<uint32_t*>(rings_.data() + offset);
+    descriptor_.release();
+    ::io_uring_queue_exit(&ring_);
 }
 
 void WriteRing::add(int descriptor,
                     uint64_t position,
                     std::span<const iovec> pieces,
                     Write& write) {
-    CHECK(has_capacity(), "the ring has room for every unfinished write");
-    const uint32_t tail = word(layout_.sq_off.tail);
-    const uint32_t slot = tail % layout_.sq_entries;
-    io_uring_sqe& request = reinterpret_cast<io_uring_sqe*>(requests_.data())[slot];
-    request = {};
-    request.opcode = IORING_OP_WRITEV;
-    request.fd = descriptor;
-    request.off = position;
-    request.addr = reinterpret_cast<uintptr_t>(pieces.data());
-    request.len = static_cast<uint32_t>(pieces.size());
-    request.rw_flags = RWF_DSYNC;
-    request.user_data = reinterpret_cast<uintptr_t>(&write);
-    word(layout_.sq_off.array + slot * uint32_t{sizeof(uint32_t)}) = slot;
-    std::atomic_ref(word(layout_.sq_off.tail)).store(tail + 1, std::memory_order_release);
+    io_uring_sqe* const entry = ::io_uring_get_sqe(&ring_);
+    CHECK(has_capacity() && entry != nullptr, "the ring has room for every unfinished write");
+    ::io_uring_prep_writev2(entry, descriptor, pieces.data(), static_cast<unsigned>(pieces.size()),
+                            position, RWF_DSYNC);
+    ::io_uring_sqe_set_data(entry, &write);
     ++unfinished_;
-    if (unsubmitted_++ == 0) reactor_.defer(*this);
+    unsubmitted_.push_back({entry, &write});
+    reactor_.defer(*this);
 }
 
 void WriteRing::on_deferred() {
-    const long taken = ::syscall(SYS_io_uring_enter, descriptor_, unsubmitted_, 0, 0, nullptr, 0);
-    if (taken < 0 && errno != EINTR) {
-        if (!is_shortage(errno) && errno != EBUSY) is_disabled_ = true;
+    const int taken = ::io_uring_submit(&ring_);
+    if (taken < 0 && taken != -EINTR) {
+        if (!is_shortage(-taken) && taken != -EBUSY) is_disabled_ = true;
         return cancel_unsubmitted();
     }
-    unsubmitted_ -= static_cast<uint32_t>(std::max(taken, 0L));
-    if (unsubmitted_ != 0) reactor_.defer(*this);
+    CHECK(taken <= std::ssize(unsubmitted_), "every entry of the ring comes from `add`");
+    unsubmitted_.erase(unsubmitted_.begin(), unsubmitted_.begin() + std::max(taken, 0));
+    if (!unsubmitted_.empty()) reactor_.defer(*this);
 }
 
+/// An entry cannot leave the queue, so it goes with the next submission and does nothing.
 void WriteRing::cancel_unsubmitted() {
-    const auto* const requests = reinterpret_cast<const io_uring_sqe*>(requests_.data());
-    for (; unsubmitted_ != 0; --unsubmitted_) {
-        const uint32_t slot = --word(layout_.sq_off.tail) % layout_.sq_entries;
-        --unfinished_;
-        // NOLINTNEXTLINE(performance-no-int-to-ptr): `add` has stored the pointer there.
-        reinterpret_cast<Write*>(requests[slot].user_data)->completed(-ECANCELED);
+    for (size_t i = 0, count = unsubmitted_.size(); i < count; ++i) {
+        Request& request = unsubmitted_[i];
+        ::io_uring_prep_nop(request.entry);
+        request.entry->rw_flags = 0;
+        ::io_uring_sqe_set_data(request.entry, nullptr);
+        if (Write* const write = std::exchange(request.write, nullptr)) write->completed(-ECANCELED);
     }
 }
 
-void WriteRing::on_events(uint32_t /*events*/) {
-    const auto* const completions =
-        reinterpret_cast<const io_uring_cqe*>(rings_.data() + layout_.cq_off.cqes);
-    const std::atomic_ref head(word(layout_.cq_off.head));
-    const std::atomic_ref tail(word(layout_.cq_off.tail));
-    for (uint32_t at = head.load(std::memory_order_relaxed);
-         at != tail.load(std::memory_order_acquire);) {
-        const io_uring_cqe& completion = completions[at % layout_.cq_entries];
-        const int32_t result = completion.res;
-        // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel returns what `add` gave it.
-        auto* const write = reinterpret_cast<Write*>(completion.user_data);
-        head.store(++at, std::memory_order_release);
+void WriteRing::watch() {
+    const auto on_readable = [this](const AsioError& destroyed) {
+        if (destroyed) return;
+        take_completions();
+        watch();
+    };
+    descriptor_.async_wait(asio::posix::descriptor_base::wait_read, on_readable);
+}
+
+void WriteRing::take_completions() {
+    io_uring_cqe* completion = nullptr;
+    while (::io_uring_cq_ready(&ring_) != 0 && ::io_uring_peek_cqe(&ring_, &completion) == 0) {
+        const int32_t result = completion->res;
+        auto* const write = static_cast<Write*>(::io_uring_cqe_get_data(completion));
+        ::io_uring_cqe_seen(&ring_, completion);
+        CHECK(unfinished_ > 0, "every completion belongs to an entry");
         --unfinished_;
         if (result == -ECANCELED) is_disabled_ = true;
-        write->completed(result);
+        if (write != nullptr) write->completed(result);
     }
 }
 

@@ -7,18 +7,21 @@
 // `create` returns null and the I/O threads do the same writes.
 #pragma once
 
-#include <linux/io_uring.h>
+#include <liburing.h>
 #include <sys/uio.h>
+
+#include <boost/asio/posix/basic_stream_descriptor.hpp>
 
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <vector>
 
 #include "io/reactor.h"
 
 namespace ottla::io {
 
-class WriteRing final : private Reactor::Watcher {
+class WriteRing final : private Reactor::Deferred {
 public:
     class Write {
     public:
@@ -35,24 +38,30 @@ public:
     ~WriteRing();
 
     [[nodiscard]] bool has_capacity() const {
-        return !is_disabled_ && unfinished_ < layout_.sq_entries;
+        return !is_disabled_ && unfinished_ < kEntries;
     }
     /// `write`, `pieces` and their bytes have to stay until it has completed.
     void add(int descriptor, uint64_t position, std::span<const iovec> pieces, Write& write);
 
 private:
-    WriteRing(Reactor& reactor, int descriptor, const io_uring_params& layout);
-    void on_events(uint32_t events) override;
+    static constexpr uint32_t kEntries = 64;
+
+    struct Request {
+        io_uring_sqe* entry;
+        Write* write;  ///< Null once it is cancelled.
+    };
+
+    WriteRing(Reactor& reactor, const io_uring& ring);
     void on_deferred() override;
     void cancel_unsubmitted();
-    [[nodiscard]] uint32_t& word(uint32_t offset) const;
+    void watch();
+    void take_completions();
 
     Reactor& reactor_;
-    const int descriptor_;
-    const io_uring_params layout_;
-    std::span<std::byte> rings_;
-    std::span<std::byte> requests_;
-    uint32_t unsubmitted_ = 0;
+    io_uring ring_;
+    /// Readable while there are completions. `ring_` owns the descriptor.
+    asio::posix::basic_stream_descriptor<Executor> descriptor_;
+    std::vector<Request> unsubmitted_;
     uint32_t unfinished_ = 0;
     /// The kernel has refused a submission, or a worker thread for a write.
     bool is_disabled_ = false;

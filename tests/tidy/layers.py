@@ -53,7 +53,8 @@ EXTRA = {
 
 # Third-party headers and the only places that may include them (path prefixes).
 THIRD_PARTY = {
-    "boost/": ("src/base/json.cc", "src/http/request_parser.cc"),
+    "boost/": ("src/base/json.cc", "src/http/request_parser.cc", "src/io/"),
+    "liburing.h": ("src/io/write_ring",),
     "protozero/": ("src/features/telemetry/otlp.cc",),
     "curl/": ("src/io/http_fetch.cc",),
     "pcre2.h": ("src/security/java_regex.cc",),
