@@ -15,7 +15,7 @@
 #include "protocol/frame.h"
 #include "records/records.h"
 #include "storage/directory/log_directory.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla {
 namespace {

@@ -6,7 +6,7 @@
 #include "records/codec.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::broker {
 

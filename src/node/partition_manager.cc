@@ -14,7 +14,7 @@
 #include "node/overridden_settings.h"
 #include "node/tiered_topics.h"
 #include "replication/partition_metadata.h"
-#include "storage/log/offset_checkpoint.h"
+#include "storage/disk/offset_checkpoint.h"
 
 namespace ottla::node {
 namespace {

@@ -14,7 +14,7 @@
 #include "node/disk_watch.h"
 #include "node/membership.h"
 #include "server/frontend.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::node {
 

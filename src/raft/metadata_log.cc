@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "ottla/check.h"
-#include "storage/log/offset_checkpoint.h"
+#include "storage/disk/offset_checkpoint.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 

@@ -8,7 +8,7 @@
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::broker {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// RequestedMoves: moves of a shard's logs between directories (storage/log/log_move.h) as clients ask for
+// RequestedMoves: moves of a shard's logs between directories (storage/move/log_move.h) as clients ask for
 // them, and what the metadata says about them (KIP-113, KIP-858).
 //
 // When a copy has everything, the controller is told that the replica is assigned to the other directory; only
@@ -15,7 +15,7 @@
 #include "shard/placement.h"
 #include "shard/services.h"
 #include "shard/shard_router.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::broker {
 

@@ -9,7 +9,7 @@
 #include "ottla/metrics.h"
 #include "shard/services.h"
 #include "shard/shard_router.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::broker {
 

@@ -10,7 +10,7 @@
 
 #include "ottla/ports.h"
 #include "records/codec.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 #include "tests/sim/storage_world.h"
 
 namespace ottla::sim {

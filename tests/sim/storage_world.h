@@ -18,7 +18,7 @@
 #include "ottla/sync.h"
 #include "records/codec.h"
 #include "storage/directory/log_directory.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 #include "tests/sim/log_model.h"
 #include "tests/sim/machine.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/upkeep/workers.h"
 #include "tests/storage/store_bench.h"
 

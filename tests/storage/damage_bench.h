@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 

@@ -8,8 +8,8 @@
 #include <array>
 
 #include "storage/directory/interrupted_moves.h"
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "tests/storage/store_bench.h"
 
 namespace ottla::storage::test {

@@ -12,7 +12,7 @@
 
 #include "records/records.h"
 #include "storage/directory/log_directory.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 #include "tests/sim/machine.h"
 
 namespace ottla::storage::test {

@@ -14,8 +14,8 @@
 #include "base/uuid.h"
 #include "raft/quorum_state.h"
 #include "storage/directory/meta_properties.h"
-#include "storage/log/move_count.h"
-#include "storage/log/offset_checkpoint.h"
+#include "storage/disk/offset_checkpoint.h"
+#include "storage/move/move_count.h"
 #include "storage/segment/leader_epochs.h"
 
 namespace ottla::app {

@@ -14,7 +14,7 @@
 #include "server/by_owner.h"
 #include "server/common.h"
 #include "shard/requested_moves.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::server {
 

@@ -10,7 +10,7 @@
 #include "ottla/metrics.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::admin {
 

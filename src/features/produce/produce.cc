@@ -10,7 +10,7 @@
 #include "shard/limit_log.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 #include "storage/segment/producer_state.h"
 
 namespace ottla::broker {

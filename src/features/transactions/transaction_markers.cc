@@ -2,7 +2,7 @@
 #include "features/transactions/transaction_markers.h"
 
 #include "shard/partition_table.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::broker {
 

@@ -7,7 +7,7 @@
 
 #include "storage/directory/interrupted_moves.h"
 #include "storage/directory/log_directory.h"
-#include "storage/log/log_store.h"
+#include "storage/directory/log_store.h"
 
 namespace ottla::storage {
 

@@ -8,7 +8,7 @@
 #include "ottla/fan_out.h"
 #include "storage/directory/log_directory.h"
 #include "storage/directory/recovery.h"
-#include "storage/log/offset_checkpoint.h"
+#include "storage/disk/offset_checkpoint.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 

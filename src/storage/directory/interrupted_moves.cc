@@ -6,7 +6,7 @@
 #include <map>
 
 #include "storage/directory/log_directory.h"
-#include "storage/log/move_count.h"
+#include "storage/move/move_count.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a start makes of logs that were being moved between directories (storage/log/log_move.h).
+// What a start makes of logs that were being moved between directories (storage/move/log_move.h).
 //
 // A crash or a directory that failed behind the commit of a move may leave the log under its name in two
 // directories. Of two logs of one name and topic id the one that has moved more often
-// (storage/log/move_count.h) is the log; the other's records are all in it, and it is erased. Where that
+// (storage/move/move_count.h) is the log; the other's records are all in it, and it is erased. Where that
 // cannot be told, because the marks do not count (Kafka has been here, and refuses such directories as well),
 // neither is touched and the start is refused by name. Errors: corrupt, io_error.
 #pragma once

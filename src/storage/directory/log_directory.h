@@ -38,9 +38,9 @@
 #include "ottla/types.h"
 #include "storage/directory/directory_sums.h"
 #include "storage/directory/known_logs.h"
+#include "storage/directory/log_store.h"
 #include "storage/directory/meta_properties.h"
-#include "storage/log/log_store.h"
-#include "storage/log/offset_checkpoint.h"
+#include "storage/disk/offset_checkpoint.h"
 #include "storage/segment/log_config.h"
 
 namespace ottla::storage {

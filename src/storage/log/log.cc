@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <cstring>
 
-#include "storage/log/log_move.h"
-#include "storage/log/log_parts.h"
-#include "storage/log/producer_recovery.h"
-#include "storage/log/shard_directory.h"
 #include "base/coordinator_topics.h"
 #include "base/prefetch.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/log/log_parts.h"
+#include "storage/log/producer_recovery.h"
+#include "storage/move/log_move.h"
 
 namespace ottla::storage {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A log is deleted. Until the journal says so for certain a crash leaves it as it was.
+#include "storage/directory/shard_directory.h"
+#include "storage/disk/offset_checkpoint.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/offset_checkpoint.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 

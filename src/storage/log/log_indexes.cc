@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
-#include "storage/log/log_load.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/load/log_load.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/log_sums.h"
 #include "storage/log/producer_recovery.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/piece_check.h"
+#include "storage/state/log_sums.h"
 
 namespace ottla::storage {
 namespace {

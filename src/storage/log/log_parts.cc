@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "storage/log/log_move.h"
-#include "storage/log/shard_directory.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/move/log_move.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {

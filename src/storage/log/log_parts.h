@@ -25,21 +25,21 @@
 #include <string>
 
 #include "ottla/sync.h"
-#include "storage/log/direct_segment.h"
-#include "storage/log/file_effects.h"
-#include "storage/log/flush_state.h"
+#include "storage/directory/log_store.h"
+#include "storage/flush/direct_segment.h"
+#include "storage/flush/log_folder.h"
+#include "storage/flush/log_lane.h"
 #include "storage/log/log.h"
-#include "storage/log/log_damage.h"
-#include "storage/log/log_ends.h"
-#include "storage/log/log_epochs.h"
-#include "storage/log/log_folder.h"
 #include "storage/log/log_indexes.h"
-#include "storage/log/log_journal.h"
-#include "storage/log/log_lane.h"
-#include "storage/log/log_store.h"
-#include "storage/log/producer_snapshots.h"
-#include "storage/log/segment_list.h"
+#include "storage/read/log_damage.h"
 #include "storage/segment/producer_state.h"
+#include "storage/state/file_effects.h"
+#include "storage/state/flush_state.h"
+#include "storage/state/log_ends.h"
+#include "storage/state/log_epochs.h"
+#include "storage/state/log_journal.h"
+#include "storage/state/producer_snapshots.h"
+#include "storage/state/segment_list.h"
 
 namespace ottla::storage {
 

@@ -7,10 +7,10 @@
 #include <tuple>
 
 #include "records/records.h"
-#include "storage/log/cold_read.h"
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/log_search.h"
-#include "storage/log/shard_directory.h"
+#include "storage/read/cold_read.h"
 
 namespace ottla::storage {
 namespace {

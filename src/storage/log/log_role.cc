@@ -6,8 +6,8 @@
 // with a truncation; a process that ends leads no epoch again, so that no file has to know it.
 #include <fmt/format.h>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 
 namespace ottla::storage {
 

@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 
 namespace ottla::storage {
 namespace {

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
-#include "storage/log/log_move.h"
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/log_search.h"
 #include "storage/log/producer_recovery.h"
-#include "storage/log/shard_directory.h"
+#include "storage/move/log_move.h"
 
 namespace ottla::storage {
 

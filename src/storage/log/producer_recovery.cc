@@ -7,10 +7,10 @@
 
 #include "records/control.h"
 #include "records/records.h"
-#include "storage/log/log_load.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/load/log_load.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/log_search.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 

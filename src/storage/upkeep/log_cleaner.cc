@@ -8,12 +8,12 @@
 #include <map>
 
 #include "records/records.h"
-#include "storage/log/log_load.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/flush/segment_swap.h"
+#include "storage/load/log_load.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/log_sums.h"
-#include "storage/log/segment_swap.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/atomic_file.h"
+#include "storage/state/log_sums.h"
 
 namespace ottla::storage {
 namespace {

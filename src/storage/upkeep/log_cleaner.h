@@ -26,7 +26,7 @@
 
 #include "ottla/sync.h"
 #include "ottla/task.h"
-#include "storage/log/segment_reader.h"
+#include "storage/read/segment_reader.h"
 #include "storage/segment/segment.h"
 #include "storage/upkeep/batch_filter.h"
 #include "storage/upkeep/cleaning_plan.h"

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/upkeep/retention.h"
 
 namespace ottla::storage {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/upkeep/workers.h"
 
-#include "storage/log/shard_directory.h"
+#include "storage/directory/shard_directory.h"
 
 namespace ottla::storage {
 

@@ -3,9 +3,9 @@
 // end left. Each was a bug once.
 #include <gtest/gtest.h>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/journal/journal_format.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "storage/log/log_parts.h"
-#include "storage/log/log_sums.h"
 #include "storage/segment/file_names.h"
+#include "storage/state/log_sums.h"
 #include "tests/storage/damage_bench.h"
 #include "tests/storage/restart_bench.h"
 

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "tests/storage/store_bench.h"
 
 namespace ottla::storage::test {

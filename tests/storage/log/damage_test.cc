@@ -3,7 +3,7 @@
 // nobody dies of it.
 #include <gtest/gtest.h>
 
-#include "storage/log/offset_checkpoint.h"
+#include "storage/disk/offset_checkpoint.h"
 #include "tests/storage/damage_bench.h"
 
 namespace ottla::storage::test {

@@ -2,8 +2,8 @@
 // Large batches go straight to their segments, and the journal records only where they are.
 #include <gtest/gtest.h>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 

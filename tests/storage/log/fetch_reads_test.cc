@@ -2,8 +2,8 @@
 // What fetches get besides a cold read: read-ahead, verified ranges, and a hot tail that grows.
 #include <gtest/gtest.h>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 

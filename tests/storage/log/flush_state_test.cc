@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What one trip to the disk takes of a log's newest batches, and what of it counts when a
 // truncation came between.
-#include "storage/log/flush_state.h"
+#include "storage/state/flush_state.h"
 
 #include <gtest/gtest.h>
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The order of a log's ends, and what the parts beside them promise: snapshots, epochs and their
 // file, waiting effects.
-#include "storage/log/log_ends.h"
+#include "storage/state/log_ends.h"
 
 #include <gtest/gtest.h>
 
-#include "storage/log/file_effects.h"
-#include "storage/log/log_epochs.h"
-#include "storage/log/producer_snapshots.h"
+#include "storage/state/file_effects.h"
+#include "storage/state/log_epochs.h"
+#include "storage/state/producer_snapshots.h"
 
 namespace ottla::storage::test {
 namespace {

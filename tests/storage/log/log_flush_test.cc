@@ -2,8 +2,8 @@
 // Flushes past the page cache: whole blocks while a log is busy, every byte when it rests or stops.
 #include <gtest/gtest.h>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 

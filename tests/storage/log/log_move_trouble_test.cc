@@ -5,7 +5,7 @@
 
 #include "records/control.h"
 #include "storage/directory/close_directories.h"
-#include "storage/log/move_count.h"
+#include "storage/move/move_count.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/move_bench.h"

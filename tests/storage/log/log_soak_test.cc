@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "records/control.h"
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "storage/upkeep/workers.h"
 #include "tests/storage/store_bench.h"
 

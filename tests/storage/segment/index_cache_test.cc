@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/directory/shard_directory.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/shard_directory.h"
 #include "tests/sim/random.h"
 #include "tests/storage/store_bench.h"
 

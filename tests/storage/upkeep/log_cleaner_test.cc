@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "records/control.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/flush/segment_swap.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/segment_swap.h"
-#include "storage/log/shard_directory.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/cleaner_bench.h"

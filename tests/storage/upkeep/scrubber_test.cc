@@ -3,8 +3,8 @@
 // scrubber that makes and compares them.
 #include <gtest/gtest.h>
 
-#include "storage/log/log_sums.h"
 #include "storage/segment/atomic_file.h"
+#include "storage/state/log_sums.h"
 #include "storage/upkeep/workers.h"
 #include "tests/storage/damage_bench.h"
 

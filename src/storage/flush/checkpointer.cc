@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/flush/checkpointer.h"
+
+#include <algorithm>
+#include <span>
+
+#include "base/time_slice.h"
+#include "ottla/fan_out.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/flush/interim_snapshots.h"
+#include "storage/log/log_parts.h"
+#include "storage/segment/catalogue.h"
+#include "storage/segment/file_names.h"
+
+namespace ottla::storage {
+namespace {
+
+/// Of a checkpoint or a clean stop: what each takes is a row of short waits for the I/O threads.
+constexpr size_t kLogsAtOnce = 8;
+
+/// A sync that failed is not tried again, also when it is for want of space.
+Status final_status(Status done) {
+    if (done || done.error().code != ErrorCode::no_space) return done;
+    return fail(ErrorCode::io_error, done.error().detail);
+}
+
+/// A start takes the files of a segment that ends below the recovery point at their word, so that point must not
+/// pass a closed one that is not trimmed and indexed yet.
+Offset end_of_first_unfinished(const SegmentList& segments) {
+    for (size_t i = 0; i + 1 < segments.size(); ++i) {
+        if (!segments[i]->is_finished()) return segments[i + 1]->base();
+    }
+    return Offset{INT64_MAX};
+}
+
+}  // namespace
+
+Checkpointer::Checkpointer(ShardDirectory& home)
+    : home_(home), hurry_(home.runtime()), turn_(home.runtime(), 1) {
+    CHECK(turn_.try_take(1), "nobody makes a checkpoint before that is allowed");
+}
+
+void Checkpointer::allow() {
+    if (!std::exchange(allowed_, true)) turn_.give_back(1);
+}
+
+void Checkpointer::start() { home_.runtime().spawn(run()); }
+
+Task<> Checkpointer::run() {
+    const Gate::Pass pass = home_.gate().enter();
+    Journal& journal = home_.journal();
+    Instant shrunk_at = home_.runtime().now();
+    while (pass && !home_.is_ending()) {
+        auto sleep = home_.runtime().sleep_for(home_.settings().checkpoint_interval);
+        auto hurry = hurry_.wait();
+        co_await when_any(sleep, hurry);
+        if (home_.is_ending()) co_return;
+        if (home_.runtime().now() - shrunk_at >= home_.settings().checkpoint_interval) {
+            shrunk_at = home_.runtime().now();
+            journal.shrink_tail();
+            home_.read_ahead().drop_stale();
+        }
+        if (!appended_since_tick_ && dirty_.empty()) journal.trim();
+        appended_since_tick_ = false;
+        const bool full = journal.wants_full_flush();
+        const Status done = co_await checkpoint(full);
+        if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
+        // Whoever is pressed asks for the next one at once: not on a full disk.
+        if (!done) (void)co_await home_.rest(home_.settings().disk_interval);
+        home_.room_changed().notify_all();
+    }
+}
+
+Task<Status> Checkpointer::checkpoint(bool all) {
+    if (home_.error()) co_return std::unexpected(*home_.error());
+    CO_TRY_STATUS(co_await turn_.take(1));
+    Journal& journal = home_.journal();
+    Status flushed;
+    if (all) flushed = co_await home_.flusher().flush_all();
+    Status done = flushed;
+    if ((done || done.error().code == ErrorCode::no_space) && !home_.error()) {
+        const uint64_t through = journal.effects_done_through();
+        // Whatever the journal forgets has to be in a catalogue, a deletion too.
+        if (through != forgotten_through_) catalogue_outdated_ = true;
+        done = co_await sync_dirty();
+        if (done && catalogue_outdated_) done = co_await write_catalogue();
+        const bool late = home_.settings().faults.count_flushes_during_sync;
+        if (done) journal.synced_through(late ? journal.effects_done_through() : through);
+        if (done) forgotten_through_ = through;
+    }
+    if (!done && done.error().code == ErrorCode::no_space) {
+        home_.space().refused(done.error());
+    } else if (!done) {
+        // Whoever asked: after a failed sync the next one proves nothing.
+        home_.fail_with(done.error());
+    }
+    turn_.give_back(1);
+    if (done && home_.error()) done = std::unexpected(*home_.error());
+    if (done && !flushed) done = flushed;
+    co_return done;
+}
+
+void Checkpointer::note_dirty(LogParts& log) {
+    if (log.lists.dirty || log.deleted) return;
+    log.lists.dirty = true;
+    dirty_.push_back(log.identity.instance);
+}
+
+Task<Status> Checkpointer::sync_dirty() {
+    const std::vector<uint64_t> instances = std::exchange(dirty_, {});
+    syncing_ = true;
+    TimeSlice slice(home_.runtime());
+    for (const uint64_t instance : instances) {
+        if (slice.is_over()) co_await slice.yield();
+        LogParts* const log = home_.find(instance);
+        if (log == nullptr) continue;
+        log->lists.dirty = false;
+        log->ends.begin_checkpoint(end_of_first_unfinished(log->segments));
+    }
+    const Status done = co_await sync_logs(instances);
+    syncing_ = false;
+    if (!done) dirty_again(instances);
+    catalogue_outdated_ = catalogue_outdated_ || !instances.empty();
+    co_return done;
+}
+
+/// The next checkpoint writes what this one could not, though it finds their files synced.
+void Checkpointer::dirty_again(const std::vector<uint64_t>& instances) {
+    for (const uint64_t instance : instances) {
+        LogParts* const log = home_.find(instance);
+        if (log == nullptr) continue;
+        log->folder.parent_changed();
+        note_dirty(*log);
+    }
+}
+
+/// What one checkpoint found unsynced.
+struct Checkpointer::Unsynced {
+    size_t logs = 0;
+    bool parent = false;
+};
+
+Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
+    Unsynced found;
+    Runtime& runtime = home_.runtime();
+    FileSystem& files = home_.files();
+    auto prepare = [this, &instances, &found](size_t i) {
+        return prepare_sync(instances[i], found);
+    };
+    auto preparing = fan_out(runtime, instances.size(), kLogsAtOnce, prepare);
+    CO_TRY_STATUS(co_await std::move(preparing));
+    // Of many logs the file system writes everything in one sweep. Then each file is only asked
+    // whether its bytes arrived, without a way to the disk; a second sweep takes the names.
+    const bool sweep = found.logs > home_.settings().sync_all_above;
+    if (sweep) CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
+    // A planted bug believes the sweep.
+    if (!sweep || !home_.settings().faults.believe_sync_all) {
+        const SyncBy by = sweep ? SyncBy::sweep : SyncBy::each;
+        auto sync = [this, &instances, by](size_t i) { return sync_log(instances[i], by); };
+        auto syncing = fan_out(runtime, instances.size(), kLogsAtOnce, sync);
+        CO_TRY_STATUS(co_await std::move(syncing));
+    }
+    if (sweep) {
+        CO_TRY_STATUS(final_status(co_await files.sync_all(home_.path())));
+    } else if (found.parent) {
+        CO_TRY_STATUS(final_status(co_await files.sync_directory(home_.path())));
+    }
+    if (home_.error()) co_return std::unexpected(*home_.error());
+    TimeSlice slice(runtime);
+    for (const uint64_t instance : instances) {
+        LogParts* const log = home_.find(instance);
+        if (log != nullptr) log->ends.end_checkpoint();
+        if (slice.is_over()) co_await slice.yield();
+    }
+    co_return Status();
+}
+
+Task<Status> Checkpointer::prepare_sync(uint64_t instance, Unsynced& found) {
+    LogParts* const log = home_.find(instance);
+    if (log == nullptr) co_return Status();
+    CO_TRY_STATUS(co_await log->lane.take());
+    if (log->folder.take_parent_changed()) found.parent = true;
+    found.logs += log->folder.has_unsynced() ? 1 : 0;
+    const Status written = co_await log->folder.write_small_files();
+    log->folder.begin_sweep();
+    log->lane.give_back();
+    co_return written;
+}
+
+Task<Status> Checkpointer::sync_log(uint64_t instance, SyncBy by) {
+    LogParts* const log = home_.find(instance);
+    if (log == nullptr || !log->folder.has_unsynced()) co_return Status();
+    CO_TRY_STATUS(co_await log->lane.take());
+    const Status synced = co_await log->folder.sync(by);
+    log->lane.give_back();
+    co_return final_status(synced);
+}
+
+/// What the journal may forget after this checkpoint. It may be younger than that, so it must not
+/// be seen before the journal has all that it says.
+Task<Status> Checkpointer::write_catalogue() {
+    catalogue_outdated_ = false;
+    const Uuid& directory = home_.directory_id();
+    CatalogueWriter writer(directory, home_.journal().id());
+    TimeSlice slice(home_.runtime());
+    InterimSnapshots snapshots;
+    for (const uint64_t instance : home_.instances()) {
+        LogParts* const log = home_.find(instance);
+        if (log == nullptr) continue;
+        const bool took_snapshot = !home_.is_ending() && snapshots.plan(*log);
+        writer.add(log->entry());
+        if (slice.is_over() || took_snapshot) co_await slice.yield();
+    }
+    Buffer bytes = writer.finish();
+    const bool durable = co_await home_.becomes_durable(home_.journal().newest_group());
+    if (!durable) bytes = co_await basic_catalogue();  // A full disk.
+    if (home_.error()) co_return std::unexpected(*home_.error());
+    const ShardIndex shard = home_.runtime().shard();
+    const std::string path = join_path(home_.path(), catalogue_file_name(shard));
+    const Status written = co_await replace_file(home_.files(), path, bytes);
+    if (!written) catalogue_outdated_ = true;
+    if (!written || !durable) co_return written;
+    co_return co_await snapshots.write(home_);
+}
+
+/// Without pictures it is true whatever the journal loses.
+Task<Buffer> Checkpointer::basic_catalogue() const {
+    TimeSlice slice(home_.runtime());
+    CatalogueWriter writer(home_.directory_id(), home_.journal().id());
+    for (const uint64_t instance : home_.instances()) {
+        if (slice.is_over()) co_await slice.yield();
+        if (home_.find(instance) == nullptr) continue;
+        const LogParts& log = *home_.find(instance);
+        CatalogueEntry entry = log.basic_entry();
+        // The file of the leader epochs says less than the batches, which have to be walked.
+        entry.picture_lost = log.epochs.is_file_due();
+        writer.add(entry);
+    }
+    co_return writer.finish();
+}
+
+// Clean stop.
+
+Task<Status> Checkpointer::finish() {
+    // What a crash leaves of the last snapshots has to be known.
+    for (const uint64_t instance : home_.instances()) home_.find(instance)->snapshots.expect_last();
+    CO_TRY_STATUS(co_await write_catalogue());
+    CO_TRY_STATUS(co_await finish_logs());
+    co_return co_await write_catalogue();
+}
+
+/// In pieces, and those that left many open files dirty are synced before the next one opens more.
+Task<Status> Checkpointer::finish_logs() {
+    const std::vector<uint64_t> all = home_.instances();
+    const OpenFiles& open = home_.open_files();
+    const size_t piece = std::max<size_t>(open.most() / 4, 1);
+    std::vector<uint64_t> finished;
+    for (size_t done = 0; done < all.size(); done += piece) {
+        const std::span<const uint64_t> next =
+            std::span(all).subspan(done, std::min(piece, all.size() - done));
+        auto finish = [this, next](size_t i) { return finish_log(next[i]); };
+        auto finishing = fan_out(home_.runtime(), next.size(), kLogsAtOnce, finish);
+        CO_TRY_STATUS(co_await std::move(finishing));
+        finished.insert(finished.end(), next.begin(), next.end());
+        const bool last = done + piece >= all.size();
+        if (!last && !open.is_crowded()) continue;
+        CO_TRY_STATUS(co_await sync_logs(std::exchange(finished, {})));
+    }
+    co_return Status();
+}
+
+Task<Status> Checkpointer::finish_log(uint64_t instance) {
+    LogParts* const log = home_.find(instance);
+    if (log == nullptr) co_return Status();
+    CO_TRY_STATUS(co_await log->lane.finish());
+    log->ends.begin_checkpoint();
+    co_return Status();
+}
+
+}  // namespace ottla::storage

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// DirectSegment: the active segment of one log while journal groups write to it directly (direct_writer.h).
+//
+// Invariants, for every direct write:
+//  - The names of the segment and of its folder are durable, since replay has no bytes to make them again from.
+//  - The journal file of the previous group has announced direct writes for this log. Replay always reads that
+//    file, so it knows where the log ends even if the write happened and its own group is torn.
+//
+// A busy log reserves room ahead of its writes, because a write that extends a file is slower. That room is given
+// back soon after the writes stop, and the descriptor some time later.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "storage/journal/journal_memory.h"
+#include "storage/segment/segment.h"
+#include "storage/state/flush_state.h"
+
+namespace ottla::storage {
+
+struct LogParts;
+
+class DirectSegment {
+public:
+    explicit DirectSegment(LogParts& log) : log_(log) {}
+
+    /// The active segment is open for direct writes.
+    [[nodiscard]] bool is_ready() const;
+    [[nodiscard]] bool is_open() const { return open_ != nullptr; }
+    /// Notes that a group had enough bytes for a direct write. True if the previous one was recent.
+    bool note_large_group();
+    /// The next `maintain` opens the active segment.
+    void request() { is_requested_ = true; }
+    /// The log should be flushed completely, followed by `maintain`.
+    [[nodiscard]] bool needs_maintenance() const;
+
+    [[nodiscard]] bool is_announced(const JournalGroup& group, uint64_t durable_file) const;
+    /// Adds an intent entry, unless journal file `file` or a later one has one.
+    void announce(uint64_t file);
+    /// `group` is durable with a direct entry of this log.
+    void note_written(const JournalGroup& group);
+
+    // The caller holds the log's lane.
+    /// Opens, trims or closes the segment, as is due. Any error is final.
+    Task<Status> maintain();
+    /// Writes and syncs `bytes` of `run`; is_ready was true.
+    Task<Status> write(FlushRun run, Chain bytes);
+
+private:
+    struct Open {
+        Open(std::shared_ptr<Segment> active, OpenFiles& among)
+            : segment(std::move(active)), file(&among) {}
+
+        const std::shared_ptr<Segment> segment;
+        KeptFile file;
+        uint64_t announced_file = 0;
+        uint64_t announced_group = 0;
+        Instant written_at{};
+        /// Written since the last pause.
+        uint64_t burst_bytes = 0;
+    };
+
+    [[nodiscard]] bool is_idle_for(int flush_delays) const;
+    [[nodiscard]] bool should_trim() const;
+    [[nodiscard]] bool should_close() const;
+    Task<Status> open();
+    Task<Status> reserve_for(FlushRun run, std::shared_ptr<File> file);
+
+    LogParts& log_;
+    std::unique_ptr<Open> open_;
+    Instant large_group_at_ = kNever;
+    bool is_requested_ = false;
+    bool can_reserve_ = true;
+};
+
+}  // namespace ottla::storage

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// DirectWriter: chooses the logs of a journal group whose batches go straight to their segments, and writes them
+// while the journal writes the rest (docs/adr/0107). Such batches reach the disk once.
+//
+// A log is chosen if it brings StorageSettings::direct_write_min_bytes, its lane is free, and its files lag by
+// little more than this group. Any other log's batches go into the journal, so this never waits for a lane; it
+// asks the flusher to get the log ready for a later group.
+//
+// Invariant: the lanes of the chosen logs are held from `begin` to `finish`, and their bytes count as flushed
+// only once the group is durable.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <vector>
+
+#include "storage/journal/direct_group.h"
+#include "storage/state/flush_state.h"
+
+namespace ottla::storage {
+
+class ShardDirectory;
+struct LogParts;
+
+class DirectWriter final : public DirectWrites {
+public:
+    explicit DirectWriter(ShardDirectory& directory) : directory_(directory) {}
+
+    std::vector<DirectRun> begin(const JournalGroup& group, uint64_t durable_file) override;
+    Task<Status> write() override;
+    void finish(bool is_durable) override;
+
+    /// The log's DirectSegment is open.
+    void note_opened(LogParts& log);
+
+private:
+    struct Chosen {
+        LogParts* log = nullptr;
+        FlushRun run;
+        Chain bytes;
+    };
+
+    void consider(LogParts& log, const GroupMark& mark, uint64_t durable_file);
+    void request_preparation(LogParts& log);
+    Task<> watch_idle_logs();
+
+    ShardDirectory& directory_;
+    const JournalGroup* group_ = nullptr;
+    std::vector<Chosen> chosen_;
+    /// Instances of logs whose DirectSegment is open, or was until recently.
+    std::set<uint64_t> open_logs_;
+    uint64_t announced_file_ = 0;
+    bool is_watching_ = false;
+};
+
+}  // namespace ottla::storage

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/flush/flusher.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/time_slice.h"
+#include "ottla/fan_out.h"
+#include "storage/directory/shard_directory.h"
+#include "storage/log/log_parts.h"
+
+namespace ottla::storage {
+
+Flusher::Flusher(ShardDirectory& home) : home_(home), work_(home.runtime()) {}
+
+void Flusher::start() {
+    for (size_t i = 0; i < home_.settings().flush_lanes; ++i) home_.runtime().spawn(run());
+}
+
+void Flusher::press() {
+    pressed_ = true;
+    wake();
+}
+
+bool Flusher::is_pressed() const {
+    const Journal& journal = home_.journal();
+    return pressed_ || journal.undone_bytes() * 2 > home_.settings().chunk_budget_bytes ||
+           journal.wants_full_flush();
+}
+
+/// Every queued log is flushed once while this much is committed: just below what `is_pressed`.
+uint64_t Flusher::round_bytes() const { return home_.settings().chunk_budget_bytes * 15 / 32; }
+
+void Flusher::note_commit(size_t bytes) {
+    const bool is_filling = home_.journal().undone_bytes() * 4 > round_bytes() * 3;
+    credit_ = is_filling ? credit_ + bytes * queue_.size() : 0;
+    if (credit_ >= round_bytes() || is_pressed()) wake();
+}
+
+void Flusher::flush_soon(LogParts& log) {
+    if (log.deleted || std::exchange(log.lists.ready, true)) return;
+    ready_.push_back(log.identity.instance);
+    wake();
+}
+
+/// Logs that get work at the same moment are spread over up to half a flush delay.
+Instant Flusher::next_due_time() const {
+    constexpr size_t kMinSlots = 512;
+    const Duration delay = home_.settings().flush_delay;
+    const Instant due = home_.runtime().now() + delay;
+    if (queue_.empty()) return due;
+    const auto slots = static_cast<int64_t>(std::max(kMinSlots, 2 * home_.log_count()));
+    return std::clamp(queue_.back().due + delay / slots, due, due + delay / 2);
+}
+
+void Flusher::note_work(LogParts& log) {
+    if (log.deleted) return;
+    const size_t piece = home_.settings().flush_piece_bytes;
+    if (home_.writes_direct() && log.flush.has_work(piece, log.ends.durable())) flush_soon(log);
+    if (std::exchange(log.lists.queued, true)) return;
+    queue_.push_back({log.identity.instance, next_due_time()});
+    // Else somebody sleeps until the front is due, which comes first.
+    if (queue_.size() == 1) wake();
+}
+
+/// Who has waited long enough comes first, so that whole pieces of others hold nobody up.
+std::optional<Flusher::Turn> Flusher::next_turn() {
+    const bool due = !queue_.empty() && queue_.front().due <= home_.runtime().now();
+    if (!due && !ready_.empty()) {
+        const uint64_t instance = ready_.front();
+        ready_.pop_front();
+        return Turn{instance, Depth::pieces};
+    }
+    if (queue_.empty() || (!due && credit_ < round_bytes() && !is_pressed())) return std::nullopt;
+    credit_ -= std::min(credit_, round_bytes());
+    const uint64_t instance = queue_.front().instance;
+    queue_.pop_front();
+    return Turn{instance, due ? Depth::everything : Depth::large};
+}
+
+Task<> Flusher::run() {
+    const Gate::Pass pass = home_.gate().enter();
+    TimeSlice slice(home_.runtime());
+    while (pass && !home_.is_ending()) {
+        if (queue_.empty() && ready_.empty()) {
+            const Status woken = co_await work_.wait();
+            if (!woken) co_return;
+            continue;
+        }
+        // Where no log has anything to sync a checkpoint gives back nothing: files of one that is
+        // being deleted or cleaned.
+        if (home_.open_files().is_full() && home_.checkpointer().gives_files_back()) {
+            home_.checkpointer().hurry();
+            const Status synced = co_await home_.room_changed().wait();
+            if (!synced) co_return;
+            continue;
+        }
+        const std::optional<Turn> turn = next_turn();
+        if (!turn) {
+            auto sleep = home_.runtime().sleep_until(queue_.front().due);
+            auto woken = work_.wait();
+            co_await when_any(sleep, woken);
+            continue;
+        }
+        const Status done = co_await flush_log(*turn);
+        if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
+        pressed_ = false;
+        home_.room_changed().notify_all();
+        if (slice.is_over()) co_await slice.yield();
+    }
+}
+
+Task<Status> Flusher::flush_log(Turn turn) {
+    LogParts* const log = home_.find(turn.instance);
+    if (log == nullptr) co_return Status();
+    bool& waiting = turn.depth == Depth::pieces ? log->lists.ready : log->lists.queued;
+    waiting = false;
+    // A log that is deleted meanwhile stays until everybody ahead of its deletion has had the lane.
+    CO_TRY_STATUS(co_await log->lane.take());
+    // Before and behind: a checkpoint that begins meanwhile counts the effects that are done, so it
+    // has to sync them (it waits for the lane); what comes after is for the next one.
+    Checkpointer& checkpointer = home_.checkpointer();
+    checkpointer.note_dirty(*log);
+    size_t least = 0;
+    const StorageSettings& settings = home_.settings();
+    if (turn.depth == Depth::pieces) least = settings.flush_piece_bytes;
+    if (turn.depth == Depth::large && home_.writes_direct() &&
+        log->lane.has_work(settings.direct_least_bytes)) {
+        least = settings.direct_least_bytes;
+    }
+    const bool maintains = log->direct.needs_maintenance();
+    if (maintains) least = 0;
+    Status done = co_await log->lane.run(least);
+    if (done && maintains) done = co_await log->direct.maintain();
+    checkpointer.note_dirty(*log);
+    log->lane.give_back();
+    if (home_.open_files().is_crowded()) checkpointer.hurry();
+    if (done && least > 0 && log->lane.has_work()) note_work(*log);
+    if (done) home_.space().goes_on(*log);
+    if (!done && done.error().code == ErrorCode::no_space) home_.space().stall(*log, done.error());
+    co_return done;
+}
+
+Task<Status> Flusher::flush_all() {
+    Journal& journal = home_.journal();
+    CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
+    std::vector<uint64_t> instances;
+    TimeSlice slice(home_.runtime());
+    for (const uint64_t instance : home_.instances()) {
+        if (slice.is_over()) co_await slice.yield();
+        if (home_.find(instance) == nullptr) continue;
+        const LogLane& lane = home_.find(instance)->lane;
+        if (lane.has_work() || lane.is_taken()) instances.push_back(instance);
+    }
+    Status all;
+    const OpenFiles& open = home_.open_files();
+    for (size_t done = 0; done < instances.size();) {
+        if (open.is_crowded()) CO_TRY_STATUS(co_await home_.checkpointer().sync_dirty());
+        const size_t piece =
+            std::min(std::max<size_t>(open.most() / 4, 1), instances.size() - done);
+        auto each = [this, &instances, &all, done](size_t i) {
+            return flush_one_of_all(instances[done + i], all);
+        };
+        auto flushing = fan_out(home_.runtime(), piece, home_.settings().flush_lanes, each);
+        CO_TRY_STATUS(co_await std::move(flushing));
+        done += piece;
+    }
+    co_return all;
+}
+
+/// A full disk keeps one log from being flushed, not the others.
+Task<Status> Flusher::flush_one_of_all(uint64_t instance, Status& all) {
+    const Status done = co_await flush_log({instance, Depth::everything});
+    if (!done && done.error().code == ErrorCode::no_space) {
+        all = done;
+        co_return Status();
+    }
+    co_return done;
+}
+
+}  // namespace ottla::storage

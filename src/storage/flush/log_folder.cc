@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/flush/log_folder.h"
+
+#include <algorithm>
+
+#include "storage/directory/shard_directory.h"
+#include "storage/disk/offset_checkpoint.h"
+#include "storage/log/log_parts.h"
+#include "storage/segment/file_names.h"
+
+namespace ottla::storage {
+namespace {
+
+/// So many index entries of a growing segment, 256 KiB of records or more, are said in each
+/// catalogue before they go into their files.
+constexpr size_t kIndexTail = 64;
+
+}  // namespace
+
+Task<Status> LogFolder::make() {
+    FileSystem& files = log_.home.files();
+    const Status made = co_await files.make_directory(log_.identity.path);
+    if (!made && made.error().code != ErrorCode::already_exists) co_return made;
+    parent_changed_ = true;
+    names_changed_ = true;
+    exists_ = true;
+    Buffer text = Buffer::copy_of(partition_metadata_text(log_.identity.topic_id));
+    note_unsynced(std::string(kPartitionMetadataFile));
+    const std::string path = log_.path_of(kPartitionMetadataFile);
+    const Status written = co_await files.put(path, text);
+    if (written) log_.home.space().release(kDiskCostOfLog);
+    co_return written;
+}
+
+Task<Status> LogFolder::write_snapshot(Offset offset, Buffer bytes) {
+    names_changed_ = true;
+    const std::string name = offset_file_name(offset, kSnapshotSuffix);
+    // A torn overwrite would keep the old size, and could not be told from corruption.
+    CO_TRY_STATUS(co_await remove_file(log_.home.files(), log_.path_of(name)));
+    note_unsynced(name);
+    co_return co_await log_.home.files().put(log_.path_of(name), bytes);
+}
+
+bool LogFolder::has_unsynced() const {
+    if (log_.deleted || !exists_) return false;
+    return log_.epochs.is_file_outdated() || names_changed_ || !unsynced_.empty() ||
+           !swept_.empty() || std::ranges::any_of(log_.segments, [](const auto& segment) {
+               return segment->is_dirty() || segment->names_changed();
+           });
+}
+
+Task<Status> LogFolder::write_small_files() {
+    CO_TRY_STATUS(co_await write_epochs());
+    if (log_.deleted || !exists_) co_return Status();
+    // A copy: a truncation may take segments away meanwhile.
+    const std::shared_ptr<Segment> growing = log_.segments.back();
+    // Before it has a file its index has none.
+    if (log_.ends.flushed() > growing->base()) {
+        CO_TRY_STATUS(co_await growing->save_new_entries(kIndexTail));
+    }
+    co_return Status();
+}
+
+Task<Status> LogFolder::write_epochs() {
+    if (log_.deleted || !exists_ || !log_.epochs.is_file_outdated()) co_return Status();
+    Buffer text = Buffer::copy_of(log_.epochs.write_file());
+    // What a crash may still take back, a truncation say, is not for the file.
+    const bool durable = co_await log_.home.becomes_durable(log_.home.journal().newest_group());
+    if (!durable) {
+        log_.epochs.file_outdated();
+        log_.home.checkpointer().note_dirty(log_);
+        co_return Status();
+    }
+    if (log_.deleted) co_return Status();
+    log_.epochs.note_new_file(true);
+    const std::string temporary = std::string(kLeaderEpochFile) + ".tmp";
+    note_unsynced(temporary);
+    const Status written = co_await log_.home.files().put(log_.path_of(temporary), text);
+    if (!written) log_.epochs.note_new_file(false);
+    if (!written) log_.epochs.file_outdated();
+    co_return written;
+}
+
+void LogFolder::begin_sweep() {
+    swept_.insert(swept_.end(), unsynced_.begin(), unsynced_.end());
+    unsynced_.clear();
+    for (const auto& segment : log_.segments) segment->begin_sweep();
+}
+
+Task<Status> LogFolder::sync(SyncBy by) {
+    log_.lane.close_direct_file();  // An idle log holds no descriptor for what may come.
+    if (log_.deleted || !exists_) co_return Status();
+    if (by == SyncBy::each) begin_sweep();
+    FileSystem& files = log_.home.files();
+    const std::vector<std::string> names = std::exchange(swept_, {});
+    for (const std::string& name : names) {
+        const Status synced = co_await sync_file(files, log_.path_of(name), by);
+        if (synced) continue;
+        // A sync that waits for the lane must not rename an epoch file that this one has left unsynced.
+        if (log_.epochs.take_new_file()) log_.epochs.file_outdated();
+        co_return synced;
+    }
+    if (log_.epochs.take_new_file()) {
+        const std::string path = log_.path_of(kLeaderEpochFile);
+        const Status renamed = co_await files.rename(path + ".tmp", path);
+        if (!renamed) {
+            // On a full disk the catalogue has the epochs until a later checkpoint writes the file.
+            const bool can_wait = renamed.error().code == ErrorCode::no_space &&
+                                  !log_.home.is_ending() && !log_.move.is_copy;
+            if (!can_wait) co_return renamed;
+            log_.epochs.file_outdated();
+            log_.home.checkpointer().note_dirty(log_);
+        }
+    }
+    CO_TRY_STATUS(co_await sync_segments(by));
+    const bool changed = names_changed_ || !names.empty() ||
+                         std::ranges::any_of(log_.segments, [](const auto& segment) {
+                             return segment->names_changed();
+                         });
+    names_changed_ = false;
+    for (const auto& segment : log_.segments) segment->names_synced();
+    if (log_.home.settings().faults.free_journal_before_names) co_return Status();
+    if (by == SyncBy::each && changed) {
+        CO_TRY_STATUS(co_await files.sync_directory(log_.identity.path));
+    }
+    co_return Status();
+}
+
+Task<Status> LogFolder::sync_segments(SyncBy by) {
+    // One that a truncation takes out of the list meanwhile has nothing left to sync.
+    const SegmentList& segments = log_.segments;
+    const bool active_only = log_.home.settings().faults.sync_active_segment_only;
+    for (size_t i = active_only ? segments.size() - 1 : 0; i < segments.size(); ++i) {
+        const std::shared_ptr<Segment> segment = segments[i];
+        if (!segment->is_dirty()) continue;
+        auto syncing = by == SyncBy::sweep ? segment->end_sweep() : segment->sync();
+        CO_TRY_STATUS(co_await std::move(syncing));
+        log_.indexes.keep(*segment);
+    }
+    co_return Status();
+}
+
+}  // namespace ottla::storage

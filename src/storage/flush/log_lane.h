@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// LogLane: the one queue through which everything passes that is done to the files of one log, so
+// that a late flush never undoes a truncation. Whoever writes, renames or removes them holds it,
+// one at a time, in the order in which they asked.
+//
+// `run` does what memory is ahead of the files: effects in the order of their journal entries, each
+// once its group is durable (file_effects.h), then batches (flush_state.h). A truncation in memory
+// does not wait for the lane: what an ongoing write puts behind the cut is not counted as flushed,
+// and the truncation of the file, which waits for the lane, removes it.
+//
+// Invariant: an effect that failed stays counted in the journal, which therefore forgets no entry
+// before the files show it. Errors: no_space (the effect is in front again), io_error.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ottla/sync.h"
+#include "storage/segment/open_files.h"
+#include "storage/state/file_effects.h"
+#include "storage/state/flush_state.h"
+
+namespace ottla::storage {
+
+struct LogParts;
+
+class LogLane {
+public:
+    explicit LogLane(LogParts& log);
+
+    Budget::TakeOp take() { return turn_.take(1); }
+    [[nodiscard]] bool try_take() { return turn_.try_take(1); }
+    void give_back() { turn_.give_back(1); }
+    [[nodiscard]] bool is_taken() const { return turn_.free() == 0; }
+
+    /// Is there anything that could be done now, or `least` bytes to flush?
+    [[nodiscard]] bool has_work(size_t least = 0) const;
+
+    // The caller of all below holds the lane.
+    /// What has_work says, until there is no more of it.
+    Task<Status> run(size_t least = 0);
+    /// `fresh` takes the place of `old`, whose files it has replaced (segment_swap.h). The caller
+    /// also holds the log's shape.
+    Task<Status> replace_segments(std::vector<std::shared_ptr<Segment>> old,
+                                  std::shared_ptr<Segment> fresh);
+    /// Clean stop: what is missing of snapshot and indexes, to be synced.
+    Task<Status> finish();
+    /// The second descriptor for writes past the page cache.
+    void close_direct_file() { direct_.reset(); }
+
+private:
+    /// It is one of the open files, and never a dirty one: the segment's own is, until the next
+    /// sync.
+    struct DirectFile {
+        DirectFile(std::shared_ptr<Segment> whose, OpenFiles& among)
+            : segment(std::move(whose)), file(&among) {}
+
+        const std::shared_ptr<Segment> segment;
+        KeptFile file;
+    };
+
+    Task<Status> perform(FileEffect& effect);
+    void put_back(FileEffect effect);
+    Task<Status> truncate_files(FileEffect& effect);
+    Task<Status> remove_head(Offset start);
+    /// Index files of segments that are closed and wholly written.
+    Task<Status> finish_segments();
+
+    // log_flush.cc
+    Task<Status> flush_piece();
+    Task<Status> write_run(std::shared_ptr<Segment> segment, FlushRun run, Chain bytes);
+    Task<Status> reserve(std::shared_ptr<Segment> segment);
+    /// Null where there are no direct files.
+    Task<Result<std::shared_ptr<File>>> direct_file_of(std::shared_ptr<Segment> segment);
+
+    LogParts& log_;
+    Budget turn_;
+    std::unique_ptr<DirectFile> direct_;
+};
+
+}  // namespace ottla::storage

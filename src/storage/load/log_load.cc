@@ -1,0 +1,539 @@
+// SPDX-License-Identifier: Apache-2.0
+// How a log comes back: its segments from the files, its end, epochs and producer state from what
+// they hold.
+//
+// After a clean stop the files are taken at their word: index files, and only the bytes behind the
+// last index entry are walked. Otherwise every segment that reaches above the recovery point is
+// walked with checksums, cut behind its last good batch, and its indexes are rebuilt.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "storage/directory/shard_directory.h"
+#include "storage/disk/offset_checkpoint.h"
+#include "storage/flush/segment_swap.h"
+#include "storage/load/log_load.h"
+#include "storage/log/log_parts.h"
+#include "storage/log/log_search.h"
+#include "storage/log/producer_recovery.h"
+#include "storage/segment/atomic_file.h"
+#include "storage/segment/file_names.h"
+#include "storage/state/log_sums.h"
+
+namespace ottla::storage {
+namespace {
+
+/// At the end of a segment there may be zeros or rubbish instead. Two of offset, length and magic must be plausible.
+bool looks_like_head(const BatchView& head, Offset start) {
+    constexpr int32_t kLongest = 1 << 24;
+    const auto length = load_be<int32_t>(head.bytes().data() + batch_layout::kLength);
+    const bool has_magic = head.bytes()[batch_layout::kMagic] == std::byte{kBatchMagic};
+    return int{head.base_offset() == start} + int{length > 0 && length < kLongest} +
+               int{has_magic} >=
+           2;
+}
+
+constexpr uint64_t kMostEpochs = 16ULL * 1024 * 1024;
+
+/// `in_doubt`: the checkpoint file may be older than a truncation here, and describe what was cut. It says
+/// nothing of what lies below `log_start`. Below `verified_end` the epochs come from a catalogue,
+/// whose checksum outweighs a batch.
+class EpochFeeder final : public BatchVisitor {
+public:
+    EpochFeeder(LeaderEpochs& epochs, bool in_doubt, Offset log_start, Offset verified_end)
+        : epochs_(epochs), in_doubt_(in_doubt), log_start_(log_start), verified_end_(verified_end) {}
+    void visit(const BatchView& batch, uint64_t) override {
+        const LeaderEpoch own = batch.leader_epoch();
+        const Offset last = batch.last_offset();
+        if (last >= log_start_ && last < verified_end_ && !epochs_.allows(own, last)) {
+            has_outvoted = true;
+            return;
+        }
+        // Two sources against one: this batch is damaged, which whoever reads it finds out.
+        has_outvoted = has_outvoted || (own != kNoLeaderEpoch && own < confirmed_);
+        if (own < confirmed_) return;
+        went_back = went_back || own < newest_;
+        newest_ = std::max(newest_, own);
+        const auto latest = epochs_.latest();
+        const bool younger = !latest || latest->epoch < own;
+        const bool told = in_doubt_ && batch.last_offset() >= log_start_;
+        const Offset at = std::max(batch.base_offset(), log_start_);
+        const bool agrees = epochs_.epoch_at(at) == own &&
+                            epochs_.epoch_at(std::max(at, batch.last_offset())) == own;
+        if (agrees) confirmed_ = own;
+        const bool outdated = told && !agrees;
+        if (outdated) epochs_.truncate_end(batch.base_offset());
+        if (younger || outdated) epochs_.assign(own, batch.base_offset());
+        if (!first_epoch) first_epoch = own;
+        began_last = younger || outdated;
+    }
+    /// Of a damaged batch at `start`, in front of `next`, if any: where nobody else knows it and it can be, what its
+    /// head says is as good as that of a sound one, which no CRC covers either.
+    void visit_damaged(const BatchView& head, Offset start, const Buffer& next) {
+        const LeaderEpoch own = head.leader_epoch();
+        const auto latest = epochs_.latest();
+        const bool younger = own >= LeaderEpoch{0} && (!latest || latest->epoch < own);
+        const bool fits = next.empty() ? looks_like_head(head, start)
+                                       : own <= BatchView(next.span()).leader_epoch();
+        if (younger && fits) epochs_.assign(own, start);
+    }
+    /// No log does that: one of them is not what was written, and no CRC covers it.
+    bool went_back = false;
+    /// A batch was passed over as damaged: readers have to hold the epochs against it.
+    bool has_outvoted = false;
+    std::optional<LeaderEpoch> first_epoch;
+    /// Only the last batch itself says that its epoch began there.
+    bool began_last = false;
+
+private:
+    LeaderEpochs& epochs_;
+    const bool in_doubt_;
+    const Offset log_start_;
+    const Offset verified_end_;
+    LeaderEpoch newest_ = kNoLeaderEpoch;
+    /// The newest epoch that a batch shares with the one before it, or with the checkpoint file.
+    LeaderEpoch confirmed_{0};
+};
+
+class CountBatches final : public BatchVisitor {
+public:
+    void visit(const BatchView&, uint64_t) override {}
+};
+
+struct LogFiles {
+    std::vector<Offset> bases;
+    std::set<Offset> transactions;
+    std::set<Offset> sums;
+    std::vector<Offset> snapshots;
+    std::vector<std::string> leftovers;
+};
+
+LogFiles sort_files(const std::vector<DirectoryEntry>& entries) {
+    LogFiles found;
+    for (const DirectoryEntry& entry : entries) {
+        if (entry.is_directory) continue;
+        if (const auto base = parse_offset_file(entry.name, kLogSuffix)) {
+            found.bases.push_back(*base);
+        } else if (const auto of = parse_offset_file(entry.name, kTransactionIndexSuffix)) {
+            found.transactions.insert(*of);
+        } else if (const auto offset = parse_offset_file(entry.name, kSnapshotSuffix)) {
+            found.snapshots.push_back(*offset);
+        } else if (const auto summed = parse_offset_file(entry.name, kSumsSuffix)) {
+            found.sums.insert(*summed);
+        } else if (entry.name.ends_with(".tmp") || entry.name.ends_with(".deleted") ||
+                   entry.name.ends_with(".cleaned")) {
+            found.leftovers.push_back(entry.name);
+        }
+    }
+    std::sort(found.bases.begin(), found.bases.end());
+    for (const Offset base : found.sums) {
+        // Kafka took the segment away and knows nothing about its sums.
+        const bool orphan = !std::ranges::binary_search(found.bases, base);
+        if (orphan) found.leftovers.push_back(offset_file_name(base, kSumsSuffix));
+    }
+    std::sort(found.snapshots.begin(), found.snapshots.end());
+    return found;
+}
+
+}  // namespace
+
+bool is_rebuildable(const Error& why) {
+    return why.code == ErrorCode::corrupt || why.code == ErrorCode::not_found ||
+           why.code == ErrorCode::invalid_argument;
+}
+
+/// Loads the segments of one log in order. Lives in the loading task.
+class SegmentLoader {
+public:
+    SegmentLoader(LogParts& log, const FoundLog& found)
+        : log_(log),
+          recovery_point_(found.recovery_point),
+          keep_below_(found.complete ? Offset{INT64_MAX} : found.recovery_point),
+          known_below_(grew(found) ? std::min(found.recovery_point, found.entry->end)
+                                   : found.recovery_point),
+          clean_(found.clean && !grew(found)),
+          walks_all_(found.picture_lost),
+          has_epochs_of_file_(!found.epochs),
+          log_start_(found.log_start),
+          verified_epochs_end_(found.epochs ? found.recovery_point : kNoOffset) {
+        if (found.end) known_end_ = std::max(*found.end, found.log_start);
+    }
+
+    /// Behind the last record, as far as damage lets one see.
+    [[nodiscard]] Offset end() const { return end_; }
+
+    Task<Status> load_all() {
+        for (size_t i = 0; i < log_.segments.size(); ++i) {
+            const bool last = i + 1 == log_.segments.size();
+            // With the recovery point at its end its bytes are synced, but perhaps not its indexes,
+            // which may be a mixture with older ones.
+            const bool trusted =
+                clean_ || (!walks_all_ && !last && log_.segments[i + 1]->base() < known_below_);
+            if (trusted) {
+                const Status loaded = co_await log_.segments[i]->load();
+                if (!loaded && !is_rebuildable(loaded.error())) co_return loaded;
+                if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(i, loaded.error()));
+                log_.indexes.keep(*log_.segments[i]);
+                if (has_epochs_of_file_) log_.epochs.loading().doubt_below(limit_of(i));
+            } else {
+                CO_TRY_STATUS(co_await recover(i));
+            }
+            if (last && trusted) CO_TRY_STATUS(co_await find_end());
+            if (damaged_) co_return co_await drop_behind(i);
+        }
+        co_return Status();
+    }
+
+private:
+    /// Of a picture that does not fit the leader epochs are taken; those of what a replay put behind
+    /// it only the batches know.
+    static bool grew(const FoundLog& found) {
+        return found.entry != nullptr && !found.entry->grown.empty();
+    }
+
+    Task<Status> recover(size_t index) {
+        const LeaderEpochs before = log_.epochs.table();
+        EpochFeeder epochs(log_.epochs.loading(), true, log_start_, verified_epochs_end_);
+        // What preallocation left behind them: where the next segment goes on, or the log was known to
+        // end. A torn end of the last one goes whatever it holds.
+        const bool last = index + 1 == log_.segments.size();
+        Offset filled = keep_below_ == recovery_point_ ? Offset{INT64_MAX} : recovery_point_;
+        if (!last) filled = log_.segments[index + 1]->base();
+        CO_TRY(const SegmentEnd end,
+               co_await log_.segments[index]->recover(&epochs, keep_below_, filled));
+        log_.epochs.file_outdated();
+        std::optional<std::string> hurt;
+        if (end.damage && end.offset < keep_below_) hurt = end.damage->detail;
+        if (!end.damage && epochs.went_back) hurt = "the leader epoch decreases";
+        if (!end.damage && end.offset > limit_of(index))
+            hurt = "its last batch does not belong in this segment";
+        if (hurt) {
+            // No torn batch: the file was hurt. Nothing is thrown away.
+            log_.epochs.loading() = before;
+            report_rebuild(index, *hurt);
+            co_return co_await rebuild(index, true);
+        }
+        if (epochs.first_epoch && std::exchange(began_last_, epochs.began_last))
+            drop_outlier(before, *epochs.first_epoch);
+        if (epochs.has_outvoted) log_.epochs.set_certain(true);
+        damaged_ = end.damage.has_value();
+        end_ = last && known_end_ && !damaged_ ? *known_end_ : end.offset;
+        // Its indexes are written when its aborted transactions are known too.
+        co_return co_await log_.segments[index]->sync();
+    }
+
+    /// The last batch of the segment before began the newest epoch of `before`. If `next`, which follows it, goes on
+    /// with the epoch in front of it, that batch is damaged: epochs are held against it from now on.
+    void drop_outlier(const LeaderEpochs& before, LeaderEpoch next) {
+        const std::vector<EpochStart>& known = before.entries();
+        if (known.size() < 2 || known[known.size() - 2].epoch != next) return;
+        LeaderEpochs mended = before;
+        mended.truncate_end(known.back().start);
+        for (const EpochStart& one : log_.epochs.table().entries()) {
+            if (one.epoch > next) mended.assign(one.epoch, one.start);
+        }
+        log_.epochs.loading() = std::move(mended);
+        log_.epochs.set_certain(true);
+    }
+
+    void report_rebuild(size_t index, std::string_view why) {
+        const std::string path = log_.segments[index]->log_path();
+        log_.home.report({Damage::Kind::index, path, 0,
+                          fmt::format("rebuilding the indexes of {}: {}", path, why)});
+    }
+
+    /// After an unclean stop a missing index file is no damage. The journal replay and the end of an interrupted
+    /// swap (segment_swap.h) remove those that they cannot vouch for, perhaps in an earlier start.
+    /// A log that never had a record gets none even in a clean stop (LogLane::finish).
+    Task<Status> rebuild_unloadable(size_t index, Error why) {
+        const bool may_be_missing = !clean_ || log_.segments[index]->size() == 0;
+        if (!may_be_missing || why.code != ErrorCode::not_found) report_rebuild(index, why.detail);
+        co_return co_await rebuild(index, false);
+    }
+
+    /// Indexes and epochs from the batches, over whatever is damaged.
+    Task<Status> rebuild(size_t index, bool in_doubt) {
+        const std::shared_ptr<Segment> segment = log_.segments[index];
+        const bool last = index + 1 == log_.segments.size();
+        Segment scratch(log_.home.files(), log_.identity.path, segment->base(), log_.limits(),
+                        WallTime{0});
+        EpochFeeder epochs(log_.epochs.loading(), in_doubt, log_start_, verified_epochs_end_);
+        SoundWalk walk(log_, segment, segment->size(), limit_of(index));
+        uint64_t behind = 0;
+        for (;;) {
+            const Offset offset = walk.offset();
+            CO_TRY(const Buffer bytes, co_await walk.next());
+            if (bytes.empty() ? segment->size() > behind : walk.position() > behind) {
+                CO_TRY(const Buffer head, co_await segment->read(behind, kBatchHeaderBytes));
+                if (head.size() == kBatchHeaderBytes) {
+                    epochs.visit_damaged(BatchView(head.span()), offset, bytes);
+                }
+            }
+            if (bytes.empty()) break;
+            behind = walk.position() + bytes.size();
+            BatchCursor cursor(bytes.span());
+            while (cursor.next() == BatchStep::batch) {
+                scratch.note_found(cursor.batch(), walk.position() + cursor.position());
+                epochs.visit(cursor.batch(), 0);
+            }
+        }
+        if (epochs.has_outvoted) log_.epochs.set_certain(true);
+        segment->adopt_indexes(scratch, segment->size(), walk.offset(), true);
+        segment->lose_transactions();
+        log_.epochs.file_outdated();
+        end_ = std::max(walk.last_sound(), last ? recovery_point_ : walk.offset());
+        if (last && known_end_) end_ = *known_end_;
+        log_.damage.limit(end_);
+        co_return Status();
+    }
+
+    /// Of the last segment, whose files are taken at their word: only what lies behind its index.
+    Task<Status> find_end() {
+        const std::shared_ptr<Segment> segment = log_.segments.back();
+        if (segment->lacks_transactions()) co_return Status();  // Rebuilt: it is known.
+        end_ = segment->base();
+        const auto& aborted = segment->transaction_index().entries();
+        const Offset last_marker = aborted.empty() ? kNoOffset : aborted.back().last;
+        if (segment->size() == 0 && aborted.empty()) co_return Status();
+        CountBatches nothing;
+        const OffsetIndex::Entry entry = segment->offset_index().last();
+        CO_TRY(const SegmentEnd end,
+               co_await segment->walk(entry.position, BatchCursor::Crc::check, nothing));
+        end_ = known_end_.value_or(end.offset);
+        const bool fits = end.offset > std::max(entry.offset, last_marker) && end.offset <= end_;
+        if (!end.damage && fits) co_return Status();
+        const size_t last = log_.segments.size() - 1;
+        report_rebuild(last,
+                       end.damage ? end.damage->detail : "they do not point to a valid batch");
+        co_return co_await rebuild(last, false);
+    }
+
+    /// Behind a torn batch nothing can follow: those segments were never acknowledged.
+    Task<Status> drop_behind(size_t index) {
+        while (log_.segments.size() > index + 1) {
+            CO_TRY_STATUS(co_await log_.segments.back()->remove_files());
+            log_.segments.take_last();
+        }
+        log_.folder.names_changed();
+        co_return Status();
+    }
+
+    /// Every record of the segment is below it.
+    [[nodiscard]] Offset limit_of(size_t index) const {
+        if (index + 1 < log_.segments.size()) return log_.segments[index + 1]->base();
+        return known_end_.value_or(log_.segments[index]->reach());
+    }
+
+    LogParts& log_;
+    Offset recovery_point_;
+    Offset keep_below_;
+    Offset known_below_;
+    bool clean_;
+    bool walks_all_;
+    bool has_epochs_of_file_;
+    Offset log_start_;
+    /// The recovery point is below every truncation that the catalogue's epochs do not reflect.
+    Offset verified_epochs_end_;
+    /// Where the log ends, if somebody else knows it.
+    std::optional<Offset> known_end_;
+    bool damaged_ = false;
+    bool began_last_ = false;  ///< of the segment that was walked last: EpochFeeder
+    Offset end_{0};
+};
+
+namespace {
+
+/// What a catalogue made of it counts for nothing.
+void forget_all(LogParts& log) {
+    log.segments.clear();
+    log.snapshots.clear();
+    log.epochs = {};
+    log.producers.clear();
+    log.ends = LogEnds();
+}
+
+Task<Status> rewrite_topic_id(LogParts& log) {
+    Buffer text = Buffer::copy_of(partition_metadata_text(log.identity.topic_id));
+    const std::string path = log.path_of(kPartitionMetadataFile);
+    log.home.report({Damage::Kind::state, path, 0,
+                     fmt::format("{} did not contain the id of this topic: rewriting it", path)});
+    co_return co_await replace_file(log.home.files(), path, text);
+}
+
+/// From the batches: a long walk, but nothing else knows them.
+Task<Status> rebuild_epochs(LogParts& log) {
+    log.epochs.loading() = LeaderEpochs();
+    log.epochs.set_certain(false);  // The walk must not hold batches against half a table.
+    EpochFeeder feeder(log.epochs.loading(), false, log.ends.start(), kNoOffset);
+    CO_TRY_STATUS(co_await visit_batches(log, log.ends.start(), log.ends.end(), feeder));
+    log.epochs.set_certain(true);
+    co_return Status();
+}
+
+/// One of an end that a crash took back would describe other records once the log has grown there
+/// again. Of the rest, those at the start of a segment and the newest stay, as Kafka keeps them.
+Task<Status> sort_out_snapshots(LogParts& log, std::vector<Offset> found) {
+    FileSystem& files = log.home.files();
+    const Offset log_end = log.ends.end();
+    log.snapshots.clear();
+    const bool taken_back = !found.empty() && found.back() > log_end;
+    for (size_t i = 0; i < found.size(); ++i) {
+        const bool newest = i + 1 == found.size() || found[i + 1] > log_end;
+        const size_t segment = log.segments.index_of(found[i]);
+        const bool at_segment = log.segments[segment]->base() == found[i];
+        if (found[i] <= log_end && (newest || at_segment)) {
+            log.snapshots.add(found[i]);
+            continue;
+        }
+        log.folder.names_changed();
+        const std::string name = offset_file_name(found[i], kSnapshotSuffix);
+        CO_TRY_STATUS(co_await remove_file(files, log.path_of(name)));
+    }
+    // Before the log grows: a power cut must not bring one back that then seems to fit.
+    if (taken_back) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
+    co_return Status();
+}
+
+/// Everything in it, in order; where its records end.
+Task<Result<Offset>> load_segments(LogParts& log,
+                                   std::shared_ptr<const LogFiles> files,
+                                   FoundLog found) {
+    const std::vector<Offset>& bases = files->bases;
+    for (size_t i = 0; i < bases.size(); ++i) {
+        log.add_segment(bases[i]);
+        if (files->transactions.contains(bases[i])) log.segments.back()->expect_transaction_file();
+        const bool gone = i + 1 < bases.size() && bases[i + 1] <= found.log_start;
+        if (!gone || found.clean) continue;
+        // Retention took it away and a crash brought its name back; its bytes need not be whole.
+        CO_TRY_STATUS(co_await log.segments.back()->remove_files());
+        log.segments.take_last();
+        log.folder.names_changed();
+    }
+    if (log.segments.empty()) {
+        log.add_segment(std::max(found.log_start, Offset{0}));
+        co_return log.segments.active().base();
+    }
+    SegmentLoader loader(log, found);
+    CO_TRY_STATUS(co_await loader.load_all());
+    co_return std::max(loader.end(), log.segments.active().base());
+}
+
+Task<Status> read_files(LogParts& log, FoundLog found) {
+    FileSystem& file_system = log.home.files();
+    CO_TRY([[maybe_unused]] const bool finished,
+           co_await finish_swaps(file_system, log.identity.path));
+    CO_TRY(const auto entries, co_await file_system.list(log.identity.path));
+    const auto files = std::make_shared<const LogFiles>(sort_files(entries));
+    for (const std::string& name : files->leftovers) {
+        CO_TRY_STATUS(co_await remove_file(file_system, log.path_of(name)));
+    }
+    bool epochs_lost = false;
+    log.epochs.set_certain(false);
+    LeaderEpochs& epochs = log.epochs.loading();
+    const std::string epochs_path = log.path_of(kLeaderEpochFile);
+    const auto text = co_await read_file(file_system, epochs_path, kMostEpochs);
+    if (found.epochs) {
+        epochs.restore(*found.epochs);
+    } else if (text && !text->empty()) {
+        auto parsed = LeaderEpochs::parse(text->text());
+        if (parsed) epochs = *std::move(parsed);
+        epochs_lost = !parsed;
+    } else if (!text) {
+        // A disk that fails to read it is no log without epochs.
+        epochs_lost = text.error().code != ErrorCode::not_found;
+    }
+    CO_TRY(const Offset log_end, co_await load_segments(log, files, found));
+    set_loaded_ends(log, found, log_end);
+    if (epochs_lost) {
+        log.home.report(
+            {Damage::Kind::state, epochs_path, 0,
+             fmt::format("{} cannot be read: rebuilt it from the record batches", epochs_path)});
+    }
+    // A crash may have taken the file: then the segments that were walked know theirs, closed ones do not.
+    const LogEnds& ends = log.ends;
+    const bool unknown =
+        ends.end() > ends.start() && epochs.epoch_at(ends.start()) == kNoLeaderEpoch;
+    // While a catalogue spoke for the log nobody read that file: it may have been wrong for long.
+    const bool unchecked = found.picture_lost && found.clean;
+    if (epochs_lost || unchecked || (!text && unknown)) CO_TRY_STATUS(co_await rebuild_epochs(log));
+    epochs.truncate_end(ends.end());
+    epochs.truncate_start(ends.start());
+    if (!text || epochs.checkpoint() != text->text()) log.epochs.file_outdated();
+    CO_TRY_STATUS(co_await sort_out_snapshots(log, files->snapshots));
+    co_return co_await rebuild_producers(log);
+}
+
+}  // namespace
+
+Task<Status> load_log(LogParts& log, FoundLog found) {
+    if (found.rewrite_topic_id) CO_TRY_STATUS(co_await rewrite_topic_id(log));
+    if (found.entry != nullptr) {
+        const Status loaded = co_await load_from_catalogue(log, found);
+        log.cleaning.may_have_leftovers = !found.clean;
+        const bool cleaned_before = log.config.compacts || log.cleaning.end >= Offset{0};
+        if (loaded && cleaned_before) co_return co_await remove_leftovers(log);
+        if (loaded || !is_rebuildable(loaded.error())) co_return loaded;
+        forget_all(log);
+        // Their file has no checksum, and the catalogue has.
+        if (!found.epochs) found.epochs = found.entry->epochs;
+    }
+    log.cleaning.may_have_leftovers = false;
+    co_return co_await read_files(log, std::move(found));
+}
+
+/// They would make the next swap count for nothing, and nobody else knows about them: a log that is cleaned is
+/// listed after an unclean stop, any other before its first cleaning.
+Task<Status> remove_leftovers(LogParts& log) {
+    if (!std::exchange(log.cleaning.may_have_leftovers, false)) co_return Status();
+    FileSystem& files = log.home.files();
+    CO_TRY(const auto entries, co_await files.list(log.identity.path));
+    bool found = false;
+    for (const DirectoryEntry& entry : entries) {
+        if (!entry.name.ends_with(kCleanedSuffix)) continue;
+        found = true;
+        CO_TRY_STATUS(co_await remove_file(files, log.path_of(entry.name)));
+    }
+    if (found) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
+    co_return Status();
+}
+
+void set_loaded_ends(LogParts& log, const FoundLog& found, Offset log_end) {
+    const Offset start = std::max({found.log_start, log.segments.front()->base(), Offset{0}});
+    // A log start above everything: the log was emptied up to there and goes on from there.
+    const Offset end = std::max(log_end, start);
+    log.ends = LogEnds(start, end, std::clamp(found.high_watermark, start, end));
+    log.cleaning.end = std::min(found.cleaned, end);
+}
+
+/// A segment below the recovery point is taken at the word of its offset index: the transaction index, whose
+/// absence says nothing, comes first.
+Task<Status> finish_recovered(LogParts& log, std::vector<std::shared_ptr<Segment>> closed) {
+    FileSystem& files = log.home.files();
+    bool with_transactions = false;
+    if (!closed.empty()) log.folder.names_changed();
+    for (const auto& segment : closed) {
+        if (segment->transaction_index().empty()) continue;
+        with_transactions = true;
+        CO_TRY_STATUS(co_await segment->save_transactions());
+    }
+    if (with_transactions) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
+    for (const auto& segment : closed) {
+        CO_TRY_STATUS(co_await segment->write_indexes());
+        // Writing nothing to an empty file does not repeat a truncation that a failed sync has lost.
+        for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
+            OpenOptions options;
+            options.write = true;
+            const std::string path = log.path_of(offset_file_name(segment->base(), suffix));
+            CO_TRY(const auto index, co_await files.open(path, options));
+            if (index->opened_size() == 0) CO_TRY_STATUS(co_await resize_anew(*index, 0));
+        }
+        CO_TRY_STATUS(co_await segment->sync());
+        // A walk need not choose the index entries that the cleaner did.
+        CO_TRY_STATUS(co_await renew_sums(log, segment));
+        log.indexes.keep(*segment);
+    }
+    co_return Status();
+}
+
+}  // namespace ottla::storage
