@@ -294,17 +294,17 @@ Task<Status> MetadataLog::sync_found() {
     const uint64_t size = active.size();
     const uint64_t from = size - std::min(size, kLargestAppend);
     CO_TRY(Buffer last, co_await active.read(from, size - from));
-    CO_TRY(const std::shared_ptr<File> file, co_await active.file(true));
-    if (!last.empty()) CO_TRY_STATUS(co_await active.write(from, Chain(std::move(last))));
+    CO_TRY(const std::shared_ptr<File> file, co_await active.file().open(true));
+    if (!last.empty()) CO_TRY_STATUS(co_await active.file().write(from, Chain(std::move(last))));
     CO_TRY_STATUS(co_await storage::sync_anew(*file, size));
     co_return co_await ports_.files.sync_directory(directory_);
 }
 
 Task<Status> MetadataLog::sync_names() {
     storage::Segment& active = *segments_.back();
-    if (!active.names_changed()) co_return Status();
+    if (!active.file().names_changed()) co_return Status();
     CO_TRY_STATUS(co_await ports_.files.sync_directory(directory_));
-    active.names_synced();
+    active.file().set_names_changed(false);
     co_return Status();
 }
 
@@ -358,7 +358,7 @@ Task<Status> MetadataLog::append_piece(std::vector<Buffer> batches) {
     const BatchView newest{batches.back().span()};
     const WallTime now = ports_.runtime.wall_time();
     if (segments_.empty() || begin_segment_ ||
-        segments_.back()->must_roll(bytes, newest.last_offset(), newest.max_timestamp(), now)) {
+        segments_.back()->active().must_roll(bytes, newest.last_offset(), newest.max_timestamp(), now)) {
         CO_TRY_STATUS(co_await roll());
     }
     storage::Segment& active = *segments_.back();
@@ -367,11 +367,11 @@ Task<Status> MetadataLog::append_piece(std::vector<Buffer> batches) {
     for (const Buffer& batch : batches) {
         const BatchView view{batch.span()};
         CHECK(view.base_offset() == end_, "batches of the metadata log follow each other");
-        active.note_append(view);
+        active.active().note_append(view);
         end_ = view.offset_end();
         chain.append(batch);
     }
-    CO_TRY_STATUS(co_await active.write(position, std::move(chain)));
+    CO_TRY_STATUS(co_await active.file().write(position, std::move(chain)));
     note_written();
     CO_TRY_STATUS(co_await active.sync());
     CO_TRY_STATUS(co_await sync_names());
@@ -421,9 +421,9 @@ Task<Status> MetadataLog::truncate_to(Offset end) {
 
 Task<Status> MetadataLog::cut(storage::Segment& segment, Offset end) {
     BatchFinder finder(end);
-    const uint64_t from = segment.offset_index().lookup(end).position;
+    const uint64_t from = segment.indexes().offsets().lookup(end).position;
     CO_TRY(const storage::SegmentEnd walked,
-           co_await segment.walk(from, BatchCursor::Crc::check, finder));
+           co_await scan_segment(segment, from, BatchCursor::Crc::check, finder));
     if (walked.damage) co_return std::unexpected(*walked.damage);
     if (!finder.position()) {
         co_return fail(ErrorCode::corrupt,
@@ -432,7 +432,7 @@ Task<Status> MetadataLog::cut(storage::Segment& segment, Offset end) {
                                    segment.log_path(), end.value()));
     }
     segment.note_truncate(end, *finder.position());
-    CO_TRY_STATUS(co_await segment.truncate_file(*finder.position()));
+    CO_TRY_STATUS(co_await segment.file().truncate(*finder.position()));
     co_return co_await segment.sync();
 }
 
@@ -459,7 +459,7 @@ Task<Result<std::vector<Buffer>>> MetadataLog::read(Offset from, size_t max_byte
     storage::Segment* segment = segment_of(from);
     if (segment == nullptr || from >= written_end_) co_return batches;
     const uint64_t size = segment == segments_.back().get() ? written_bytes_ : segment->size();
-    const uint64_t position = segment->offset_index().lookup(from).position;
+    const uint64_t position = segment->indexes().offsets().lookup(from).position;
     // The index points at most one interval before the batch; a larger first batch needs another
     // look.
     uint64_t length = max_bytes + static_cast<uint64_t>(limits_.index_interval_bytes);

@@ -28,7 +28,7 @@ Status final_status(Status done) {
 /// pass a closed one that is not trimmed and indexed yet.
 Offset end_of_first_unfinished(const SegmentList& segments) {
     for (size_t i = 0; i + 1 < segments.size(); ++i) {
-        if (!segments[i]->is_finished()) return segments[i + 1]->base();
+        if (!segments[i]->indexes().is_finished()) return segments[i + 1]->base();
     }
     return Offset{INT64_MAX};
 }

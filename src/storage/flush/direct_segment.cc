@@ -37,7 +37,7 @@ bool DirectSegment::note_large_group() {
 }
 
 bool DirectSegment::should_trim() const {
-    return is_open() && open_->segment == log_.segments.back() && open_->segment->has_tail() &&
+    return is_open() && open_->segment == log_.segments.back() && open_->segment->file().has_tail() &&
            !log_.config.preallocate && is_idle_for(kTrimAfter);
 }
 
@@ -89,7 +89,7 @@ Task<Status> DirectSegment::open() {
     // A log that has moved here gets its name in the journal before its folder does.
     const bool has_its_name =
         log_.identity.path == join_path(directory.path(), log_.identity.directory_name);
-    if (!log_.effects.empty() || !segment->has_file() || !has_its_name) co_return Status();
+    if (!log_.effects.empty() || !segment->file().exists() || !has_its_name) co_return Status();
     const OpenOptions options{.write = true, .direct = true, .lane = IoLane::commit};
     auto opened = co_await directory.files().open(segment->log_path(), options);
     if (!opened) co_return Status();  // The journal takes its batches.
@@ -116,12 +116,12 @@ Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
     const Duration pause = now - std::exchange(open_->written_at, now);
     if (pause > log_.home.settings().flush_delay / 4) open_->burst_bytes = 0;
     open_->burst_bytes += run.size();
-    if (can_reserve_ && run.end > open_->segment->reserved_end()) {
+    if (can_reserve_ && run.end > open_->segment->file().reserved_end()) {
         CO_TRY_STATUS(co_await reserve_for(run, file));
     }
     const bool syncs = !log_.home.settings().faults.journal_outruns_segment;
     const Status written =
-        co_await open_->segment->write_and_sync(file, run.begin, std::move(bytes), syncs);
+        co_await open_->segment->file().write_and_sync(file, run.begin, std::move(bytes), syncs);
     if (!file->is_direct()) log_.home.found_no_direct();
     co_return written;
 }
@@ -137,7 +137,7 @@ Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file
     }
     space.claim(ahead);
     const Status reserved =
-        co_await open_->segment->reserve_ahead(file, run.begin, run.end + ahead);
+        co_await open_->segment->file().reserve_ahead(file, run.begin, run.end + ahead);
     space.release(ahead);
     can_reserve_ = reserved || reserved.error().code != ErrorCode::invalid_argument;
     co_return can_reserve_ ? reserved : Status();

@@ -48,13 +48,13 @@ Task<Status> LogLane::write_run(std::shared_ptr<Segment> segment, FlushRun run, 
     if (run.direct_from) {
         CO_TRY(file, co_await direct_file_of(segment));
     }
-    if (file == nullptr) co_return co_await segment->write(run.begin, std::move(bytes));
+    if (file == nullptr) co_return co_await segment->file().write(run.begin, std::move(bytes));
     const uint64_t head = *run.direct_from - run.begin;
     if (head > 0) {
-        CO_TRY_STATUS(co_await segment->write(run.begin, part_of(bytes, 0, head)));
+        CO_TRY_STATUS(co_await segment->file().write(run.begin, part_of(bytes, 0, head)));
         bytes = part_of(bytes, head, run.size() - head);
     }
-    const Status written = co_await segment->write_direct(file, *run.direct_from, std::move(bytes));
+    const Status written = co_await segment->file().write_direct(file, *run.direct_from, std::move(bytes));
     if (!file->is_direct()) log_.home.found_no_direct();
     co_return written;
 }
@@ -62,13 +62,13 @@ Task<Status> LogLane::write_run(std::shared_ptr<Segment> segment, FlushRun run, 
 /// With its first bytes a new segment gets room for all of it, if it is still the one that grows and the
 /// disk has plenty: others do not go short for what may never be written.
 Task<Status> LogLane::reserve(std::shared_ptr<Segment> segment) {
-    CO_TRY([[maybe_unused]] const auto made, co_await segment->file(true));
-    const bool is_new = segment->take_made();
+    CO_TRY([[maybe_unused]] const auto made, co_await segment->file().open(true));
+    const bool is_new = segment->file().take_made();
     const auto bytes = static_cast<uint64_t>(log_.config.segment_bytes);
     const bool grows = segment == log_.segments.back();
     if (!is_new || !grows || !log_.home.space().spares(bytes)) co_return Status();
     log_.home.space().claim(bytes);
-    const Status reserved = co_await segment->reserve(bytes);
+    const Status reserved = co_await segment->file().reserve(bytes);
     log_.home.space().release(bytes);
     co_return reserved;
 }
@@ -78,7 +78,7 @@ Task<Result<std::shared_ptr<File>>> LogLane::direct_file_of(std::shared_ptr<Segm
         co_return direct_->file.use();
     }
     close_direct_file();
-    CO_TRY_STATUS(co_await segment->file(true));
+    CO_TRY_STATUS(co_await segment->file().open(true));
     OpenOptions options;
     options.write = true;
     options.direct = true;

@@ -45,7 +45,7 @@ bool LogFolder::has_unsynced() const {
     if (log_.deleted || !exists_) return false;
     return log_.epochs.is_file_outdated() || names_changed_ || !unsynced_.empty() ||
            !swept_.empty() || std::ranges::any_of(log_.segments, [](const auto& segment) {
-               return segment->is_dirty() || segment->names_changed();
+               return segment->is_dirty() || segment->file().names_changed();
            });
 }
 
@@ -56,7 +56,7 @@ Task<Status> LogFolder::write_small_files() {
     const std::shared_ptr<Segment> growing = log_.segments.back();
     // Before it has a file its index has none.
     if (log_.ends.flushed() > growing->base()) {
-        CO_TRY_STATUS(co_await growing->save_new_entries(kIndexTail));
+        CO_TRY_STATUS(co_await growing->index_store().save_new_entries(kIndexTail));
     }
     co_return Status();
 }
@@ -115,10 +115,10 @@ Task<Status> LogFolder::sync(SyncBy by) {
     CO_TRY_STATUS(co_await sync_segments(by));
     const bool changed = names_changed_ || !names.empty() ||
                          std::ranges::any_of(log_.segments, [](const auto& segment) {
-                             return segment->names_changed();
+                             return segment->file().names_changed();
                          });
     names_changed_ = false;
-    for (const auto& segment : log_.segments) segment->names_synced();
+    for (const auto& segment : log_.segments) segment->file().set_names_changed(false);
     if (log_.home.settings().faults.free_journal_before_names) co_return Status();
     if (by == SyncBy::each && changed) {
         CO_TRY_STATUS(co_await files.sync_directory(log_.identity.path));

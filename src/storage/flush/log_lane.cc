@@ -54,7 +54,7 @@ Task<Status> LogLane::perform(FileEffect& effect) {
             log_.folder.names_changed();
             if (!log_.segments.holds(*effect.segment))
                 co_return Status();  // Truncated away meanwhile.
-            auto made = co_await effect.segment->file(true);
+            auto made = co_await effect.segment->file().open(true);
             if (!made) co_return std::unexpected(made.error());
             co_return Status();
         }
@@ -82,11 +82,11 @@ Task<Status> LogLane::truncate_files(FileEffect& effect) {
     Segment& segment = *effect.segment;
     if (!log_.segments.holds(segment)) co_return Status();  // Truncated again.
     CO_TRY_STATUS(co_await forget_sums(log_, segment));
-    CO_TRY(const std::shared_ptr<File> file, co_await segment.file(true));
+    CO_TRY(const std::shared_ptr<File> file, co_await segment.file().open(true));
     CO_TRY(const FileStatus status, co_await files.status(segment.log_path()));
     // Bytes of batches that were appended since go there after this, in the same lane.
     if (status.size > effect.position) {
-        CO_TRY_STATUS(co_await segment.truncate_file(effect.position, /*was_served=*/true));
+        CO_TRY_STATUS(co_await segment.file().truncate(effect.position, /*was_served=*/true));
     }
     co_return Status();
 }
@@ -134,7 +134,7 @@ Task<Status> LogLane::finish_segments() {
     const SegmentList& segments = log_.segments;
     for (size_t i = 0; i + 1 < segments.size(); ++i) {
         Segment& segment = *segments[i];
-        if (segment.is_finished()) continue;
+        if (segment.indexes().is_finished()) continue;
         const TailBatch* const unwritten = log_.flush.next();
         const bool unflushed = unwritten != nullptr && unwritten->segment_base <= segment.base();
         // The file is trimmed to the size in memory, which a truncation cuts before it is durable.
@@ -142,7 +142,7 @@ Task<Status> LogLane::finish_segments() {
         log_.folder.names_changed();
         // One that a leap of offsets left empty has no file yet, and its indexes alone are nothing.
         if (segment.size() == 0) {
-            CO_TRY([[maybe_unused]] const auto made, co_await segment.file(true));
+            CO_TRY([[maybe_unused]] const auto made, co_await segment.file().open(true));
         }
         CO_TRY_STATUS(co_await segment.write_indexes());
         CO_TRY_STATUS(co_await forget_sums(log_, segment));
@@ -158,10 +158,10 @@ Task<Status> LogLane::finish() {
     const std::shared_ptr<Segment> active = log_.segments.back();
     // A log that never had a record needs no files: Kafka, too, makes them when it opens the log.
     const bool blank =
-        log_.segments.size() == 1 && log_.ends.end() == Offset{0} && !active->has_file();
-    if (!active->is_finished() && !blank) {
+        log_.segments.size() == 1 && log_.ends.end() == Offset{0} && !active->file().exists();
+    if (!active->indexes().is_finished() && !blank) {
         if (active->size() == 0) {
-            CO_TRY([[maybe_unused]] auto file, co_await active->file(true));
+            CO_TRY([[maybe_unused]] auto file, co_await active->file().open(true));
         }
         CO_TRY_STATUS(co_await active->write_indexes());
     }

@@ -90,9 +90,9 @@ Task<Status> finish_swap(FileSystem& files,
                          Offset base,
                          std::vector<Offset> logs) {
     Segment swapped(files, directory, base, {}, WallTime{0});
-    swapped.set_extension(std::string(kSwapSuffix));
+    swapped.file().set_extension(std::string(kSwapSuffix));
     IgnoreBatches nothing;
-    CO_TRY(const SegmentEnd end, co_await swapped.walk(0, BatchCursor::Crc::check, nothing));
+    CO_TRY(const SegmentEnd end, co_await scan_segment(swapped, 0, BatchCursor::Crc::check, nothing));
     if (end.damage) co_return std::unexpected(*end.damage);
     for (const Offset old : logs) {
         if (old > base && old < end.offset) {
@@ -131,14 +131,14 @@ Task<Status> swap_segments(FileSystem& files,
     CO_TRY_STATUS(co_await files.sync_directory(directory));
     CO_TRY_STATUS(co_await rename_segment(files, directory, base, cleaned, swap));
     for (const auto& segment : old) {
-        CO_TRY([[maybe_unused]] auto held, co_await segment->file(false));
+        CO_TRY([[maybe_unused]] auto held, co_await segment->file().open(false));
         segment->retire();
         if (segment->base() == base) continue;
         CO_TRY_STATUS(co_await remove_segment(files, directory, segment->base()));
     }
     CO_TRY_STATUS(co_await files.sync_directory(directory));
     CO_TRY_STATUS(co_await rename_segment(files, directory, base, swap, ""));
-    fresh->set_extension("");
+    fresh->file().set_extension("");
     co_return Status();
 }
 

@@ -117,7 +117,7 @@ Task<Result<std::optional<Offset>>> take_grown(LogParts& log,
     if (segments.empty() || segments.back()->base() != grown.base) log.add_segment(grown.base);
     const std::shared_ptr<Segment> segment = segments.back();
     if (segment->size() == grown.bytes) co_return std::nullopt;
-    if (!segment->has_indexes()) CO_TRY_STATUS(co_await segment->load_indexes());
+    if (!segment->indexes().is_loaded()) CO_TRY_STATUS(co_await segment->load_indexes());
     const auto latest = log.epochs.table().latest();
     Successor successor(log, *segment, knows_producers);
     CO_TRY(const SegmentEnd end, co_await segment->catch_up(&successor, grown.bytes));
@@ -185,7 +185,7 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     if (found.log_start > entry.end) log.producers.forget_below(found.log_start);
     CO_TRY(Offset log_end, co_await load_catalogued(log, held, found.log_start));
     Segment& active = log.segments.active();
-    if (!active.has_indexes()) CO_TRY_STATUS(co_await active.load_indexes());
+    if (!active.indexes().is_loaded()) CO_TRY_STATUS(co_await active.load_indexes());
     log_end = std::max({log_end, active.base(), found.log_start});
     if (found.end && log_end != std::max(*found.end, found.log_start)) {
         co_return std::unexpected(misfit(log, "and the next batch disagree on the log end offset"));
@@ -205,7 +205,7 @@ Task<Status> load_from_catalogue(LogParts& log, FoundLog found) {
     }
     std::vector<std::shared_ptr<Segment>> closed;
     for (const auto& segment : log.segments) {
-        if (segment != log.segments.back() && !segment->is_finished()) closed.push_back(segment);
+        if (segment != log.segments.back() && !segment->indexes().is_finished()) closed.push_back(segment);
     }
     co_return co_await finish_recovered(log, std::move(closed));
 }

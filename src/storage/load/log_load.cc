@@ -138,11 +138,6 @@ LogFiles sort_files(const std::vector<DirectoryEntry>& entries) {
 
 }  // namespace
 
-bool is_rebuildable(const Error& why) {
-    return why.code == ErrorCode::corrupt || why.code == ErrorCode::not_found ||
-           why.code == ErrorCode::invalid_argument;
-}
-
 /// Loads the segments of one log in order. Lives in the loading task.
 class SegmentLoader {
 public:
@@ -280,7 +275,7 @@ private:
         }
         if (epochs.has_outvoted) log_.epochs.set_certain(true);
         segment->adopt_indexes(scratch, segment->size(), walk.offset(), true);
-        segment->lose_transactions();
+        segment->indexes().set_lacks_transactions(true);
         log_.epochs.file_outdated();
         end_ = std::max(walk.last_sound(), last ? recovery_point_ : walk.offset());
         if (last && known_end_) end_ = *known_end_;
@@ -291,15 +286,15 @@ private:
     /// Of the last segment, whose files are taken at their word: only what lies behind its index.
     Task<Status> find_end() {
         const std::shared_ptr<Segment> segment = log_.segments.back();
-        if (segment->lacks_transactions()) co_return Status();  // Rebuilt: it is known.
+        if (segment->indexes().lacks_transactions()) co_return Status();  // Rebuilt: it is known.
         end_ = segment->base();
-        const auto& aborted = segment->transaction_index().entries();
+        const auto& aborted = segment->indexes().transactions().entries();
         const Offset last_marker = aborted.empty() ? kNoOffset : aborted.back().last;
         if (segment->size() == 0 && aborted.empty()) co_return Status();
         CountBatches nothing;
-        const OffsetIndex::Entry entry = segment->offset_index().last();
+        const OffsetIndex::Entry entry = segment->indexes().offsets().last();
         CO_TRY(const SegmentEnd end,
-               co_await segment->walk(entry.position, BatchCursor::Crc::check, nothing));
+               co_await scan_segment(*segment, entry.position, BatchCursor::Crc::check, nothing));
         end_ = known_end_.value_or(end.offset);
         const bool fits = end.offset > std::max(entry.offset, last_marker) && end.offset <= end_;
         if (!end.damage && fits) co_return Status();
@@ -322,7 +317,7 @@ private:
     /// Every record of the segment is below it.
     [[nodiscard]] Offset limit_of(size_t index) const {
         if (index + 1 < log_.segments.size()) return log_.segments[index + 1]->base();
-        return known_end_.value_or(log_.segments[index]->reach());
+        return known_end_.value_or(log_.segments[index]->indexes().reach());
     }
 
     LogParts& log_;
@@ -402,7 +397,7 @@ Task<Result<Offset>> load_segments(LogParts& log,
     const std::vector<Offset>& bases = files->bases;
     for (size_t i = 0; i < bases.size(); ++i) {
         log.add_segment(bases[i]);
-        if (files->transactions.contains(bases[i])) log.segments.back()->expect_transaction_file();
+        if (files->transactions.contains(bases[i])) log.segments.back()->index_store().expect_transaction_file();
         const bool gone = i + 1 < bases.size() && bases[i + 1] <= found.log_start;
         if (!gone || found.clean) continue;
         // Retention took it away and a crash brought its name back; its bytes need not be whole.
@@ -513,9 +508,9 @@ Task<Status> finish_recovered(LogParts& log, std::vector<std::shared_ptr<Segment
     bool with_transactions = false;
     if (!closed.empty()) log.folder.names_changed();
     for (const auto& segment : closed) {
-        if (segment->transaction_index().empty()) continue;
+        if (segment->indexes().transactions().empty()) continue;
         with_transactions = true;
-        CO_TRY_STATUS(co_await segment->save_transactions());
+        CO_TRY_STATUS(co_await segment->index_store().save_transactions());
     }
     if (with_transactions) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
     for (const auto& segment : closed) {

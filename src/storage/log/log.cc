@@ -106,7 +106,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
     const WallTime timestamp =
         request.restamp ? request.restamp->max_timestamp : sent.max_timestamp();
     const WallTime now = request.now ? *request.now : log.home.runtime().wall_time();
-    const bool rolls = log.segments.active().must_roll(sent.size(), last, timestamp, now);
+    const bool rolls = log.segments.active().active().must_roll(sent.size(), last, timestamp, now);
     const bool reserved = !rolls && log.segments.active().has_room(sent.size());
     const uint64_t cost = disk_cost(sent.size(), reserved);
     const bool is_internal = !leads || sent.is_control() || is_coordinator_log(name());
@@ -136,7 +136,7 @@ Result<AppendResult> Log::append(const AppendRequest& request) {
                     segment.base(),
                     static_cast<uint32_t>(segment.size()),
                     reserved};
-    segment.note_append(stored);
+    segment.active().note_append(stored);
     log.flush.append(entry);
     log.home.space().claim(disk_cost(entry.bytes, reserved));
     note_epoch(log.epochs, stored.leader_epoch(), base, leads);

@@ -40,7 +40,7 @@ LogIndexes::LogIndexes(LogParts& log) : log_(log), rebuilding_ended_(log.home.ru
 Task<Result<IndexPin>> LogIndexes::ensure(std::shared_ptr<Segment> segment) {
     IndexPin pin(segment);
     const Offset base = segment->base();
-    while (!segment->has_indexes()) {
+    while (!segment->indexes().is_loaded()) {
         if (log_.deleted) co_return std::unexpected(log_.usable().error());
         if (!log_.segments.holds(*segment)) {
             co_return fail(ErrorCode::offset_out_of_range,
@@ -56,7 +56,7 @@ Task<Result<IndexPin>> LogIndexes::ensure(std::shared_ptr<Segment> segment) {
         if (!sums) loaded = std::unexpected(sums.error());
         if (sums) loaded = co_await segment->load_indexes(*sums);
         // Its files may have been going already.
-        if (loaded || segment->has_indexes() || !log_.segments.holds(*segment)) continue;
+        if (loaded || segment->indexes().is_loaded() || !log_.segments.holds(*segment)) continue;
         if (!is_rebuildable(loaded.error())) co_return std::unexpected(loaded.error());
         if (!rebuilding_.insert(base).second) continue;
         log_.home.report(

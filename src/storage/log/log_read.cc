@@ -216,7 +216,7 @@ Task<Result<std::optional<TimestampedOffset>>> Log::offset_for_timestamp(WallTim
 Task<Result<std::optional<TimestampedOffset>>> Log::max_timestamp() {
     WallTime largest = kNoTimestamp;
     for (const auto& segment : parts_->segments) {
-        largest = std::max(largest, segment->max_timestamp());
+        largest = std::max(largest, segment->extent().max_timestamp);
     }
     if (largest == kNoTimestamp) co_return std::nullopt;
     co_return co_await offset_for_timestamp(largest);

@@ -23,7 +23,7 @@ void LogParts::cut(const BatchPlace& place) {
     effects.forget_snapshots_above(boundary);
     effect.snapshots = snapshots.truncate(boundary);
     effect.removed = segments.cut_behind(*place.segment);
-    for (const auto& segment : effect.removed) segment->let_go();
+    for (const auto& segment : effect.removed) segment->file().let_go();
     segments.active().note_truncate(boundary, place.position);
     damage.truncate(place.segment, place.position);
     ends.truncate(boundary);
@@ -75,10 +75,10 @@ Task<Status> LogParts::truncate(Offset offset) {
     if (passed) co_return std::unexpected(passed_by_start(offset));
     cut(place);
     const bool late_flush = home.settings().faults.late_flush_undoes_truncation;
-    if (late_flush && flush.is_under_way() && place.segment->is_open()) {
+    if (late_flush && flush.is_under_way() && place.segment->file().is_open()) {
         // The planted bug: the file is cut beside a write that is on its way, and not in the lane.
         effects.last().position = UINT64_MAX;
-        CO_TRY_STATUS(co_await place.segment->truncate_file(place.position));
+        CO_TRY_STATUS(co_await place.segment->file().truncate(place.position));
     }
     const bool keeps_producers = home.settings().faults.keep_producers_over_truncation;
     Status rebuilt;
@@ -115,7 +115,7 @@ public:
 /// Behind the last entry of the time index a larger one may be left, which only the batches know.
 Task<Status> LogParts::find_largest_time() {
     const std::shared_ptr<Segment> last = segments.back();
-    const Offset indexed = last->time_index().last().offset;
+    const Offset indexed = last->indexes().times().last().offset;
     const Offset from = std::max({indexed, last->base(), ends.start()});
     LargestTime largest;
     CO_TRY_STATUS(co_await visit_batches(*this, from, ends.end(), largest));

@@ -29,7 +29,7 @@ public:
     void visit(const BatchView& batch, uint64_t) override {
         if (batch.offset_end() > from_) {  // It may begin below the log's start.
             Segment& segment = *log_.segments[log_.segments.index_of(batch.base_offset())];
-            if (segment.lacks_transactions() || batch.base_offset() >= unindexed_from_) {
+            if (segment.indexes().lacks_transactions() || batch.base_offset() >= unindexed_from_) {
                 feed_segment(producers_, batch, segment);
             } else {
                 feed_producers(producers_, batch);
@@ -172,7 +172,7 @@ void feed_segment(ProducerState& producers,
     const auto done = feed_producers(producers, batch, appended_at);
     if (!done || !done->aborted) return;
     const Offset stable = producers.first_open_transaction().value_or(done->last + 1);
-    segment.note_aborted({done->producer, done->first, done->last, stable});
+    segment.indexes().add_aborted({done->producer, done->first, done->last, stable});
 }
 
 Task<Status> rebuild_producers(LogParts& log, Offset unindexed_from) {
@@ -182,7 +182,7 @@ Task<Status> rebuild_producers(LogParts& log, Offset unindexed_from) {
     // Segments that were walked have to learn of their aborted transactions too.
     Offset at_most = std::min(log.ends.end(), unindexed_from);
     for (const auto& segment : log.segments) {
-        if (segment->lacks_transactions()) at_most = std::min(at_most, segment->base());
+        if (segment->indexes().lacks_transactions()) at_most = std::min(at_most, segment->base());
     }
     const Offset covered = co_await load_snapshot(log, fresh, at_most);
     const Offset from = std::max(start, covered);
@@ -207,8 +207,8 @@ Task<Status> rebuild_producers(LogParts& log, Offset unindexed_from) {
     // A copy: retention may take segments away meanwhile.
     std::vector<std::shared_ptr<Segment>> closed;
     for (const auto& segment : log.segments) {
-        if (!segment->lacks_transactions()) continue;
-        segment->transactions_rebuilt();
+        if (!segment->indexes().lacks_transactions()) continue;
+        segment->indexes().set_lacks_transactions(false);
         if (segment != log.segments.back()) closed.push_back(segment);
     }
     co_return co_await finish_recovered(log, std::move(closed));

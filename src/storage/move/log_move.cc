@@ -31,7 +31,7 @@ void take_name(LogParts& copy, std::string directory_name) {
     LogIdentity& identity = copy.identity;
     identity.path = join_path(copy.home.path(), directory_name);
     identity.directory_name = std::move(directory_name);
-    for (const auto& segment : copy.segments) segment->follow_directory(identity.path);
+    for (const auto& segment : copy.segments) segment->file().follow_directory(identity.path);
     copy.move.is_copy = false;
 }
 

@@ -104,7 +104,7 @@ const VerifiedRange* ColdRead::find_reusable_range() {
 Task<std::optional<Buffer>> ColdRead::map(VerifiedRange range) {
     const std::shared_ptr<Segment> segment =
         log_.segments[log_.segments.index_of(range.segment_base)];
-    const auto file = co_await segment->file(false);
+    const auto file = co_await segment->file().open(false);
     if (!file || !log_.usable() || !is_current(range)) co_return std::nullopt;
     Result<Buffer> bytes = (*file)->map_cached(range.position, range.bytes);
     if (!bytes) co_return std::nullopt;

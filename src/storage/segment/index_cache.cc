@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/segment/index_cache.h"
 
-#include "storage/segment/segment.h"
-
 namespace ottla::storage {
 
 IndexCache::IndexCache(size_t most_bytes, IndexObserver* observer)
@@ -10,14 +8,13 @@ IndexCache::IndexCache(size_t most_bytes, IndexObserver* observer)
 
 IndexCache::~IndexCache() { places_->observer = nullptr; }
 
-void IndexCache::keep(Segment& segment) {
-    KeptIndexes& place = segment.kept_indexes();
-    if (place.among_ != places_) {
-        place.leave();
-        place.among_ = places_;
+void IndexCache::keep(KeptIndexes& segment) {
+    if (segment.among_ != places_) {
+        segment.leave();
+        segment.among_ = places_;
     }
     segment.trim_indexes();
-    place.update_place();
+    segment.update_place();
 }
 
 void IndexCache::Places::recount(size_t before, size_t now) {
@@ -35,7 +32,7 @@ void IndexCache::Places::shed() {
             return;
         }
         oldest.leave();
-        oldest.segment_.drop_indexes();
+        oldest.drop_indexes();
     }
 }
 
@@ -54,8 +51,8 @@ void KeptIndexes::update_place() {
     // Held here: those of the last segment may go with their directory.
     const std::shared_ptr<IndexCache::Places> among = among_;
     unlink();
-    among->recount(bytes_, segment_.index_bytes());
-    bytes_ = segment_.index_bytes();
+    among->recount(bytes_, index_bytes());
+    bytes_ = index_bytes();
     if (pins_ == 0 && bytes_ > 0) among->idle.push_back(*this);
     among->shed();
 }
@@ -65,16 +62,5 @@ void KeptIndexes::leave() {
     const std::shared_ptr<IndexCache::Places> among = std::exchange(among_, nullptr);
     if (among != nullptr) among->recount(std::exchange(bytes_, 0), 0);
 }
-
-IndexPin::IndexPin(std::shared_ptr<Segment> segment) : segment_(std::move(segment)) {
-    segment_->kept_indexes().pin();
-}
-IndexPin::~IndexPin() {
-    if (segment_ != nullptr) segment_->kept_indexes().unpin();
-}
-
-const OffsetIndex& IndexPin::offsets() const { return segment_->offset_index(); }
-const TimeIndex& IndexPin::times() const { return segment_->time_index(); }
-const TransactionIndex& IndexPin::transactions() const { return segment_->transaction_index(); }
 
 }  // namespace ottla::storage

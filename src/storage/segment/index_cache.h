@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // IndexCache: how much memory the indexes (and sums) of closed segments may take on one shard. Whoever
 // needs them loads them and holds an IndexPin; when they are more than the bound, those that were
-// unused longest are dropped (Segment::drop_indexes) and read from their files again when somebody
+// unused longest are dropped (SegmentSource::drop_indexes) and read from their files again when somebody
 // needs them.
 //
 // Invariant: an IndexPin holds them in memory, across awaits too; without one they may be gone after
@@ -22,10 +22,6 @@
 namespace ottla::storage {
 
 class KeptIndexes;
-class OffsetIndex;
-class Segment;
-class TimeIndex;
-class TransactionIndex;
 
 /// Told of the memory that they take.
 class IndexObserver {
@@ -47,7 +43,7 @@ public:
     [[nodiscard]] size_t most() const { return places_->most; }
     [[nodiscard]] size_t bytes() const { return places_->bytes; }
     /// `segment` is closed: from here on its indexes may be dropped. Counts as a use, drops others'.
-    void keep(Segment& segment);
+    void keep(KeptIndexes& segment);
 
 private:
     friend class KeptIndexes;
@@ -69,8 +65,10 @@ private:
 /// A segment's place among them.
 class KeptIndexes : public Link {
 public:
-    explicit KeptIndexes(Segment& whose) : segment_(whose) {}
-    ~KeptIndexes() { leave(); }
+    virtual ~KeptIndexes() { leave(); }
+    [[nodiscard]] virtual size_t index_bytes() const = 0;
+    virtual void trim_indexes() = 0;
+    virtual void drop_indexes() = 0;
 
     void pin();
     void unpin();
@@ -83,30 +81,9 @@ private:
     /// Counts them anew; the last to go from here on.
     void update_place();
 
-    Segment& segment_;
     std::shared_ptr<IndexCache::Places> among_;
     size_t bytes_ = 0;
     size_t pins_ = 0;
-};
-
-/// As long as there is one of a segment its indexes stay in memory, once they are there.
-class IndexPin {
-public:
-    IndexPin() = default;
-    explicit IndexPin(std::shared_ptr<Segment> segment);
-    IndexPin(IndexPin&& other) noexcept : segment_(std::exchange(other.segment_, nullptr)) {}
-    IndexPin& operator=(IndexPin&& other) noexcept {
-        std::swap(segment_, other.segment_);
-        return *this;
-    }
-    ~IndexPin();
-
-    [[nodiscard]] const OffsetIndex& offsets() const;
-    [[nodiscard]] const TimeIndex& times() const;
-    [[nodiscard]] const TransactionIndex& transactions() const;
-
-private:
-    std::shared_ptr<Segment> segment_;
 };
 
 }  // namespace ottla::storage

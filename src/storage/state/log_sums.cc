@@ -34,12 +34,12 @@ Task<Result<std::optional<SegmentSums>>> load_sums(LogParts& log,
 }
 
 Task<Status> ensure_sums(LogParts& log, std::shared_ptr<Segment> segment) {
-    if (segment->sums_were_sought() || segment == log.segments.back()) co_return Status();
+    if (segment->indexes().sums_were_sought() || segment == log.segments.back()) co_return Status();
     CO_TRY(auto sums, co_await load_sums(log, segment));
-    if (segment->sums_were_sought()) co_return Status();
+    if (segment->indexes().sums_were_sought()) co_return Status();
     // In a log without gaps a batch is known by its neighbours.
     const bool needed = sums && sums->has_gaps;
-    segment->take_sums(needed ? std::make_shared<const SegmentSums>(*std::move(sums)) : nullptr);
+    segment->indexes().take_sums(needed ? std::make_shared<const SegmentSums>(*std::move(sums)) : nullptr);
     co_return Status();
 }
 
@@ -49,7 +49,7 @@ Task<Status> save_sums(LogParts& log, std::shared_ptr<Segment> segment, SegmentS
     if (log.usable() && log.segments.holds(*segment) && segment->size() == sums.log_bytes) {
         done = co_await log.home.files().put(sums_path(log, *segment), sums_bytes(sums));
         if (done && sums.has_gaps) {
-            segment->take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
+            segment->indexes().take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
         }
     }
     log.lane.give_back();
@@ -60,16 +60,16 @@ Task<Status> renew_sums(LogParts& log, std::shared_ptr<Segment> segment) {
     CO_TRY(auto sums, co_await load_sums(log, segment));
     // A file that could not be read now may be readable later, with the old indexes' checksums.
     if (!sums) co_return co_await forget_sums(log, *segment);
-    sums->offsets = sum_of(segment->offset_index().bytes().span());
-    sums->times = sum_of(segment->time_index().bytes().span());
-    sums->transactions = sum_of(segment->transaction_index().bytes().span());
+    sums->offsets = sum_of(segment->indexes().offsets().bytes().span());
+    sums->times = sum_of(segment->indexes().times().bytes().span());
+    sums->transactions = sum_of(segment->indexes().transactions().bytes().span());
     // Synced: after a power cut the old ones would make the new indexes look corrupt.
     const Buffer bytes = sums_bytes(*sums);
     co_return co_await write_file(log.home.files(), sums_path(log, *segment), bytes);
 }
 
 Task<Status> drop_sums(LogParts& log, std::shared_ptr<Segment> segment) {
-    segment->take_sums(nullptr);
+    segment->indexes().take_sums(nullptr);
     CO_TRY_STATUS(co_await log.lane.take());
     Status done;
     if (log.usable() && log.segments.holds(*segment))

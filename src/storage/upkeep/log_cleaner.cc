@@ -31,8 +31,8 @@ CleanerFacts facts_of(const LogParts& log, std::vector<CleanerSegment>& segments
         fact.bytes = segment->size();
         fact.offset_index_bytes = segment->offset_index_bytes();
         fact.time_index_bytes = segment->time_index_bytes();
-        fact.largest_timestamp = segment->max_timestamp();
-        fact.first_timestamp = segment->first_timestamp();
+        fact.largest_timestamp = segment->extent().max_timestamp;
+        fact.first_timestamp = segment->extent().first_timestamp.value_or(kNoTimestamp);
         segments.push_back(fact);
     }
     CleanerFacts facts;
@@ -331,7 +331,7 @@ Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
     const Offset base = cleaning.held[group.first]->base();
     auto fresh = std::make_shared<Segment>(home_.files(), log.identity.path, base, log.limits(),
                                            home_.runtime().wall_time(), &home_.open_files());
-    fresh->set_extension(std::string(kCleanedSuffix));
+    fresh->file().set_extension(std::string(kCleanedSuffix));
     cleaning.heads.emplace(base);
     cleaning.filter->allow_purges(log.observer == nullptr || log.observer->may_purge());
     cleaning.changed = group.last - group.first > 1;
@@ -342,7 +342,7 @@ Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
     if (written) written = co_await write_out(cleaning, *fresh);
     cleaning.new_bytes += fresh->size();
     if (written && cleaning.changed) {
-        auto made = co_await fresh->file(true);
+        auto made = co_await fresh->file().open(true);
         if (!made) written = std::unexpected(made.error());
         if (written) written = co_await fresh->write_indexes();
         const bool synced_first = !home_.settings().faults.swap_before_sync;
@@ -378,7 +378,7 @@ Task<Status> LogCleaner::copy(Cleaning& cleaning, size_t index, Segment& to) {
                            cleaning.out.data() + before);
             cleaning.changed = cleaning.changed || !same;
             for (const AbortedTransaction& kept : cleaning.filter->transactions().take_kept()) {
-                to.note_aborted(kept);
+                to.indexes().add_aborted(kept);
             }
             if (cleaning.out.size() >= piece) CO_TRY_STATUS(co_await write_out(cleaning, to));
             turn += cursor.batch().size();
@@ -397,12 +397,12 @@ Task<Status> LogCleaner::write_out(Cleaning& cleaning, Segment& to) {
     const uint64_t position = to.size();
     BatchCursor cursor(bytes.span());
     while (cursor.next() == BatchStep::batch) {
-        to.note_append(cursor.batch());
+        to.active().note_append(cursor.batch());
         cleaning.heads->note(cursor.batch());
     }
     Chain chain(bytes);
     CO_TRY_STATUS(co_await home_.space().wait_and_claim(disk_cost(size)));
-    const Status written = co_await to.write(position, std::move(chain));
+    const Status written = co_await to.file().write(position, std::move(chain));
     home_.space().release(disk_cost(size));
     CO_TRY_STATUS(written);
     co_return co_await give_way(cleaning.log, size);
@@ -435,7 +435,7 @@ Task<Status> LogCleaner::swap_in(Cleaning& cleaning,
         if (!log.segments.holds(*cleaning.held[i])) co_return std::unexpected(given_up(log));
         // An error is harmless here. In the middle of the swap it would take the directory offline.
         // The file is not held, because opening the next one may have to wait for its descriptor.
-        CO_TRY_STATUS(co_await cleaning.held[i]->file(false));
+        CO_TRY_STATUS(co_await cleaning.held[i]->file().open(false));
     }
     CO_TRY_STATUS(co_await log.shape.take(1));
     Status done = co_await log.lane.take();
@@ -456,15 +456,15 @@ Task<> LogCleaner::write_sums(Cleaning& cleaning, Segment& fresh) {
     sums.has_gaps = cleaning.heads->has_gaps();
     sums.first_crc = cleaning.heads->first_crc();
     sums.chunks = cleaning.heads->finish();
-    sums.offsets = sum_of(fresh.offset_index().bytes().span());
-    sums.times = sum_of(fresh.time_index().bytes().span());
-    sums.transactions = sum_of(fresh.transaction_index().bytes().span());
+    sums.offsets = sum_of(fresh.indexes().offsets().bytes().span());
+    sums.times = sum_of(fresh.indexes().times().bytes().span());
+    sums.transactions = sum_of(fresh.indexes().transactions().bytes().span());
     if (sums.log_bytes == 0) co_return;
     const std::string path = sums_path(cleaning.log, fresh);
     const Status written = co_await write_file(home_.files(), path, sums_bytes(sums));
     if (!written) co_return;
     cleaning.log.folder.names_changed();
-    if (sums.has_gaps) fresh.take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
+    if (sums.has_gaps) fresh.indexes().take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
 }
 
 Task<Status> LogCleaner::put_in_place(Cleaning& cleaning,

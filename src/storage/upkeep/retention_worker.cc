@@ -95,7 +95,7 @@ Task<Status> RetentionWorker::check(uint64_t instance, LogParts& log) {
     // A copy: segments come and go while a file's time is asked for.
     const std::vector<std::shared_ptr<Segment>> held = log.segments.all();
     for (const auto& segment : held) {
-        SegmentFacts fact{segment->base(), segment->size(), segment->max_timestamp()};
+        SegmentFacts fact{segment->base(), segment->size(), segment->extent().max_timestamp};
         if (fact.bytes > 0 && fact.largest_timestamp < WallTime{0}) {
             CO_TRY(const FileStatus file, co_await home_.files().status(segment->log_path()));
             fact.largest_timestamp = file.modified;

@@ -123,7 +123,7 @@ Task<> Scrubber::look_at(LogParts& log, Offset base) {
     const size_t index = log.segments.index_of(base);
     const std::shared_ptr<Segment> segment = log.segments[index];
     const bool closed = index + 1 < log.segments.size() && segment->base() == base &&
-                        segment->is_finished() &&
+                        segment->indexes().is_finished() &&
                         log.segments[index + 1]->base() <= log.ends.synced();
     if (!closed || segment->size() == 0) co_return;
     // A file that cannot be read now is read in the next pass; readers say what is wrong with it.
@@ -198,7 +198,7 @@ Task<Status> Scrubber::compare(LogParts& log,
                                   "checksums",
                                   segment->log_path(), position)});
         // From here on its readers look at the sums too.
-        segment->take_sums(std::make_shared<const SegmentSums>(*before));
+        segment->indexes().take_sums(std::make_shared<const SegmentSums>(*before));
         co_return Status();
     }
     const bool as_before =

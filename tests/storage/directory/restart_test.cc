@@ -52,7 +52,7 @@ std::string described(StoreBench& bench, Log& log) {
         parts.ends.high_watermark().value(), log.size_bytes(), log.last_stable_offset().value());
     for (const auto& segment : parts.segments) {
         text += fmt::format("{}: {} bytes, first time {}\n", segment->base().value(),
-                            segment->size(), segment->first_timestamp().value());
+                            segment->size(), segment->extent().first_timestamp.value_or(kNoTimestamp).value());
     }
     for (const std::string& value : bench.values(log)) text += value + "\n";
     return text;
@@ -190,7 +190,7 @@ TEST(Restart, IndexEntriesThatAreNotThoseThatWereSyncedAreBuiltAnew) {
             }
             bench.start();
             const LogParts& parts = bench.find("t")->parts();
-            EXPECT_GT(parts.segments.back()->offset_index().size(), 100U);
+            EXPECT_GT(parts.segments.back()->indexes().offsets().size(), 100U);
             EXPECT_EQ(bench.values(*bench.find("t"), Offset{150}).size(), 150U);
         }
     }
@@ -225,21 +225,21 @@ TEST(Restart, WhatIsVouchedForOfAnIndexComesBackWithItsTail) {
     bench.start();
     Log& log = bench.create("t");
     fill_index(bench, log);
-    const size_t before = log.parts().segments.back()->offset_index().size();
+    const size_t before = log.parts().segments.back()->indexes().offsets().size();
     for (int i = 0; i < 3; ++i) {
         bench.kill();
         // Reading the log would say so.
         fail_next(bench, FileSystemOp::Kind::open, "/t-0/00000000000000000000.log");
         bench.start();
         const LogParts& parts = bench.find("t")->parts();
-        ASSERT_EQ(parts.segments.back()->offset_index().size(), before);
+        ASSERT_EQ(parts.segments.back()->indexes().offsets().size(), before);
         EXPECT_EQ(bench.values(*bench.find("t")).size(), 1U);  // <the planned error>
     }
     EXPECT_EQ(bench.values(*bench.find("t")).size(), 300U);
     bench.clean_stop();
     bench.start();
     EXPECT_EQ(bench.values(*bench.find("t"), Offset{150}).size(), 150U);
-    EXPECT_EQ(bench.find("t")->parts().segments.back()->offset_index().size(), before);
+    EXPECT_EQ(bench.find("t")->parts().segments.back()->indexes().offsets().size(), before);
 }
 
 TEST(Restart, AfterACleanStopNoLogIsLookedAt) {

@@ -219,7 +219,7 @@ TEST(LogFlush, ATruncationToAnOffsetInFrontOfASegmentWithoutAFileCutsThatSegment
     bench.append_at(log, Offset{1000}, std::string(60'000, 'z'));
     bench.wait_until_durable(log);
     ASSERT_EQ(log.parts().segments.size(), 2U);
-    ASSERT_FALSE(log.parts().segments.back()->has_file());
+    ASSERT_FALSE(log.parts().segments.back()->file().exists());
     const Status cut = bench.bench.run(log.truncate_to(Offset{500}));
     EXPECT_TRUE(cut) << cut.error().detail;
     EXPECT_EQ(log.log_end(), Offset{500});

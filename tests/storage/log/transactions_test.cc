@@ -174,7 +174,7 @@ TEST(Transactions, OneThatSpansSegmentsIsInTheIndexOfItsMarker) {
     bench.replicate(log);
     ASSERT_GT(log.parts().segments.size(), 2U);
     EXPECT_EQ(bench.aborted(log, Offset{0}, Offset{1}).size(), 1U);
-    EXPECT_TRUE(log.parts().segments.front()->transaction_index().empty());
+    EXPECT_TRUE(log.parts().segments.front()->indexes().transactions().empty());
     ASSERT_TRUE(log.roll());
     bench.clean_stop();
     const Offset base = [&] {

@@ -76,7 +76,7 @@ public:
         size_t bytes = 0;
         for (const auto& segment : log.parts().segments) {
             const bool closed = segment != log.parts().segments.back();
-            const bool counts = !pinned_only || segment->kept_indexes().is_pinned();
+            const bool counts = !pinned_only || segment->is_pinned();
             if (closed && counts) bytes += segment->index_bytes();
         }
         return bytes;
@@ -111,11 +111,11 @@ TEST(IndexCache, WhatIsCountedIsWhatIsHeld) {
     size_t bytes = 0;
     for (const auto& segment : log.parts().segments) {
         if (segment == log.parts().segments.back()) continue;
-        ASSERT_TRUE(segment->has_indexes()) << "they have grown in memory";
-        const OffsetIndex& offsets = segment->offset_index();
+        ASSERT_TRUE(segment->indexes().is_loaded()) << "they have grown in memory";
+        const OffsetIndex& offsets = segment->indexes().offsets();
         ASSERT_EQ(offsets.room(), offsets.size()) << "room to grow is memory too";
-        ASSERT_EQ(segment->time_index().room(), segment->time_index().size());
-        ASSERT_EQ(segment->transaction_index().room(), 0U);
+        ASSERT_EQ(segment->indexes().times().room(), segment->indexes().times().size());
+        ASSERT_EQ(segment->indexes().transactions().room(), 0U);
         bytes += segment->index_bytes();
     }
     EXPECT_EQ(IndexBench::cache(log).bytes(), bytes);
@@ -162,7 +162,7 @@ TEST(IndexCache, WhatIsPinnedStaysWhileOthersComeAndGo) {
             bench.bench.run(bench.look_up(log, at, right));
             ASSERT_EQ(right, 1);
         }
-        EXPECT_TRUE(first->has_indexes());
+        EXPECT_TRUE(first->indexes().is_loaded());
         EXPECT_GT(pin->offsets().size(), 0U);
         EXPECT_GT(pin->times().size(), 0U);
     }
@@ -170,7 +170,7 @@ TEST(IndexCache, WhatIsPinnedStaysWhileOthersComeAndGo) {
         int right = 0;
         bench.bench.run(bench.look_up(log, at, right));
     }
-    EXPECT_FALSE(first->has_indexes());
+    EXPECT_FALSE(first->indexes().is_loaded());
     EXPECT_EQ(bench.values(log).size(), static_cast<size_t>(kRecords));
 }
 
@@ -182,11 +182,11 @@ TEST(IndexCache, OneThatIsLargerThanAllRoomStaysUntilTheNextIsUsed) {
     const auto& segments = log.parts().segments;
     int right = 0;
     bench.bench.run(bench.look_up(log, 0, right));
-    EXPECT_TRUE(segments[0]->has_indexes());
+    EXPECT_TRUE(segments[0]->indexes().is_loaded());
     EXPECT_EQ(IndexBench::cache(log).bytes(), segments[0]->index_bytes());
     bench.bench.run(bench.look_up(log, segments[3]->base().value(), right));
-    EXPECT_FALSE(segments[0]->has_indexes());
-    EXPECT_TRUE(segments[3]->has_indexes());
+    EXPECT_FALSE(segments[0]->indexes().is_loaded());
+    EXPECT_TRUE(segments[3]->indexes().is_loaded());
     EXPECT_EQ(right, 2);
 }
 
@@ -198,12 +198,12 @@ TEST(IndexCache, ASegmentThatATruncationOpensAgainIsNotDropped) {
     const std::shared_ptr<Segment> opened = log.parts().segments[20];
     int right = 0;
     bench.bench.run(bench.look_up(log, 0, right));
-    ASSERT_FALSE(opened->has_indexes());
+    ASSERT_FALSE(opened->indexes().is_loaded());
     ASSERT_TRUE(bench.bench.run(log.truncate_to(cut)));
     ASSERT_EQ(log.parts().segments.back(), opened);
     for (int64_t at = 0; at < cut.value(); ++at) bench.bench.run(bench.look_up(log, at, right));
     EXPECT_EQ(right, cut.value() + 1);
-    EXPECT_TRUE(opened->has_indexes());
+    EXPECT_TRUE(opened->indexes().is_loaded());
     EXPECT_TRUE(bench.append(log, value_of(cut.value())));
     bench.wait_until_durable(log);
     bench.forget_tail(log);
@@ -235,7 +235,7 @@ TEST(IndexCache, APictureSaysTheSameOfASegmentWhoseIndexesAreDropped) {
     const CatalogueEntry before = log.parts().entry();
     for (size_t i = 0; i + 1 < log.parts().segments.size(); ++i) {
         log.parts().segments[i]->drop_indexes();
-        ASSERT_FALSE(log.parts().segments[i]->has_indexes());
+        ASSERT_FALSE(log.parts().segments[i]->indexes().is_loaded());
     }
     EXPECT_EQ(IndexBench::cache(log).bytes(), 0U);
     const CatalogueEntry after = log.parts().entry();
@@ -256,8 +256,8 @@ TEST(IndexCache, RetentionTakesSegmentsThatAreDroppedAndThatAreNot) {
     bench.bench.run(bench.look_up(log, 0, right));
     const std::shared_ptr<Segment> loaded = log.parts().segments[0];
     const std::shared_ptr<Segment> dropped = log.parts().segments[1];
-    ASSERT_TRUE(loaded->has_indexes());
-    ASSERT_FALSE(dropped->has_indexes());
+    ASSERT_TRUE(loaded->indexes().is_loaded());
+    ASSERT_FALSE(dropped->indexes().is_loaded());
     ASSERT_TRUE(log.delete_before(log.parts().segments[4]->base()));
     bench.run_for(std::chrono::seconds(1));
     ASSERT_FALSE(log.parts().segments.holds(*loaded));

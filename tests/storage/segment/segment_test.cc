@@ -23,9 +23,9 @@ struct SegmentBench {
     }
     Task<Status> append(Segment& segment, Buffer bytes) {
         const uint64_t position = segment.size();
-        segment.note_append(BatchView(bytes.span()));
+        segment.active().note_append(BatchView(bytes.span()));
         Chain chain(bytes);
-        co_return co_await segment.write(position, std::move(chain));
+        co_return co_await segment.file().write(position, std::move(chain));
     }
 
     sim::Bench bench{3};
@@ -48,11 +48,11 @@ TEST(Segment, IndexEntriesStandWhereKafkaPutsThem) {
         ASSERT_TRUE(bench.bench.run(bench.append(segment, bench.batch(50 + i, 600, 1000 - i))));
     }
     // An entry is written before the batch that finds more than 1000 bytes since the last one.
-    ASSERT_EQ(segment.offset_index().size(), 2U);
-    EXPECT_EQ(segment.offset_index().entry(0), (OffsetIndex::Entry{Offset{52}, positions[2]}));
-    EXPECT_EQ(segment.offset_index().entry(1), (OffsetIndex::Entry{Offset{54}, positions[4]}));
-    ASSERT_EQ(segment.time_index().size(), 1U);
-    EXPECT_EQ(segment.time_index().entry(0), (TimeIndex::Entry{WallTime{1000}, Offset{50}}));
+    ASSERT_EQ(segment.indexes().offsets().size(), 2U);
+    EXPECT_EQ(segment.indexes().offsets().entry(0), (OffsetIndex::Entry{Offset{52}, positions[2]}));
+    EXPECT_EQ(segment.indexes().offsets().entry(1), (OffsetIndex::Entry{Offset{54}, positions[4]}));
+    ASSERT_EQ(segment.indexes().times().size(), 1U);
+    EXPECT_EQ(segment.indexes().times().entry(0), (TimeIndex::Entry{WallTime{1000}, Offset{50}}));
 }
 
 TEST(Segment, AReadGivesWhatWasAskedForAtAnyPlaceAndSize) {
@@ -89,7 +89,7 @@ TEST(Segment, IndexFilesAreExactAndTheTimeIndexGetsItsFinalEntry) {
     const auto times = bench.bench.disk().contents("/data/00000000000000000000.timeindex");
     ASSERT_EQ(times->size(), 12U);
     EXPECT_EQ(times->substr(6, 2), std::string("\x01\xf4", 2));
-    EXPECT_TRUE(segment.is_finished());
+    EXPECT_TRUE(segment.indexes().is_finished());
 }
 
 TEST(Segment, RollsBySizeTimeAndOffsetRange) {
@@ -97,24 +97,24 @@ TEST(Segment, RollsBySizeTimeAndOffsetRange) {
     bench.limits.segment_bytes = 2000;
     bench.limits.segment_ms = 100;
     Segment segment = bench.make();
-    EXPECT_FALSE(segment.must_roll(3000, Offset{1}, WallTime{0}, WallTime{0}));  // Empty.
+    EXPECT_FALSE(segment.active().must_roll(3000, Offset{1}, WallTime{0}, WallTime{0}));  // Empty.
     ASSERT_TRUE(bench.bench.run(bench.append(segment, bench.batch(0, 1000, 5000))));
     const size_t left = 2000 - segment.size();
-    EXPECT_FALSE(segment.must_roll(left, Offset{1}, WallTime{5100}, WallTime{0}));
-    EXPECT_TRUE(segment.must_roll(left + 1, Offset{1}, WallTime{5100}, WallTime{0}));
-    EXPECT_TRUE(segment.must_roll(1, Offset{1}, WallTime{5101}, WallTime{0}));
-    EXPECT_TRUE(segment.must_roll(1, Offset{int64_t{INT32_MAX} + 1}, WallTime{5000}, WallTime{0}));
+    EXPECT_FALSE(segment.active().must_roll(left, Offset{1}, WallTime{5100}, WallTime{0}));
+    EXPECT_TRUE(segment.active().must_roll(left + 1, Offset{1}, WallTime{5100}, WallTime{0}));
+    EXPECT_TRUE(segment.active().must_roll(1, Offset{1}, WallTime{5101}, WallTime{0}));
+    EXPECT_TRUE(segment.active().must_roll(1, Offset{int64_t{INT32_MAX} + 1}, WallTime{5000}, WallTime{0}));
 }
 
 TEST(Segment, AnEmptyOneIsNotFollowedByAnotherOfTheSameBase) {
     SegmentBench bench;
     bench.limits.index_bytes = 4;  // Kafka's least: no index has room for an entry.
     Segment segment = bench.make();
-    EXPECT_FALSE(segment.must_roll(100, Offset{0}, WallTime{0}, WallTime{0}));
-    EXPECT_TRUE(segment.must_roll(100, Offset{int64_t{INT32_MAX} + 1}, WallTime{0}, WallTime{0}))
+    EXPECT_FALSE(segment.active().must_roll(100, Offset{0}, WallTime{0}, WallTime{0}));
+    EXPECT_TRUE(segment.active().must_roll(100, Offset{int64_t{INT32_MAX} + 1}, WallTime{0}, WallTime{0}))
         << "a follower's log leaps: the next one begins elsewhere";
     ASSERT_TRUE(bench.bench.run(bench.append(segment, bench.batch(0, 100, 5000))));
-    EXPECT_TRUE(segment.must_roll(100, Offset{1}, WallTime{5000}, WallTime{0}));
+    EXPECT_TRUE(segment.active().must_roll(100, Offset{1}, WallTime{5000}, WallTime{0}));
 }
 
 TEST(Segment, RecoverCutsATornBatchAndRebuildsTheIndexes) {
@@ -127,14 +127,14 @@ TEST(Segment, RecoverCutsATornBatchAndRebuildsTheIndexes) {
     const uint64_t whole = segment.size();
     const Buffer torn = bench.batch(4, 200);
     Chain half(torn.slice(0, torn.size() / 2));
-    ASSERT_TRUE(bench.bench.run(segment.write(whole, std::move(half))));
+    ASSERT_TRUE(bench.bench.run(segment.file().write(whole, std::move(half))));
     Segment again = bench.make();
     const auto end = bench.bench.run(again.recover(nullptr));
     ASSERT_TRUE(end);
     EXPECT_EQ(end->offset, Offset{4});
     EXPECT_TRUE(end->damage);
     EXPECT_EQ(again.size(), whole);
-    EXPECT_EQ(again.offset_index().bytes(), segment.offset_index().bytes());
+    EXPECT_EQ(again.indexes().offsets().bytes(), segment.indexes().offsets().bytes());
     EXPECT_EQ(bench.bench.disk().contents(again.log_path())->size(), whole);
 }
 
@@ -217,27 +217,27 @@ TEST(Segment, IndexesAreDroppedOnlyWhenTheirFilesAreSynced) {
     for (int i = 0; i < 20; ++i) {
         ASSERT_TRUE(bench.bench.run(bench.append(segment, bench.batch(i, 600, 1000 + i))));
     }
-    segment.note_aborted({ProducerId{7}, Offset{1}, Offset{9}, Offset{10}});
+    segment.indexes().add_aborted({ProducerId{7}, Offset{1}, Offset{9}, Offset{10}});
     segment.drop_indexes();
-    EXPECT_TRUE(segment.has_indexes()) << "it grows";
+    EXPECT_TRUE(segment.indexes().is_loaded()) << "it grows";
     ASSERT_TRUE(bench.bench.run(segment.write_indexes()));
     segment.drop_indexes();
-    EXPECT_TRUE(segment.has_indexes()) << "written, and not synced";
+    EXPECT_TRUE(segment.indexes().is_loaded()) << "written, and not synced";
     ASSERT_TRUE(bench.bench.run(segment.sync()));
-    const Buffer offsets = segment.offset_index().bytes();
-    const Buffer times = segment.time_index().bytes();
+    const Buffer offsets = segment.indexes().offsets().bytes();
+    const Buffer times = segment.indexes().times().bytes();
     const uint64_t in_file = segment.offset_index_bytes();
     segment.drop_indexes();
-    EXPECT_FALSE(segment.has_indexes());
+    EXPECT_FALSE(segment.indexes().is_loaded());
     EXPECT_EQ(segment.index_bytes(), 0U);
-    EXPECT_EQ(segment.offset_index().room(), 0U) << "room for what was there is memory too";
-    EXPECT_EQ(segment.time_index().room(), 0U);
-    EXPECT_EQ(segment.transaction_index().room(), 0U);
+    EXPECT_EQ(segment.indexes().offsets().room(), 0U) << "room for what was there is memory too";
+    EXPECT_EQ(segment.indexes().times().room(), 0U);
+    EXPECT_EQ(segment.indexes().transactions().room(), 0U);
     EXPECT_EQ(segment.offset_index_bytes(), in_file);
     ASSERT_TRUE(bench.bench.run(segment.load_indexes()));
-    EXPECT_EQ(segment.offset_index().bytes(), offsets);
-    EXPECT_EQ(segment.time_index().bytes(), times);
-    EXPECT_EQ(segment.transaction_index().entries().size(), 1U);
+    EXPECT_EQ(segment.indexes().offsets().bytes(), offsets);
+    EXPECT_EQ(segment.indexes().times().bytes(), times);
+    EXPECT_EQ(segment.indexes().transactions().entries().size(), 1U);
 }
 
 TEST(Segment, WhoeverSeesItsIndexesSeesAbortedTransactionsToo) {
@@ -247,7 +247,7 @@ TEST(Segment, WhoeverSeesItsIndexesSeesAbortedTransactionsToo) {
     for (int i = 0; i < 20; ++i) {
         ASSERT_TRUE(bench.bench.run(bench.append(segment, bench.batch(i, 600))));
     }
-    segment.note_aborted({ProducerId{7}, Offset{1}, Offset{9}, Offset{10}});
+    segment.indexes().add_aborted({ProducerId{7}, Offset{1}, Offset{9}, Offset{10}});
     ASSERT_TRUE(bench.bench.run(segment.write_indexes()));
     ASSERT_TRUE(bench.bench.run(segment.sync()));
     segment.drop_indexes();
@@ -255,14 +255,14 @@ TEST(Segment, WhoeverSeesItsIndexesSeesAbortedTransactionsToo) {
     bench.bench.disk().faults.slow_operation = 1'000'000;
     bench.bench.runtime().spawn(load_of(segment));
     bench.bench.runtime().spawn(load_of(segment));
-    while (!segment.has_indexes()) ASSERT_TRUE(bench.bench.world.step());
-    EXPECT_EQ(segment.transaction_index().entries().size(), 1U);
+    while (!segment.indexes().is_loaded()) ASSERT_TRUE(bench.bench.world.step());
+    EXPECT_EQ(segment.indexes().transactions().entries().size(), 1U);
     // The second one comes too late, and must not undo what happens to the segment meanwhile.
-    segment.note_truncate(Offset{5}, segment.offset_index().lookup(Offset{5}).position);
-    const Buffer left = segment.offset_index().bytes();
+    segment.note_truncate(Offset{5}, segment.indexes().offsets().lookup(Offset{5}).position);
+    const Buffer left = segment.indexes().offsets().bytes();
     bench.bench.world.run_for(std::chrono::seconds(1));
-    EXPECT_EQ(segment.offset_index().bytes(), left);
-    EXPECT_TRUE(segment.transaction_index().empty());
+    EXPECT_EQ(segment.indexes().offsets().bytes(), left);
+    EXPECT_TRUE(segment.indexes().transactions().empty());
 }
 
 }  // namespace

@@ -147,14 +147,14 @@ TEST(RetentionWorker, AReaderOnItsWayKeepsItsFileOrLearnsThatTheRecordsWent) {
     bench.add(log, 40, bench.now());
     const std::shared_ptr<Segment> first = log.parts().segments.front();
     bench.run_for(std::chrono::milliseconds(100));
-    const auto held = bench.bench.run(first->file(false));
+    const auto held = bench.bench.run(first->file().open(false));
     ASSERT_TRUE(held);
     bench.wait();
     ASSERT_GT(log.log_start(), Offset{4});
     const uint64_t bytes = first->size();
     BlockRef block = make_block(bytes);
     EXPECT_EQ(bench.bench.run(read_all(*held, bytes, block)), bytes);
-    EXPECT_FALSE(bench.bench.run(first->file(false)));
+    EXPECT_FALSE(bench.bench.run(first->file().open(false)));
     const auto late = bench.bench.run(log.read_cold(Offset{0}, 1000, log.log_end(), true));
     EXPECT_EQ(late.error().code, ErrorCode::offset_out_of_range);
 }
@@ -209,7 +209,7 @@ TEST(Segments, AConfigurationChangeKeepsTheJitterOfASegment) {
     const auto rolls_at = [&log] {
         for (int64_t at = 1000;; at += 1000) {
             Segment& active = log.parts().segments.active();
-            if (active.must_roll(100, log.log_end(), WallTime{at}, WallTime{0})) return at;
+            if (active.active().must_roll(100, log.log_end(), WallTime{at}, WallTime{0})) return at;
         }
     };
     bench.add(log, 1, WallTime{0});
@@ -227,8 +227,8 @@ TEST(Segments, ACompactedTopicRollsInTimeForItsCompactionLag) {
     Log& log = bench.create("t");
     bench.add(log, 1, WallTime{1000});
     EXPECT_FALSE(
-        log.parts().segments.active().must_roll(1, Offset{1}, WallTime{6000}, WallTime{0}));
-    EXPECT_TRUE(log.parts().segments.active().must_roll(1, Offset{1}, WallTime{6001}, WallTime{0}));
+        log.parts().segments.active().active().must_roll(1, Offset{1}, WallTime{6000}, WallTime{0}));
+    EXPECT_TRUE(log.parts().segments.active().active().must_roll(1, Offset{1}, WallTime{6001}, WallTime{0}));
 }
 
 /// A follower takes batches from `offsets`, each of one record.
