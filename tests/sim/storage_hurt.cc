@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "tests/sim/storage_driver.h"
 
 namespace ottla::sim {
@@ -35,7 +35,7 @@ Task<Status> LogDriver::check_around_damage() {
         if (!slice) {
             if (!world_.names_damage(slice.error())) co_return std::unexpected(slice.error());
             ++holes;
-            const Offset behind = log_->parts().damage.behind(at);
+            const Offset behind = log_->instance().reader().damage().behind(at);
             at = behind > at ? behind : at + 1;
             continue;
         }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/upkeep/workers.h"
 #include "tests/storage/store_bench.h"
 
@@ -107,7 +107,7 @@ public:
             seen.table[key] = value;
         }
     }
-    uint64_t swaps(Log& log) { return UpkeepWorkers::of(log.parts().home).cleaner().swaps(); }
+    uint64_t swaps(Log& log) { return directory_of(log).upkeep().cleaner().swaps(); }
     std::vector<std::string> names(std::string_view suffix) {
         std::vector<std::string> found;
         for (const std::string& path : bench.disk().files()) {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -61,7 +61,7 @@ public:
     /// What its segment files hold.
     StoredBatches stored(Log& log) {
         StoredBatches all;
-        for (const auto& segment : log.parts().segments) {
+        for (const auto& segment : log.instance().state().segments()) {
             const std::string bytes = contents(segment->log_path());
             BatchCursor cursor(as_bytes(bytes), BatchCursor::Crc::check);
             while (cursor.next() == BatchStep::batch) {
@@ -95,8 +95,8 @@ public:
     }
     /// As if the indexes had been dropped from memory.
     static void forget(Log& log) {
-        for (const auto& segment : log.parts().segments) segment->drop_indexes();
-        log.parts().damage.clear();
+        for (const auto& segment : log.instance().state().segments()) segment->drop_indexes();
+        log.instance().reader().damage().clear();
     }
 
     std::vector<Damage> damages;

@@ -9,7 +9,7 @@
 
 #include "storage/directory/interrupted_moves.h"
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "tests/storage/store_bench.h"
 
 namespace ottla::storage::test {

@@ -13,9 +13,18 @@
 #include "records/records.h"
 #include "storage/directory/log_directory.h"
 #include "storage/directory/log_store.h"
+#include "storage/directory/shard_directory.h"
 #include "tests/sim/machine.h"
 
 namespace ottla::storage::test {
+
+inline ShardDirectory& directory_of(Log& log) {
+    return static_cast<ShardDirectory&>(log.instance().host());
+}
+
+inline std::optional<Error> cleaning_failure(Log& log) {
+    return directory_of(log).upkeep().cleaner().failure_of(log.instance().view().instance());
+}
 
 inline const std::string kDirectory = "/data/logs";
 

@@ -8,7 +8,7 @@
 
 #include "storage/directory/shard_directory.h"
 #include "storage/load/log_load.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_erase.h"
 #include "storage/move/log_move.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -44,15 +44,15 @@ struct StoreParts {
 
 namespace {
 
-LogCheckpoint checkpoint_of(const LogParts& log) {
+LogCheckpoint checkpoint_of(const LogInstance& log) {
     LogCheckpoint checkpoint;
-    checkpoint.name = log.identity.name;
-    checkpoint.recovery_point = log.ends.synced();
+    checkpoint.name = log.state().identity().name;
+    checkpoint.recovery_point = log.state().ends().synced();
     // Kafka notes only what the first segment's name does not say.
-    const bool noted = log.ends.start() > log.segments.front()->base();
-    checkpoint.log_start = noted ? log.ends.start() : kNoOffset;
-    checkpoint.high_watermark = log.ends.high_watermark();
-    checkpoint.cleaned = log.cleaning.end;
+    const bool noted = log.state().ends().start() > log.state().segments().front()->base();
+    checkpoint.log_start = noted ? log.state().ends().start() : kNoOffset;
+    checkpoint.high_watermark = log.state().ends().high_watermark();
+    checkpoint.cleaned = log.state().cleaned_end();
     return checkpoint;
 }
 
@@ -63,10 +63,10 @@ LogIdentity identity_of(const TopicPartition& name,
     LogIdentity identity;
     identity.name = name;
     identity.topic_id = topic_id;
-    identity.log_dir = directory.path();
-    identity.path = join_path(directory.path(), directory_name);
+    identity.log_dir = directory.context().path();
+    identity.path = join_path(directory.context().path(), directory_name);
     identity.directory_name = std::move(directory_name);
-    identity.instance = directory.new_instance();
+    identity.instance = directory.context().runtime().random();
     return identity;
 }
 
@@ -75,20 +75,11 @@ std::unique_ptr<Log> make_log(LogIdentity identity,
                               const LogConfig& config,
                               ShardDirectory& home,
                               Offset start) {
-    auto parts = std::make_unique<LogParts>(std::move(identity), config, home);
-    LogParts& own = *parts;
-    own.folder.comes_later();
-    own.ends = LogEnds(start);
-    own.add_segment(start);
-    home.add(own);
-    FileEffect effect;
-    effect.kind = FileEffect::Kind::make_directory;
-    JournalGroup& group = own.journal.add(EntryKind::create, start, own.segments.active());
-    own.journal.mark(group, own.ends.end());
-    effect.group = &group;
-    own.effects.add(std::move(effect));
-    home.space().claim(kDiskCostOfLog);
-    return std::make_unique<Log>(std::move(parts));
+    auto instance = std::make_unique<LogInstance>(std::move(identity), config, home);
+    instance->files().folder().comes_later();
+    instance->state().create(start);
+    home.add(*instance);
+    return std::make_unique<Log>(std::move(instance));
 }
 
 /// The root of one move.
@@ -114,7 +105,7 @@ void LogStore::configure(const StorageSettings& settings) {
     own.cleaner_map_bytes = settings.cleaner_map_bytes;
     own.cleaner_io_bytes = settings.cleaner_io_bytes;
     own.cleaner_bytes_per_second = settings.cleaner_bytes_per_second;
-    for (auto& [path, directory] : parts_->directories) directory->upkeep().settings_changed();
+    for (auto& [path, directory] : parts_->directories) directory->upkeep().cleaner().settings_changed();
 }
 
 const StorageSettings& LogStore::settings() const { return parts_->settings; }
@@ -136,10 +127,8 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
     // Nobody can tell which directories are on one disk: they are treated as if all were.
     const uint64_t sharing = uint64_t{parts_->settings.shards} * directories.size();
     for (const ServedDirectory& served : directories) {
-        auto directory =
-            std::make_unique<ShardDirectory>(parts_->ports, served, parts_->settings, sharing,
-                                             parts_->observer, parts_->index_cache,
-                                             parts_->producer_budget);
+        const ShardResources shard{parts_->ports, parts_->settings, parts_->observer, parts_->index_cache, parts_->producer_budget};
+        auto directory = std::make_unique<ShardDirectory>(shard, served, sharing);
         ShardDirectory& opened = *directory;
         parts_->directories.emplace(served.path, std::move(directory));
         CO_TRY_STATUS(co_await opened.open());
@@ -149,29 +138,30 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
 
 Task<Result<Log*>> LogStore::open_log(FoundLog found, LogConfig config) {
     CO_TRY(ShardDirectory* const home, parts_->directory(found.log_dir));
-    if (home->error()) co_return std::unexpected(*home->error());
+    if (home->context().error()) co_return std::unexpected(*home->context().error());
     if (parts_->logs.contains(found.name)) {
         co_return fail(ErrorCode::already_exists, log_directory_name(found.name));
     }
-    auto parts = std::make_unique<LogParts>(
+    auto instance = std::make_unique<LogInstance>(
         identity_of(found.name, found.topic_id, *home, log_directory_name(found.name)), config,
         *home);
-    LogParts& own = *parts;
-    auto log = std::make_unique<Log>(std::move(parts));
+    LogInstance& own = *instance;
+    auto log = std::make_unique<Log>(std::move(instance));
     CO_TRY_STATUS(co_await load_log(own, found));
     Log* const opened = log.get();
     if (!parts_->logs.emplace(found.name, std::move(log)).second) {
         co_return fail(ErrorCode::already_exists, log_directory_name(found.name));
     }
+    own.state().finish_loading();
     home->add(own);
-    if (own.epochs.is_file_outdated() || own.folder.has_changed_names())
-        home->checkpointer().note_dirty(own);
+    if (own.state().epochs().is_file_outdated() || own.files().folder().has_changed_names())
+        own.files().folder().request_sync();
     co_return opened;
 }
 
 Result<Log*> LogStore::create_log(const NewLog& wanted) {
     TRY(ShardDirectory* const home, parts_->directory(wanted.log_dir));
-    if (home->error()) return std::unexpected(*home->error());
+    if (home->context().error()) return std::unexpected(*home->context().error());
     if (parts_->logs.contains(wanted.name)) {
         return fail(ErrorCode::already_exists, log_directory_name(wanted.name));
     }
@@ -186,18 +176,18 @@ Result<Log*> LogStore::create_log(const NewLog& wanted) {
 Task<Status> LogStore::delete_log(Log& log) {
     const TopicPartition name = log.name();
     co_await cancel_move(name);
-    LogParts& own = log.parts();
-    CO_TRY_STATUS(own.usable());
+    LogInstance& own = log.instance();
+    CO_TRY_STATUS(own.state().usable());
     for (const auto& rest : parts_->rests) {
-        if (rest->name() != name || rest->parts().move.is_copy) continue;
+        if (rest->name() != name || rest->instance().state().is_copy()) continue;
         // Without this one nothing would tell the next start that it is not the log.
         co_return fail(
             ErrorCode::kafka_storage_error,
             fmt::format("{} was moved from {}, which failed before the old copy could be deleted",
-                        own.identity.path, rest->log_dir()));
+                        own.state().identity().path, rest->log_dir()));
     }
-    FileSystem& files = own.home.files();
-    CO_TRY(const auto gone, co_await own.erase());
+    FileSystem& files = own.directory().files();
+    CO_TRY(const auto gone, co_await erase_log(own));
     parts_->logs.erase(name);
     if (!gone) co_return Status();
     co_return co_await remove_log_directory(files, *gone);
@@ -205,14 +195,14 @@ Task<Status> LogStore::delete_log(Log& log) {
 
 Log* LogStore::find(const TopicPartition& name) const {
     const auto at = parts_->logs.find(name);
-    if (at == parts_->logs.end() || at->second->parts().deleted) return nullptr;
+    if (at == parts_->logs.end() || at->second->instance().state().is_deleted()) return nullptr;
     return at->second.get();
 }
 
 std::vector<Log*> LogStore::logs() const {
     std::vector<Log*> all;
     for (auto& [name, log] : parts_->logs) {
-        if (!log->parts().deleted) all.push_back(log.get());
+        if (!log->instance().state().is_deleted()) all.push_back(log.get());
     }
     return all;
 }
@@ -220,28 +210,28 @@ std::vector<Log*> LogStore::logs() const {
 // Moves.
 
 Status LogStore::move_log(Log& log, NewMove wanted) {
-    LogParts& own = log.parts();
-    TRY_STATUS(own.usable());
+    LogInstance& own = log.instance();
+    TRY_STATUS(own.state().usable());
     TRY(ShardDirectory* const home, parts_->directory(wanted.log_dir));
-    if (home->error()) return std::unexpected(*home->error());
+    if (home->context().error()) return std::unexpected(*home->context().error());
     if (parts_->closing) return fail(ErrorCode::cancelled, "the store is closing");
-    if (home == &own.home || parts_->moves.contains(log.name())) {
+    if (home == &own.host() || parts_->moves.contains(log.name())) {
         return fail(
             ErrorCode::already_exists,
-            own.identity.path + " is already in that log directory, or is already being moved");
+            own.state().identity().path + " is already in that log directory, or is already being moved");
     }
-    const uint64_t high = home->runtime().random();
-    const uint64_t low = home->runtime().random();
+    const uint64_t high = home->context().runtime().random();
+    const uint64_t low = home->context().runtime().random();
     auto name = future_directory_name(log.name(), high, low);
     if (!name) {
         return fail(ErrorCode::invalid_argument,
                     fmt::format("{}: the name is too long for the directory of a future replica",
-                                own.identity.path));
+                                own.state().identity().path));
     }
     // At the segment's base: the first batch may begin below the log's start.
-    auto copy = make_log(identity_of(log.name(), own.identity.topic_id, *home, *std::move(name)),
-                         own.config, *home, own.segments.front()->base());
-    copy->parts().move.is_copy = true;
+    auto copy = make_log(identity_of(log.name(), own.state().identity().topic_id, *home, *std::move(name)),
+                         own.state().config(), *home, own.state().segments().front()->base());
+    copy->instance().state().set_move_role(MoveRole::copy);
     auto made = std::make_unique<LogMove>(log, std::move(copy), std::move(wanted));
     LogMove& move = *made;
     parts_->moves.emplace(log.name(), std::move(made));
@@ -287,8 +277,8 @@ Task<> LogStore::cancel_move(TopicPartition name) {
 PendingWrite LogStore::oldest_write() const {
     PendingWrite oldest;
     for (const auto& [path, directory] : parts_->directories) {
-        const Instant since = directory->journal().writing_since();
-        if (since < oldest.since && !directory->error()) oldest = {since, path};
+        const Instant since = directory->context().journal().writing_since();
+        if (since < oldest.since && !directory->context().error()) oldest = {since, path};
     }
     return oldest;
 }
@@ -298,11 +288,11 @@ std::vector<DirectoryUse> LogStore::uses(bool with_logs) const {
     std::map<std::string, size_t> places;
     for (const auto& [path, directory] : parts_->directories) {
         places.emplace(path, all.size());
-        all.push_back({path, directory->directory_id(), directory->error().has_value(), {}});
+        all.push_back({path, directory->context().served().directory_id, directory->context().error().has_value(), {}});
     }
     if (!with_logs) return all;
     for (const auto& [name, log] : parts_->logs) {
-        if (log->parts().deleted) continue;
+        if (log->instance().state().is_deleted()) continue;
         all[places.at(log->log_dir())].logs.push_back({name, log->size_bytes()});
         const auto move = parts_->moves.find(name);
         const Log* const copy = move == parts_->moves.end() ? nullptr : move->second->copy();
@@ -342,7 +332,7 @@ Task<> LogStore::wait_for_room(std::string log_dir) {
 
 Task<Status> LogStore::checkpoint() {
     for (auto& [path, directory] : parts_->directories) {
-        if (directory->error()) continue;
+        if (directory->context().error()) continue;
         CO_TRY_STATUS(co_await directory->checkpointer().checkpoint(true));
     }
     co_return Status();
@@ -354,11 +344,11 @@ std::vector<LogCheckpoint> LogStore::checkpoints(const std::string& log_dir) con
     std::vector<LogCheckpoint> all;
     // As Kafka's files have them.
     const auto note_copy = [&all, &log_dir](Log* copy) {
-        if (copy == nullptr || !copy->parts().move.is_copy || copy->log_dir() != log_dir) return;
-        all.push_back(checkpoint_of(copy->parts()));
+        if (copy == nullptr || !copy->instance().state().is_copy() || copy->log_dir() != log_dir) return;
+        all.push_back(checkpoint_of(copy->instance()));
     };
     for (auto& [name, log] : parts_->logs) {
-        if (log->log_dir() == log_dir) all.push_back(checkpoint_of(log->parts()));
+        if (log->log_dir() == log_dir) all.push_back(checkpoint_of(log->instance()));
         const auto move = parts_->moves.find(name);
         if (move != parts_->moves.end()) note_copy(move->second->copy());
     }
@@ -368,7 +358,7 @@ std::vector<LogCheckpoint> LogStore::checkpoints(const std::string& log_dir) con
 
 void LogStore::take_offline(const std::string& log_dir, const Error& why) {
     const auto home = parts_->directory(log_dir);
-    if (home) (*home)->fail_with(why);
+    if (home) (*home)->context().fail_with(why);
 }
 
 void LogStore::stop_waiting_for_space() {
@@ -385,7 +375,7 @@ Task<Status> LogStore::close() {
     Status done;
     for (auto& [path, directory] : parts_->directories) {
         const Status closed = co_await directory->close();
-        if (!closed && done && !directory->was_never_online()) done = closed;
+        if (!closed && done && !directory->context().served().failure) done = closed;
         parts_->closed[path] = checkpoints(path);
     }
     parts_->logs.clear();

@@ -24,45 +24,15 @@
 #include "ottla/task.h"
 #include "ottla/types.h"
 #include "records/codec.h"
+#include "storage/disk/store_observer.h"
+#include "storage/load/found_log.h"
 #include "storage/log/log.h"
-#include "storage/read/log_damage.h"
+#include "storage/move/move_request.h"
 #include "storage/segment/index_cache.h"
 #include "storage/segment/log_config.h"
 #include "storage/segment/producer_budget.h"
 
 namespace ottla::storage {
-
-struct CatalogueEntry;
-
-/// A log that LogDirectory found on the disk.
-struct FoundLog {
-    TopicPartition name;
-    /// From partition.metadata; zero if there is none.
-    Uuid topic_id;
-    /// The directory of the log.dirs that holds it.
-    std::string log_dir;
-    /// From the checkpoint files; kNoOffset if they do not name it.
-    Offset recovery_point = kNoOffset;
-    Offset log_start = kNoOffset;
-    Offset high_watermark = kNoOffset;
-    /// Where the cleaner stands.
-    Offset cleaned = kNoOffset;
-    /// The directory was closed cleanly: files are trusted without a scan.
-    bool clean = false;
-    /// partition.metadata does not say topic_id: it has to.
-    bool rewrite_topic_id = false;
-    /// What a catalogue says about it that can be believed, with what a replay put behind it: no file has to
-    /// be looked at. Null if there is none.
-    std::shared_ptr<const CatalogueEntry> entry;
-    /// ... or of its leader epochs, when the picture is no longer true: those that no truncation since took.
-    std::optional<std::vector<EpochStart>> epochs;
-    /// Where it ends, if anybody but its batches knows: no checksum covers their offsets.
-    std::optional<Offset> end;
-    /// No crash has left a torn end in its files: what a walk finds is damage, and cuts nothing.
-    bool complete = false;
-    /// A damaged catalogue knew more of it than any file: every segment is walked.
-    bool picture_lost = false;
-};
 
 /// A folder with `-future` behind its name.
 struct FoundCopy {
@@ -82,16 +52,6 @@ struct NewLog {
     Offset start{0};
 };
 
-/// One directory as LogDirectory opened it; what a shard needs to begin its journal there.
-struct ServedDirectory {
-    std::string path;
-    Uuid directory_id;
-    /// Sums of segments count only in the one they were written in (directory_sums.h).
-    Uuid generation_id;
-    /// It could not be opened. It is offline for this run, and `directory_id` may be zero.
-    std::optional<Error> failure;
-};
-
 /// What the checkpoint files of a directory say about one log.
 struct LogCheckpoint {
     TopicPartition name;
@@ -100,60 +60,6 @@ struct LogCheckpoint {
     Offset high_watermark{0};
     /// kNoOffset: never cleaned.
     Offset cleaned = kNoOffset;
-};
-
-/// What a shard sees of its directories; the broker tells the other shards that one went offline.
-class StoreObserver : public IndexObserver, public ProducerObserver {
-public:
-    virtual void directory_failed(const std::string& log_dir, const Error& why) = 0;
-    /// Appends are refused with no_space (kafka_storage_error to clients) until there is room again.
-    virtual void directory_full(const std::string& /*log_dir*/, const Error& /*why*/) {}
-    virtual void directory_has_room(const std::string& /*log_dir*/) {}
-    /// Flushes there go through the page cache from now on, though they were to go past it; told by
-    /// every shard that finds out.
-    virtual void directory_is_buffered(const std::string& /*log_dir*/) {}
-    virtual void damage_found(const Damage& /*damage*/) {}
-    /// A group of a journal became durable.
-    virtual void journal_synced(size_t /*bytes*/, Duration /*took*/) {}
-    /// So many bytes of a journal group went to a segment instead.
-    virtual void wrote_direct(size_t /*bytes*/) {}
-    /// Old segments of a log went; one line for a person.
-    virtual void retention_took(const std::string& /*what*/) {}
-    /// A timestamp in the future holds up a log's retention; and the number of such logs has changed.
-    virtual void retention_blocked(const std::string& /*what*/) {}
-    virtual void blocked_logs_changed(int64_t /*delta*/) {}
-    /// The cleaner has compacted a log, or has failed to and will retry.
-    virtual void log_cleaned(const std::string& /*what*/, uint64_t /*removed_bytes*/) {}
-    virtual void cleaning_failed(const std::string& /*what*/) {}
-    /// The number of logs whose last cleaning failed has changed by `delta`.
-    virtual void uncleanable_logs_changed(int64_t /*delta*/) {}
-
-protected:
-    ~StoreObserver() = default;
-};
-
-/// Told, on the log's shard, how a move comes along. It may call back into the LogStore.
-class MoveObserver {
-public:
-    /// The move has copied `bytes` more. Returns how long it has to wait before it calls again with 0;
-    /// zero lets it go on.
-    virtual Task<Duration> throttle(size_t /*bytes*/) { co_return Duration(); }
-    /// The copy has all that the log has. Nothing changes places before permit_swap.
-    virtual void move_caught_up(Log& log, const std::string& log_dir) = 0;
-    /// Good: the log is in `log_dir` now. `cancelled`: somebody wanted it so. Else what went wrong; the log
-    /// is where it was. Not told at a clean stop, nor when the log is deleted.
-    virtual void move_ended(Log& log, const std::string& log_dir, const Status& how) = 0;
-
-protected:
-    ~MoveObserver() = default;
-};
-
-struct NewMove {
-    std::string log_dir;
-    /// Null: the swap comes as soon as it can.
-    MoveObserver* observer = nullptr;
-    /// Folders that an earlier run began to copy to; removed when the new copy is known to the journal.
-    std::vector<std::string> old_copies;
 };
 
 /// One log or copy in a directory, for people who ask what lies there.

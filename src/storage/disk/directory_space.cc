@@ -6,9 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
-
 namespace ottla::storage {
 namespace {
 
@@ -19,7 +16,7 @@ constexpr uint64_t kRoomyFiles = 2;
 
 }  // namespace
 
-DirectorySpace::DirectorySpace(ShardDirectory& home, uint64_t sharing)
+DirectorySpace::DirectorySpace(DirectoryContext& home, uint64_t sharing)
     : home_(home),
       disk_(home.settings().disk_reserve_bytes, sharing),
       used_(home.runtime()),
@@ -58,7 +55,7 @@ DirectorySpace::Room DirectorySpace::admits(size_t bytes, uint64_t cost) {
     }
     refused_bytes_ = wanted;
     refused_cost_ = wanted_cost;
-    home_.note_pressure();
+    home_.listener().on_pressure();
     return Room::wait;
 }
 
@@ -73,7 +70,7 @@ void DirectorySpace::forget_refused() {
 
 Task<> DirectorySpace::wait_for_room() {
     while (!has_room()) {
-        home_.note_pressure();
+        home_.listener().on_pressure();
         const Status woken = co_await home_.room_changed().wait();
         if (!woken) co_return;
     }
@@ -92,7 +89,7 @@ bool DirectorySpace::has_room_for_copy(size_t bytes) {
     const DiskRoom::Answer disk = disk_.ask(std::max(refused_cost_, disk_cost(bytes)));
     if (disk == DiskRoom::Answer::admitted) return home_.journal().fits(wanted);
     if (disk == DiskRoom::Answer::full) refused(full_disk());
-    home_.note_pressure();
+    home_.listener().on_pressure();
     return false;
 }
 
@@ -105,7 +102,7 @@ void DirectorySpace::claim(uint64_t cost) {
 Task<Status> DirectorySpace::wait_and_claim(uint64_t cost) {
     DiskRoom::Answer answer = disk_.ask(cost);
     while (answer == DiskRoom::Answer::wait && !home_.error() && !home_.gate().is_closed()) {
-        home_.note_pressure();
+        home_.listener().on_pressure();
         CO_TRY_STATUS(co_await home_.room_changed().wait());
         answer = disk_.ask(cost);
     }
@@ -152,7 +149,7 @@ Task<> DirectorySpace::run() {
         }
         // Should it fail, what was seen last is all there is; the writes will show.
         static_cast<void>(co_await look());
-        retry_stalled();
+        home_.listener().on_space_measured();
         home_.room_changed().notify_all();
         static_cast<void>(co_await home_.runtime().sleep_for(kLeastBetweenLooks));
         if (disk_.is_sample_urgent() || home_.is_ending()) continue;
@@ -171,22 +168,13 @@ void DirectorySpace::refused(const Error& why) {
 
 // Who waits for space.
 
-void DirectorySpace::stall(LogParts& log, const Error& why) {
-    if (log.deleted) return;
-    if (!std::exchange(log.lists.stalled, true)) disk_.stalled();
-    stalled_.push_back(log.identity.instance);
-    refused(why);
-}
-
-void DirectorySpace::goes_on(LogParts& log) {
-    if (std::exchange(log.lists.stalled, false)) disk_.went_on();
-}
-
-void DirectorySpace::retry_stalled() {
-    for (const uint64_t instance : std::exchange(stalled_, {})) {
-        LogParts* const log = home_.find(instance);
-        if (log != nullptr) home_.flusher().note_work(*log);
+Task<bool> DirectorySpace::becomes_durable(uint64_t group) {
+    while (home_.journal().durable_through() < group && !home_.error()) {
+        if (journal_stalled_) co_return false;
+        const Status woken = co_await home_.room_changed().wait();
+        if (!woken) co_return false;
     }
+    co_return !home_.error();
 }
 
 void DirectorySpace::stall_journal(const Error& why) {

@@ -16,17 +16,15 @@
 #include <vector>
 
 #include "ottla/sync.h"
+#include "storage/disk/directory_context.h"
 #include "storage/journal/disk_room.h"
 
 namespace ottla::storage {
 
-class ShardDirectory;
-struct LogParts;
-
 class DirectorySpace {
 public:
     /// `sharing`: shards and directories that may write to the same disk.
-    DirectorySpace(ShardDirectory& home, uint64_t sharing);
+    DirectorySpace(DirectoryContext& home, uint64_t sharing);
 
     void start();
     /// Its worker looks whether there is anything left to do.
@@ -60,21 +58,22 @@ public:
     void refused(const Error& why);
     [[nodiscard]] Error full_disk() const;
 
-    void stall(LogParts& log, const Error& why);
-    void goes_on(LogParts& log);
+    /// One more log, or one less, cannot be flushed for lack of space.
+    void log_stalled() { disk_.stalled(); }
+    void log_went_on() { disk_.went_on(); }
+    /// Waits for a journal group. False if the disk has no space for it, or the directory is offline.
+    Task<bool> becomes_durable(uint64_t group);
     void stall_journal(const Error& why);
     void journal_goes_on();
     [[nodiscard]] bool is_journal_stalled() const { return journal_stalled_; }
 
 private:
     Task<> run();
-    void retry_stalled();
     /// Nobody waits for room any more.
     void forget_refused();
 
-    ShardDirectory& home_;
+    DirectoryContext& home_;
     DiskRoom disk_;
-    std::vector<uint64_t> stalled_;
     bool journal_stalled_ = false;
     bool told_full_ = false;
     size_t refused_bytes_ = 0;

@@ -6,9 +6,8 @@
 
 #include "base/time_slice.h"
 #include "ottla/fan_out.h"
-#include "storage/directory/shard_directory.h"
+#include "storage/flush/catalogue_entry.h"
 #include "storage/flush/interim_snapshots.h"
-#include "storage/log/log_parts.h"
 #include "storage/segment/catalogue.h"
 #include "storage/segment/file_names.h"
 
@@ -35,8 +34,8 @@ Offset end_of_first_unfinished(const SegmentList& segments) {
 
 }  // namespace
 
-Checkpointer::Checkpointer(ShardDirectory& home)
-    : home_(home), hurry_(home.runtime()), turn_(home.runtime(), 1) {
+Checkpointer::Checkpointer(DirectoryContext& home, DirectorySpace& space, const LogRegistry<LogFiles>& logs, CheckpointQueue& queue, Flusher& flusher, ReadAhead& read_ahead)
+    : home_(home), space_(space), logs_(logs), queue_(queue), flusher_(flusher), read_ahead_(read_ahead), turn_(home.runtime(), 1) {
     CHECK(turn_.try_take(1), "nobody makes a checkpoint before that is allowed");
 }
 
@@ -52,15 +51,15 @@ Task<> Checkpointer::run() {
     Instant shrunk_at = home_.runtime().now();
     while (pass && !home_.is_ending()) {
         auto sleep = home_.runtime().sleep_for(home_.settings().checkpoint_interval);
-        auto hurry = hurry_.wait();
+        auto hurry = queue_.urgent().wait();
         co_await when_any(sleep, hurry);
         if (home_.is_ending()) co_return;
         if (home_.runtime().now() - shrunk_at >= home_.settings().checkpoint_interval) {
             shrunk_at = home_.runtime().now();
             journal.shrink_tail();
-            home_.read_ahead().drop_stale();
+            read_ahead_.drop_stale();
         }
-        if (!appended_since_tick_ && dirty_.empty()) journal.trim();
+        if (!appended_since_tick_ && queue_.empty()) journal.trim();
         appended_since_tick_ = false;
         const bool full = journal.wants_full_flush();
         const Status done = co_await checkpoint(full);
@@ -76,7 +75,7 @@ Task<Status> Checkpointer::checkpoint(bool all) {
     CO_TRY_STATUS(co_await turn_.take(1));
     Journal& journal = home_.journal();
     Status flushed;
-    if (all) flushed = co_await home_.flusher().flush_all();
+    if (all) flushed = co_await flush_all();
     Status done = flushed;
     if ((done || done.error().code == ErrorCode::no_space) && !home_.error()) {
         const uint64_t through = journal.effects_done_through();
@@ -89,7 +88,7 @@ Task<Status> Checkpointer::checkpoint(bool all) {
         if (done) forgotten_through_ = through;
     }
     if (!done && done.error().code == ErrorCode::no_space) {
-        home_.space().refused(done.error());
+        space_.refused(done.error());
     } else if (!done) {
         // Whoever asked: after a failed sync the next one proves nothing.
         home_.fail_with(done.error());
@@ -100,25 +99,55 @@ Task<Status> Checkpointer::checkpoint(bool all) {
     co_return done;
 }
 
-void Checkpointer::note_dirty(LogParts& log) {
-    if (log.lists.dirty || log.deleted) return;
-    log.lists.dirty = true;
-    dirty_.push_back(log.identity.instance);
+Task<Status> Checkpointer::flush_all() {
+    Journal& journal = home_.journal();
+    CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
+    std::vector<uint64_t> instances;
+    TimeSlice slice(home_.runtime());
+    for (const uint64_t instance : logs_.instances()) {
+        if (slice.is_over()) co_await slice.yield();
+        if (logs_.find(instance) == nullptr) continue;
+        const LogLane& lane = logs_.find(instance)->lane();
+        if (lane.has_work() || lane.is_taken()) instances.push_back(instance);
+    }
+    Status all;
+    const OpenFiles& open = home_.open_files();
+    for (size_t done = 0; done < instances.size();) {
+        if (open.is_crowded()) CO_TRY_STATUS(co_await sync_dirty());
+        const size_t piece =
+            std::min(std::max<size_t>(open.most() / 4, 1), instances.size() - done);
+        auto each = [this, &instances, &all, done](size_t i) {
+            return flush_one_of_all(instances[done + i], all);
+        };
+        auto flushing = fan_out(home_.runtime(), piece, home_.settings().flush_lanes, each);
+        CO_TRY_STATUS(co_await std::move(flushing));
+        done += piece;
+    }
+    co_return all;
+}
+
+/// A full disk keeps one log from being flushed, not the others.
+Task<Status> Checkpointer::flush_one_of_all(uint64_t instance, Status& all) {
+    const Status done = co_await flusher_.flush_now(instance);
+    if (!done && done.error().code == ErrorCode::no_space) {
+        all = done;
+        co_return Status();
+    }
+    co_return done;
 }
 
 Task<Status> Checkpointer::sync_dirty() {
-    const std::vector<uint64_t> instances = std::exchange(dirty_, {});
-    syncing_ = true;
+    const std::vector<uint64_t> instances = queue_.begin_sync();
     TimeSlice slice(home_.runtime());
     for (const uint64_t instance : instances) {
         if (slice.is_over()) co_await slice.yield();
-        LogParts* const log = home_.find(instance);
+        LogFiles* const log = logs_.find(instance);
         if (log == nullptr) continue;
-        log->lists.dirty = false;
-        log->ends.begin_checkpoint(end_of_first_unfinished(log->segments));
+        log->folder().on_checkpoint();
+        log->state().begin_checkpoint(end_of_first_unfinished(log->state().segments()));
     }
     const Status done = co_await sync_logs(instances);
-    syncing_ = false;
+    queue_.end_sync();
     if (!done) dirty_again(instances);
     catalogue_outdated_ = catalogue_outdated_ || !instances.empty();
     co_return done;
@@ -127,10 +156,10 @@ Task<Status> Checkpointer::sync_dirty() {
 /// The next checkpoint writes what this one could not, though it finds their files synced.
 void Checkpointer::dirty_again(const std::vector<uint64_t>& instances) {
     for (const uint64_t instance : instances) {
-        LogParts* const log = home_.find(instance);
+        LogFiles* const log = logs_.find(instance);
         if (log == nullptr) continue;
-        log->folder.parent_changed();
-        note_dirty(*log);
+        log->folder().parent_changed();
+        log->folder().request_sync();
     }
 }
 
@@ -168,31 +197,31 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
     if (home_.error()) co_return std::unexpected(*home_.error());
     TimeSlice slice(runtime);
     for (const uint64_t instance : instances) {
-        LogParts* const log = home_.find(instance);
-        if (log != nullptr) log->ends.end_checkpoint();
+        LogFiles* const log = logs_.find(instance);
+        if (log != nullptr) log->state().end_checkpoint();
         if (slice.is_over()) co_await slice.yield();
     }
     co_return Status();
 }
 
 Task<Status> Checkpointer::prepare_sync(uint64_t instance, Unsynced& found) {
-    LogParts* const log = home_.find(instance);
+    LogFiles* const log = logs_.find(instance);
     if (log == nullptr) co_return Status();
-    CO_TRY_STATUS(co_await log->lane.take());
-    if (log->folder.take_parent_changed()) found.parent = true;
-    found.logs += log->folder.has_unsynced() ? 1 : 0;
-    const Status written = co_await log->folder.write_small_files();
-    log->folder.begin_sweep();
-    log->lane.give_back();
+    CO_TRY_STATUS(co_await log->lane().take());
+    if (log->folder().take_parent_changed()) found.parent = true;
+    found.logs += log->folder().has_unsynced() ? 1 : 0;
+    const Status written = co_await log->folder().write_small_files();
+    log->folder().begin_sweep();
+    log->lane().give_back();
     co_return written;
 }
 
 Task<Status> Checkpointer::sync_log(uint64_t instance, SyncBy by) {
-    LogParts* const log = home_.find(instance);
-    if (log == nullptr || !log->folder.has_unsynced()) co_return Status();
-    CO_TRY_STATUS(co_await log->lane.take());
-    const Status synced = co_await log->folder.sync(by);
-    log->lane.give_back();
+    LogFiles* const log = logs_.find(instance);
+    if (log == nullptr || !log->folder().has_unsynced()) co_return Status();
+    CO_TRY_STATUS(co_await log->lane().take());
+    const Status synced = co_await log->sync(by);
+    log->lane().give_back();
     co_return final_status(synced);
 }
 
@@ -200,19 +229,19 @@ Task<Status> Checkpointer::sync_log(uint64_t instance, SyncBy by) {
 /// be seen before the journal has all that it says.
 Task<Status> Checkpointer::write_catalogue() {
     catalogue_outdated_ = false;
-    const Uuid& directory = home_.directory_id();
+    const Uuid& directory = home_.served().directory_id;
     CatalogueWriter writer(directory, home_.journal().id());
     TimeSlice slice(home_.runtime());
     InterimSnapshots snapshots;
-    for (const uint64_t instance : home_.instances()) {
-        LogParts* const log = home_.find(instance);
+    for (const uint64_t instance : logs_.instances()) {
+        LogFiles* const log = logs_.find(instance);
         if (log == nullptr) continue;
-        const bool took_snapshot = !home_.is_ending() && snapshots.plan(*log);
-        writer.add(log->entry());
+        const bool took_snapshot = !home_.is_ending() && snapshots.plan(log->state());
+        writer.add(catalogue_entry(log->state()));
         if (slice.is_over() || took_snapshot) co_await slice.yield();
     }
     Buffer bytes = writer.finish();
-    const bool durable = co_await home_.becomes_durable(home_.journal().newest_group());
+    const bool durable = co_await space_.becomes_durable(home_.journal().newest_group());
     if (!durable) bytes = co_await basic_catalogue();  // A full disk.
     if (home_.error()) co_return std::unexpected(*home_.error());
     const ShardIndex shard = home_.runtime().shard();
@@ -220,20 +249,20 @@ Task<Status> Checkpointer::write_catalogue() {
     const Status written = co_await replace_file(home_.files(), path, bytes);
     if (!written) catalogue_outdated_ = true;
     if (!written || !durable) co_return written;
-    co_return co_await snapshots.write(home_);
+    co_return co_await snapshots.write(logs_);
 }
 
 /// Without pictures it is true whatever the journal loses.
 Task<Buffer> Checkpointer::basic_catalogue() const {
     TimeSlice slice(home_.runtime());
-    CatalogueWriter writer(home_.directory_id(), home_.journal().id());
-    for (const uint64_t instance : home_.instances()) {
+    CatalogueWriter writer(home_.served().directory_id, home_.journal().id());
+    for (const uint64_t instance : logs_.instances()) {
         if (slice.is_over()) co_await slice.yield();
-        if (home_.find(instance) == nullptr) continue;
-        const LogParts& log = *home_.find(instance);
-        CatalogueEntry entry = log.basic_entry();
+        if (logs_.find(instance) == nullptr) continue;
+        const LogFiles& log = *logs_.find(instance);
+        CatalogueEntry entry = basic_catalogue_entry(log.state());
         // The file of the leader epochs says less than the batches, which have to be walked.
-        entry.picture_lost = log.epochs.is_file_due();
+        entry.picture_lost = log.state().epochs().is_file_due();
         writer.add(entry);
     }
     co_return writer.finish();
@@ -243,7 +272,7 @@ Task<Buffer> Checkpointer::basic_catalogue() const {
 
 Task<Status> Checkpointer::finish() {
     // What a crash leaves of the last snapshots has to be known.
-    for (const uint64_t instance : home_.instances()) home_.find(instance)->snapshots.expect_last();
+    for (const uint64_t instance : logs_.instances()) logs_.find(instance)->state().snapshots().expect_last();
     CO_TRY_STATUS(co_await write_catalogue());
     CO_TRY_STATUS(co_await finish_logs());
     co_return co_await write_catalogue();
@@ -251,7 +280,7 @@ Task<Status> Checkpointer::finish() {
 
 /// In pieces, and those that left many open files dirty are synced before the next one opens more.
 Task<Status> Checkpointer::finish_logs() {
-    const std::vector<uint64_t> all = home_.instances();
+    const std::vector<uint64_t> all = logs_.instances();
     const OpenFiles& open = home_.open_files();
     const size_t piece = std::max<size_t>(open.most() / 4, 1);
     std::vector<uint64_t> finished;
@@ -270,10 +299,10 @@ Task<Status> Checkpointer::finish_logs() {
 }
 
 Task<Status> Checkpointer::finish_log(uint64_t instance) {
-    LogParts* const log = home_.find(instance);
+    LogFiles* const log = logs_.find(instance);
     if (log == nullptr) co_return Status();
-    CO_TRY_STATUS(co_await log->lane.finish());
-    log->ends.begin_checkpoint();
+    CO_TRY_STATUS(co_await log->lane().finish());
+    log->state().begin_checkpoint();
     co_return Status();
 }
 

@@ -14,37 +14,29 @@
 #include <vector>
 
 #include "ottla/sync.h"
+#include "storage/flush/checkpoint_queue.h"
+#include "storage/flush/flusher.h"
+#include "storage/read/read_ahead.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::storage {
 
-class ShardDirectory;
-struct LogParts;
-
 class Checkpointer {
 public:
-    explicit Checkpointer(ShardDirectory& home);
+    Checkpointer(DirectoryContext& home, DirectorySpace& space, const LogRegistry<LogFiles>& logs, CheckpointQueue& queue, Flusher& flusher, ReadAhead& read_ahead);
 
     /// From here on there may be one; also said when the directory failed before, since somebody
     /// may wait for it.
     void allow();
     void start();
-    /// One is due before its time.
-    void hurry() { hurry_.notify_all(); }
 
-    /// `log` has something for the next one.
-    void note_dirty(LogParts& log);
     /// Logs came or went.
     void catalogue_outdated() { catalogue_outdated_ = true; }
     /// The shard is not idle.
     void note_append() { appended_since_tick_ = true; }
-    /// A checkpoint would let files be closed, or does.
-    [[nodiscard]] bool gives_files_back() const { return syncing_ || !dirty_.empty(); }
 
     /// Syncs what is flushed; with `all`, flushes everything first.
     Task<Status> checkpoint(bool all);
-    /// The caller has the turn.
-    Task<Status> sync_dirty();
     /// Clean stop, after the workers: every log gets its last files, and a catalogue says so.
     Task<Status> finish();
 
@@ -52,6 +44,10 @@ private:
     struct Unsynced;
 
     Task<> run();
+    /// no_space: of some log; the others are flushed.
+    Task<Status> flush_all();
+    Task<Status> flush_one_of_all(uint64_t instance, Status& all);
+    Task<Status> sync_dirty();
     Task<Status> sync_logs(std::vector<uint64_t> instances);
     Task<Status> prepare_sync(uint64_t instance, Unsynced& found);
     Task<Status> sync_log(uint64_t instance, SyncBy by);
@@ -61,16 +57,18 @@ private:
     Task<Status> finish_logs();
     Task<Status> finish_log(uint64_t instance);
 
-    ShardDirectory& home_;
-    std::vector<uint64_t> dirty_;
+    DirectoryContext& home_;
+    DirectorySpace& space_;
+    const LogRegistry<LogFiles>& logs_;
+    CheckpointQueue& queue_;
+    Flusher& flusher_;
+    ReadAhead& read_ahead_;
     /// It has to be written, though no log has anything to be synced.
     bool catalogue_outdated_ = false;
     /// The journal has forgotten its groups up to here.
     uint64_t forgotten_through_ = 0;
     bool allowed_ = false;
-    bool syncing_ = false;
     bool appended_since_tick_ = false;
-    Event hurry_;
     Budget turn_;
 };
 

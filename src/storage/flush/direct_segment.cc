@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {
@@ -22,27 +20,27 @@ constexpr uint64_t kMinReservedWrites = 4;
 }  // namespace
 
 bool DirectSegment::is_ready() const {
-    return open_ != nullptr && open_->file.is_open() && open_->segment == log_.segments.back();
+    return open_ != nullptr && open_->file.is_open() && open_->segment == log_.segments().back();
 }
 
 bool DirectSegment::is_idle_for(int flush_delays) const {
-    return large_group_at_ == kNever || log_.home.runtime().now() - large_group_at_ >=
-                                            flush_delays * log_.home.settings().flush_delay;
+    return large_group_at_ == kNever || log_.directory().runtime().now() - large_group_at_ >=
+                                            flush_delays * log_.directory().settings().flush_delay;
 }
 
 bool DirectSegment::note_large_group() {
     const bool is_recent = !is_idle_for(kCloseAfter);
-    large_group_at_ = log_.home.runtime().now();
+    large_group_at_ = log_.directory().runtime().now();
     return is_recent;
 }
 
 bool DirectSegment::should_trim() const {
-    return is_open() && open_->segment == log_.segments.back() && open_->segment->file().has_tail() &&
-           !log_.config.preallocate && is_idle_for(kTrimAfter);
+    return is_open() && open_->segment == log_.segments().back() && open_->segment->file().has_tail() &&
+           !log_.config().preallocate && is_idle_for(kTrimAfter);
 }
 
 bool DirectSegment::should_close() const {
-    return is_open() && (open_->segment != log_.segments.back() || is_idle_for(kCloseAfter));
+    return is_open() && (open_->segment != log_.segments().back() || is_idle_for(kCloseAfter));
 }
 
 bool DirectSegment::needs_maintenance() const {
@@ -50,17 +48,17 @@ bool DirectSegment::needs_maintenance() const {
 }
 
 bool DirectSegment::is_announced(const JournalGroup& group, uint64_t durable_file) const {
-    if (log_.home.settings().faults.direct_write_unannounced) return true;
+    if (log_.directory().settings().faults.direct_write_unannounced) return true;
     return open_->announced_file == durable_file && open_->announced_group < group.sequence;
 }
 
 void DirectSegment::announce(uint64_t file) {
-    if (!is_open() || log_.deleted || open_->announced_file >= file) return;
-    if (log_.home.settings().faults.direct_write_unannounced) return;
+    if (!is_open() || log_.is_deleted() || open_->announced_file >= file) return;
+    if (log_.directory().settings().faults.direct_write_unannounced) return;
     // Like an append it must not take the last file of a journal that may not grow. The next large group tries again.
-    if (!log_.home.journal().fits_reserve(0)) return;
+    if (!log_.directory().journal().fits_reserve(0)) return;
     const JournalGroup& group =
-        log_.journal.add(EntryKind::intent, log_.ends.end(), log_.segments.active());
+        log_.add_entry(EntryKind::intent, log_.ends().end());
     open_->announced_file = group.file_sequence;
     open_->announced_group = group.sequence;
 }
@@ -74,7 +72,7 @@ void DirectSegment::note_written(const JournalGroup& group) {
 Task<Status> DirectSegment::maintain() {
     const bool is_requested = std::exchange(is_requested_, false);
     if (!log_.usable()) co_return Status();
-    if (should_trim() && log_.effects.empty() && log_.flush.next() == nullptr) {
+    if (should_trim() && log_.effects().empty() && log_.flush().next() == nullptr) {
         const std::shared_ptr<Segment> segment = open_->segment;
         CO_TRY_STATUS(co_await segment->trim());
     }
@@ -84,12 +82,12 @@ Task<Status> DirectSegment::maintain() {
 }
 
 Task<Status> DirectSegment::open() {
-    ShardDirectory& directory = log_.home;
-    const std::shared_ptr<Segment> segment = log_.segments.back();
+    DirectoryContext& directory = log_.directory();
+    const std::shared_ptr<Segment> segment = log_.segments().back();
     // A log that has moved here gets its name in the journal before its folder does.
     const bool has_its_name =
-        log_.identity.path == join_path(directory.path(), log_.identity.directory_name);
-    if (!log_.effects.empty() || !segment->file().exists() || !has_its_name) co_return Status();
+        log_.identity().path == join_path(directory.path(), log_.identity().directory_name);
+    if (!log_.effects().empty() || !segment->file().exists() || !has_its_name) co_return Status();
     const OpenOptions options{.write = true, .direct = true, .lane = IoLane::commit};
     auto opened = co_await directory.files().open(segment->log_path(), options);
     if (!opened) co_return Status();  // The journal takes its batches.
@@ -99,38 +97,38 @@ Task<Status> DirectSegment::open() {
     }
     if (!is_open() || open_->segment != segment) {
         if (!directory.settings().faults.direct_write_before_name) {
-            Status named = co_await directory.files().sync_directory(log_.identity.path);
+            Status named = co_await directory.files().sync_directory(log_.identity().path);
             if (named) named = co_await directory.files().sync_directory(directory.path());
             if (!named) co_return fail(ErrorCode::io_error, named.error().detail);
         }
         open_ = std::make_unique<Open>(segment, directory.open_files());
     }
     open_->file.keep(*std::move(opened));
-    directory.direct_writer().note_opened(log_);
+    listener_.note_opened(log_.identity().instance, *this);
     co_return Status();
 }
 
 Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
     const std::shared_ptr<File> file = open_->file.use();
-    const Instant now = log_.home.runtime().now();
+    const Instant now = log_.directory().runtime().now();
     const Duration pause = now - std::exchange(open_->written_at, now);
-    if (pause > log_.home.settings().flush_delay / 4) open_->burst_bytes = 0;
+    if (pause > log_.directory().settings().flush_delay / 4) open_->burst_bytes = 0;
     open_->burst_bytes += run.size();
     if (can_reserve_ && run.end > open_->segment->file().reserved_end()) {
         CO_TRY_STATUS(co_await reserve_for(run, file));
     }
-    const bool syncs = !log_.home.settings().faults.journal_outruns_segment;
+    const bool syncs = !log_.directory().settings().faults.journal_outruns_segment;
     const Status written =
         co_await open_->segment->file().write_and_sync(file, run.begin, std::move(bytes), syncs);
-    if (!file->is_direct()) log_.home.found_no_direct();
+    if (!file->is_direct()) log_.directory().found_no_direct();
     co_return written;
 }
 
 /// As much again as the burst has written so far.
 Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file) {
-    DirectorySpace& space = log_.home.space();
-    const auto segment_bytes = static_cast<uint64_t>(log_.config.segment_bytes);
-    const uint64_t ahead = std::min({open_->burst_bytes, log_.home.settings().direct_reserve_bytes,
+    DirectorySpace& space = log_.space();
+    const auto segment_bytes = static_cast<uint64_t>(log_.config().segment_bytes);
+    const uint64_t ahead = std::min({open_->burst_bytes, log_.directory().settings().direct_reserve_bytes,
                                      segment_bytes - std::min(segment_bytes, run.end)});
     if (ahead < kMinReservedWrites * run.size() || !space.spares(kSpareReservations * ahead)) {
         co_return Status();

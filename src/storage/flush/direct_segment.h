@@ -16,14 +16,21 @@
 #include "storage/journal/journal_memory.h"
 #include "storage/segment/segment.h"
 #include "storage/state/flush_state.h"
+#include "storage/state/log_state.h"
 
 namespace ottla::storage {
 
-struct LogParts;
-
 class DirectSegment {
 public:
-    explicit DirectSegment(LogParts& log) : log_(log) {}
+    class Listener {
+    public:
+        virtual void note_opened(uint64_t instance, DirectSegment& segment) = 0;
+
+    protected:
+        ~Listener() = default;
+    };
+
+    DirectSegment(LogState& log, Listener& listener) : log_(log), listener_(listener) {}
 
     /// The active segment is open for direct writes.
     [[nodiscard]] bool is_ready() const;
@@ -67,7 +74,8 @@ private:
     Task<Status> open();
     Task<Status> reserve_for(FlushRun run, std::shared_ptr<File> file);
 
-    LogParts& log_;
+    LogState& log_;
+    Listener& listener_;
     std::unique_ptr<Open> open_;
     Instant large_group_at_ = kNever;
     bool is_requested_ = false;

@@ -4,9 +4,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
-
 namespace ottla::storage {
 
 namespace {
@@ -28,59 +25,59 @@ std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group, uint64_t d
     std::ranges::sort(large, std::greater(),
                       [](const GroupMark& mark) { return std::pair(mark.bytes, mark.instance); });
     for (const GroupMark& mark : large) {
-        LogParts* const log = directory_.find(mark.instance);
+        LogFiles* const log = logs_.find(mark.instance);
         if (log != nullptr) consider(*log, mark, durable_file);
     }
     // Also logs that write less often than the journal changes files.
     if (std::exchange(announced_file_, group.file_sequence) != group.file_sequence) {
         for (const uint64_t instance : open_logs_) {
-            LogParts* const log = directory_.find(instance);
-            if (log != nullptr) log->direct.announce(group.file_sequence);
+            LogFiles* const log = logs_.find(instance);
+            if (log != nullptr) log->direct().announce(group.file_sequence);
         }
     }
     std::vector<DirectRun> runs;
     runs.reserve(chosen_.size());
     for (const Chosen& one : chosen_) {
-        runs.push_back({one.log->identity.instance, static_cast<uint32_t>(one.run.begin),
+        runs.push_back({one.log->state().identity().instance, static_cast<uint32_t>(one.run.begin),
                         static_cast<uint32_t>(one.run.end)});
     }
     return runs;
 }
 
-void DirectWriter::consider(LogParts& log, const GroupMark& mark, uint64_t durable_file) {
-    if (log.deleted || log.move.is_copy || log.move.current != nullptr) return;
-    const bool is_recurring = log.direct.note_large_group();
+void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durable_file) {
+    if (log.state().is_deleted() || log.state().is_copy() || log.state().is_moving()) return;
+    const bool is_recurring = log.direct().note_large_group();
     if (chosen_.size() == kMaxRunsPerGroup) return;
-    if (!log.direct.is_ready() || !log.effects.empty()) {
+    if (!log.direct().is_ready() || !log.state().effects().empty()) {
         if (is_recurring) request_preparation(log);
         return;
     }
-    if (!log.direct.is_announced(*group_, durable_file)) {
-        return log.direct.announce(group_->file_sequence);
+    if (!log.direct().is_announced(*group_, durable_file)) {
+        return log.direct().announce(group_->file_sequence);
     }
-    if (log.lane.is_taken()) return;
-    const std::optional<FlushRun> run = log.flush.run_through(*group_, kDirectAlignment);
-    const bool is_current = run && log.flush.next()->segment_base == log.segments.active().base() &&
+    if (log.lane().is_taken()) return;
+    const std::optional<FlushRun> run = log.state().flush().run_through(*group_, kDirectAlignment);
+    const bool is_current = run && log.state().flush().next()->segment_base == log.state().segments().active().base() &&
                             run->size() <= mark.bytes + directory_.settings().flush_piece_bytes;
     if (!is_current) return request_preparation(log);
-    if (!log.lane.try_take()) return;
-    directory_.checkpointer().note_dirty(log);
-    log.flush.begin(*run);
-    chosen_.push_back({&log, *run, log.flush.bytes_of(*run)});
+    if (!log.lane().try_take()) return;
+    log.folder().request_sync();
+    log.state().flush().begin(*run);
+    chosen_.push_back({&log, *run, log.state().flush().bytes_of(*run)});
 }
 
-void DirectWriter::request_preparation(LogParts& log) {
+void DirectWriter::request_preparation(LogFiles& log) {
     const size_t max_logs = std::min(kMaxOpenLogs, directory_.open_files().most() / 2);
-    if (open_logs_.size() >= max_logs && !open_logs_.contains(log.identity.instance)) return;
-    log.direct.request();
-    directory_.flusher().flush_soon(log);
+    if (open_logs_.size() >= max_logs && !open_logs_.contains(log.state().identity().instance)) return;
+    log.direct().request();
+    flusher_.flush_soon(log);
 }
 
 Task<Status> DirectWriter::write() {
     std::vector<Task<Status>> writes;
     writes.reserve(chosen_.size());
     for (Chosen& one : chosen_)
-        writes.push_back(one.log->direct.write(one.run, std::move(one.bytes)));
+        writes.push_back(one.log->direct().write(one.run, std::move(one.bytes)));
     auto all = when_all(directory_.runtime(), std::move(writes));
     const std::vector<Status> results = co_await std::move(all);
     Status worst;
@@ -99,23 +96,23 @@ Task<Status> DirectWriter::write() {
 
 void DirectWriter::finish(bool is_durable) {
     for (const Chosen& one : std::exchange(chosen_, {})) {
-        LogParts& log = *one.log;
+        LogFiles& log = *one.log;
         if (is_durable) {
-            log.finish_run(one.run);
-            log.direct.note_written(*group_);
+            log.state().finish_run(one.run);
+            log.direct().note_written(*group_);
             if (directory_.observer() != nullptr)
                 directory_.observer()->wrote_direct(one.run.size());
         } else {
-            log.flush.abandon();
+            log.state().flush().abandon();
         }
-        directory_.checkpointer().note_dirty(log);
-        log.lane.give_back();
+        log.folder().request_sync();
+        log.lane().give_back();
     }
 }
 
-void DirectWriter::note_opened(LogParts& log) {
-    open_logs_.insert(log.identity.instance);
-    log.direct.announce(std::max<uint64_t>(announced_file_, 1));
+void DirectWriter::note_opened(uint64_t instance, DirectSegment& segment) {
+    open_logs_.insert(instance);
+    segment.announce(std::max<uint64_t>(announced_file_, 1));
     if (!std::exchange(is_watching_, true)) directory_.runtime().spawn(watch_idle_logs());
 }
 
@@ -125,9 +122,9 @@ Task<> DirectWriter::watch_idle_logs() {
         const bool goes_on = co_await directory_.rest(directory_.settings().flush_delay / 2);
         if (!goes_on) break;
         std::erase_if(open_logs_, [this](uint64_t instance) {
-            LogParts* const log = directory_.find(instance);
-            if (log == nullptr || !log->direct.is_open()) return true;
-            if (log->direct.needs_maintenance()) directory_.flusher().flush_soon(*log);
+            LogFiles* const log = logs_.find(instance);
+            if (log == nullptr || !log->direct().is_open()) return true;
+            if (log->direct().needs_maintenance()) flusher_.flush_soon(*log);
             return false;
         });
     }

@@ -14,37 +14,37 @@
 #include <set>
 #include <vector>
 
+#include "storage/flush/flusher.h"
 #include "storage/journal/direct_group.h"
 #include "storage/state/flush_state.h"
 
 namespace ottla::storage {
 
-class ShardDirectory;
-struct LogParts;
-
-class DirectWriter final : public DirectWrites {
+class DirectWriter final : public DirectWrites, public DirectSegment::Listener {
 public:
-    explicit DirectWriter(ShardDirectory& directory) : directory_(directory) {}
+    DirectWriter(DirectoryContext& directory, LogRegistry<LogFiles>& logs, Flusher& flusher) : directory_(directory), logs_(logs), flusher_(flusher) {}
 
     std::vector<DirectRun> begin(const JournalGroup& group, uint64_t durable_file) override;
     Task<Status> write() override;
     void finish(bool is_durable) override;
 
     /// The log's DirectSegment is open.
-    void note_opened(LogParts& log);
+    void note_opened(uint64_t instance, DirectSegment& segment) override;
 
 private:
     struct Chosen {
-        LogParts* log = nullptr;
+        LogFiles* log = nullptr;
         FlushRun run;
         Chain bytes;
     };
 
-    void consider(LogParts& log, const GroupMark& mark, uint64_t durable_file);
-    void request_preparation(LogParts& log);
+    void consider(LogFiles& log, const GroupMark& mark, uint64_t durable_file);
+    void request_preparation(LogFiles& log);
     Task<> watch_idle_logs();
 
-    ShardDirectory& directory_;
+    DirectoryContext& directory_;
+    const LogRegistry<LogFiles>& logs_;
+    Flusher& flusher_;
     const JournalGroup* group_ = nullptr;
     std::vector<Chosen> chosen_;
     /// Instances of logs whose DirectSegment is open, or was until recently.

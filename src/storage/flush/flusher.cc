@@ -5,13 +5,10 @@
 #include <vector>
 
 #include "base/time_slice.h"
-#include "ottla/fan_out.h"
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
 
 namespace ottla::storage {
 
-Flusher::Flusher(ShardDirectory& home) : home_(home), work_(home.runtime()) {}
+Flusher::Flusher(DirectoryContext& home, const LogRegistry<LogFiles>& logs, CheckpointQueue& checkpoints) : home_(home), logs_(logs), checkpoints_(checkpoints), work_(home.runtime()) {}
 
 void Flusher::start() {
     for (size_t i = 0; i < home_.settings().flush_lanes; ++i) home_.runtime().spawn(run());
@@ -37,9 +34,9 @@ void Flusher::note_commit(size_t bytes) {
     if (credit_ >= round_bytes() || is_pressed()) wake();
 }
 
-void Flusher::flush_soon(LogParts& log) {
-    if (log.deleted || std::exchange(log.lists.ready, true)) return;
-    ready_.push_back(log.identity.instance);
+void Flusher::flush_soon(LogFiles& log) {
+    if (log.state().is_deleted() || std::exchange(log.lists().is_ready_, true)) return;
+    ready_.push_back(log.state().identity().instance);
     wake();
 }
 
@@ -49,16 +46,16 @@ Instant Flusher::next_due_time() const {
     const Duration delay = home_.settings().flush_delay;
     const Instant due = home_.runtime().now() + delay;
     if (queue_.empty()) return due;
-    const auto slots = static_cast<int64_t>(std::max(kMinSlots, 2 * home_.log_count()));
+    const auto slots = static_cast<int64_t>(std::max(kMinSlots, 2 * logs_.size()));
     return std::clamp(queue_.back().due + delay / slots, due, due + delay / 2);
 }
 
-void Flusher::note_work(LogParts& log) {
-    if (log.deleted) return;
+void Flusher::note_work(LogFiles& log) {
+    if (log.state().is_deleted()) return;
     const size_t piece = home_.settings().flush_piece_bytes;
-    if (home_.writes_direct() && log.flush.has_work(piece, log.ends.durable())) flush_soon(log);
-    if (std::exchange(log.lists.queued, true)) return;
-    queue_.push_back({log.identity.instance, next_due_time()});
+    if (home_.writes_direct() && log.state().flush().has_work(piece, log.state().ends().durable())) flush_soon(log);
+    if (std::exchange(log.lists().is_queued_, true)) return;
+    queue_.push_back({log.state().identity().instance, next_due_time()});
     // Else somebody sleeps until the front is due, which comes first.
     if (queue_.size() == 1) wake();
 }
@@ -89,8 +86,8 @@ Task<> Flusher::run() {
         }
         // Where no log has anything to sync a checkpoint gives back nothing: files of one that is
         // being deleted or cleaned.
-        if (home_.open_files().is_full() && home_.checkpointer().gives_files_back()) {
-            home_.checkpointer().hurry();
+        if (home_.open_files().is_full() && checkpoints_.gives_files_back()) {
+            checkpoints_.hurry();
             const Status synced = co_await home_.room_changed().wait();
             if (!synced) co_return;
             continue;
@@ -111,71 +108,51 @@ Task<> Flusher::run() {
 }
 
 Task<Status> Flusher::flush_log(Turn turn) {
-    LogParts* const log = home_.find(turn.instance);
+    LogFiles* const log = logs_.find(turn.instance);
     if (log == nullptr) co_return Status();
-    bool& waiting = turn.depth == Depth::pieces ? log->lists.ready : log->lists.queued;
+    bool& waiting = turn.depth == Depth::pieces ? log->lists().is_ready_ : log->lists().is_queued_;
     waiting = false;
     // A log that is deleted meanwhile stays until everybody ahead of its deletion has had the lane.
-    CO_TRY_STATUS(co_await log->lane.take());
+    CO_TRY_STATUS(co_await log->lane().take());
     // Before and behind: a checkpoint that begins meanwhile counts the effects that are done, so it
     // has to sync them (it waits for the lane); what comes after is for the next one.
-    Checkpointer& checkpointer = home_.checkpointer();
-    checkpointer.note_dirty(*log);
+    log->folder().request_sync();
     size_t least = 0;
     const StorageSettings& settings = home_.settings();
     if (turn.depth == Depth::pieces) least = settings.flush_piece_bytes;
     if (turn.depth == Depth::large && home_.writes_direct() &&
-        log->lane.has_work(settings.direct_least_bytes)) {
+        log->lane().has_work(settings.direct_least_bytes)) {
         least = settings.direct_least_bytes;
     }
-    const bool maintains = log->direct.needs_maintenance();
+    const bool maintains = log->direct().needs_maintenance();
     if (maintains) least = 0;
-    Status done = co_await log->lane.run(least);
-    if (done && maintains) done = co_await log->direct.maintain();
-    checkpointer.note_dirty(*log);
-    log->lane.give_back();
-    if (home_.open_files().is_crowded()) checkpointer.hurry();
-    if (done && least > 0 && log->lane.has_work()) note_work(*log);
-    if (done) home_.space().goes_on(*log);
-    if (!done && done.error().code == ErrorCode::no_space) home_.space().stall(*log, done.error());
+    Status done = co_await log->lane().run(least);
+    if (done && maintains) done = co_await log->direct().maintain();
+    log->folder().request_sync();
+    log->lane().give_back();
+    if (home_.open_files().is_crowded()) checkpoints_.hurry();
+    if (done && least > 0 && log->lane().has_work()) note_work(*log);
+    if (done) end_stall(*log);
+    if (!done && done.error().code == ErrorCode::no_space) stall(*log, done.error());
     co_return done;
 }
 
-Task<Status> Flusher::flush_all() {
-    Journal& journal = home_.journal();
-    CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
-    std::vector<uint64_t> instances;
-    TimeSlice slice(home_.runtime());
-    for (const uint64_t instance : home_.instances()) {
-        if (slice.is_over()) co_await slice.yield();
-        if (home_.find(instance) == nullptr) continue;
-        const LogLane& lane = home_.find(instance)->lane;
-        if (lane.has_work() || lane.is_taken()) instances.push_back(instance);
-    }
-    Status all;
-    const OpenFiles& open = home_.open_files();
-    for (size_t done = 0; done < instances.size();) {
-        if (open.is_crowded()) CO_TRY_STATUS(co_await home_.checkpointer().sync_dirty());
-        const size_t piece =
-            std::min(std::max<size_t>(open.most() / 4, 1), instances.size() - done);
-        auto each = [this, &instances, &all, done](size_t i) {
-            return flush_one_of_all(instances[done + i], all);
-        };
-        auto flushing = fan_out(home_.runtime(), piece, home_.settings().flush_lanes, each);
-        CO_TRY_STATUS(co_await std::move(flushing));
-        done += piece;
-    }
-    co_return all;
+void Flusher::stall(LogFiles& log, const Error& why) {
+    const LogState& state = log.state();
+    if (state.is_deleted()) return;
+    if (!std::exchange(log.lists().is_stalled_, true)) state.space().log_stalled();
+    stalled_.push_back(state.identity().instance);
+    state.space().refused(why);
 }
 
-/// A full disk keeps one log from being flushed, not the others.
-Task<Status> Flusher::flush_one_of_all(uint64_t instance, Status& all) {
-    const Status done = co_await flush_log({instance, Depth::everything});
-    if (!done && done.error().code == ErrorCode::no_space) {
-        all = done;
-        co_return Status();
+void Flusher::end_stall(LogFiles& log) {
+    if (std::exchange(log.lists().is_stalled_, false)) log.state().space().log_went_on();
+}
+
+void Flusher::retry_stalled() {
+    for (const uint64_t instance : std::exchange(stalled_, {})) {
+        if (LogFiles* const log = logs_.find(instance)) note_work(*log);
     }
-    co_return done;
 }
 
 }  // namespace ottla::storage

@@ -15,33 +15,36 @@
 #include <optional>
 
 #include "ottla/sync.h"
+#include "storage/disk/log_registry.h"
+#include "storage/flush/checkpoint_queue.h"
+#include "storage/flush/log_files.h"
 
 namespace ottla::storage {
 
-class ShardDirectory;
-struct LogParts;
-
 class Flusher {
 public:
-    explicit Flusher(ShardDirectory& home);
+    Flusher(DirectoryContext& home, const LogRegistry<LogFiles>& logs, CheckpointQueue& checkpoints);
 
     void start();
     /// Who sleeps until a flush is due looks again.
     void wake() { work_.notify_all(); }
 
     /// The lane of `log` has work.
-    void note_work(LogParts& log);
+    void note_work(LogFiles& log);
     /// The log does not wait for more bytes, and its DirectSegment is maintained afterwards.
-    void flush_soon(LogParts& log);
+    void flush_soon(LogFiles& log);
     /// A group of that size has become durable.
     void note_commit(size_t bytes);
     /// An append found no room: nobody waits for more bytes until something was flushed.
     void press();
     /// Flushes and checkpoints are behind.
     [[nodiscard]] bool is_pressed() const;
-    /// Whatever has work, in any log. The caller has the checkpoint's turn: files that have to be
-    /// synced on the way are. no_space: of some log, the others are flushed.
-    Task<Status> flush_all();
+    /// Everything that the log's lane has to do, now.
+    Task<Status> flush_now(uint64_t instance) { return flush_log({instance, Depth::everything}); }
+    /// Logs that met a full disk are tried again.
+    void retry_stalled();
+    /// The log was flushed, or is gone.
+    void end_stall(LogFiles& log);
 
 private:
     struct Queued {
@@ -64,9 +67,12 @@ private:
     [[nodiscard]] uint64_t round_bytes() const;
     [[nodiscard]] std::optional<Turn> next_turn();
     Task<Status> flush_log(Turn turn);
-    Task<Status> flush_one_of_all(uint64_t instance, Status& all);
+    void stall(LogFiles& log, const Error& why);
 
-    ShardDirectory& home_;
+    DirectoryContext& home_;
+    const LogRegistry<LogFiles>& logs_;
+    CheckpointQueue& checkpoints_;
+    std::vector<uint64_t> stalled_;
     std::deque<Queued> queue_;
     std::deque<uint64_t> ready_;
     /// Committed bytes times queued logs. Each `round_bytes()` of it lets one log go before it is due.

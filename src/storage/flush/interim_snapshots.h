@@ -13,18 +13,17 @@
 #include "ottla/buffer.h"
 #include "ottla/result.h"
 #include "ottla/task.h"
+#include "storage/disk/log_registry.h"
+#include "storage/flush/log_files.h"
 
 namespace ottla::storage {
-
-class ShardDirectory;
-struct LogParts;
 
 class InterimSnapshots {
 public:
     /// Right before the log's catalogue entry is made. True if a snapshot was due, and was taken.
-    bool plan(LogParts& log);
+    bool plan(LogState& log);
     /// Once that catalogue is durable.
-    Task<Status> write(ShardDirectory& directory);
+    Task<Status> write(const LogRegistry<LogFiles>& logs);
 
 private:
     struct Planned {
@@ -32,7 +31,7 @@ private:
         uint64_t segment_size = 0;
         Buffer bytes;
     };
-    static Task<Status> write_one(LogParts& log, Planned planned);
+    static Task<Status> write_one(LogFiles& log, Planned planned);
 
     std::vector<Planned> planned_;
     size_t bytes_ = 0;

@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "storage/directory/shard_directory.h"
 #include "storage/disk/offset_checkpoint.h"
-#include "storage/log/log_parts.h"
+#include "storage/flush/segment_swap.h"
 #include "storage/segment/file_names.h"
+#include "storage/state/log_sums.h"
 
 namespace ottla::storage {
 namespace {
@@ -18,17 +18,17 @@ constexpr size_t kIndexTail = 64;
 }  // namespace
 
 Task<Status> LogFolder::make() {
-    FileSystem& files = log_.home.files();
-    const Status made = co_await files.make_directory(log_.identity.path);
+    FileSystem& files = log_.directory().files();
+    const Status made = co_await files.make_directory(log_.identity().path);
     if (!made && made.error().code != ErrorCode::already_exists) co_return made;
     parent_changed_ = true;
     names_changed_ = true;
     exists_ = true;
-    Buffer text = Buffer::copy_of(partition_metadata_text(log_.identity.topic_id));
+    Buffer text = Buffer::copy_of(partition_metadata_text(log_.identity().topic_id));
     note_unsynced(std::string(kPartitionMetadataFile));
     const std::string path = log_.path_of(kPartitionMetadataFile);
     const Status written = co_await files.put(path, text);
-    if (written) log_.home.space().release(kDiskCostOfLog);
+    if (written) log_.space().release(kDiskCostOfLog);
     co_return written;
 }
 
@@ -36,106 +36,157 @@ Task<Status> LogFolder::write_snapshot(Offset offset, Buffer bytes) {
     names_changed_ = true;
     const std::string name = offset_file_name(offset, kSnapshotSuffix);
     // A torn overwrite would keep the old size, and could not be told from corruption.
-    CO_TRY_STATUS(co_await remove_file(log_.home.files(), log_.path_of(name)));
+    CO_TRY_STATUS(co_await remove_file(log_.directory().files(), log_.path_of(name)));
     note_unsynced(name);
-    co_return co_await log_.home.files().put(log_.path_of(name), bytes);
+    co_return co_await log_.directory().files().put(log_.path_of(name), bytes);
+}
+
+/// They would make the next swap count for nothing, and nobody else knows about them: a log that is cleaned is
+/// listed after an unclean stop, any other before its first cleaning.
+Task<Status> LogFolder::remove_leftovers() {
+    if (!std::exchange(may_have_leftovers_, false)) co_return Status();
+    FileSystem& files = log_.directory().files();
+    CO_TRY(const auto entries, co_await files.list(log_.identity().path));
+    bool found = false;
+    for (const DirectoryEntry& entry : entries) {
+        if (!entry.name.ends_with(kCleanedSuffix)) continue;
+        found = true;
+        CO_TRY_STATUS(co_await remove_file(files, log_.path_of(entry.name)));
+    }
+    if (found) CO_TRY_STATUS(co_await files.sync_directory(log_.identity().path));
+    co_return Status();
+}
+
+/// A segment below the recovery point is taken at the word of its offset index: the transaction index, whose
+/// absence says nothing, comes first.
+Task<Status> LogFolder::finish_recovered(std::vector<std::shared_ptr<Segment>> closed) {
+    FileSystem& files = log_.directory().files();
+    bool with_transactions = false;
+    if (!closed.empty()) names_changed();
+    for (const auto& segment : closed) {
+        if (segment->indexes().transactions().empty()) continue;
+        with_transactions = true;
+        CO_TRY_STATUS(co_await segment->index_store().save_transactions());
+    }
+    if (with_transactions) CO_TRY_STATUS(co_await files.sync_directory(log_.identity().path));
+    for (const auto& segment : closed) {
+        CO_TRY_STATUS(co_await segment->write_indexes());
+        // Writing nothing to an empty file does not repeat a truncation that a failed sync has lost.
+        for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
+            OpenOptions options;
+            options.write = true;
+            const std::string path = log_.path_of(offset_file_name(segment->base(), suffix));
+            CO_TRY(const auto index, co_await files.open(path, options));
+            if (index->opened_size() == 0) CO_TRY_STATUS(co_await resize_anew(*index, 0));
+        }
+        CO_TRY_STATUS(co_await segment->sync());
+        // A walk need not choose the index entries that the cleaner did.
+        CO_TRY_STATUS(co_await renew_sums(log_, segment));
+        log_.release_indexes(*segment);
+    }
+    co_return Status();
+}
+
+void LogFolder::request_sync() {
+    if (log_.is_deleted() || std::exchange(is_sync_requested_, true)) return;
+    checkpoints_.add(log_.identity().instance);
 }
 
 bool LogFolder::has_unsynced() const {
-    if (log_.deleted || !exists_) return false;
-    return log_.epochs.is_file_outdated() || names_changed_ || !unsynced_.empty() ||
-           !swept_.empty() || std::ranges::any_of(log_.segments, [](const auto& segment) {
+    if (log_.is_deleted() || !exists_) return false;
+    return log_.epochs().is_file_outdated() || names_changed_ || !unsynced_.empty() ||
+           !swept_.empty() || std::ranges::any_of(log_.segments(), [](const auto& segment) {
                return segment->is_dirty() || segment->file().names_changed();
            });
 }
 
 Task<Status> LogFolder::write_small_files() {
     CO_TRY_STATUS(co_await write_epochs());
-    if (log_.deleted || !exists_) co_return Status();
+    if (log_.is_deleted() || !exists_) co_return Status();
     // A copy: a truncation may take segments away meanwhile.
-    const std::shared_ptr<Segment> growing = log_.segments.back();
+    const std::shared_ptr<Segment> growing = log_.segments().back();
     // Before it has a file its index has none.
-    if (log_.ends.flushed() > growing->base()) {
+    if (log_.ends().flushed() > growing->base()) {
         CO_TRY_STATUS(co_await growing->index_store().save_new_entries(kIndexTail));
     }
     co_return Status();
 }
 
 Task<Status> LogFolder::write_epochs() {
-    if (log_.deleted || !exists_ || !log_.epochs.is_file_outdated()) co_return Status();
-    Buffer text = Buffer::copy_of(log_.epochs.write_file());
+    if (log_.is_deleted() || !exists_ || !log_.epochs().is_file_outdated()) co_return Status();
+    log_.epoch_file().begin_write();
+    Buffer text = Buffer::copy_of(log_.epochs().table().checkpoint());
     // What a crash may still take back, a truncation say, is not for the file.
-    const bool durable = co_await log_.home.becomes_durable(log_.home.journal().newest_group());
+    const bool durable = co_await log_.space().becomes_durable(log_.directory().journal().newest_group());
     if (!durable) {
-        log_.epochs.file_outdated();
-        log_.home.checkpointer().note_dirty(log_);
+        log_.epoch_file().file_outdated();
+        request_sync();
         co_return Status();
     }
-    if (log_.deleted) co_return Status();
-    log_.epochs.note_new_file(true);
+    if (log_.is_deleted()) co_return Status();
+    log_.epoch_file().note_new_file(true);
     const std::string temporary = std::string(kLeaderEpochFile) + ".tmp";
     note_unsynced(temporary);
-    const Status written = co_await log_.home.files().put(log_.path_of(temporary), text);
-    if (!written) log_.epochs.note_new_file(false);
-    if (!written) log_.epochs.file_outdated();
+    const Status written = co_await log_.directory().files().put(log_.path_of(temporary), text);
+    if (!written) log_.epoch_file().note_new_file(false);
+    if (!written) log_.epoch_file().file_outdated();
     co_return written;
 }
 
 void LogFolder::begin_sweep() {
     swept_.insert(swept_.end(), unsynced_.begin(), unsynced_.end());
     unsynced_.clear();
-    for (const auto& segment : log_.segments) segment->begin_sweep();
+    for (const auto& segment : log_.segments()) segment->begin_sweep();
 }
 
 Task<Status> LogFolder::sync(SyncBy by) {
-    log_.lane.close_direct_file();  // An idle log holds no descriptor for what may come.
-    if (log_.deleted || !exists_) co_return Status();
+    if (log_.is_deleted() || !exists_) co_return Status();
     if (by == SyncBy::each) begin_sweep();
-    FileSystem& files = log_.home.files();
+    FileSystem& files = log_.directory().files();
     const std::vector<std::string> names = std::exchange(swept_, {});
     for (const std::string& name : names) {
         const Status synced = co_await sync_file(files, log_.path_of(name), by);
         if (synced) continue;
         // A sync that waits for the lane must not rename an epoch file that this one has left unsynced.
-        if (log_.epochs.take_new_file()) log_.epochs.file_outdated();
+        if (log_.epoch_file().take_new_file()) log_.epoch_file().file_outdated();
         co_return synced;
     }
-    if (log_.epochs.take_new_file()) {
+    if (log_.epoch_file().take_new_file()) {
         const std::string path = log_.path_of(kLeaderEpochFile);
         const Status renamed = co_await files.rename(path + ".tmp", path);
         if (!renamed) {
             // On a full disk the catalogue has the epochs until a later checkpoint writes the file.
             const bool can_wait = renamed.error().code == ErrorCode::no_space &&
-                                  !log_.home.is_ending() && !log_.move.is_copy;
+                                  !log_.directory().is_ending() && !log_.is_copy();
             if (!can_wait) co_return renamed;
-            log_.epochs.file_outdated();
-            log_.home.checkpointer().note_dirty(log_);
+            log_.epoch_file().file_outdated();
+            request_sync();
         }
     }
     CO_TRY_STATUS(co_await sync_segments(by));
     const bool changed = names_changed_ || !names.empty() ||
-                         std::ranges::any_of(log_.segments, [](const auto& segment) {
+                         std::ranges::any_of(log_.segments(), [](const auto& segment) {
                              return segment->file().names_changed();
                          });
     names_changed_ = false;
-    for (const auto& segment : log_.segments) segment->file().set_names_changed(false);
-    if (log_.home.settings().faults.free_journal_before_names) co_return Status();
+    for (const auto& segment : log_.segments()) segment->file().set_names_changed(false);
+    if (log_.directory().settings().faults.free_journal_before_names) co_return Status();
     if (by == SyncBy::each && changed) {
-        CO_TRY_STATUS(co_await files.sync_directory(log_.identity.path));
+        CO_TRY_STATUS(co_await files.sync_directory(log_.identity().path));
     }
     co_return Status();
 }
 
 Task<Status> LogFolder::sync_segments(SyncBy by) {
     // One that a truncation takes out of the list meanwhile has nothing left to sync.
-    const SegmentList& segments = log_.segments;
-    const bool active_only = log_.home.settings().faults.sync_active_segment_only;
+    const SegmentList& segments = log_.segments();
+    const bool active_only = log_.directory().settings().faults.sync_active_segment_only;
     for (size_t i = active_only ? segments.size() - 1 : 0; i < segments.size(); ++i) {
         const std::shared_ptr<Segment> segment = segments[i];
         if (!segment->is_dirty()) continue;
         auto syncing = by == SyncBy::sweep ? segment->end_sweep() : segment->sync();
         CO_TRY_STATUS(co_await std::move(syncing));
-        log_.indexes.keep(*segment);
+        log_.release_indexes(*segment);
     }
     co_return Status();
 }

@@ -13,15 +13,15 @@
 
 #include "ottla/buffer.h"
 #include "ottla/task.h"
+#include "storage/flush/checkpoint_queue.h"
 #include "storage/segment/atomic_file.h"
+#include "storage/state/log_state.h"
 
 namespace ottla::storage {
 
-struct LogParts;
-
 class LogFolder {
 public:
-    explicit LogFolder(LogParts& log) : log_(log) {}
+    LogFolder(LogState& log, CheckpointQueue& checkpoints) : log_(log), checkpoints_(checkpoints) {}
 
     [[nodiscard]] bool exists() const { return exists_; }
     /// Of a new log, until `make`.
@@ -37,7 +37,16 @@ public:
     /// A file of producer state as it was at `offset`.
     Task<Status> write_snapshot(Offset offset, Buffer bytes);
 
+    /// Writes and syncs the index files of sealed segments that were scanned.
+    Task<Status> finish_recovered(std::vector<std::shared_ptr<Segment>> closed);
+    /// A crash may have left files of a compaction, and the folder has not been listed since.
+    void expect_leftovers(bool may_exist) { may_have_leftovers_ = may_exist; }
+    Task<Status> remove_leftovers();
+
     // Checkpoints.
+    /// The next checkpoint includes this log.
+    void request_sync();
+    void on_checkpoint() { is_sync_requested_ = false; }
     [[nodiscard]] bool has_unsynced() const;
     /// The folder above has to be synced too; said once.
     [[nodiscard]] bool take_parent_changed() { return std::exchange(parent_changed_, false); }
@@ -55,7 +64,10 @@ private:
     Task<Status> write_epochs();
     Task<Status> sync_segments(SyncBy by);
 
-    LogParts& log_;
+    LogState& log_;
+    CheckpointQueue& checkpoints_;
+    bool is_sync_requested_ = false;
+    bool may_have_leftovers_ = false;
     bool exists_ = true;
     bool names_changed_ = false;
     bool parent_changed_ = false;

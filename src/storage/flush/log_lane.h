@@ -18,17 +18,16 @@
 #include <vector>
 
 #include "ottla/sync.h"
-#include "storage/segment/open_files.h"
+#include "storage/flush/log_flush.h"
+#include "storage/flush/log_folder.h"
 #include "storage/state/file_effects.h"
 #include "storage/state/flush_state.h"
 
 namespace ottla::storage {
 
-struct LogParts;
-
 class LogLane {
 public:
-    explicit LogLane(LogParts& log);
+    LogLane(LogState& log, LogFolder& folder);
 
     Budget::TakeOp take() { return turn_.take(1); }
     [[nodiscard]] bool try_take() { return turn_.try_take(1); }
@@ -48,19 +47,9 @@ public:
     /// Clean stop: what is missing of snapshot and indexes, to be synced.
     Task<Status> finish();
     /// The second descriptor for writes past the page cache.
-    void close_direct_file() { direct_.reset(); }
+    void close_direct_file() { flush_.close_direct_file(); }
 
 private:
-    /// It is one of the open files, and never a dirty one: the segment's own is, until the next
-    /// sync.
-    struct DirectFile {
-        DirectFile(std::shared_ptr<Segment> whose, OpenFiles& among)
-            : segment(std::move(whose)), file(&among) {}
-
-        const std::shared_ptr<Segment> segment;
-        KeptFile file;
-    };
-
     Task<Status> perform(FileEffect& effect);
     void put_back(FileEffect effect);
     Task<Status> truncate_files(FileEffect& effect);
@@ -68,16 +57,10 @@ private:
     /// Index files of segments that are closed and wholly written.
     Task<Status> finish_segments();
 
-    // log_flush.cc
-    Task<Status> flush_piece();
-    Task<Status> write_run(std::shared_ptr<Segment> segment, FlushRun run, Chain bytes);
-    Task<Status> reserve(std::shared_ptr<Segment> segment);
-    /// Null where there are no direct files.
-    Task<Result<std::shared_ptr<File>>> direct_file_of(std::shared_ptr<Segment> segment);
-
-    LogParts& log_;
+    LogState& log_;
+    LogFolder& folder_;
     Budget turn_;
-    std::unique_ptr<DirectFile> direct_;
+    LogFlush flush_;
 };
 
 }  // namespace ottla::storage

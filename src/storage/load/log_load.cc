@@ -10,12 +10,10 @@
 #include <algorithm>
 #include <set>
 
-#include "storage/directory/shard_directory.h"
 #include "storage/disk/offset_checkpoint.h"
 #include "storage/flush/segment_swap.h"
+#include "storage/load/log_catalogue.h"
 #include "storage/load/log_load.h"
-#include "storage/log/log_parts.h"
-#include "storage/log/log_search.h"
 #include "storage/log/producer_recovery.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -101,7 +99,7 @@ public:
     void visit(const BatchView&, uint64_t) override {}
 };
 
-struct LogFiles {
+struct ListedFiles {
     std::vector<Offset> bases;
     std::set<Offset> transactions;
     std::set<Offset> sums;
@@ -109,8 +107,8 @@ struct LogFiles {
     std::vector<std::string> leftovers;
 };
 
-LogFiles sort_files(const std::vector<DirectoryEntry>& entries) {
-    LogFiles found;
+ListedFiles sort_files(const std::vector<DirectoryEntry>& entries) {
+    ListedFiles found;
     for (const DirectoryEntry& entry : entries) {
         if (entry.is_directory) continue;
         if (const auto base = parse_offset_file(entry.name, kLogSuffix)) {
@@ -141,7 +139,7 @@ LogFiles sort_files(const std::vector<DirectoryEntry>& entries) {
 /// Loads the segments of one log in order. Lives in the loading task.
 class SegmentLoader {
 public:
-    SegmentLoader(LogParts& log, const FoundLog& found)
+    SegmentLoader(LoadingLog& log, const FoundLog& found)
         : log_(log),
           recovery_point_(found.recovery_point),
           keep_below_(found.complete ? Offset{INT64_MAX} : found.recovery_point),
@@ -169,7 +167,7 @@ public:
                 const Status loaded = co_await log_.segments[i]->load();
                 if (!loaded && !is_rebuildable(loaded.error())) co_return loaded;
                 if (!loaded) CO_TRY_STATUS(co_await rebuild_unloadable(i, loaded.error()));
-                log_.indexes.keep(*log_.segments[i]);
+                log_.state.release_indexes(*log_.segments[i]);
                 if (has_epochs_of_file_) log_.epochs.loading().doubt_below(limit_of(i));
             } else {
                 CO_TRY_STATUS(co_await recover(i));
@@ -234,7 +232,7 @@ private:
 
     void report_rebuild(size_t index, std::string_view why) {
         const std::string path = log_.segments[index]->log_path();
-        log_.home.report({Damage::Kind::index, path, 0,
+        log_.directory.report({Damage::Kind::index, path, 0,
                           fmt::format("rebuilding the indexes of {}: {}", path, why)});
     }
 
@@ -251,10 +249,11 @@ private:
     Task<Status> rebuild(size_t index, bool in_doubt) {
         const std::shared_ptr<Segment> segment = log_.segments[index];
         const bool last = index + 1 == log_.segments.size();
-        Segment scratch(log_.home.files(), log_.identity.path, segment->base(), log_.limits(),
-                        WallTime{0});
+        const SegmentLimits limits = segment_limits(log_.state.config());
+        SegmentIndexes rebuilt(segment->base(), limits.index_bytes);
+        ActiveSegment scratch(rebuilt, limits, WallTime{0});
         EpochFeeder epochs(log_.epochs.loading(), in_doubt, log_start_, verified_epochs_end_);
-        SoundWalk walk(log_, segment, segment->size(), limit_of(index));
+        SoundWalk walk = log_.reader.walk(sealed_whole(segment, limit_of(index)));
         uint64_t behind = 0;
         for (;;) {
             const Offset offset = walk.offset();
@@ -279,7 +278,7 @@ private:
         log_.epochs.file_outdated();
         end_ = std::max(walk.last_sound(), last ? recovery_point_ : walk.offset());
         if (last && known_end_) end_ = *known_end_;
-        log_.damage.limit(end_);
+        log_.reader.damage().limit(end_);
         co_return Status();
     }
 
@@ -310,7 +309,7 @@ private:
             CO_TRY_STATUS(co_await log_.segments.back()->remove_files());
             log_.segments.take_last();
         }
-        log_.folder.names_changed();
+        log_.files.folder().names_changed();
         co_return Status();
     }
 
@@ -320,7 +319,7 @@ private:
         return known_end_.value_or(log_.segments[index]->indexes().reach());
     }
 
-    LogParts& log_;
+    LoadingLog& log_;
     Offset recovery_point_;
     Offset keep_below_;
     Offset known_below_;
@@ -340,73 +339,73 @@ private:
 namespace {
 
 /// What a catalogue made of it counts for nothing.
-void forget_all(LogParts& log) {
+void forget_all(LoadingLog& log) {
     log.segments.clear();
-    log.snapshots.clear();
+    log.state.snapshots().clear();
     log.epochs = {};
     log.producers.clear();
     log.ends = LogEnds();
 }
 
-Task<Status> rewrite_topic_id(LogParts& log) {
-    Buffer text = Buffer::copy_of(partition_metadata_text(log.identity.topic_id));
-    const std::string path = log.path_of(kPartitionMetadataFile);
-    log.home.report({Damage::Kind::state, path, 0,
+Task<Status> rewrite_topic_id(LoadingLog& log) {
+    Buffer text = Buffer::copy_of(partition_metadata_text(log.state.identity().topic_id));
+    const std::string path = log.state.path_of(kPartitionMetadataFile);
+    log.directory.report({Damage::Kind::state, path, 0,
                      fmt::format("{} did not contain the id of this topic: rewriting it", path)});
-    co_return co_await replace_file(log.home.files(), path, text);
+    co_return co_await replace_file(log.directory.files(), path, text);
 }
 
 /// From the batches: a long walk, but nothing else knows them.
-Task<Status> rebuild_epochs(LogParts& log) {
+Task<Status> rebuild_epochs(LoadingLog& log) {
     log.epochs.loading() = LeaderEpochs();
     log.epochs.set_certain(false);  // The walk must not hold batches against half a table.
     EpochFeeder feeder(log.epochs.loading(), false, log.ends.start(), kNoOffset);
-    CO_TRY_STATUS(co_await visit_batches(log, log.ends.start(), log.ends.end(), feeder));
+    CO_TRY_STATUS(co_await log.reader.visit_batches(log.ends.start(), log.ends.end(), feeder));
     log.epochs.set_certain(true);
     co_return Status();
 }
 
 /// One of an end that a crash took back would describe other records once the log has grown there
 /// again. Of the rest, those at the start of a segment and the newest stay, as Kafka keeps them.
-Task<Status> sort_out_snapshots(LogParts& log, std::vector<Offset> found) {
-    FileSystem& files = log.home.files();
+Task<Status> sort_out_snapshots(LoadingLog& log, std::vector<Offset> found) {
+    FileSystem& files = log.directory.files();
     const Offset log_end = log.ends.end();
-    log.snapshots.clear();
+    log.state.snapshots().clear();
     const bool taken_back = !found.empty() && found.back() > log_end;
     for (size_t i = 0; i < found.size(); ++i) {
         const bool newest = i + 1 == found.size() || found[i + 1] > log_end;
         const size_t segment = log.segments.index_of(found[i]);
         const bool at_segment = log.segments[segment]->base() == found[i];
         if (found[i] <= log_end && (newest || at_segment)) {
-            log.snapshots.add(found[i]);
+            log.state.snapshots().add(found[i]);
             continue;
         }
-        log.folder.names_changed();
+        log.files.folder().names_changed();
         const std::string name = offset_file_name(found[i], kSnapshotSuffix);
-        CO_TRY_STATUS(co_await remove_file(files, log.path_of(name)));
+        CO_TRY_STATUS(co_await remove_file(files, log.state.path_of(name)));
     }
     // Before the log grows: a power cut must not bring one back that then seems to fit.
-    if (taken_back) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
+    if (taken_back) CO_TRY_STATUS(co_await files.sync_directory(log.state.identity().path));
     co_return Status();
 }
 
 /// Everything in it, in order; where its records end.
-Task<Result<Offset>> load_segments(LogParts& log,
-                                   std::shared_ptr<const LogFiles> files,
+Task<Result<Offset>> load_segments(LoadingLog& log,
+                                   std::shared_ptr<const ListedFiles> files,
                                    FoundLog found) {
     const std::vector<Offset>& bases = files->bases;
     for (size_t i = 0; i < bases.size(); ++i) {
-        log.add_segment(bases[i]);
+        log.state.add_segment(bases[i]);
         if (files->transactions.contains(bases[i])) log.segments.back()->index_store().expect_transaction_file();
         const bool gone = i + 1 < bases.size() && bases[i + 1] <= found.log_start;
         if (!gone || found.clean) continue;
         // Retention took it away and a crash brought its name back; its bytes need not be whole.
         CO_TRY_STATUS(co_await log.segments.back()->remove_files());
         log.segments.take_last();
-        log.folder.names_changed();
+        log.files.folder().names_changed();
     }
     if (log.segments.empty()) {
-        log.add_segment(std::max(found.log_start, Offset{0}));
+        log.state.add_segment(std::max(found.log_start, Offset{0}));
         co_return log.segments.active().base();
     }
     SegmentLoader loader(log, found);
@@ -414,19 +413,19 @@ Task<Result<Offset>> load_segments(LogParts& log,
     co_return std::max(loader.end(), log.segments.active().base());
 }
 
-Task<Status> read_files(LogParts& log, FoundLog found) {
-    FileSystem& file_system = log.home.files();
+Task<Status> read_files(LoadingLog& log, FoundLog found) {
+    FileSystem& file_system = log.directory.files();
     CO_TRY([[maybe_unused]] const bool finished,
-           co_await finish_swaps(file_system, log.identity.path));
-    CO_TRY(const auto entries, co_await file_system.list(log.identity.path));
-    const auto files = std::make_shared<const LogFiles>(sort_files(entries));
+           co_await finish_swaps(file_system, log.state.identity().path));
+    CO_TRY(const auto entries, co_await file_system.list(log.state.identity().path));
+    const auto files = std::make_shared<const ListedFiles>(sort_files(entries));
     for (const std::string& name : files->leftovers) {
-        CO_TRY_STATUS(co_await remove_file(file_system, log.path_of(name)));
+        CO_TRY_STATUS(co_await remove_file(file_system, log.state.path_of(name)));
     }
     bool epochs_lost = false;
     log.epochs.set_certain(false);
     LeaderEpochs& epochs = log.epochs.loading();
-    const std::string epochs_path = log.path_of(kLeaderEpochFile);
+    const std::string epochs_path = log.state.path_of(kLeaderEpochFile);
     const auto text = co_await read_file(file_system, epochs_path, kMostEpochs);
     if (found.epochs) {
         epochs.restore(*found.epochs);
@@ -439,9 +438,9 @@ Task<Status> read_files(LogParts& log, FoundLog found) {
         epochs_lost = text.error().code != ErrorCode::not_found;
     }
     CO_TRY(const Offset log_end, co_await load_segments(log, files, found));
-    set_loaded_ends(log, found, log_end);
+    log.set_ends(found, log_end);
     if (epochs_lost) {
-        log.home.report(
+        log.directory.report(
             {Damage::Kind::state, epochs_path, 0,
              fmt::format("{} cannot be read: rebuilt it from the record batches", epochs_path)});
     }
@@ -456,79 +455,26 @@ Task<Status> read_files(LogParts& log, FoundLog found) {
     epochs.truncate_start(ends.start());
     if (!text || epochs.checkpoint() != text->text()) log.epochs.file_outdated();
     CO_TRY_STATUS(co_await sort_out_snapshots(log, files->snapshots));
-    co_return co_await rebuild_producers(log);
+    co_return co_await rebuild_producers(log.files, log.reader);
 }
 
 }  // namespace
 
-Task<Status> load_log(LogParts& log, FoundLog found) {
+Task<Status> load_log(LogInstance& instance, FoundLog found) {
+    LoadingLog log(instance);
     if (found.rewrite_topic_id) CO_TRY_STATUS(co_await rewrite_topic_id(log));
     if (found.entry != nullptr) {
         const Status loaded = co_await load_from_catalogue(log, found);
-        log.cleaning.may_have_leftovers = !found.clean;
-        const bool cleaned_before = log.config.compacts || log.cleaning.end >= Offset{0};
-        if (loaded && cleaned_before) co_return co_await remove_leftovers(log);
+        log.files.folder().expect_leftovers(!found.clean);
+        const bool cleaned_before = log.state.config().compacts || log.state.cleaned_end() >= Offset{0};
+        if (loaded && cleaned_before) co_return co_await log.files.folder().remove_leftovers();
         if (loaded || !is_rebuildable(loaded.error())) co_return loaded;
         forget_all(log);
         // Their file has no checksum, and the catalogue has.
         if (!found.epochs) found.epochs = found.entry->epochs;
     }
-    log.cleaning.may_have_leftovers = false;
+    log.files.folder().expect_leftovers(false);
     co_return co_await read_files(log, std::move(found));
-}
-
-/// They would make the next swap count for nothing, and nobody else knows about them: a log that is cleaned is
-/// listed after an unclean stop, any other before its first cleaning.
-Task<Status> remove_leftovers(LogParts& log) {
-    if (!std::exchange(log.cleaning.may_have_leftovers, false)) co_return Status();
-    FileSystem& files = log.home.files();
-    CO_TRY(const auto entries, co_await files.list(log.identity.path));
-    bool found = false;
-    for (const DirectoryEntry& entry : entries) {
-        if (!entry.name.ends_with(kCleanedSuffix)) continue;
-        found = true;
-        CO_TRY_STATUS(co_await remove_file(files, log.path_of(entry.name)));
-    }
-    if (found) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
-    co_return Status();
-}
-
-void set_loaded_ends(LogParts& log, const FoundLog& found, Offset log_end) {
-    const Offset start = std::max({found.log_start, log.segments.front()->base(), Offset{0}});
-    // A log start above everything: the log was emptied up to there and goes on from there.
-    const Offset end = std::max(log_end, start);
-    log.ends = LogEnds(start, end, std::clamp(found.high_watermark, start, end));
-    log.cleaning.end = std::min(found.cleaned, end);
-}
-
-/// A segment below the recovery point is taken at the word of its offset index: the transaction index, whose
-/// absence says nothing, comes first.
-Task<Status> finish_recovered(LogParts& log, std::vector<std::shared_ptr<Segment>> closed) {
-    FileSystem& files = log.home.files();
-    bool with_transactions = false;
-    if (!closed.empty()) log.folder.names_changed();
-    for (const auto& segment : closed) {
-        if (segment->indexes().transactions().empty()) continue;
-        with_transactions = true;
-        CO_TRY_STATUS(co_await segment->index_store().save_transactions());
-    }
-    if (with_transactions) CO_TRY_STATUS(co_await files.sync_directory(log.identity.path));
-    for (const auto& segment : closed) {
-        CO_TRY_STATUS(co_await segment->write_indexes());
-        // Writing nothing to an empty file does not repeat a truncation that a failed sync has lost.
-        for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
-            OpenOptions options;
-            options.write = true;
-            const std::string path = log.path_of(offset_file_name(segment->base(), suffix));
-            CO_TRY(const auto index, co_await files.open(path, options));
-            if (index->opened_size() == 0) CO_TRY_STATUS(co_await resize_anew(*index, 0));
-        }
-        CO_TRY_STATUS(co_await segment->sync());
-        // A walk need not choose the index entries that the cleaner did.
-        CO_TRY_STATUS(co_await renew_sums(log, segment));
-        log.indexes.keep(*segment);
-    }
-    co_return Status();
 }
 
 }  // namespace ottla::storage

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The entrance of storage/log: a log that is served, and the directory of a shard that serves it.
+// The entrance of storage/log: a log that is served.
 //
 // Log: one partition's records on one shard. Synchronous over memory: an append copies the
 // validated batch once into the shard's journal chunk, assigns offsets and leader epoch there and
@@ -35,94 +35,21 @@
 #include "ottla/task.h"
 #include "ottla/types.h"
 #include "records/batch.h"
+#include "storage/log/log_observer.h"
+#include "storage/read/log_slice.h"
 #include "storage/segment/leader_epochs.h"
 #include "storage/segment/log_config.h"
 #include "storage/segment/transaction_index.h"
+#include "storage/state/append_request.h"
 
 namespace ottla::storage {
 
-class Log;
-struct LogParts;
+class LogInstance;
 class ProducerState;
-
-/// Told, on the log's shard and in the middle of nothing else, what it may act on. Must not call
-/// back into append or truncate_to of the same log from inside; it may wake waiters (Event, Op).
-class LogObserver {
-public:
-    /// durable_end moved forward to `durable_end`.
-    virtual void durable_end_moved(Log& log, Offset durable_end) = 0;
-    /// The directory is offline: nothing that is still in doubt will ever become durable here.
-    virtual void log_failed(Log& log, const Error& why) = 0;
-    /// The disk is full: what is in doubt waits for space, nobody can say how long. It may become
-    /// durable later; said again and again until it does.
-    virtual void log_stalled(Log& /*log*/, const Error& /*why*/) {}
-    /// Whether the cleaner may now remove tombstones and transaction markers that have expired.
-    [[nodiscard]] virtual bool may_purge() const { return true; }
-    /// It has removed some below `end`.
-    virtual void purged(Offset /*end*/) {}
-
-protected:
-    ~LogObserver() = default;
-};
-
-enum class AppendMode : uint8_t {
-    leader,    ///< offsets from log_end and `leader_epoch` are assigned; sequences are checked
-    follower,  ///< offsets and epoch inside the batch are kept; base offset must be >= log_end
-};
-
-struct AppendRequest {
-    /// Exactly one batch that records/validate accepted (leader) or a leader sent (follower).
-    std::span<const std::byte> batch;
-    AppendMode mode = AppendMode::leader;
-    LeaderEpoch leader_epoch = kNoLeaderEpoch;
-    /// From ValidatedBatch::restamp.
-    std::optional<Restamp> restamp;
-    /// If the caller has just read the clock.
-    std::optional<WallTime> now;
-};
-
-struct AppendResult {
-    enum class Verdict : uint8_t { appended, duplicate };
-    Verdict verdict = Verdict::appended;
-    Offset base_offset;
-    Offset last_offset;
-    /// The batch's max timestamp as stored; of a duplicate that of the stored batch.
-    WallTime timestamp = kNoTimestamp;
-};
-
-/// Whole batches, the first of which may start below the offset asked for.
-struct LogSlice {
-    Chain bytes;
-    /// The offset behind the last batch; `from` itself when there is none.
-    Offset next{0};
-    /// A batch was there but larger than max_bytes (and at_least_one was not set).
-    bool first_too_large = false;
-};
-
-/// Whom a read from segment files is for.
-enum class ReadUse : uint8_t {
-    internal,
-    fetch,  ///< the next records are read ahead, and the hot tail may grow for this reader
-    /// The same, and the bytes go unread to a plaintext socket, so they may be a File::map_cached.
-    fetch_unread,
-};
-
-/// What a read_committed reader needs: records, and the aborted transactions that overlap them.
-struct CommittedSlice {
-    LogSlice records;
-    std::vector<AbortedTransaction> aborted;  ///< by first offset (trap 50)
-};
-
-struct TimestampedOffset {
-    WallTime timestamp = kNoTimestamp;
-    Offset offset = kNoOffset;
-    LeaderEpoch leader_epoch = kNoLeaderEpoch;
-    bool operator==(const TimestampedOffset&) const = default;
-};
 
 class Log {
 public:
-    explicit Log(std::unique_ptr<LogParts> parts);
+    explicit Log(std::unique_ptr<LogInstance> instance);
     ~Log();
     Log(const Log&) = delete;
     Log& operator=(const Log&) = delete;
@@ -241,12 +168,12 @@ public:
     void note_refused(const BatchView& batch);
 
     /// For storage/ only.
-    [[nodiscard]] LogParts& parts() { return *parts_; }
+    [[nodiscard]] LogInstance& instance() { return *instance_; }
     /// Each becomes what the other was; whoever is inside stays where it is. For log_move.h only.
     void exchange(Log& other);
 
 private:
-    std::unique_ptr<LogParts> parts_;
+    std::unique_ptr<LogInstance> instance_;
 };
 
 }  // namespace ottla::storage

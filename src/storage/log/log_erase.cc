@@ -1,37 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-// A log is deleted. Until the journal says so for certain a crash leaves it as it was.
-#include "storage/directory/shard_directory.h"
+#include "storage/log/log_erase.h"
+
+#include <cstdint>
+
 #include "storage/disk/offset_checkpoint.h"
-#include "storage/log/log_parts.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
 namespace ottla::storage {
 
-void LogParts::drop_unflushed() {
-    for (const TailBatch& batch : flush.clear()) release(batch);
-    for (const FileEffect& effect : effects.take_all()) {
-        if (effect.group != nullptr) home.journal().effect_done(*effect.group);
-        if (effect.kind == FileEffect::Kind::make_directory) home.space().release(kDiskCostOfLog);
-    }
-}
-
-Task<Result<std::optional<std::string>>> LogParts::erase() {
+Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance) {
+    LogState& log = instance.state();
+    DirectoryContext& home = log.directory();
+    const LogIdentity& identity = log.identity();
+    const LogFolder& folder = instance.files().folder();
     Journal& entries = home.journal();
-    deleted = true;
-    JournalGroup& erase = journal.add(EntryKind::erase, Offset{0}, segments.active());
-    if (observer != nullptr) {
-        const Error gone{ErrorCode::unknown_topic_or_partition, identity.path + " is deleted"};
-        observer->log_failed(*self, gone);
-        observer = nullptr;
-    }
-    co_await users.close();
+    JournalGroup& erase = log.mark_deleted();
+    instance.report_failure({ErrorCode::unknown_topic_or_partition, identity.path + " is deleted"});
+    instance.observe(nullptr);
+    co_await instance.users().close();
     CO_TRY_STATUS(co_await entries.wait_durable(erase.sequence));
     // Until then a crash leaves the log as it was, and the catalogue has to know it.
-    home.remove(*this);
+    instance.host().remove(instance);
     // Everybody in front has had it; nobody comes behind.
-    CO_TRY_STATUS(co_await lane.take());
-    drop_unflushed();
+    CO_TRY_STATUS(co_await instance.files().lane().take());
+    log.drop_backlog();
     std::string gone =
         join_path(home.path(), deleted_directory_name(identity.name, identity.instance));
     if (folder.exists()) {
@@ -51,7 +44,7 @@ Task<Result<std::optional<std::string>>> LogParts::erase() {
         }
     }
     entries.effect_done(erase);
-    JournalGroup& erased = journal.add(EntryKind::erased, Offset{0}, segments.active());
+    JournalGroup& erased = log.add_entry(EntryKind::erased, Offset{0});
     const uint64_t last = erased.sequence;
     entries.effect_done(erased);
     CO_TRY_STATUS(co_await entries.wait_durable(last));

@@ -13,32 +13,35 @@
 #include <string>
 
 #include "ottla/sync.h"
+#include "storage/flush/log_files.h"
+#include "storage/read/log_reader.h"
 #include "storage/segment/index_cache.h"
 #include "storage/segment/offset_index.h"
 #include "storage/segment/segment.h"
 
 namespace ottla::storage {
 
-struct LogParts;
-
-class LogIndexes {
+class LogIndexes final : public IndexLoader {
 public:
-    explicit LogIndexes(LogParts& log);
+    /// `reader` is not used before the first call.
+    LogIndexes(LogFiles& files, LogReader& reader);
 
     /// They are in memory and stay there while the pin is held; those that cannot be used are built
     /// anew.
-    Task<Result<IndexPin>> ensure(std::shared_ptr<Segment> segment);
+    Task<Result<IndexPin>> ensure(SourcePtr source) override;
+    Task<Status> ensure_sums(SourcePtr source) override;
+    /// Write or remove the checksum file of a sealed segment.
+    Task<Status> save_sums(std::shared_ptr<Segment> segment, SegmentSums sums);
+    Task<Status> drop_sums(std::shared_ptr<Segment> segment);
     /// Those of a closed segment may be dropped from now on.
-    void keep(Segment& segment) const;
+    void keep(SegmentSource& segment) const override { log_.release_indexes(segment); }
 
     /// Where in `segment` a walk to `offset` may begin; an index that leads to no batch is built
     /// anew.
     Task<Result<OffsetIndex::Entry>> search_start(std::shared_ptr<Segment> segment, Offset offset);
-    /// Is there a sound batch where `entry` of the segment's index says?
-    Task<Result<bool>> leads_right(std::shared_ptr<Segment> segment, OffsetIndex::Entry entry);
     /// The offset index led somewhere else than it said: all of them are rebuilt, behind the
     /// reader's back.
-    void distrust(std::shared_ptr<Segment> segment, std::string why);
+    void distrust(SourcePtr source, std::string why) override;
     [[nodiscard]] bool is_rebuilding() const { return !rebuilding_.empty(); }
 
 private:
@@ -49,7 +52,9 @@ private:
     /// Whoever waited for them looks again, whatever came of it.
     void end_rebuilding(Offset base);
 
-    LogParts& log_;
+    const LogState& log_;
+    LogFiles& files_;
+    LogReader& reader_;
     /// Bases of the segments.
     std::set<Offset> rebuilding_;
     Event rebuilding_ended_;

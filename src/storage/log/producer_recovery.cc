@@ -5,14 +5,9 @@
 
 #include <algorithm>
 
-#include "records/control.h"
-#include "records/records.h"
-#include "storage/directory/shard_directory.h"
-#include "storage/load/log_load.h"
-#include "storage/log/log_parts.h"
-#include "storage/log/log_search.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
+#include "storage/state/producer_batches.h"
 
 namespace ottla::storage {
 namespace {
@@ -24,15 +19,15 @@ constexpr uint64_t kScanWindowBytes = 4ULL * 1024 * 1024;
 /// Batches from `from` on change the state, those before it only fill windows.
 class ProducerFeeder final : public BatchVisitor {
 public:
-    ProducerFeeder(const LogParts& log, ProducerState& producers, Offset from, Offset unindexed_from)
+    ProducerFeeder(const LogState& log, ProducerState& producers, Offset from, Offset unindexed_from)
         : log_(log), producers_(producers), from_(from), unindexed_from_(unindexed_from) {}
     void visit(const BatchView& batch, uint64_t) override {
         if (batch.offset_end() > from_) {  // It may begin below the log's start.
-            Segment& segment = *log_.segments[log_.segments.index_of(batch.base_offset())];
+            Segment& segment = *log_.segments()[log_.segments().index_of(batch.base_offset())];
             if (segment.indexes().lacks_transactions() || batch.base_offset() >= unindexed_from_) {
-                feed_segment(producers_, batch, segment);
+                apply_batch(producers_, batch, segment.indexes());
             } else {
-                feed_producers(producers_, batch);
+                apply_batch(producers_, batch);
             }
         } else if (batch.has_producer() && !batch.is_control()) {
             producers_.remember_older(producer_batch(batch));
@@ -40,7 +35,7 @@ public:
     }
 
 private:
-    const LogParts& log_;
+    const LogState& log_;
     ProducerState& producers_;
     Offset from_;
     Offset unindexed_from_;
@@ -50,7 +45,7 @@ class StateFeeder final : public BatchVisitor {
 public:
     StateFeeder(ProducerState& state, Offset end) : state_(state), end_(end) {}
     void visit(const BatchView& batch, uint64_t) override {
-        if (batch.base_offset() < end_) feed_producers(state_, batch);
+        if (batch.base_offset() < end_) apply_batch(state_, batch);
     }
 
 private:
@@ -59,18 +54,18 @@ private:
 };
 
 /// About kWindowBytes of batches below `from`: where they begin.
-Task<Result<Offset>> window_start(LogParts& log, Offset from) {
+Task<Result<Offset>> window_start(const LogState& log, IndexLoader& loader, Offset from) {
     // A copy: retention may take segments away meanwhile.
-    const auto first = log.segments.begin();
-    const auto behind = static_cast<ptrdiff_t>(log.segments.index_of(from - 1)) + 1;
+    const auto first = log.segments().begin();
+    const auto behind = static_cast<ptrdiff_t>(log.segments().index_of(from - 1)) + 1;
     const std::vector<std::shared_ptr<Segment>> held(first, first + behind);
     Offset start = from;
     uint64_t found = 0;
     for (size_t i = held.size(); i-- > 0 && found < kScanWindowBytes;) {
         const Segment& segment = *held[i];
-        const auto indexes = co_await log.indexes.ensure(held[i]);
+        const auto indexes = co_await loader.ensure(held[i]);
         // What retention took, and all before it, is not looked at again.
-        if (!indexes && !log.segments.holds(segment)) break;
+        if (!indexes && !log.segments().holds(segment)) break;
         if (!indexes) co_return std::unexpected(indexes.error());
         const OffsetIndex& offsets = indexes->offsets();
         const bool whole = i + 1 < held.size();
@@ -84,41 +79,41 @@ Task<Result<Offset>> window_start(LogParts& log, Offset from) {
     co_return start;
 }
 
-std::string snapshot_path(const LogParts& log, Offset offset) {
+std::string snapshot_path(const LogState& log, Offset offset) {
     return log.path_of(offset_file_name(offset, kSnapshotSuffix));
 }
 
 /// Of the newest snapshot at or below `at_most` that fits; where the batches that it does not know
 /// begin.
-Task<Offset> load_snapshot(LogParts& log, ProducerState& fresh, Offset at_most) {
+Task<Offset> load_snapshot(LogState& log, ProducerState& fresh, Offset at_most) {
     // A copy: the lane makes and removes snapshots meanwhile.
-    const std::vector<Offset> known = log.snapshots.offsets();
+    const std::vector<Offset> known = log.snapshots().offsets();
     for (size_t i = known.size(); i-- > 0;) {
         if (known[i] > at_most) continue;
         const std::string path = snapshot_path(log, known[i]);
-        auto bytes = co_await read_file(log.home.files(), path, kMostSnapshot);
+        auto bytes = co_await read_file(log.directory().files(), path, kMostSnapshot);
         if (!bytes) continue;
         // A damaged one costs only a longer walk, from the one before it.
         if (const Status loaded = fresh.load_snapshot(bytes->span()); !loaded) {
             // Of a log that is served it may be just about to be written; a truncation below it has
             // to know about it all the same.
-            if (log.home.find(log.identity.instance) != nullptr) continue;
-            log.snapshots.forget(known[i]);
+            if (!log.is_loading()) continue;
+            log.snapshots().forget(known[i]);
             // Snapshots are written in place, and synced only by the next checkpoint.
             if (ProducerState::is_torn_snapshot(bytes->span())) continue;
-            log.home.report({Damage::Kind::state, path, 0,
+            log.directory().report({Damage::Kind::state, path, 0,
                              fmt::format("ignoring the producer snapshot {}: {}", path,
                                          loaded.error().detail)});
             continue;
         }
         // It does not say which transactions ended at or above the high watermark, and with them
         // everything from their beginning on may still change.
-        if (known[i] > log.ends.high_watermark() && fresh.has_ended_transactions()) {
+        if (known[i] > log.ends().high_watermark() && fresh.has_ended_transactions()) {
             fresh.clear();
             continue;
         }
         // What lies between them is not read again, the end of such a transaction perhaps.
-        const Offset start = log.ends.start();
+        const Offset start = log.ends().start();
         if (known[i] < start) fresh.forget_below(start);
         co_return known[i];
     }
@@ -127,61 +122,14 @@ Task<Offset> load_snapshot(LogParts& log, ProducerState& fresh, Offset at_most) 
 
 }  // namespace
 
-ProducerBatch producer_batch(const BatchView& batch) {
-    ProducerBatch view;
-    view.producer = batch.producer_id();
-    view.epoch = batch.producer_epoch();
-    view.first_sequence = batch.base_sequence();
-    view.last_sequence = batch.last_sequence();
-    view.first_offset = batch.base_offset();
-    view.last_offset = batch.last_offset();
-    view.max_timestamp = batch.max_timestamp();
-    view.transactional = batch.is_transactional();
-    view.control = batch.is_control();
-    return view;
-}
-
-std::optional<CompletedTransaction> feed_producers(ProducerState& producers,
-                                                   const BatchView& batch,
-                                                   WallTime appended_at) {
-    if (!batch.has_producer()) return std::nullopt;
-    ProducerBatch header = producer_batch(batch);
-    header.appended_at = appended_at;
-    if (!batch.is_control()) {
-        producers.appended(header);
-        return std::nullopt;
-    }
-    RecordIterator records(batch, batch.payload());
-    Record record;
-    // A cleaning leaves a marker without its record when the whole transaction is gone.
-    if (batch.record_count() == 0 || !records.next(record)) return std::nullopt;
-    const auto control = parse_control(record);
-    if (!control) return std::nullopt;
-    const auto end = parse_end_transaction(*control);
-    if (!end) return std::nullopt;
-    const CompletedTransaction done =
-        producers.marker_appended(header, !end->committed, end->coordinator_epoch);
-    if (done.first == kNoOffset) return std::nullopt;
-    return done;
-}
-
-void feed_segment(ProducerState& producers,
-                  const BatchView& batch,
-                  Segment& segment,
-                  WallTime appended_at) {
-    const auto done = feed_producers(producers, batch, appended_at);
-    if (!done || !done->aborted) return;
-    const Offset stable = producers.first_open_transaction().value_or(done->last + 1);
-    segment.indexes().add_aborted({done->producer, done->first, done->last, stable});
-}
-
-Task<Status> rebuild_producers(LogParts& log, Offset unindexed_from) {
+Task<Status> rebuild_producers(LogFiles& files, LogReader& reader, Offset unindexed_from) {
+    LogState& log = files.state();
     // Until it is complete the old one answers: it says stable of nothing that is not.
-    ProducerState fresh(log.home.settings().faults, log.home.producer_budget());
-    const Offset start = log.ends.start();
+    ProducerState fresh(log.directory().settings().faults, log.directory().producer_budget());
+    const Offset start = log.ends().start();
     // Segments that were walked have to learn of their aborted transactions too.
-    Offset at_most = std::min(log.ends.end(), unindexed_from);
-    for (const auto& segment : log.segments) {
+    Offset at_most = std::min(log.ends().end(), unindexed_from);
+    for (const auto& segment : log.segments()) {
         if (segment->indexes().lacks_transactions()) at_most = std::min(at_most, segment->base());
     }
     const Offset covered = co_await load_snapshot(log, fresh, at_most);
@@ -189,45 +137,44 @@ Task<Status> rebuild_producers(LogParts& log, Offset unindexed_from) {
     Offset look_from = from;
     if (fresh.size() > 0) {
         // Batches above the high watermark were not acknowledged, so they will be retried.
-        const Offset base = log.segments[log.segments.index_of(from)]->base();
-        const Offset retried = std::min(std::max(log.ends.high_watermark(), base), from);
-        CO_TRY(const Offset window, co_await window_start(log, retried));
-        if (log.ends.start() > from) {
+        const Offset base = log.segments()[log.segments().index_of(from)]->base();
+        const Offset retried = std::min(std::max(log.ends().high_watermark(), base), from);
+        CO_TRY(const Offset window, co_await window_start(log, reader.context().indexes, retried));
+        if (log.ends().start() > from) {
             co_return fail(
                 ErrorCode::offset_out_of_range,
-                fmt::format("{}: the log start offset changed in the meantime", log.identity.path));
+                fmt::format("{}: the log start offset changed in the meantime", log.identity().path));
         }
-        look_from = std::clamp(window, log.ends.start(), from);
+        look_from = std::clamp(window, log.ends().start(), from);
     }
     ProducerFeeder feeder(log, fresh, from, unindexed_from);
-    CO_TRY_STATUS(co_await visit_batches(log, look_from, log.ends.end(), feeder));
-    fresh.note_high_watermark(log.ends.high_watermark());
-    log.producers = std::move(fresh);
-    log.snapshots.state_rebuilt();
+    CO_TRY_STATUS(co_await reader.visit_batches(look_from, log.ends().end(), feeder));
+    fresh.note_high_watermark(log.ends().high_watermark());
+    log.replace_producers(std::move(fresh));
     // A copy: retention may take segments away meanwhile.
     std::vector<std::shared_ptr<Segment>> closed;
-    for (const auto& segment : log.segments) {
+    for (const auto& segment : log.segments()) {
         if (!segment->indexes().lacks_transactions()) continue;
         segment->indexes().set_lacks_transactions(false);
-        if (segment != log.segments.back()) closed.push_back(segment);
+        if (segment != log.segments().back()) closed.push_back(segment);
     }
-    co_return co_await finish_recovered(log, std::move(closed));
+    co_return co_await files.folder().finish_recovered(std::move(closed));
 }
 
-Task<Result<ProducerState>> producers_at(LogParts& log, Offset base) {
-    ProducerState state(log.home.settings().faults, log.home.producer_budget());
-    Offset from = log.ends.start();
-    const std::vector<Offset> known = log.snapshots.offsets();
+Task<Result<ProducerState>> producers_at(const LogState& log, LogReader& reader, Offset base) {
+    ProducerState state(log.directory().settings().faults, log.directory().producer_budget());
+    Offset from = log.ends().start();
+    const std::vector<Offset> known = log.snapshots().offsets();
     for (size_t i = known.size(); i-- > 0;) {
         if (known[i] > base) continue;
         const auto bytes =
-            co_await read_file(log.home.files(), snapshot_path(log, known[i]), kMostSnapshot);
+            co_await read_file(log.directory().files(), snapshot_path(log, known[i]), kMostSnapshot);
         if (!bytes || !state.load_snapshot(bytes->span())) continue;
         from = std::max(from, known[i]);
         break;
     }
     StateFeeder feeder(state, base);
-    if (from < base) CO_TRY_STATUS(co_await visit_batches(log, from, base, feeder));
+    if (from < base) CO_TRY_STATUS(co_await reader.visit_batches(from, base, feeder));
     co_return state;
 }
 

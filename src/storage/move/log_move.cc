@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "storage/directory/shard_directory.h"
+#include "storage/log/log_erase.h"
 #include "storage/move/move_count.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
@@ -26,22 +26,7 @@ constexpr Duration kMostHeld = 1s;
 
 Error not_yet() { return {ErrorCode::would_block, "the future replica is not catching up"}; }
 
-/// The folder of a copy has that name now. The caller holds the lane, and nobody else reads it.
-void take_name(LogParts& copy, std::string directory_name) {
-    LogIdentity& identity = copy.identity;
-    identity.path = join_path(copy.home.path(), directory_name);
-    identity.directory_name = std::move(directory_name);
-    for (const auto& segment : copy.segments) segment->file().follow_directory(identity.path);
-    copy.move.is_copy = false;
-}
-
 }  // namespace
-
-void Log::exchange(Log& other) {
-    std::swap(parts_, other.parts_);
-    parts_->self = this;
-    other.parts_->self = &other;
-}
 
 LogMove::LogMove(Log& log, std::unique_ptr<Log> copy, NewMove wanted)
     : log_(log),
@@ -49,13 +34,13 @@ LogMove::LogMove(Log& log, std::unique_ptr<Log> copy, NewMove wanted)
       wanted_(std::move(wanted)),
       source_(log.log_dir()),
       permitted_(wanted_.observer == nullptr),
-      changed_(copy_->parts().home.runtime()),
-      released_(copy_->parts().home.runtime()) {
-    from().move.current = this;
-    to().observer = this;
+      changed_(copy_->instance().directory().runtime()),
+      released_(copy_->instance().directory().runtime()) {
+    from().set_move(this);
+    to().observe(this);
 }
 
-Runtime& LogMove::runtime() { return to().home.runtime(); }
+Runtime& LogMove::runtime() { return to().directory().runtime(); }
 
 void LogMove::stop(Stop how) {
     if (stop_ == Stop::no) stop_ = how;
@@ -67,16 +52,16 @@ void LogMove::permit_swap() {
     changed_.notify_all();
 }
 
-void LogMove::log_was_cut(Offset end) {
-    if (to().home.settings().faults.copy_ignores_truncation) return;
+void LogMove::on_truncated(Offset end) {
+    if (to().directory().settings().faults.copy_ignores_truncation) return;
     cut_ = std::min(cut_.value_or(end), end);
     changed_.notify_all();
 }
 
 Status LogMove::may_go_on() {
     if (stop_ != Stop::no) return fail(ErrorCode::cancelled, "the move was cancelled");
-    TRY_STATUS(from().usable());
-    return to().usable();
+    TRY_STATUS(from().state().usable());
+    return to().state().usable();
 }
 
 Task<> LogMove::pause(Duration most) {
@@ -93,7 +78,7 @@ Task<Status> LogMove::run() {
         if (done || done.error().code != ErrorCode::would_block) continue;
         // No space, or no quiet moment: it was worth a try.
         done = Status();
-        co_await pause(to().home.settings().disk_interval);
+        co_await pause(to().directory().settings().disk_interval);
     }
     co_return co_await finish(done);
 }
@@ -101,11 +86,11 @@ Task<Status> LogMove::run() {
 /// The journal knows about the copy, and nothing of what an earlier run copied is left.
 Task<Status> LogMove::begin() {
     // A swap of the cleaner's that has begun is waited for; no other one begins.
-    CO_TRY_STATUS(co_await from().shape.take(1));
-    from().shape.give_back(1);
-    Journal& journal = to().home.journal();
+    CO_TRY_STATUS(co_await from().shape().take(1));
+    from().shape().give_back(1);
+    Journal& journal = to().directory().journal();
     CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
-    FileSystem& files = to().home.files();
+    FileSystem& files = to().directory().files();
     for (const std::string& path : wanted_.old_copies) {
         // One that stays is found again by the next start.
         static_cast<void>(co_await remove_log_directory(files, path));
@@ -123,17 +108,17 @@ Task<Status> LogMove::catch_up() {
     for (;;) {
         CO_TRY_STATUS(may_go_on());
         CO_TRY_STATUS(co_await follow());
-        const Offset upper = from().ends.durable();
-        const Offset before = to().ends.end();
+        const Offset upper = from().state().ends().durable();
+        const Offset before = to().state().ends().end();
         if (before < upper) CO_TRY_STATUS(co_await copy_piece(upper));
         CO_TRY_STATUS(co_await obey_throttle());
-        const bool near = to().ends.end() >= upper || exhausted_;
+        const bool near = to().state().ends().end() >= upper || exhausted_;
         if (near && !told_ && wanted_.observer != nullptr) {
             told_ = true;
             wanted_.observer->move_caught_up(log_, target());
         }
         if (near && permitted_) co_return Status();
-        if (to().ends.end() == before && near) co_await pause(to().home.settings().disk_interval);
+        if (to().state().ends().end() == before && near) co_await pause(to().directory().settings().disk_interval);
     }
 }
 
@@ -156,38 +141,38 @@ Task<Status> LogMove::obey_throttle() {
 Task<Status> LogMove::follow() {
     while (cut_) {
         const Offset end = *std::exchange(cut_, std::nullopt);
-        if (end < to().ends.end())
-            CO_TRY_STATUS(co_await copy_->truncate_to(std::max(end, to().ends.start())));
+        if (end < to().state().ends().end())
+            CO_TRY_STATUS(co_await copy_->truncate_to(std::max(end, to().state().ends().start())));
     }
-    const Offset start = std::min(from().ends.start(), to().ends.durable());
-    if (start > to().ends.start()) CO_TRY_STATUS(copy_->delete_before(start));
-    copy_->note_high_watermark(std::min(from().ends.high_watermark(), to().ends.end()));
+    const Offset start = std::min(from().state().ends().start(), to().state().ends().durable());
+    if (start > to().state().ends().start()) CO_TRY_STATUS(copy_->delete_before(start));
+    copy_->note_high_watermark(std::min(from().state().ends().high_watermark(), to().state().ends().end()));
     co_return Status();
 }
 
 /// What the flusher has not written yet is bounded, and who appends comes first where room is short.
 Task<bool> LogMove::has_room(size_t bytes) {
-    ShardDirectory& home = to().home;
-    if (home.flusher().is_pressed()) co_await pause(kGiveWay);
-    const bool behind = to().flush.has_work(
+    DirectoryContext& home = to().directory();
+    if (to().host().flusher().is_pressed()) co_await pause(kGiveWay);
+    const bool behind = to().state().flush().has_work(
         std::min<uint64_t>(kMostUnflushed, home.settings().chunk_budget_bytes / 4),
-        to().ends.durable());
+        to().state().ends().durable());
     if (behind) {
-        home.note_pressure();
+        home.listener().on_pressure();
         co_await pause(kGiveWay);
         co_return false;
     }
-    if (home.space().has_room_for_copy(bytes)) co_return true;
+    if (to().host().space().has_room_for_copy(bytes)) co_return true;
     co_await pause(kGiveWay);
     co_return false;
 }
 
 Task<Status> LogMove::copy_piece(Offset upper) {
-    const Offset end = to().ends.end();
-    const Offset first = std::max(end, from().ends.start());
+    const Offset end = to().state().ends().end();
+    const Offset first = std::max(end, from().state().ends().start());
     exhausted_ = first >= upper;
     if (exhausted_) co_return Status();
-    const size_t most = std::min(kPieceBytes, to().home.settings().flush_piece_bytes);
+    const size_t most = std::min(kPieceBytes, to().directory().settings().flush_piece_bytes);
     auto slice = log_.read(first, most, upper, true);
     if (!slice && slice.error().code == ErrorCode::would_block) {
         slice = co_await log_.read_cold(first, most, upper, true);
@@ -201,13 +186,13 @@ Task<Status> LogMove::copy_piece(Offset upper) {
         const bool room = co_await has_room(bytes);
         CO_TRY_STATUS(may_go_on());
         // Nothing that was read before a truncation is appended behind it.
-        if (cut_ || to().ends.end() != end) co_return Status();
+        if (cut_ || to().state().ends().end() != end) co_return Status();
         if (room) break;
     }
     if (cut_) co_return Status();
     // The log's start went past all that the copy has, and over what it never had: a producer's last batch
     // perhaps, or the end of a transaction.
-    if (first > end) to().producers.clear();
+    if (first > end) to().state().forget_producers();
     unthrottled_bytes_ += bytes;
     co_return append_all(*slice);
 }
@@ -233,47 +218,49 @@ Status LogMove::append_all(const LogSlice& slice) {
 // The swap.
 
 void LogMove::release() {
-    from().move.holds_appends = holds_ = false;
+    if (!swapped_) from().state().set_move_role(MoveRole::source);
+    holds_ = false;
     released_.notify_all();
 }
 
 /// would_block: not now, try again.
 Task<Status> LogMove::swap() {
-    LogParts& old = from();
+    LogInstance& old = from();
     CO_TRY_STATUS(co_await sync_copy());
-    CO_TRY_STATUS(co_await old.shape.take(1));
-    old.move.holds_appends = holds_ = true;
+    CO_TRY_STATUS(co_await old.shape().take(1));
+    old.state().set_move_role(MoveRole::held_source);
+    holds_ = true;
     Status ready = co_await level();
     if (ready) ready = co_await finish_copy();
     if (ready) ready = may_go_on();
     if (ready && !is_level()) ready = std::unexpected(not_yet());
     if (ready) ready = co_await commit();
     release();
-    old.shape.give_back(1);
+    old.shape().give_back(1);
     co_return ready;
 }
 
 /// So that little is left to be synced while appends wait.
 Task<Status> LogMove::sync_copy() {
-    LogParts& own = to();
-    CO_TRY_STATUS(co_await own.lane.take());
-    Status done = co_await own.lane.run();
-    if (done) done = co_await own.folder.write_small_files();
+    LogInstance& own = to();
+    CO_TRY_STATUS(co_await own.files().lane().take());
+    Status done = co_await own.files().lane().run();
+    if (done) done = co_await own.files().folder().write_small_files();
     if (done) {
-        done = co_await own.folder.sync(SyncBy::each);
+        done = co_await own.files().sync(SyncBy::each);
         if (!done) done = fail(ErrorCode::io_error, done.error().detail);
     }
-    own.lane.give_back();
+    own.files().lane().give_back();
     if (done) co_return done;
     co_return target_failed(done.error());
 }
 
 bool LogMove::is_level() {
-    const LogParts& own = from();
-    const LogParts& other = to();
+    const LogInstance& own = from();
+    const LogInstance& other = to();
     // Behind a truncation that the copy has not followed yet the log may be as long as it was.
-    return !cut_ && own.ends.durable() == own.ends.end() && other.ends.end() == own.ends.end() &&
-           other.ends.durable() == other.ends.end() && other.ends.start() == own.ends.start();
+    return !cut_ && own.state().ends().durable() == own.state().ends().end() && other.state().ends().end() == own.state().ends().end() &&
+           other.state().ends().durable() == other.state().ends().end() && other.state().ends().start() == own.state().ends().start();
 }
 
 Task<Status> LogMove::level() {
@@ -282,41 +269,33 @@ Task<Status> LogMove::level() {
         CO_TRY_STATUS(may_go_on());
         if (runtime().now() > deadline) co_return std::unexpected(not_yet());
         CO_TRY_STATUS(co_await follow());
-        const Offset before = to().ends.end();
-        const Offset upper = from().ends.durable();
+        const Offset before = to().state().ends().end();
+        const Offset upper = from().state().ends().durable();
         if (before < upper) CO_TRY_STATUS(co_await copy_piece(upper));
-        const bool all_durable = from().ends.durable() == from().ends.end() && !cut_;
+        const bool all_durable = from().state().ends().durable() == from().state().ends().end() && !cut_;
         // The cleaner left nothing up to there, or the log was emptied.
-        if (all_durable && before < upper && exhausted_ && to().home.space().has_room_for_copy(1)) {
-            take_over_state();  // Which the snapshot there describes.
-            to().roll_to(upper);
-            to().ends.note_high_watermark(from().ends.high_watermark());
+        if (all_durable && before < upper && exhausted_ && to().host().space().has_room_for_copy(1)) {
+            to().state().copy_state_of(from().state());  // Which the snapshot there describes.
+            to().state().roll_to(upper);
+            copy_->note_high_watermark(from().state().ends().high_watermark());
         }
-        if (to().ends.end() == before && !is_level()) co_await pause(1ms);
+        if (to().state().ends().end() == before && !is_level()) co_await pause(1ms);
     }
     co_return Status();
 }
 
-/// Together: a checkpoint's picture of the copy, too, shows producers as they were at its high watermark.
-void LogMove::take_over_state() {
-    LogParts& own = to();
-    own.epochs.copy(from().epochs);
-    own.producers = from().producers;
-    own.ends.note_high_watermark(std::min(from().ends.high_watermark(), own.ends.end()));
-}
-
 /// What no record says is level too, and everything is in synced files: the copy may get another name.
 Task<Status> LogMove::finish_copy() {
-    LogParts& own = to();
-    take_over_state();
-    Journal& journal = own.home.journal();
-    const bool durable = co_await own.home.becomes_durable(journal.newest_group());
+    LogInstance& own = to();
+    to().state().copy_state_of(from().state());
+    Journal& journal = own.directory().journal();
+    const bool durable = co_await own.host().space().becomes_durable(journal.newest_group());
     if (!durable) co_return std::unexpected(not_yet());
     // Behind the move before it, if this process or the one before made that.
-    CO_TRY(const MoveCount before, co_await count_moves(from().home.files(), from().identity.path));
-    CO_TRY_STATUS(co_await own.lane.take());
+    CO_TRY(const MoveCount before, co_await count_moves(from().directory().files(), from().state().identity().path));
+    CO_TRY_STATUS(co_await own.files().lane().take());
     const Status done = co_await finish_files(before.moves + 1);
-    own.lane.give_back();
+    own.files().lane().give_back();
     if (done) co_return done;
     co_return target_failed(done.error());
 }
@@ -325,96 +304,89 @@ Status LogMove::target_failed(const Error& why) {
     if (why.code == ErrorCode::no_space || why.code == ErrorCode::would_block) {
         return std::unexpected(not_yet());
     }
-    to().home.fail_with(why);
+    to().directory().fail_with(why);
     return std::unexpected(why);
 }
 
 Task<Status> LogMove::finish_files(uint64_t moves) {
-    LogParts& own = to();
-    FileSystem& files = own.home.files();
-    CO_TRY_STATUS(co_await own.lane.run());
-    if (own.lane.has_work() || !own.folder.exists()) co_return std::unexpected(not_yet());
-    if (own.snapshots.newest() != own.ends.end()) {
-        own.snapshots.add(own.ends.end());
-        Buffer snapshot = own.producers.snapshot();
-        CO_TRY_STATUS(co_await own.folder.write_snapshot(own.ends.end(), snapshot));
+    LogInstance& own = to();
+    FileSystem& files = own.directory().files();
+    CO_TRY_STATUS(co_await own.files().lane().run());
+    if (own.files().lane().has_work() || !own.files().folder().exists()) co_return std::unexpected(not_yet());
+    if (own.state().snapshots().newest() != own.state().ends().end()) {
+        own.state().snapshots().add(own.state().ends().end());
+        Buffer snapshot = own.state().producers().snapshot();
+        CO_TRY_STATUS(co_await own.files().folder().write_snapshot(own.state().ends().end(), snapshot));
     }
-    const Buffer text = Buffer::copy_of(move_count_text(own.home.generation_id(), moves));
-    if (!own.home.settings().faults.forget_move_mark) {
-        CO_TRY_STATUS(co_await files.put(own.path_of(kMovedFile), text));
-        own.folder.note_unsynced(std::string(kMovedFile));
+    const Buffer text = Buffer::copy_of(move_count_text(own.directory().served().generation_id, moves));
+    if (!own.directory().settings().faults.forget_move_mark) {
+        CO_TRY_STATUS(co_await files.put(own.state().path_of(kMovedFile), text));
+        own.files().folder().note_unsynced(std::string(kMovedFile));
     }
-    CO_TRY_STATUS(co_await own.folder.write_small_files());
+    CO_TRY_STATUS(co_await own.files().folder().write_small_files());
     // A sync that fails is final, also when it is for want of space.
-    Status synced = co_await own.folder.sync(SyncBy::each);
-    if (synced) synced = co_await files.sync_directory(own.home.path());
+    Status synced = co_await own.files().sync(SyncBy::each);
+    if (synced) synced = co_await files.sync_directory(own.directory().path());
     if (!synced) synced = fail(ErrorCode::io_error, synced.error().detail);
     co_return synced;
 }
 
 /// There is no way back from the entry on.
 Task<Status> LogMove::commit() {
-    LogParts& own = to();
-    JournalGroup& entry = own.journal.add_rename(log_directory_name(log_.name()));
-    Status durable = co_await own.home.journal().wait_durable(entry.sequence);
+    LogInstance& own = to();
+    JournalGroup& entry = own.state().commit_rename(log_directory_name(log_.name()));
+    Status durable = co_await own.directory().journal().wait_durable(entry.sequence);
     if (durable) durable = co_await take_over();
-    if (durable) own.home.journal().effect_done(entry);
+    if (durable) own.directory().journal().effect_done(entry);
     change_places();
     co_return durable;
 }
 
 /// The folder has the log's name, for certain.
 Task<Status> LogMove::take_over() {
-    LogParts& own = to();
-    FileSystem& files = own.home.files();
+    LogInstance& own = to();
+    FileSystem& files = own.directory().files();
     const std::string name = log_directory_name(log_.name());
-    const std::string path = join_path(own.home.path(), name);
-    CO_TRY_STATUS(co_await own.lane.take());
-    own.lane.close_direct_file();
-    Status renamed = co_await files.rename(own.identity.path, path);
-    while (!renamed && renamed.error().code == ErrorCode::no_space && !own.home.error() &&
+    const std::string path = join_path(own.directory().path(), name);
+    CO_TRY_STATUS(co_await own.files().lane().take());
+    own.files().lane().close_direct_file();
+    Status renamed = co_await files.rename(own.state().identity().path, path);
+    while (!renamed && renamed.error().code == ErrorCode::no_space && !own.directory().error() &&
            stop_ == Stop::no) {
-        co_await pause(own.home.settings().disk_interval);
-        renamed = co_await files.rename(own.identity.path, path);
+        co_await pause(own.directory().settings().disk_interval);
+        renamed = co_await files.rename(own.state().identity().path, path);
     }
-    if (renamed) take_name(own, name);
-    if (renamed) renamed = co_await files.sync_directory(own.home.path());
-    own.lane.give_back();
-    if (!renamed) own.home.fail_with(renamed.error());
+    if (renamed) own.state().take_name(name);
+    if (renamed) renamed = co_await files.sync_directory(own.directory().path());
+    own.files().lane().give_back();
+    if (!renamed) own.directory().fail_with(renamed.error());
     co_return renamed;
 }
 
 void LogMove::change_places() {
-    LogParts& old = from();
-    LogParts& fresh = to();
-    LogObserver* const observer = old.observer;
-    fresh.observer = observer;
-    old.observer = nullptr;
-    old.move.current = nullptr;
-    fresh.move.is_copy = false;
-    // What came while appends were held.
-    fresh.self->configure(old.config);
-    take_over_state();
-    fresh.cleaning.end = old.cleaning.end;
-    fresh.producers.take_refused(old.producers);
-    old.move.holds_appends = false;
+    LogInstance& old = from();
+    LogInstance& fresh = to();
+    fresh.observe(old.observer());
+    old.observe(nullptr);
+    fresh.state().succeed(old.state());
+    old.set_move(nullptr);
     log_.exchange(*copy_);
     swapped_ = true;
     // Waiters of the old instance's shape and users go on with the log.
-    if (fresh.home.error()) {
-        if (observer != nullptr) observer->log_failed(log_, *fresh.home.error());
+    if (fresh.directory().error()) {
+        fresh.report_failure(*fresh.directory().error());
         return;
     }
-    fresh.home.checkpointer().note_dirty(fresh);
-    if (old.ends.start() > fresh.ends.start())
-        static_cast<void>(log_.delete_before(old.ends.start()));
+    fresh.files().folder().request_sync();
+    if (old.state().ends().start() > fresh.state().ends().start())
+        static_cast<void>(log_.delete_before(old.state().ends().start()));
 }
 
 Task<Status> LogMove::erase_copy() {
-    FileSystem& files = to().home.files();
+    FileSystem& files = to().directory().files();
     // Readers that are still in what the log was read on; new ones come to where it is.
-    if (swapped_) co_await to().users.close();
-    CO_TRY(const auto gone, co_await to().erase());
+    if (swapped_) co_await to().users().close();
+    CO_TRY(const auto gone, co_await erase_log(to()));
     copy_.reset();
     if (gone) CO_TRY_STATUS(co_await remove_log_directory(files, *gone));
     co_return Status();
@@ -423,17 +395,17 @@ Task<Status> LogMove::erase_copy() {
 /// Of the two the one that nobody needs any more goes.
 Task<Status> LogMove::finish(Status how) {
     // Whoever finds the copy, Kafka say, finds nothing in it that the log has not.
-    if (!swapped_ && stop_ == Stop::leave && from().usable() && to().usable()) {
+    if (!swapped_ && stop_ == Stop::leave && from().state().usable() && to().state().usable()) {
         static_cast<void>(co_await follow());
     }
     if (!swapped_) {
-        from().move.current = nullptr;
-        to().observer = nullptr;
+        from().set_move(nullptr);
+        to().observe(nullptr);
     }
     // A log whose directory failed keeps its copy for the next start; so does a clean stop.
-    const bool stays = !swapped_ && (stop_ == Stop::leave || from().home.error().has_value());
+    const bool stays = !swapped_ && (stop_ == Stop::leave || from().directory().error().has_value());
     const bool in_doubt = swapped_ && !how;
-    if (stays || in_doubt || to().home.error()) co_return how;
+    if (stays || in_doubt || to().directory().error()) co_return how;
     const Status erased = co_await erase_copy();
     // What it was is in the way of nobody: the next start removes it (interrupted_moves.h).
     if (!erased && swapped_) co_return Status();

@@ -9,7 +9,7 @@
 //           the rest, a few milliseconds' worth, is durable in both
 //   commit  a `rename` entry in the target's journal: from when it is durable the copy is the log, and a
 //           start says so too, whatever else a crash left (recovery.cc renames, interrupted_moves.h judges)
-//   swap    the folder gets the log's name, the Log object takes the copy's parts, appends go on
+//   swap    the folder gets the log's name, the Log object takes the copy's instance, appends go on
 //   erase   the old instance goes as a deleted log does: erase entry, `-delete`, erased
 //
 // Invariants: the copy holds nothing that was not durable in the log; nothing is acknowledged in the
@@ -25,11 +25,13 @@
 #include <string>
 
 #include "ottla/sync.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log.h"
+#include "storage/log/log_instance.h"
+#include "storage/move/move_request.h"
 
 namespace ottla::storage {
 
-class LogMove final : public LogObserver {
+class LogMove final : public LogObserver, public LogStateListener {
 public:
     LogMove(Log& log, std::unique_ptr<Log> copy, NewMove wanted);
 
@@ -59,15 +61,16 @@ public:
     [[nodiscard]] std::unique_ptr<Log> take_rest() { return std::move(copy_); }
 
     // From the log.
-    void log_changed() { changed_.notify_all(); }
-    void log_was_cut(Offset end);
+    void on_durable(Offset /*end*/) override { changed_.notify_all(); }
+    void on_start_moved() override { changed_.notify_all(); }
+    void on_truncated(Offset end) override;
     // From the copy.
     void durable_end_moved(Log&, Offset) override { changed_.notify_all(); }
     void log_failed(Log&, const Error&) override { changed_.notify_all(); }
 
 private:
-    [[nodiscard]] LogParts& from() { return log_.parts(); }
-    [[nodiscard]] LogParts& to() { return copy_->parts(); }
+    [[nodiscard]] LogInstance& from() { return log_.instance(); }
+    [[nodiscard]] LogInstance& to() { return copy_->instance(); }
     [[nodiscard]] Runtime& runtime();
     [[nodiscard]] Status may_go_on();
     Task<> pause(Duration most);
@@ -82,7 +85,6 @@ private:
     Task<Status> swap();
     Task<Status> sync_copy();
     Task<Status> level();
-    void take_over_state();
     Task<Status> finish_copy();
     Task<Status> finish_files(uint64_t moves);
     Task<Status> commit();

@@ -6,9 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/directory/shard_directory.h"
 #include "storage/read/log_damage.h"
-#include "storage/state/log_sums.h"
 
 namespace ottla::storage {
 namespace {
@@ -67,31 +65,51 @@ std::string wrong_entry(const OffsetIndex::Entry& entry) {
 
 }  // namespace
 
-ColdRead::ColdRead(LogParts& log, const Wanted& wanted)
+Task<Result<bool>> leads_right(const LogView& log, SealedSegment segment,
+                                           OffsetIndex::Entry entry) {
+    if (entry.position == 0) co_return true;
+    PieceRules rules;
+    rules.floor = segment.base();
+    rules.limit = segment.limit();
+    rules.epochs = log.certain_epochs();
+    rules.landmark = {0, entry.offset};
+    const uint64_t end = segment.size();
+    if (entry.position >= end) co_return false;
+    rules.room = end - entry.position;
+    size_t length = std::min<uint64_t>(kBatchHeaderBytes, rules.room);
+    CO_TRY(const Buffer head, co_await segment.read(entry.position, length));
+    const PieceVerdict seen = check_piece(head.span(), rules);
+    if (seen.damage || !seen.cut_last || *seen.cut_last > entry.offset) co_return seen.led_right;
+    length = std::min<uint64_t>(seen.needed, rules.room);
+    CO_TRY(const Buffer bytes, co_await segment.read(entry.position, length));
+    co_return check_piece(bytes.span(), rules).led_right;
+}
+
+ColdRead::ColdRead(const ReadContext& log, const Wanted& wanted)
     : log_(log),
       wanted_(wanted),
-      earlier_(log.home.verified_ranges().find(log.identity.instance, wanted.from,
-                                               log.home.runtime().now())),
+      earlier_(log.verified_ranges.find(log.view.instance(), wanted.from,
+                                               log.directory.runtime().now())),
       piece_bytes_(std::clamp(wanted.max_bytes, kLeastRead, kMostRead) + kLeastRead) {}
 
 void ColdRead::report_unreadable(const Error& why) const {
     const bool of_file = why.code == ErrorCode::kafka_storage_error ||
                          why.code == ErrorCode::io_error || why.code == ErrorCode::not_found;
     // Damage has been noted; what retention took meanwhile and a lost directory are other stories.
-    if (!of_file || !segment_ || !log_.segments.holds(*segment_) || !log_.usable()) return;
+    if (!of_file || !segment_ || !log_.view.holds(*segment_) || !log_.view.usable()) return;
     log_.damage.note_unreadable(*segment_, why);
 }
 
 bool ColdRead::is_current(const VerifiedRange& range) const {
-    return range.generation == log_.segments.generation() ||
-           log_.home.settings().faults.keep_verified_range;
+    return range.generation == log_.view.generation() ||
+           log_.directory.settings().faults.keep_verified_range;
 }
 
 const VerifiedRange* ColdRead::find_reusable_range() {
     if (!wanted_.can_send_file || !earlier_.containing) return nullptr;
     const VerifiedRange& range = *earlier_.containing;
-    log_.home.verified_ranges().note_reread(log_.identity.instance, log_.home.runtime().now());
-    if (!range.is_cached || log_.home.damage_counts().batches != 0 || !is_current(range)) {
+    log_.verified_ranges.note_reread(log_.view.instance(), log_.directory.runtime().now());
+    if (!range.is_cached || log_.directory.damage_counts().batches != 0 || !is_current(range)) {
         return nullptr;
     }
     if (range.from != wanted_.from) {
@@ -102,10 +120,9 @@ const VerifiedRange* ColdRead::find_reusable_range() {
 }
 
 Task<std::optional<Buffer>> ColdRead::map(VerifiedRange range) {
-    const std::shared_ptr<Segment> segment =
-        log_.segments[log_.segments.index_of(range.segment_base)];
-    const auto file = co_await segment->file().open(false);
-    if (!file || !log_.usable() || !is_current(range)) co_return std::nullopt;
+    const SealedSegment segment = log_.view.segment(log_.view.index_of(range.segment_base));
+    const auto file = co_await segment.source()->local_file();
+    if (!file || !log_.view.usable() || !is_current(range)) co_return std::nullopt;
     Result<Buffer> bytes = (*file)->map_cached(range.position, range.bytes);
     if (!bytes) co_return std::nullopt;
     co_return *std::move(bytes);
@@ -113,35 +130,35 @@ Task<std::optional<Buffer>> ColdRead::map(VerifiedRange range) {
 
 Task<Result<LogSlice>> ColdRead::run() {
     const auto& [from, upper, max_bytes, at_least_one, can_send_file] = wanted_;
-    fills_cache_ = can_send_file && log_.home.verified_ranges().is_shared(
-                                        log_.identity.instance, log_.home.runtime().now());
+    fills_cache_ = can_send_file && log_.verified_ranges.is_shared(
+                                        log_.view.instance(), log_.directory.runtime().now());
     for (;;) {
         // Another look at everything: memory may have caught up, a truncation may have happened.
-        auto warm = log_.self->read(from, max_bytes, upper, at_least_one);
+        auto warm = log_.view.read_memory(wanted_);
         if (warm || warm.error().code != ErrorCode::would_block) co_return warm;
-        if (!placed_ || generation_ != log_.segments.generation()) {
+        if (!placed_ || generation_ != log_.view.generation()) {
             CO_TRY_STATUS(co_await find_place());
             continue;
         }
-        const uint64_t end = log_.readable_end(*segment_);
+        segment_ = log_.view.segment(index_);  // More of it may have been flushed.
+        const uint64_t end = segment_->size();
         if (position_ >= end) {
-            if (index_ + 1 < log_.segments.size()) {
+            if (index_ + 1 < log_.view.segment_count()) {
                 CO_TRY_STATUS(co_await next_segment());
                 continue;
             }
             // The cleaner may have left nothing between `from` and the tail.
-            const uint64_t number = log_.flush.tail().find(from);
-            if (number == log_.flush.tail().end()) co_return LogSlice{{}, from, false};
-            co_return log_.self->read(log_.flush.tail().at(number).base, max_bytes, upper,
-                                      at_least_one);
+            const std::optional<Offset> next = log_.view.next_in_memory(from);
+            if (!next) co_return LogSlice{{}, from, false};
+            co_return log_.view.read_memory({*next, upper, max_bytes, at_least_one});
         }
         const uint64_t room = end - position_;
         const size_t length = std::min<uint64_t>(piece_bytes_, room);
         auto bytes = co_await read_piece(length);
-        if (generation_ != log_.segments.generation()) continue;
-        if (!bytes && bytes.error().code == ErrorCode::not_found && log_.cleaning.swapping) {
+        if (generation_ != log_.view.generation()) continue;
+        if (!bytes && bytes.error().code == ErrorCode::not_found && log_.view.is_swapping()) {
             // A shortage has closed the file of a segment that is being replaced (OpenFiles::shed).
-            (void)co_await log_.home.runtime().sleep_for(std::chrono::milliseconds(1));
+            (void)co_await log_.directory.runtime().sleep_for(std::chrono::milliseconds(1));
             continue;
         }
         if (!bytes) co_return fail(ErrorCode::kafka_storage_error, bytes.error().detail);
@@ -153,14 +170,14 @@ Task<Result<LogSlice>> ColdRead::run() {
             std::optional<Buffer> mapped = co_await map(*range);
             if (mapped) answer->bytes = *std::move(mapped);
         }
-        if (answer && generation_ == log_.segments.generation()) co_return *std::move(answer);
+        if (answer && generation_ == log_.view.generation()) co_return *std::move(answer);
     }
 }
 
 Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
     const auto walk = std::make_shared<CrcWalk>();
     walk->fills_cache = fills_cache_;
-    Budget& buffers = log_.home.read_buffers();
+    Budget& buffers = log_.buffers;
     CO_TRY_STATUS(co_await buffers.take(static_cast<int64_t>(length)));
     auto reading = segment_->read(position_, length, walk);
     auto bytes = co_await std::move(reading);
@@ -171,29 +188,29 @@ Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
 }
 
 void ColdRead::note_verified(uint64_t position, size_t bytes, Offset next) {
-    if (bytes < log_.home.settings().send_file_min_bytes) return;
+    if (bytes < log_.directory.settings().send_file_min_bytes) return;
     verified_ = VerifiedRange{.from = wanted_.from,
                               .next = next,
                               .segment_base = segment_->base(),
                               .generation = generation_,
                               .position = position,
                               .bytes = bytes,
-                              .verified_at = log_.home.runtime().now(),
+                              .verified_at = log_.directory.runtime().now(),
                               .is_cached = !came_from_disk_ || fills_cache_};
-    log_.home.verified_ranges().add(log_.identity.instance, *verified_);
+    log_.verified_ranges.add(log_.view.instance(), *verified_);
 }
 
 Task<Status> ColdRead::find_place() {
     placed_ = false;
-    generation_ = log_.segments.generation();
-    index_ = log_.segments.index_of(wanted_.from);
-    segment_ = log_.segments[index_];
-    auto indexes = co_await log_.indexes.ensure(segment_);
-    if (generation_ != log_.segments.generation()) co_return Status();
+    generation_ = log_.view.generation();
+    index_ = log_.view.index_of(wanted_.from);
+    segment_ = log_.view.segment(index_);
+    auto indexes = co_await log_.indexes.ensure(segment_->source());
+    if (generation_ != log_.view.generation()) co_return Status();
     if (!indexes) co_return std::unexpected(indexes.error());
     pin_ = *std::move(indexes);
-    CO_TRY_STATUS(co_await ensure_sums(log_, segment_));
-    if (generation_ != log_.segments.generation()) co_return Status();
+    CO_TRY_STATUS(co_await log_.indexes.ensure_sums(segment_->source()));
+    if (generation_ != log_.view.generation()) co_return Status();
     const OffsetIndex::Entry found = pin_.offsets().lookup(wanted_.from);
     position_ = found.position;
     floor_ = segment_->base();
@@ -211,7 +228,7 @@ Task<Status> ColdRead::find_place() {
 // With large batches, that would double what a sequential reader takes from the disk.
 void ColdRead::continue_earlier_read() {
     // Checksum chunks and uncertain epochs are verified with the batches in front.
-    const LeaderEpochs* const epochs = log_.epochs.certain();
+    const LeaderEpochs* const epochs = log_.view.certain_epochs();
     if (segment_->sums() != nullptr || epochs == nullptr || epochs->doubts(wanted_.from)) return;
     const std::optional<VerifiedRange>& earlier = earlier_.preceding;
     if (!earlier || earlier->generation != generation_ ||
@@ -230,15 +247,15 @@ void ColdRead::step_back_to_chunk() {
 }
 
 Task<Status> ColdRead::next_segment() {
-    segment_ = log_.segments[++index_];
-    pin_ = IndexPin(segment_);
+    segment_ = log_.view.segment(++index_);
+    pin_ = IndexPin(segment_->source());
     position_ = 0;
     floor_ = segment_->base();
     start_.reset();
     entry_.reset();
     doubted_ = false;
-    CO_TRY_STATUS(co_await ensure_sums(log_, segment_));
-    log_.indexes.keep(*segment_);
+    CO_TRY_STATUS(co_await log_.indexes.ensure_sums(segment_->source()));
+    log_.indexes.keep(*segment_->source());
     co_return Status();
 }
 
@@ -246,9 +263,9 @@ PieceRules ColdRead::rules(uint64_t room) const {
     PieceRules rules;
     rules.crc_checked = crc_checked_;
     rules.floor = floor_;
-    rules.limit = log_.limit_of(index_);
+    rules.limit = segment_->limit();
     rules.room = room;
-    rules.epochs = log_.epochs.certain();
+    rules.epochs = log_.view.certain_epochs();
     if (entry_ && entry_->position >= position_) {
         rules.landmark = {static_cast<size_t>(entry_->position - position_), entry_->offset};
     }
@@ -286,7 +303,7 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
     const Piece piece = pick_batches(bytes.span().first(verdict.sound), wanted_);
     if (piece.found) {
         // The batch of the entry cannot lie behind one that ends higher.
-        if (doubted_ && entry_) log_.indexes.distrust(segment_, wrong_entry(*entry_));
+        if (doubted_ && entry_) log_.indexes.distrust(segment_->source(), wrong_entry(*entry_));
         note_verified(position_ + piece.begin, piece.end - piece.begin, piece.next);
         co_return slice_of(bytes, piece, wanted_);
     }
@@ -315,8 +332,8 @@ Task<Status> ColdRead::doubt_index() {
                                           : OffsetIndex::Entry{segment_->base(), 0};
     doubted_ = true;
     // The one before it has to prove itself as well; two wrong ones, and the walk is a long one.
-    CO_TRY(const bool stands, co_await log_.indexes.leads_right(segment_, before));
-    if (generation_ != log_.segments.generation()) co_return Status();
+    CO_TRY(const bool stands, co_await leads_right(log_.view, *segment_, before));
+    if (generation_ != log_.view.generation()) co_return Status();
     position_ = stands ? before.position : 0;
     floor_ = segment_->base();
     if (position_ > 0) start_ = before;
@@ -328,16 +345,16 @@ Task<Status> ColdRead::doubt_index() {
 /// The walk from an earlier place came by: was the index right, and a batch is damaged?
 void ColdRead::check_doubt(const PieceVerdict& verdict) {
     if (!doubted_ || !entry_ || position_ + verdict.sound <= entry_->position) return;
-    if (!verdict.led_right) log_.indexes.distrust(segment_, wrong_entry(*entry_));
+    if (!verdict.led_right) log_.indexes.distrust(segment_->source(), wrong_entry(*entry_));
     entry_.reset();
     doubted_ = false;
 }
 
 Task<Status> ColdRead::pass_damage(std::string why, std::optional<uint64_t> ends_at) {
-    FoundDamage found{position_, ends_at, floor_, log_.limit_of(index_), std::move(why)};
-    auto passing = log_.damage.note(segment_, std::move(found));
+    FoundDamage found{position_, ends_at, floor_, std::move(why)};
+    auto passing = log_.damage.note(*segment_, std::move(found));
     CO_TRY(const DamagedRange damaged, co_await std::move(passing));
-    if (generation_ != log_.segments.generation()) co_return Status();
+    if (generation_ != log_.view.generation()) co_return Status();
     if (wanted_.from < damaged.end) co_return std::unexpected(damaged.error());
     position_ = damaged.resume;
     floor_ = damaged.end;

@@ -12,16 +12,18 @@
 #include <memory>
 #include <optional>
 
-#include "storage/log/log_parts.h"
-#include "storage/read/read_ahead.h"
+#include "storage/read/read_context.h"
 #include "storage/read/verified_ranges.h"
 #include "storage/segment/piece_check.h"
 
 namespace ottla::storage {
 
+/// Whether a valid batch lies where `entry` of the segment's offset index says.
+Task<Result<bool>> leads_right(const LogView& log, SealedSegment segment, OffsetIndex::Entry entry);
+
 class ColdRead {
 public:
-    ColdRead(LogParts& log, const Wanted& wanted);
+    ColdRead(const ReadContext& log, const Wanted& wanted);
     /// For a consumer that can use sendfile, before `run`: the verified range that starts where it wants to, if that
     /// fits and was cached. If the consumer is inside a range, `run` ends with it, so that the next read starts with
     /// the next range.
@@ -56,14 +58,14 @@ private:
     void check_doubt(const PieceVerdict& verdict);
     Task<Status> pass_damage(std::string why, std::optional<uint64_t> ends_at);
 
-    LogParts& log_;
+    const ReadContext& log_;
     Wanted wanted_;
     /// What earlier reads have verified around `wanted_.from`.
     const VerifiedRanges::Found earlier_;
     bool placed_ = false;
     uint64_t generation_ = 0;
     size_t index_ = 0;
-    std::shared_ptr<Segment> segment_;
+    std::optional<SealedSegment> segment_;
     /// Its indexes, if an index led here, and its sums.
     IndexPin pin_;
     uint64_t position_ = 0;

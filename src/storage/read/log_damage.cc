@@ -5,9 +5,6 @@
 
 #include <algorithm>
 
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
-
 namespace ottla::storage {
 namespace {
 
@@ -16,7 +13,7 @@ constexpr size_t kMostNotes = 256;
 
 /// The batch that begins at `position`, if it is sound, and what follows it too, as far as it is
 /// there: a record may hold bytes that look like a batch.
-Task<Result<bool>> is_sound(std::shared_ptr<Segment> segment,
+Task<Result<bool>> is_sound(SealedSegment segment,
                             uint64_t position,
                             uint64_t end,
                             PieceRules rules) {
@@ -24,7 +21,7 @@ Task<Result<bool>> is_sound(std::shared_ptr<Segment> segment,
     rules.landmark.reset();
     size_t length = std::min<uint64_t>(kBatchHeaderBytes, rules.room);
     for (int steps = 0; steps < 3; ++steps) {
-        CO_TRY(const Buffer bytes, co_await segment->read(position, length));
+        CO_TRY(const Buffer bytes, co_await segment.read(position, length));
         const PieceVerdict verdict = check_piece(bytes.span(), rules);
         if (verdict.damage || bytes.size() < length) co_return false;
         if (verdict.sound > 0) co_return true;
@@ -40,24 +37,23 @@ std::optional<Offset> offset_behind(const Buffer& head, PieceRules rules) {
     return BatchView(head.span()).offset_end();
 }
 
-}  // namespace
+/// Where the next sound batch behind the damage begins, and its first offset; the end and the limit
+/// if there is none.
+struct Resumption {
+    uint64_t position = 0;
+    Offset offset{0};
+};
 
-Error DamagedRange::error() const {
-    return {ErrorCode::corrupt, fmt::format("{} at byte {}: {}; the records at offsets [{}, {}) "
-                                            "cannot be read",
-                                            path, position, why, first.value(), end.value())};
-}
-
-Task<Result<Resumption>> find_sound(LogParts& log,
-                                    std::shared_ptr<Segment> segment,
+Task<Result<Resumption>> find_sound(Runtime& runtime,
+                                    SealedSegment segment,
                                     FoundDamage found,
                                     PieceRules rules) {
     const auto offset_at = [](const Buffer& head) {
         return Offset{load_be<int64_t>(head.data() + batch_layout::kBaseOffset)};
     };
     const uint64_t position = found.position;
-    const uint64_t end = log.readable_end(*segment);
-    CO_TRY(const Buffer head, co_await segment->read(position, kBatchHeaderBytes));
+    const uint64_t end = segment.size();
+    CO_TRY(const Buffer head, co_await segment.read(position, kBatchHeaderBytes));
     uint64_t behind = found.ends_at.value_or(position);
     if (behind == position && head.size() == kBatchHeaderBytes) {
         const auto length = load_be<int32_t>(head.data() + batch_layout::kLength);
@@ -68,7 +64,7 @@ Task<Result<Resumption>> find_sound(LogParts& log,
     if (behind >= position + kBatchHeaderBytes && behind < end) {
         CO_TRY(const bool sound, co_await is_sound(segment, behind, end, rules));
         if (sound) {
-            CO_TRY(const Buffer next, co_await segment->read(behind, kBatchHeaderBytes));
+            CO_TRY(const Buffer next, co_await segment.read(behind, kBatchHeaderBytes));
             stated = Resumption{behind, offset_at(next)};
         }
     }
@@ -78,7 +74,7 @@ Task<Result<Resumption>> find_sound(LogParts& log,
     if (stated && (!successor || *successor >= stated->offset)) co_return *stated;
     const Resumption last = stated.value_or(Resumption{end, rules.limit});
     for (uint64_t at = position + 1; at + kBatchHeaderBytes <= last.position;) {
-        CO_TRY(const Buffer bytes, co_await segment->read(at, kSearchPiece));
+        CO_TRY(const Buffer bytes, co_await segment.read(at, kSearchPiece));
         if (bytes.size() < kBatchHeaderBytes) break;
         const size_t heads = bytes.size() - kBatchHeaderBytes + 1;
         for (size_t i = 0; i < heads; ++i) {
@@ -91,20 +87,27 @@ Task<Result<Resumption>> find_sound(LogParts& log,
             if (sound) co_return Resumption{at + i, base};
         }
         at += heads;
-        co_await log.home.runtime().yield();
+        co_await runtime.yield();
     }
     co_return last;
 }
 
+}  // namespace
+
+Error DamagedRange::error() const {
+    return {ErrorCode::corrupt, fmt::format("{} at byte {}: {}; the records at offsets [{}, {}) "
+                                            "cannot be read",
+                                            path, position, why, first.value(), end.value())};
+}
+
 SoundWalk::SoundWalk(
-    LogParts& log, std::shared_ptr<Segment> segment, uint64_t end, Offset limit, size_t piece_bytes)
+    const LogView& log, LogDamage& damage, SealedSegment segment, size_t piece_bytes)
     : log_(log),
+      damage_(damage),
       segment_(std::move(segment)),
-      cuts_(log.segments.cuts()),
-      end_(end),
-      limit_(limit),
+      cuts_(log.cuts()),
       piece_bytes_(piece_bytes),
-      floor_(segment_->base()),
+      floor_(segment_.base()),
       last_sound_(floor_) {}
 
 void SoundWalk::begin_at(OffsetIndex::Entry entry) {
@@ -114,24 +117,24 @@ void SoundWalk::begin_at(OffsetIndex::Entry entry) {
 }
 
 Status SoundWalk::check_not_truncated() const {
-    if (log_.segments.cuts() == cuts_) return {};
+    if (log_.cuts() == cuts_) return {};
     return fail(ErrorCode::cancelled, fmt::format("{} was truncated while {} was read",
-                                                  log_.identity.path, segment_->log_path()));
+                                                  log_.path(), segment_.log_path()));
 }
 
 Task<Result<Buffer>> SoundWalk::next() {
     CO_TRY_STATUS(check_not_truncated());
     size_t length = piece_bytes_;
     hole_.reset();
-    while (next_position_ < end_) {
+    while (next_position_ < segment_.size()) {
         PieceRules rules;
         if (entry_) rules.first_last = entry_->offset;
         rules.floor = floor_;
-        rules.limit = limit_;
-        rules.room = end_ - next_position_;
-        rules.epochs = log_.epochs.certain();
+        rules.limit = segment_.limit();
+        rules.room = segment_.size() - next_position_;
+        rules.epochs = log_.certain_epochs();
         const size_t asked = std::min<uint64_t>(length, rules.room);
-        auto read = co_await segment_->read(next_position_, asked);
+        auto read = co_await segment_.read(next_position_, asked);
         CO_TRY_STATUS(check_not_truncated());
         CO_TRY(Buffer bytes, std::move(read));
         PieceVerdict verdict = check_piece(bytes.span(), rules);
@@ -156,9 +159,9 @@ Task<Result<Buffer>> SoundWalk::next() {
         }
         met_damage_ = true;
         if (!hole_) hole_ = next_position_;
-        FoundDamage found{next_position_, std::nullopt, floor_, limit_, *std::move(verdict.damage)};
+        FoundDamage found{next_position_, std::nullopt, floor_, *std::move(verdict.damage)};
         if (verdict.damage_end) found.ends_at = next_position_ + *verdict.damage_end;
-        auto noting = log_.damage.note(segment_, std::move(found));
+        auto noting = damage_.note(segment_, std::move(found));
         auto noted = co_await std::move(noting);
         CO_TRY_STATUS(check_not_truncated());
         CO_TRY(const DamagedRange damaged, std::move(noted));
@@ -178,7 +181,7 @@ Offset LogDamage::behind(Offset offset) const {
     return offset;
 }
 
-const DamagedRange* LogDamage::find(const std::shared_ptr<Segment>& segment,
+const DamagedRange* LogDamage::find(const SourcePtr& segment,
                                     uint64_t position) const {
     const auto range = std::ranges::find_if(ranges_, [&](const DamagedRange& one) {
         return one.position == position && one.segment.lock() == segment;
@@ -186,27 +189,27 @@ const DamagedRange* LogDamage::find(const std::shared_ptr<Segment>& segment,
     return range == ranges_.end() ? nullptr : &*range;
 }
 
-Task<Result<DamagedRange>> LogDamage::note(std::shared_ptr<Segment> segment, FoundDamage found) {
-    if (const DamagedRange* const known = find(segment, found.position)) co_return *known;
+Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage found) {
+    if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
     PieceRules rules;
     rules.floor = found.floor;
-    rules.limit = found.limit;
-    rules.epochs = log_.epochs.certain();
-    const uint64_t cuts = log_.segments.cuts();
-    CO_TRY(const Resumption next, co_await find_sound(log_, segment, found, rules));
-    if (const DamagedRange* const known = find(segment, found.position)) co_return *known;
-    DamagedRange range{segment,     segment->log_path(), found.position,      next.position,
+    rules.limit = segment.limit();
+    rules.epochs = log_.certain_epochs();
+    const uint64_t cuts = log_.cuts();
+    CO_TRY(const Resumption next, co_await find_sound(directory_.runtime(), segment, found, rules));
+    if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
+    DamagedRange range{segment.source(),     segment.log_path(), found.position,      next.position,
                        found.floor, next.offset,         std::move(found.why)};
-    if (cuts != log_.segments.cuts()) co_return range;
+    if (cuts != log_.cuts()) co_return range;
     std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
     if (ranges_.size() < kMostNotes) ranges_.push_back(range);
-    log_.home.report({Damage::Kind::batch, range.path, range.position, range.error().detail});
+    directory_.report({Damage::Kind::batch, range.path, range.position, range.error().detail});
     co_return range;
 }
 
-void LogDamage::note_unreadable(const Segment& segment, const Error& why) {
+void LogDamage::note_unreadable(const SealedSegment& segment, const Error& why) {
     if (unreadable_.size() >= kMostNotes || !unreadable_.insert(why.detail).second) return;
-    log_.home.report(
+    directory_.report(
         {Damage::Kind::file, segment.log_path(), 0,
          fmt::format("cannot read {} or one of its indexes, so its records are unavailable: {}",
                      segment.log_path(), why.detail)});
@@ -218,7 +221,7 @@ void LogDamage::limit(Offset end) {
     }
 }
 
-void LogDamage::truncate(const std::shared_ptr<Segment>& segment, uint64_t position) {
+void LogDamage::truncate(const SourcePtr& segment, uint64_t position) {
     std::erase_if(ranges_, [&segment, position](const DamagedRange& range) {
         return range.resume > position && range.segment.lock() == segment;
     });

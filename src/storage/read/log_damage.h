@@ -22,36 +22,12 @@
 #include "ottla/result.h"
 #include "ottla/task.h"
 #include "ottla/types.h"
+#include "storage/disk/directory_context.h"
+#include "storage/read/log_view.h"
 #include "storage/segment/offset_index.h"
 #include "storage/segment/piece_check.h"
 
 namespace ottla::storage {
-
-class Segment;
-struct LogParts;
-
-/// Something in a file that is not what was written there.
-struct Damage {
-    enum class Kind : uint8_t {
-        batch,  ///< records are lost here
-        index,  ///< rebuilt from the log
-        state,  ///< a snapshot or checkpoint: rebuilt, or done without
-        file,   ///< cannot be read at all: gone, not ours to read, on a failing disk
-    };
-    Kind kind = Kind::batch;
-    std::string path;
-    uint64_t position = 0;
-    /// What it is, and what was done about it.
-    std::string what;
-};
-
-/// How much of it was found since the start.
-struct DamageCounts {
-    uint64_t batches = 0;
-    uint64_t indexes = 0;
-    uint64_t states = 0;
-    uint64_t files = 0;
-};
 
 /// Where a reader met it.
 struct FoundDamage {
@@ -60,13 +36,11 @@ struct FoundDamage {
     std::optional<uint64_t> ends_at;
     /// Behind the batch before it.
     Offset floor{0};
-    /// Every record of the segment is below it.
-    Offset limit{0};
     std::string why;
 };
 
 struct DamagedRange {
-    std::weak_ptr<Segment> segment;
+    std::weak_ptr<SegmentSource> segment;
     std::string path;
     uint64_t position = 0;
     uint64_t resume = 0;
@@ -79,7 +53,7 @@ struct DamagedRange {
 
 class LogDamage {
 public:
-    explicit LogDamage(LogParts& log) : log_(log) {}
+    LogDamage(DirectoryContext& directory, const LogView& log) : directory_(directory), log_(log) {}
 
     [[nodiscard]] const std::vector<DamagedRange>& ranges() const { return ranges_; }
     /// The end of the damaged range that holds `offset`; `offset` if none does.
@@ -87,36 +61,33 @@ public:
 
     /// There is no sound batch where `found` says: how far that goes. Nothing is noted if the log is
     /// truncated meanwhile.
-    Task<Result<DamagedRange>> note(std::shared_ptr<Segment> segment, FoundDamage found);
+    Task<Result<DamagedRange>> note(SealedSegment segment, FoundDamage found);
     /// A reader could not read the file of a segment; said once for each reason.
-    void note_unreadable(const Segment& segment, const Error& why);
+    void note_unreadable(const SealedSegment& segment, const Error& why);
     /// The log ends at `end`: no range reaches further.
     void limit(Offset end);
     /// Other batches will lie in `segment` from `position` on.
-    void truncate(const std::shared_ptr<Segment>& segment, uint64_t position);
+    void truncate(const SourcePtr& segment, uint64_t position);
     void clear() { ranges_.clear(); }
 
 private:
-    [[nodiscard]] const DamagedRange* find(const std::shared_ptr<Segment>& segment,
+    [[nodiscard]] const DamagedRange* find(const SourcePtr& segment,
                                            uint64_t position) const;
 
-    LogParts& log_;
+    DirectoryContext& directory_;
+    const LogView& log_;
     std::vector<DamagedRange> ranges_;
     /// What was said about files that cannot be read.
     std::set<std::string> unreadable_;
 };
 
-/// The sound batches of a closed segment, or of the part of an open one below `end`, a piece at a
-/// time. Notes damage and passes over it. `end` and `limit` describe the log as it is at
-/// construction: once it is truncated, `next` fails with `cancelled` and notes nothing.
+/// The valid batches of a segment, a piece at a time. It notes corruption and passes over it. Once the
+/// log is truncated, `next` fails with `cancelled` and notes nothing.
 class SoundWalk {
 public:
     static constexpr size_t kWalkPiece = 512UZ * 1024;
 
-    SoundWalk(LogParts& log,
-              std::shared_ptr<Segment> segment,
-              uint64_t end,
-              Offset limit,
+    SoundWalk(const LogView& log, LogDamage& damage, SealedSegment segment,
               size_t piece_bytes = kWalkPiece);
 
     /// Before the first piece: an index entry leads to a sound batch, and nothing before it is
@@ -138,11 +109,10 @@ public:
 private:
     [[nodiscard]] Status check_not_truncated() const;
 
-    LogParts& log_;
-    std::shared_ptr<Segment> segment_;
+    const LogView& log_;
+    LogDamage& damage_;
+    const SealedSegment segment_;
     const uint64_t cuts_;
-    const uint64_t end_;
-    const Offset limit_;
     const size_t piece_bytes_;
     std::optional<OffsetIndex::Entry> entry_;
     uint64_t position_ = 0;
@@ -152,16 +122,5 @@ private:
     std::optional<uint64_t> hole_;
     bool met_damage_ = false;
 };
-
-/// Where the next sound batch behind the damage begins, and its first offset; the end and the limit
-/// if there is none.
-struct Resumption {
-    uint64_t position = 0;
-    Offset offset{0};
-};
-Task<Result<Resumption>> find_sound(LogParts& log,
-                                    std::shared_ptr<Segment> segment,
-                                    FoundDamage found,
-                                    PieceRules rules);
 
 }  // namespace ottla::storage

@@ -3,20 +3,19 @@
 
 #include <algorithm>
 
-#include "storage/directory/shard_directory.h"
 #include "storage/read/cold_read.h"
 
 namespace ottla::storage {
 
 // A piece that was read for sendfile may be a mapping of the file, which no other reader may touch.
-std::list<ReadAhead::Reader>::iterator ReadAhead::find(const LogParts& log, const Wanted& wanted) {
+std::list<ReadAhead::Reader>::iterator ReadAhead::find(const ReadContext& log, const Wanted& wanted) {
     return std::ranges::find_if(readers_, [&](const Reader& one) {
-        return one.instance == log.identity.instance && one.from == wanted.from &&
+        return one.instance == log.view.instance() && one.from == wanted.from &&
                one.can_send_file == wanted.can_send_file;
     });
 }
 
-Task<std::optional<LogSlice>> ReadAhead::take(LogParts& log, Wanted wanted, bool& is_expected) {
+Task<std::optional<LogSlice>> ReadAhead::take(const ReadContext& log, Wanted wanted, bool& is_expected) {
     const auto reader = find(log, wanted);
     is_expected = reader != readers_.end();
     if (!is_expected) co_return std::nullopt;
@@ -32,27 +31,27 @@ Task<std::optional<LogSlice>> ReadAhead::take(LogParts& log, Wanted wanted, bool
     if (!piece) co_return std::nullopt;
     while (!piece->is_done) co_await piece->done.wait();
     const std::optional<LogSlice>& slice = piece->slice;
-    const bool is_valid = slice && log.usable() && piece->generation == log.segments.generation() &&
-                          wanted.from >= log.ends.start() && slice->next <= wanted.upper &&
+    const bool is_valid = slice && log.view.usable() && piece->generation == log.view.generation() &&
+                          wanted.from >= log.view.start() && slice->next <= wanted.upper &&
                           slice->bytes.size() <= wanted.max_bytes;
     if (!is_valid) co_return std::nullopt;
     if (piece->came_from_disk) expect(log, wanted.continued_at(slice->next), true);
     co_return slice;
 }
 
-void ReadAhead::expect(LogParts& log, const Wanted& wanted, bool reads_now) {
+void ReadAhead::expect(const ReadContext& log, const Wanted& wanted, bool reads_now) {
     const size_t budget = directory_.settings().read_ahead_bytes;
-    const LogTail& tail = log.flush.tail();
-    const bool is_in_memory = !tail.empty() && wanted.from >= tail.front().base;
+    const std::optional<Offset> in_memory = log.view.memory_start();
+    const bool is_in_memory = in_memory && wanted.from >= *in_memory;
     if (budget == 0 || wanted.from >= wanted.upper || is_in_memory) return;
     const Instant now = directory_.runtime().now();
     if (wanted.can_send_file && find(log, wanted) != readers_.end()) {
         // Two consumers are in step. One piece serves both, through the page cache.
-        return directory_.verified_ranges().note_reread(log.identity.instance, now);
+        return log.verified_ranges.note_reread(log.view.instance(), now);
     }
     if (readers_.size() == kMaxReaders) drop_oldest();
     Reader& reader =
-        readers_.emplace_back(log.identity.instance, wanted.from, wanted.can_send_file, now);
+        readers_.emplace_back(log.view.instance(), wanted.from, wanted.can_send_file, now);
     // A read takes a whole block of the pool, however little it returns.
     const size_t cost = std::max(wanted.max_bytes, kHugePageBytes);
     if (!reads_now || cost > budget - bytes_) return;
@@ -62,13 +61,13 @@ void ReadAhead::expect(LogParts& log, const Wanted& wanted, bool reads_now) {
 }
 
 /// Errors are left to the read that the consumer asks for.
-Task<> ReadAhead::read(LogParts& log, Wanted wanted, std::shared_ptr<Prefetch> piece) {
+Task<> ReadAhead::read(const ReadContext& log, Wanted wanted, std::shared_ptr<Prefetch> piece) {
     const Gate::Pass in_directory = directory_.gate().enter();
     const Gate::Pass in_log = log.users.enter();
     if (in_directory && in_log) {
         ColdRead reading(log, wanted);
         Result<LogSlice> slice = co_await reading.run();
-        piece->generation = log.segments.generation();
+        piece->generation = log.view.generation();
         piece->came_from_disk = reading.came_from_disk();
         if (slice && !slice->bytes.empty()) piece->slice = *std::move(slice);
     }

@@ -13,38 +13,21 @@
 #include <optional>
 
 #include "ottla/sync.h"
-#include "storage/log/log.h"
+#include "storage/read/read_context.h"
 
 namespace ottla::storage {
-
-class ShardDirectory;
-
-/// The arguments of Log::read_cold.
-struct Wanted {
-    Offset from{0};
-    Offset upper{0};
-    size_t max_bytes = 0;
-    bool at_least_one = false;
-    /// The reader could take the bytes from the page cache without a copy (ReadUse::fetch_unread).
-    bool can_send_file = false;
-
-    /// The same reader's next read, if this one ends before `next`.
-    [[nodiscard]] Wanted continued_at(Offset next) const {
-        return {next, upper, max_bytes, true, can_send_file};
-    }
-};
 
 class ReadAhead {
 public:
     static constexpr size_t kMaxReaders = 256;
 
-    explicit ReadAhead(ShardDirectory& directory) : directory_(directory) {}
+    explicit ReadAhead(DirectoryContext& directory) : directory_(directory) {}
 
     /// What was read ahead for `wanted`, if it is still valid; then the next piece is read, unless this
     /// one was in the page cache. `is_expected`: an earlier read ended there.
-    Task<std::optional<LogSlice>> take(LogParts& log, Wanted wanted, bool& is_expected);
+    Task<std::optional<LogSlice>> take(const ReadContext& log, Wanted wanted, bool& is_expected);
     /// A reader will probably ask for `wanted` next. `reads_now`: it is known to be sequential.
-    void expect(LogParts& log, const Wanted& wanted, bool reads_now);
+    void expect(const ReadContext& log, const Wanted& wanted, bool reads_now);
     void drop_stale();
 
 private:
@@ -67,11 +50,11 @@ private:
         size_t cost = 0;
     };
 
-    [[nodiscard]] std::list<Reader>::iterator find(const LogParts& log, const Wanted& wanted);
-    Task<> read(LogParts& log, Wanted wanted, std::shared_ptr<Prefetch> piece);
+    [[nodiscard]] std::list<Reader>::iterator find(const ReadContext& log, const Wanted& wanted);
+    Task<> read(const ReadContext& log, Wanted wanted, std::shared_ptr<Prefetch> piece);
     void drop_oldest();
 
-    ShardDirectory& directory_;
+    DirectoryContext& directory_;
     std::list<Reader> readers_;  // the oldest first
     size_t bytes_ = 0;
 };

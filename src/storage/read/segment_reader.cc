@@ -5,29 +5,25 @@
 
 #include <algorithm>
 
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
-#include "storage/state/log_sums.h"
-
 namespace ottla::storage {
 
 SegmentReader::SegmentReader(
-    LogParts& log, std::shared_ptr<Segment> segment, uint64_t end, Offset limit, size_t piece_bytes)
+    const ReadContext& log, SealedSegment segment, size_t piece_bytes)
     : log_(log),
       segment_(std::move(segment)),
-      walk_(log, segment_, end, limit, piece_bytes),
-      heads_(segment_->base()) {}
+      walk_(log.view, log.damage, segment_, piece_bytes),
+      heads_(segment_.base()) {}
 
 Task<Result<Buffer>> SegmentReader::next() {
     if (!std::exchange(begun_, true)) {
-        const IndexPin pin(segment_);
-        CO_TRY_STATUS(co_await ensure_sums(log_, segment_));
-        sums_ = segment_->sums();
+        const IndexPin pin(segment_.source());
+        CO_TRY_STATUS(co_await log_.indexes.ensure_sums(segment_.source()));
+        sums_ = segment_.sums();
     }
     CO_TRY(Buffer bytes, co_await walk_.next());
     if (walk_.met_damage()) {
         co_return fail(ErrorCode::corrupt, fmt::format("{} is corrupt and will not be compacted",
-                                                       segment_->log_path()));
+                                                       segment_.log_path()));
     }
     if (sums_ == nullptr) co_return bytes;
     BatchCursor cursor(bytes.span());
@@ -45,8 +41,8 @@ Status SegmentReader::compare_sums() {
     const std::string what = fmt::format(
         "{} at byte {}: the batch headers do not match the "
         "segment's checksums",
-        segment_->log_path(), position);
-    log_.home.report({Damage::Kind::batch, segment_->log_path(), position, what});
+        segment_.log_path(), position);
+    log_.directory.report({Damage::Kind::batch, segment_.log_path(), position, what});
     return fail(ErrorCode::corrupt, what);
 }
 

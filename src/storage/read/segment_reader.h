@@ -14,18 +14,14 @@
 #include "ottla/buffer.h"
 #include "ottla/task.h"
 #include "storage/read/log_damage.h"
-#include "storage/segment/segment.h"
+#include "storage/read/read_context.h"
 #include "storage/segment/segment_sums.h"
 
 namespace ottla::storage {
 
 class SegmentReader {
 public:
-    /// Up to position `end`, where a batch ends; every record there is below `limit`.
-    SegmentReader(LogParts& log,
-                  std::shared_ptr<Segment> segment,
-                  uint64_t end,
-                  Offset limit,
+    SegmentReader(const ReadContext& log, SealedSegment segment,
                   size_t piece_bytes);
 
     /// Nothing at the end.
@@ -34,8 +30,8 @@ public:
 private:
     [[nodiscard]] Status compare_sums();
 
-    LogParts& log_;
-    std::shared_ptr<Segment> segment_;
+    const ReadContext& log_;
+    SealedSegment segment_;
     SoundWalk walk_;
     bool begun_ = false;
     std::shared_ptr<const SegmentSums> sums_;

@@ -23,7 +23,6 @@ struct SegmentLimits {
     int64_t index_interval_bytes = 4096;
 };
 
-
 /// What the batches of a segment add up to.
 struct SegmentExtent {
     uint64_t bytes = 0;

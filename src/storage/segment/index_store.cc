@@ -11,12 +11,13 @@
 namespace ottla::storage {
 
 Task<Result<IndexBytes>> IndexStore::read(uint64_t max_bytes) {
+    constexpr uint64_t kMaxTransactionBytes = 256ULL * 1024 * 1024;
     IndexBytes bytes;
     CO_TRY(bytes.offsets, co_await read_file(files_, log_.path(kOffsetIndexSuffix), max_bytes));
     CO_TRY(bytes.times, co_await read_file(files_, log_.path(kTimeIndexSuffix), max_bytes));
     if (transaction_file_) {
         const std::string name = log_.path(kTransactionIndexSuffix);
-        CO_TRY(bytes.transactions, co_await read_file(files_, name, kMostTransactionBytes));
+        CO_TRY(bytes.transactions, co_await read_file(files_, name, kMaxTransactionBytes));
     }
     co_return bytes;
 }

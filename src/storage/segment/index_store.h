@@ -18,8 +18,6 @@
 
 namespace ottla::storage {
 
-inline constexpr uint64_t kMostTransactionBytes = 256ULL * 1024 * 1024;
-
 class IndexStore {
 public:
     IndexStore(FileSystem& files, SegmentFile& log, SegmentIndexes& indexes)

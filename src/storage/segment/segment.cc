@@ -24,7 +24,6 @@ private:
 
 }  // namespace
 
-
 Segment::Segment(FileSystem& files, std::string directory, Offset base, SegmentLimits limits, WallTime created, OpenFiles* open_files)
     : SegmentSource(base, limits.index_bytes),
       files_(files),

@@ -169,7 +169,6 @@ Task<Status> SegmentFile::reserve_ahead(std::shared_ptr<File> direct, uint64_t f
     co_return Status();
 }
 
-
 void SegmentFile::forget_reservation(bool has_tail) {
     ++cuts_;
     reserved_ = 0;

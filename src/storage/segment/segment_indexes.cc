@@ -28,7 +28,6 @@ void SegmentIndexes::clear() {
     transactions_.clear();
 }
 
-
 void SegmentIndexes::note_change() {
     CHECK(is_loaded_, "only loaded indexes change");
     is_finished_ = false;

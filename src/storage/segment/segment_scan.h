@@ -28,7 +28,6 @@ protected:
     ~BatchVisitor() = default;
 };
 
-
 /// Visits the whole batches from position `from` to `limit` or the end. A batch whose offsets go
 /// back, or cannot be in this segment, counts as corrupt.
 Task<Result<SegmentEnd>> scan_segment(SegmentSource& segment, uint64_t from, BatchCursor::Crc crc, BatchVisitor& visitor, uint64_t limit = UINT64_MAX);

@@ -17,7 +17,25 @@
 
 namespace ottla::storage {
 
-class LogEpochs {
+/// Whether leader-epoch-checkpoint has the current epochs.
+class EpochFileState {
+public:
+    [[nodiscard]] bool is_file_outdated() const { return outdated_; }
+    /// Or a new one is there and not in its place yet.
+    [[nodiscard]] bool is_file_due() const { return outdated_ || has_new_file_; }
+    void file_outdated() { outdated_ = true; }
+    /// The epochs as they are now are about to be written.
+    void begin_write() { outdated_ = false; }
+    void note_new_file(bool is_there) { has_new_file_ = is_there; }
+    /// Is there a new one to be put in the place of the old one? Said once.
+    [[nodiscard]] bool take_new_file() { return std::exchange(has_new_file_, false); }
+
+private:
+    bool outdated_ = false;
+    bool has_new_file_ = false;
+};
+
+class LogEpochs : public EpochFileState {
 public:
     [[nodiscard]] const LeaderEpochs& table() const { return table_; }
     /// What batches are held against; null if that may be what is wrong.
@@ -61,31 +79,15 @@ public:
     LeaderEpochs& loading() { return table_; }
     void set_certain(bool certain) { certain_ = certain; }
 
-    // Its file.
-    [[nodiscard]] bool is_file_outdated() const { return outdated_; }
-    /// Or a new one is there and not in its place yet.
-    [[nodiscard]] bool is_file_due() const { return outdated_ || has_new_file_; }
-    void file_outdated() { outdated_ = true; }
-    /// What it has to say. As of now it does.
-    [[nodiscard]] std::string write_file() {
-        outdated_ = false;
-        return table_.checkpoint();
-    }
-    void note_new_file(bool is_there) { has_new_file_ = is_there; }
-    /// Is there a new one to be put in the place of the old one? Said once.
-    [[nodiscard]] bool take_new_file() { return std::exchange(has_new_file_, false); }
-
 private:
     LeaderEpochs& change() {
-        outdated_ = true;
+        file_outdated();
         return table_;
     }
 
     LeaderEpochs table_;
     LeaderEpoch begun_ = kNoLeaderEpoch;
     bool certain_ = true;
-    bool outdated_ = false;
-    bool has_new_file_ = false;
 };
 
 }  // namespace ottla::storage

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/state/log_sums.h"
 
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -13,17 +11,17 @@ constexpr uint64_t kMostSums = 16ULL * 1024 * 1024;
 
 }  // namespace
 
-std::string sums_path(const LogParts& log, const Segment& segment) {
+std::string sums_path(const LogState& log, const Segment& segment) {
     return log.path_of(offset_file_name(segment.base(), kSumsSuffix));
 }
 
-Task<Result<std::optional<SegmentSums>>> load_sums(LogParts& log,
+Task<Result<std::optional<SegmentSums>>> load_sums(const LogState& log,
                                                    std::shared_ptr<Segment> segment) {
-    const auto bytes = co_await read_file(log.home.files(), sums_path(log, *segment), kMostSums);
+    const auto bytes = co_await read_file(log.directory().files(), sums_path(log, *segment), kMostSums);
     if (!bytes) co_return std::nullopt;
     auto sums = parse_sums(bytes->span());
     // What cannot be read, or is of another file, is made again.
-    if (!sums || sums->generation_id != log.home.generation_id() || sums->base != segment->base())
+    if (!sums || sums->generation_id != log.directory().served().generation_id || sums->base != segment->base())
         co_return std::nullopt;
     if (sums->log_bytes != segment->size()) co_return std::nullopt;
     CO_TRY(const Buffer head, co_await segment->read(0, kBatchHeaderBytes));
@@ -33,30 +31,7 @@ Task<Result<std::optional<SegmentSums>>> load_sums(LogParts& log,
     co_return *std::move(sums);
 }
 
-Task<Status> ensure_sums(LogParts& log, std::shared_ptr<Segment> segment) {
-    if (segment->indexes().sums_were_sought() || segment == log.segments.back()) co_return Status();
-    CO_TRY(auto sums, co_await load_sums(log, segment));
-    if (segment->indexes().sums_were_sought()) co_return Status();
-    // In a log without gaps a batch is known by its neighbours.
-    const bool needed = sums && sums->has_gaps;
-    segment->indexes().take_sums(needed ? std::make_shared<const SegmentSums>(*std::move(sums)) : nullptr);
-    co_return Status();
-}
-
-Task<Status> save_sums(LogParts& log, std::shared_ptr<Segment> segment, SegmentSums sums) {
-    CO_TRY_STATUS(co_await log.lane.take());
-    Status done;
-    if (log.usable() && log.segments.holds(*segment) && segment->size() == sums.log_bytes) {
-        done = co_await log.home.files().put(sums_path(log, *segment), sums_bytes(sums));
-        if (done && sums.has_gaps) {
-            segment->indexes().take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
-        }
-    }
-    log.lane.give_back();
-    co_return done;
-}
-
-Task<Status> renew_sums(LogParts& log, std::shared_ptr<Segment> segment) {
+Task<Status> renew_sums(const LogState& log, std::shared_ptr<Segment> segment) {
     CO_TRY(auto sums, co_await load_sums(log, segment));
     // A file that could not be read now may be readable later, with the old indexes' checksums.
     if (!sums) co_return co_await forget_sums(log, *segment);
@@ -65,22 +40,12 @@ Task<Status> renew_sums(LogParts& log, std::shared_ptr<Segment> segment) {
     sums->transactions = sum_of(segment->indexes().transactions().bytes().span());
     // Synced: after a power cut the old ones would make the new indexes look corrupt.
     const Buffer bytes = sums_bytes(*sums);
-    co_return co_await write_file(log.home.files(), sums_path(log, *segment), bytes);
+    co_return co_await write_file(log.directory().files(), sums_path(log, *segment), bytes);
 }
 
-Task<Status> drop_sums(LogParts& log, std::shared_ptr<Segment> segment) {
-    segment->indexes().take_sums(nullptr);
-    CO_TRY_STATUS(co_await log.lane.take());
-    Status done;
-    if (log.usable() && log.segments.holds(*segment))
-        done = co_await remove_file(log.home.files(), sums_path(log, *segment));
-    log.lane.give_back();
-    co_return done;
-}
-
-Task<Status> forget_sums(LogParts& log, const Segment& segment) {
-    const Status removed = co_await log.home.files().unlink(sums_path(log, segment));
-    if (removed) co_return co_await log.home.files().sync_directory(log.identity.path);
+Task<Status> forget_sums(const LogState& log, const Segment& segment) {
+    const Status removed = co_await log.directory().files().unlink(sums_path(log, segment));
+    if (removed) co_return co_await log.directory().files().sync_directory(log.identity().path);
     if (removed.error().code == ErrorCode::not_found) co_return Status();
     co_return removed;
 }

@@ -14,7 +14,7 @@ size_t SegmentList::index_of(Offset offset) const {
     return above == segments_.begin() ? 0 : static_cast<size_t>(above - segments_.begin()) - 1;
 }
 
-bool SegmentList::holds(const Segment& segment) const {
+bool SegmentList::holds(const SegmentSource& segment) const {
     return segments_[index_of(segment.base())].get() == &segment;
 }
 
@@ -31,6 +31,7 @@ uint64_t SegmentList::size_bytes() const {
 void SegmentList::add(Shared segment) {
     CHECK(segments_.empty() || segments_.back()->base() < segment->base(),
           "bases of segments rise");
+    if (!segments_.empty()) segments_.back()->set_sealed(true);
     segments_.push_back(std::move(segment));
     ++generation_;
 }
@@ -46,6 +47,7 @@ SegmentList::Shared SegmentList::take_last() {
     ++generation_;
     Shared last = std::move(segments_.back());
     segments_.pop_back();
+    if (!segments_.empty()) segments_.back()->set_sealed(false);
     return last;
 }
 
@@ -64,6 +66,7 @@ void SegmentList::replace(const std::vector<Shared>& old, Shared fresh) {
     CHECK(static_cast<size_t>(segments_.end() - first) > old.size() &&
               std::equal(old.begin(), old.end(), first),
           "closed neighbours are replaced");
+    fresh->set_sealed(true);
     *first = std::move(fresh);
     segments_.erase(std::next(first), first + static_cast<ptrdiff_t>(old.size()));
 }

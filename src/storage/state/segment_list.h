@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// SegmentList: the segments of one log. The last one is active: it grows, the others are closed.
+// SegmentList: the segments of one log. The last one is active: it grows, the others are sealed.
 //
 // Invariants: bases rise; a log that was loaded always has one. `generation` moves with every
 // change that makes an earlier look at segments or positions wrong: a reader compares it after each
@@ -31,7 +31,7 @@ public:
     /// The segment that would hold `offset`: the last with base <= it, or the first.
     [[nodiscard]] size_t index_of(Offset offset) const;
     /// This very segment, not another one of its base.
-    [[nodiscard]] bool holds(const Segment& segment) const;
+    [[nodiscard]] bool holds(const SegmentSource& segment) const;
     /// A copy of those from `offset` on, for who waits while segments come and go.
     [[nodiscard]] std::vector<Shared> from(Offset offset) const;
     /// Of all records, flushed or not.

@@ -8,10 +8,7 @@
 #include <map>
 
 #include "records/records.h"
-#include "storage/directory/shard_directory.h"
 #include "storage/flush/segment_swap.h"
-#include "storage/load/log_load.h"
-#include "storage/log/log_parts.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/state/log_sums.h"
 
@@ -24,8 +21,8 @@ constexpr size_t kLogsInTurn = 256;
 constexpr uint32_t kMaxBackoffDoublings = 4;
 constexpr size_t kMostDecompressed = 256UZ * 1024 * 1024;
 
-CleanerFacts facts_of(const LogParts& log, std::vector<CleanerSegment>& segments) {
-    for (const auto& segment : log.segments) {
+CleanerFacts facts_of(const LogInstance& log, std::vector<CleanerSegment>& segments) {
+    for (const auto& segment : log.state().segments()) {
         CleanerSegment fact;
         fact.base = segment->base();
         fact.bytes = segment->size();
@@ -37,22 +34,22 @@ CleanerFacts facts_of(const LogParts& log, std::vector<CleanerSegment>& segments
     }
     CleanerFacts facts;
     facts.segments = segments;
-    facts.log_start = log.ends.start();
-    facts.log_end = log.ends.end();
-    facts.last_stable = log.self->last_stable_offset();
-    facts.synced_end = log.ends.synced();
-    facts.cleaned = log.cleaning.end;
-    facts.now = log.home.runtime().wall_time();
+    facts.log_start = log.state().ends().start();
+    facts.log_end = log.state().ends().end();
+    facts.last_stable = log.state().last_stable_offset();
+    facts.synced_end = log.state().ends().synced();
+    facts.cleaned = log.state().cleaned_end();
+    facts.now = log.directory().runtime().wall_time();
     return facts;
 }
 
 /// Of producers whose last batch is not below `end` the last one that is: should a crash or a
 /// truncation take the tail, that is what their state is made of. `below` knows the dirty part.
-ActiveProducers active_producers(const LogParts& log,
+ActiveProducers active_producers(const LogInstance& log,
                                  Offset end,
                                  const std::map<ProducerId, Offset>& below) {
     ActiveProducers active;
-    for (const auto& last : log.producers.last_batches()) {
+    for (const auto& last : log.state().producers().last_batches()) {
         LastOfProducer& own = active[last.producer];
         own = {last.last_data, last.epoch};
         if (last.last_data < end) continue;
@@ -63,35 +60,35 @@ ActiveProducers active_producers(const LogParts& log,
     return active;
 }
 
-CleaningPlan plan_of(const LogParts* log) {
-    if (log == nullptr || !log->config.compacts || !log->usable()) return {};
-    if (log->move.is_copy || log->move.current != nullptr) return {};
+CleaningPlan plan_of(const LogInstance* log) {
+    if (log == nullptr || !log->state().config().compacts || !log->state().usable()) return {};
+    if (log->state().is_copy() || log->state().is_moving()) return {};
     std::vector<CleanerSegment> segments;
-    return plan_cleaning(log->config, facts_of(*log, segments));
+    return plan_cleaning(log->state().config(), facts_of(*log, segments));
 }
 
-std::string partition_name(const LogParts& log) {
-    return fmt::format("{}-{}", log.identity.name.topic, log.identity.name.partition.value());
+std::string partition_name(const LogInstance& log) {
+    return fmt::format("{}-{}", log.state().identity().name.topic, log.state().identity().name.partition.value());
 }
 
-Error given_up(const LogParts& log) {
-    return {ErrorCode::cancelled, fmt::format("{}: log cleaning was aborted", log.identity.path)};
+Error given_up(const LogInstance& log) {
+    return {ErrorCode::cancelled, fmt::format("{}: log cleaning was aborted", log.state().identity().path)};
 }
 
 }  // namespace
 
 /// One cleaning of one log.
 struct LogCleaner::Cleaning {
-    Cleaning(LogParts& cleaned_log, CleaningPlan what, OffsetMap keys)
+    Cleaning(LogInstance& cleaned_log, CleaningPlan what, OffsetMap keys)
         : log(cleaned_log),
           plan(what),
           newest(std::move(keys)),
-          held(cleaned_log.segments.all()),
-          cuts(cleaned_log.segments.cuts()) {}
+          held(cleaned_log.state().segments().all()),
+          cuts(cleaned_log.state().segments().cuts()) {}
 
-    [[nodiscard]] bool was_truncated() const { return log.segments.cuts() != cuts; }
+    [[nodiscard]] bool was_truncated() const { return log.state().segments().cuts() != cuts; }
 
-    LogParts& log;
+    LogInstance& log;
     CleaningPlan plan;
     OffsetMap newest;
     CleanedTransactions seen;
@@ -114,7 +111,7 @@ struct LogCleaner::Cleaning {
     std::optional<HeadSummer> heads;
 };
 
-LogCleaner::LogCleaner(ShardDirectory& home) : home_(home), changed_(home.runtime()) {}
+LogCleaner::LogCleaner(LogHost& host) : home_(host.context()), logs_(host.logs()), changed_(home_.runtime()) {}
 
 Task<> LogCleaner::run() {
     const Gate::Pass inside = home_.gate().enter();
@@ -132,13 +129,13 @@ Task<> LogCleaner::run() {
 Task<> LogCleaner::find_due_logs() {
     for (auto at = retries_.begin(); at != retries_.end();) {
         const uint64_t instance = (at++)->first;
-        if (home_.find(instance) == nullptr) forget_retry(instance);
+        if (logs_.find(instance) == nullptr) forget_retry(instance);
     }
     std::vector<std::pair<int64_t, uint64_t>> by_dirty_ratio;
     size_t looked_at = 0;
-    for (const uint64_t instance : home_.instances()) {
+    for (const uint64_t instance : logs_.instances()) {
         if (++looked_at % kLogsInTurn == 0) co_await home_.runtime().yield();
-        const CleaningPlan plan = plan_of(home_.find(instance));
+        const CleaningPlan plan = plan_of(logs_.find(instance));
         const auto retry = retries_.find(instance);
         if (!plan.due) {
             forget_retry(instance);
@@ -153,30 +150,30 @@ Task<> LogCleaner::find_due_logs() {
 Task<bool> LogCleaner::clean_dirtiest() {
     if (due_.empty()) co_await find_due_logs();
     if (due_.empty()) co_return false;
-    LogParts* const log = home_.find(due_.back());
+    LogInstance* const log = logs_.find(due_.back());
     due_.pop_back();
     const CleaningPlan plan = plan_of(log);
     if (!plan.due) co_return true;
-    const Gate::Pass user = log->users.enter();
+    const Gate::Pass user = log->users().enter();
     if (!user) co_return false;
     const Status done = co_await clean(*log, plan);
     note_outcome(*log, done);
     co_return true;
 }
 
-void LogCleaner::note_outcome(LogParts& log, const Status& outcome) {
-    if (outcome) return forget_retry(log.identity.instance);
-    Retry& retry = retries_[log.identity.instance];
+void LogCleaner::note_outcome(LogInstance& log, const Status& outcome) {
+    if (outcome) return forget_retry(log.state().identity().instance);
+    Retry& retry = retries_[log.state().identity().instance];
     const ErrorCode code = outcome.error().code;
     // offset_out_of_range: retention was quicker.
     const bool was_aborted = code == ErrorCode::cancelled ||
-                             code == ErrorCode::offset_out_of_range || !log.usable();
+                             code == ErrorCode::offset_out_of_range || !log.state().usable();
     const Duration base = std::clamp<Duration>(home_.settings().cleaner_backoff,
                                                std::chrono::milliseconds(1), std::chrono::hours(1));
     const Duration backoff = base * (1U << std::min(retry.failures, kMaxBackoffDoublings));
     retry.at = home_.runtime().now() + backoff;
     if (was_aborted) return;
-    log.cleaning.failure = outcome.error();
+    retry.error = outcome.error();
     ++retry.failures;
     StoreObserver* const observer = home_.observer();
     if (observer == nullptr) return;
@@ -186,19 +183,23 @@ void LogCleaner::note_outcome(LogParts& log, const Status& outcome) {
                                           outcome.error().detail));
 }
 
+std::optional<Error> LogCleaner::failure_of(uint64_t instance) const {
+    const auto retry = retries_.find(instance);
+    return retry == retries_.end() ? std::nullopt : retry->second.error;
+}
+
 void LogCleaner::forget_retry(uint64_t instance) {
     const auto retry = retries_.extract(instance);
     if (retry.empty() || retry.mapped().failures == 0) return;
-    if (LogParts* const log = home_.find(instance)) log->cleaning.failure.reset();
     if (home_.observer() != nullptr) home_.observer()->uncleanable_logs_changed(-1);
 }
 
-Task<Status> LogCleaner::give_way(LogParts& log, size_t bytes) {
+Task<Status> LogCleaner::give_way(LogInstance& log, size_t bytes) {
     co_await home_.runtime().yield();
     const uint64_t most = home_.settings().cleaner_bytes_per_second;
     if (bytes > 0 && most != std::numeric_limits<uint64_t>::max()) co_await slow_down(bytes);
     const bool ends =
-        home_.error() || home_.gate().is_closed() || log.deleted || log.move.current != nullptr;
+        home_.error() || home_.gate().is_closed() || log.state().is_deleted() || log.state().is_moving();
     if (ends) co_return std::unexpected(given_up(log));
     co_return Status();
 }
@@ -209,7 +210,7 @@ Task<> LogCleaner::slow_down(size_t bytes) {
     static_cast<void>(co_await home_.rest(std::chrono::microseconds(microseconds)));
 }
 
-Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
+Task<Status> LogCleaner::clean(LogInstance& log, CleaningPlan plan) {
     const Instant began = home_.runtime().now();
     KeyHash secret;
     secret.high = home_.runtime().random();
@@ -218,30 +219,30 @@ Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
     std::vector<CleanerSegment> segments;
     static_cast<void>(facts_of(log, segments));
     cleaning.end = plan.first_dirty;
-    CO_TRY_STATUS(co_await remove_leftovers(log));
+    CO_TRY_STATUS(co_await log.files().folder().remove_leftovers());
     CO_TRY_STATUS(co_await read_keys(cleaning));
     if (cleaning.end <= plan.first_dirty) {
         co_return fail(ErrorCode::no_space,
                        fmt::format("{}: the log cleaner's offset map is too small for one batch "
                                    "(log.cleaner.dedupe.buffer.size)",
-                                   log.identity.path));
+                                   log.state().identity().path));
     }
     cleaning.producers = active_producers(log, cleaning.end, cleaning.last_data);
     CleaningRules rules;
     rules.now = home_.runtime().wall_time();
-    rules.delete_retention_ms = log.config.delete_retention_ms;
+    rules.delete_retention_ms = log.state().config().delete_retention_ms;
     rules.map_end = rules.end = cleaning.end;
     cleaning.filter.emplace(cleaning.newest, cleaning.producers, rules, home_.codecs());
     const std::vector<SegmentGroup> groups =
-        group_segments(log.config, segments, cleaning.end, plan.first_uncleanable);
+        group_segments(log.state().config(), segments, cleaning.end, plan.first_uncleanable);
     for (const SegmentGroup& group : groups) {
         CO_TRY_STATUS(co_await rewrite(cleaning, group));
         // A replaced file takes disk space for as long as it is open.
         for (size_t i = group.first; i < group.last; ++i)
             cleaning.old_bytes += std::exchange(cleaning.held[i], nullptr)->size();
     }
-    log.cleaning.end = cleaning.end;
-    home_.checkpointer().note_dirty(log);
+    log.state().set_cleaned_end(cleaning.end);
+    log.files().folder().request_sync();
     if (StoreObserver* const observer = home_.observer()) {
         observer->log_cleaned(
             fmt::format("compacted {} up to offset {} from {} to {} bytes in {} ms",
@@ -256,21 +257,21 @@ Task<Status> LogCleaner::clean(LogParts& log, CleaningPlan plan) {
 Task<Result<SegmentReader>> LogCleaner::open_reader(Cleaning& cleaning,
                                                     size_t index,
                                                     CleanedTransactions& transactions) {
-    LogParts& log = cleaning.log;
+    LogInstance& log = cleaning.log;
     const std::shared_ptr<Segment> segment = cleaning.held[index];
     const Offset upper = cleaning.held[index + 1]->base();
-    CO_TRY(const auto aborted, co_await log.self->aborted_transactions(segment->base(), upper));
+    CO_TRY(const auto aborted, co_await log.reader().aborted_transactions(segment->base(), upper));
     if (cleaning.was_truncated()) co_return std::unexpected(given_up(log));
     transactions.add_aborted(segment->base(), aborted);
-    co_return SegmentReader(log, segment, segment->size(), upper,
+    co_return SegmentReader(log.reader().context(), sealed_whole(segment, upper),
                             home_.settings().cleaner_io_bytes);
 }
 
 // First pass.
 
 Task<Status> LogCleaner::read_keys(Cleaning& cleaning) {
-    LogParts& log = cleaning.log;
-    for (size_t i = log.segments.index_of(cleaning.plan.first_dirty); i < cleaning.held.size();
+    LogInstance& log = cleaning.log;
+    for (size_t i = log.state().segments().index_of(cleaning.plan.first_dirty); i < cleaning.held.size();
          ++i) {
         if (cleaning.held[i]->base() >= cleaning.plan.first_uncleanable || cleaning.full) break;
         const Offset upper = cleaning.held[i + 1]->base();
@@ -327,13 +328,13 @@ Status LogCleaner::note_keys(Cleaning& cleaning, const BatchView& batch) {
 // Second pass.
 
 Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
-    LogParts& log = cleaning.log;
+    LogInstance& log = cleaning.log;
     const Offset base = cleaning.held[group.first]->base();
-    auto fresh = std::make_shared<Segment>(home_.files(), log.identity.path, base, log.limits(),
+    auto fresh = std::make_shared<Segment>(home_.files(), log.state().identity().path, base, segment_limits(log.state().config()),
                                            home_.runtime().wall_time(), &home_.open_files());
     fresh->file().set_extension(std::string(kCleanedSuffix));
     cleaning.heads.emplace(base);
-    cleaning.filter->allow_purges(log.observer == nullptr || log.observer->may_purge());
+    cleaning.filter->allow_purges(log.observer() == nullptr || log.observer()->may_purge());
     cleaning.changed = group.last - group.first > 1;
     Status written;
     for (size_t i = group.first; i < group.last && written; ++i) {
@@ -347,7 +348,7 @@ Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
         if (written) written = co_await fresh->write_indexes();
         const bool synced_first = !home_.settings().faults.swap_before_sync;
         if (written && synced_first) written = co_await fresh->sync();
-        if (written) written = co_await home_.files().sync_directory(log.identity.path);
+        if (written) written = co_await home_.files().sync_directory(log.state().identity().path);
         if (written) {
             const Status swapped = co_await swap_in(cleaning, group, fresh);
             if (swapped) co_return Status();
@@ -401,56 +402,56 @@ Task<Status> LogCleaner::write_out(Cleaning& cleaning, Segment& to) {
         cleaning.heads->note(cursor.batch());
     }
     Chain chain(bytes);
-    CO_TRY_STATUS(co_await home_.space().wait_and_claim(disk_cost(size)));
+    CO_TRY_STATUS(co_await cleaning.log.host().space().wait_and_claim(disk_cost(size)));
     const Status written = co_await to.file().write(position, std::move(chain));
-    home_.space().release(disk_cost(size));
+    cleaning.log.host().space().release(disk_cost(size));
     CO_TRY_STATUS(written);
     co_return co_await give_way(cleaning.log, size);
 }
 
 bool LogCleaner::still_there(const Cleaning& cleaning, SegmentGroup group) {
-    const LogParts& log = cleaning.log;
-    if (!log.usable() || cleaning.was_truncated()) return false;
+    const LogInstance& log = cleaning.log;
+    if (!log.state().usable() || cleaning.was_truncated()) return false;
     for (size_t i = group.first; i < group.last; ++i) {
         const Segment& segment = *cleaning.held[i];
-        if (!log.segments.holds(segment)) return false;
+        if (!log.state().segments().holds(segment)) return false;
         // The entry will say that everything that happened to it is synced, truncations too.
         if (segment.is_dirty()) return false;
     }
-    if (log.effects.has_truncation()) return false;
+    if (log.state().effects().has_truncation()) return false;
     // Closed and synced still: nobody has truncated the log down to here.
-    return log.segments.back()->base() > cleaning.held[group.last - 1]->base() &&
-           cleaning.held[group.last]->base() <= log.ends.synced();
+    return log.state().segments().back()->base() > cleaning.held[group.last - 1]->base() &&
+           cleaning.held[group.last]->base() <= log.state().ends().synced();
 }
 
 Task<Status> LogCleaner::swap_in(Cleaning& cleaning,
                                  SegmentGroup group,
                                  std::shared_ptr<Segment> fresh) {
-    LogParts& log = cleaning.log;
+    LogInstance& log = cleaning.log;
     // Their readers need them still when other files have the names.
     std::vector<IndexPin> pins;
     for (size_t i = group.first; i < group.last; ++i) {
-        CO_TRY(IndexPin pin, co_await log.indexes.ensure(cleaning.held[i]));
+        CO_TRY(IndexPin pin, co_await log.indexes().ensure(cleaning.held[i]));
         pins.push_back(std::move(pin));
-        if (!log.segments.holds(*cleaning.held[i])) co_return std::unexpected(given_up(log));
+        if (!log.state().segments().holds(*cleaning.held[i])) co_return std::unexpected(given_up(log));
         // An error is harmless here. In the middle of the swap it would take the directory offline.
         // The file is not held, because opening the next one may have to wait for its descriptor.
         CO_TRY_STATUS(co_await cleaning.held[i]->file().open(false));
     }
-    CO_TRY_STATUS(co_await log.shape.take(1));
-    Status done = co_await log.lane.take();
+    CO_TRY_STATUS(co_await log.shape().take(1));
+    Status done = co_await log.files().lane().take();
     if (done) {
         done = co_await put_in_place(cleaning, group, std::move(fresh));
-        log.lane.give_back();
+        log.files().lane().give_back();
     }
-    log.shape.give_back(1);
+    log.shape().give_back(1);
     co_return done;
 }
 
 /// Without them the scrubber makes them, and knows less.
 Task<> LogCleaner::write_sums(Cleaning& cleaning, Segment& fresh) {
     SegmentSums sums;
-    sums.generation_id = home_.generation_id();
+    sums.generation_id = home_.served().generation_id;
     sums.base = fresh.base();
     sums.log_bytes = fresh.size();
     sums.has_gaps = cleaning.heads->has_gaps();
@@ -460,27 +461,24 @@ Task<> LogCleaner::write_sums(Cleaning& cleaning, Segment& fresh) {
     sums.times = sum_of(fresh.indexes().times().bytes().span());
     sums.transactions = sum_of(fresh.indexes().transactions().bytes().span());
     if (sums.log_bytes == 0) co_return;
-    const std::string path = sums_path(cleaning.log, fresh);
+    const std::string path = sums_path(cleaning.log.state(), fresh);
     const Status written = co_await write_file(home_.files(), path, sums_bytes(sums));
     if (!written) co_return;
-    cleaning.log.folder.names_changed();
+    cleaning.log.files().folder().names_changed();
     if (sums.has_gaps) fresh.indexes().take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
 }
 
 Task<Status> LogCleaner::put_in_place(Cleaning& cleaning,
                                       SegmentGroup group,
                                       std::shared_ptr<Segment> fresh) {
-    LogParts& log = cleaning.log;
-    if (log.move.current != nullptr || !still_there(cleaning, group))
+    LogInstance& log = cleaning.log;
+    if (log.state().is_moving() || !still_there(cleaning, group))
         co_return std::unexpected(given_up(log));
-    JournalGroup& entry = log.journal.add(EntryKind::replaced, cleaning.held[group.last]->base(),
-                                          log.segments.active());
-    log.journal.mark(entry, log.ends.end());
-    log.cleaning.swapping = true;
+    JournalGroup& entry = log.state().begin_swap(cleaning.held[group.last]->base());
     CO_TRY_STATUS(co_await home_.journal().wait_durable(entry.sequence));
     const auto first = cleaning.held.begin() + static_cast<ptrdiff_t>(group.first);
     const auto last = cleaning.held.begin() + static_cast<ptrdiff_t>(group.last);
-    auto swapping = swap_segments(home_.files(), log.identity.path, {first, last}, fresh);
+    auto swapping = swap_segments(home_.files(), log.state().identity().path, {first, last}, fresh);
     const Status swapped = co_await std::move(swapping);
     if (!swapped) {
         // Half done: only a start can tell what is where.
@@ -490,15 +488,15 @@ Task<Status> LogCleaner::put_in_place(Cleaning& cleaning,
     // Before anybody reads it: what it was made of can be compared with nothing any more.
     co_await write_sums(cleaning, *fresh);
     const std::optional<Offset> purged_end = cleaning.filter->take_purged_end();
-    if (purged_end && log.observer != nullptr) log.observer->purged(*purged_end);
-    const Status replaced = co_await log.lane.replace_segments({first, last}, fresh);
+    if (purged_end && log.observer() != nullptr) log.observer()->purged(*purged_end);
+    const Status replaced = co_await log.files().lane().replace_segments({first, last}, fresh);
     if (!replaced) {
         // Its files are the log's now: whoever called must not remove them.
         home_.fail_with(replaced.error());
         co_return replaced;
     }
-    log.cleaning.swapping = false;
-    log.indexes.keep(*fresh);
+    log.state().end_swap();
+    log.state().release_indexes(*fresh);
     ++swaps_;
     home_.journal().effect_done(entry);
     co_return Status();

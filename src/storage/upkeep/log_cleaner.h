@@ -26,6 +26,7 @@
 
 #include "ottla/sync.h"
 #include "ottla/task.h"
+#include "storage/log/log_instance.h"
 #include "storage/read/segment_reader.h"
 #include "storage/segment/segment.h"
 #include "storage/upkeep/batch_filter.h"
@@ -33,12 +34,9 @@
 
 namespace ottla::storage {
 
-class ShardDirectory;
-struct LogParts;
-
 class LogCleaner {
 public:
-    explicit LogCleaner(ShardDirectory& home);
+    explicit LogCleaner(LogHost& host);
 
     /// Until the directory closes or fails.
     Task<> run();
@@ -48,20 +46,23 @@ public:
     void settings_changed() { changed_.notify_all(); }
     /// Segments rewritten since the start.
     [[nodiscard]] uint64_t swaps() const { return swaps_; }
+    /// Why the last compaction of that log failed, while it waits for a retry.
+    [[nodiscard]] std::optional<Error> failure_of(uint64_t instance) const;
 
 private:
     struct Cleaning;
 
     struct Retry {
         Instant at;
+        std::optional<Error> error;
         /// In a row; an aborted cleaning does not count.
         uint32_t failures = 0;
     };
 
     Task<> find_due_logs();
-    void note_outcome(LogParts& log, const Status& outcome);
+    void note_outcome(LogInstance& log, const Status& outcome);
     void forget_retry(uint64_t instance);
-    Task<Status> clean(LogParts& log, CleaningPlan plan);
+    Task<Status> clean(LogInstance& log, CleaningPlan plan);
     /// Adds the aborted transactions of the segment at `index` to `transactions`.
     Task<Result<SegmentReader>> open_reader(Cleaning& cleaning,
                                             size_t index,
@@ -78,10 +79,11 @@ private:
     Task<> write_sums(Cleaning& cleaning, Segment& fresh);
     [[nodiscard]] static bool still_there(const Cleaning& cleaning, SegmentGroup group);
     /// Room for others; an error when the cleaning has to end.
-    Task<Status> give_way(LogParts& log, size_t bytes);
+    Task<Status> give_way(LogInstance& log, size_t bytes);
     Task<> slow_down(size_t bytes);
 
-    ShardDirectory& home_;
+    DirectoryContext& home_;
+    const LogRegistry<LogInstance>& logs_;
     Event changed_;
     uint64_t swaps_ = 0;
     /// The logs that were due at the last scan and have not been tried yet, the dirtiest last.

@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
 #include "storage/upkeep/retention.h"
 
 namespace ottla::storage {
@@ -17,19 +15,19 @@ namespace {
 constexpr Duration kFirstLook = std::chrono::seconds(30);
 constexpr Duration kBlockedWarningInterval = std::chrono::hours(24);
 
-std::string describe(const LogParts& log, const RetentionDecision& took) {
+std::string describe(const LogInstance& log, const RetentionDecision& took) {
     std::string rules;
     if (took.by_size != 0) {
-        rules = fmt::format("{} by retention.bytes={}", took.by_size, log.config.retention_bytes);
+        rules = fmt::format("{} by retention.bytes={}", took.by_size, log.state().config().retention_bytes);
     }
     if (took.by_time != 0) {
         rules += fmt::format("{}{} by retention.ms={}", rules.empty() ? "" : ", ", took.by_time,
-                             log.config.retention_ms);
+                             log.state().config().retention_ms);
     }
     return fmt::format(
         "{0}-{1}: deleted {3} segments of {4} bytes ({5}); the log start offset is "
         "now {2}",
-        log.identity.name.topic, log.identity.name.partition.value(), took.log_start.value(),
+        log.state().identity().name.topic, log.state().identity().name.partition.value(), took.log_start.value(),
         took.segments, took.bytes, rules);
 }
 
@@ -49,14 +47,14 @@ Task<> RetentionWorker::run() {
 Task<> RetentionWorker::check_all() {
     for (auto at = blocked_.begin(); at != blocked_.end();) {
         const uint64_t instance = at++->first;
-        if (home_.find(instance) == nullptr) forget_blocked(instance);
+        if (logs_.find(instance) == nullptr) forget_blocked(instance);
     }
-    for (const uint64_t instance : home_.instances()) {
-        LogParts* log = home_.find(instance);
-        if (log == nullptr || log->move.is_copy) continue;
-        const Gate::Pass user = log->users.enter();
-        if (!user || !log->usable()) continue;
-        log->self->expire_producers(home_.runtime().wall_time());
+    for (const uint64_t instance : logs_.instances()) {
+        LogInstance* log = logs_.find(instance);
+        if (log == nullptr || log->state().is_copy()) continue;
+        const Gate::Pass user = log->users().enter();
+        if (!user || !log->state().usable()) continue;
+        log->state().expire_producers(home_.runtime().wall_time());
         // A file that cannot be looked at now is looked at next time.
         static_cast<void>(co_await check(instance, *log));
         co_await home_.runtime().yield();
@@ -68,9 +66,9 @@ void RetentionWorker::forget_blocked(uint64_t instance) {
 }
 
 void RetentionWorker::check_future_timestamps(uint64_t instance,
-                                              const LogParts& log,
+                                              const LogInstance& log,
                                               const LogFacts& facts) {
-    const std::optional<SegmentFacts> segment = find_future_segment(log.config, facts);
+    const std::optional<SegmentFacts> segment = find_future_segment(log.state().config(), facts);
     if (!segment || home_.observer() == nullptr) return forget_blocked(instance);
     const Instant now = home_.runtime().now();
     const auto [entry, is_new] = blocked_.emplace(instance, now);
@@ -83,17 +81,17 @@ void RetentionWorker::check_future_timestamps(uint64_t instance,
     home_.observer()->retention_blocked(fmt::format(
         "{}-{}: the segment at offset {} has the timestamp {}, which is {} in the future. Until "
         "then, neither it nor later segments age for retention.ms and min.compaction.lag.ms",
-        log.identity.name.topic, log.identity.name.partition.value(), segment->base.value(),
+        log.state().identity().name.topic, log.state().identity().name.partition.value(), segment->base.value(),
         timestamp,
         minutes < 2 * kMinutesPerDay ? fmt::format("{} min", minutes)
                                      : fmt::format("{} days", minutes / kMinutesPerDay)));
 }
 
-Task<Status> RetentionWorker::check(uint64_t instance, LogParts& log) {
+Task<Status> RetentionWorker::check(uint64_t instance, LogInstance& log) {
     std::vector<SegmentFacts> facts;
-    const uint64_t generation = log.segments.generation();
+    const uint64_t generation = log.state().segments().generation();
     // A copy: segments come and go while a file's time is asked for.
-    const std::vector<std::shared_ptr<Segment>> held = log.segments.all();
+    const std::vector<std::shared_ptr<Segment>> held = log.state().segments().all();
     for (const auto& segment : held) {
         SegmentFacts fact{segment->base(), segment->size(), segment->extent().max_timestamp};
         if (fact.bytes > 0 && fact.largest_timestamp < WallTime{0}) {
@@ -102,27 +100,27 @@ Task<Status> RetentionWorker::check(uint64_t instance, LogParts& log) {
         }
         facts.push_back(fact);
     }
-    CO_TRY_STATUS(log.usable());
-    if (generation != log.segments.generation()) co_return Status();
+    CO_TRY_STATUS(log.state().usable());
+    if (generation != log.state().segments().generation()) co_return Status();
     LogFacts seen;
     seen.segments = facts;
-    seen.log_start = log.ends.start();
-    seen.log_end = log.ends.end();
-    seen.high_watermark = std::min(log.ends.high_watermark(), log.ends.durable());
+    seen.log_start = log.state().ends().start();
+    seen.log_end = log.state().ends().end();
+    seen.high_watermark = std::min(log.state().ends().high_watermark(), log.state().ends().durable());
     seen.now = home_.runtime().wall_time();
     check_future_timestamps(instance, log, seen);
-    const RetentionDecision decision = decide_retention(log.config, seen);
+    const RetentionDecision decision = decide_retention(log.state().config(), seen);
     if (decision.segments == 0) co_return Status();
     // While a truncation makes the producers anew a roll would keep a snapshot of the old ones.
-    if (decision.roll && log.shape.free() == 0) co_return Status();
-    if (decision.roll) CO_TRY_STATUS(log.self->roll());
-    if (decision.log_start > log.ends.start()) {
-        CO_TRY_STATUS(log.self->delete_before(decision.log_start));
-        home_.report_retention(describe(log, decision));
+    if (decision.roll && log.shape().free() == 0) co_return Status();
+    if (decision.roll && log.state().segments().active().size() > 0) log.state().roll_to(log.state().ends().end());
+    if (decision.log_start > log.state().ends().start()) {
+        CO_TRY_STATUS(log.state().delete_before(decision.log_start));
+        if (home_.observer() != nullptr) home_.observer()->retention_took(describe(log, decision));
         co_return Status();
     }
     // Below the log's start already, but they held unflushed bytes when it moved.
-    log.release_head();
+    log.state().release_head();
     co_return Status();
 }
 

@@ -16,16 +16,15 @@
 #include "ottla/result.h"
 #include "ottla/task.h"
 #include "ottla/types.h"
+#include "storage/log/log_instance.h"
 
 namespace ottla::storage {
 
-class ShardDirectory;
 struct LogFacts;
-struct LogParts;
 
 class RetentionWorker {
 public:
-    explicit RetentionWorker(ShardDirectory& home) : home_(home) {}
+    explicit RetentionWorker(LogHost& host) : home_(host.context()), logs_(host.logs()) {}
 
     /// Until the directory closes or fails.
     Task<> run();
@@ -33,11 +32,12 @@ public:
     Task<> check_all();
 
 private:
-    Task<Status> check(uint64_t instance, LogParts& log);
-    void check_future_timestamps(uint64_t instance, const LogParts& log, const LogFacts& facts);
+    Task<Status> check(uint64_t instance, LogInstance& log);
+    void check_future_timestamps(uint64_t instance, const LogInstance& log, const LogFacts& facts);
     void forget_blocked(uint64_t instance);
 
-    ShardDirectory& home_;
+    DirectoryContext& home_;
+    const LogRegistry<LogInstance>& logs_;
     /// The logs that a future timestamp holds up, by instance, with the time of their next warning.
     std::map<uint64_t, Instant> blocked_;
 };

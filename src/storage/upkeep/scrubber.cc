@@ -5,9 +5,6 @@
 
 #include <algorithm>
 
-#include "storage/directory/shard_directory.h"
-#include "storage/load/log_load.h"
-#include "storage/log/log_parts.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/state/log_sums.h"
@@ -84,15 +81,15 @@ Task<> Scrubber::look_at_noted() {
     while (!noted_.empty() && !home_.error() && !home_.gate().is_closed()) {
         const auto [instance, base] = noted_.front();
         noted_.pop_front();
-        LogParts* const log = home_.find(instance);
-        if (log == nullptr || log->move.is_copy) continue;
-        const Gate::Pass user = log->users.enter();
+        LogInstance* const log = logs_.find(instance);
+        if (log == nullptr || log->state().is_copy()) continue;
+        const Gate::Pass user = log->users().enter();
         if (user) co_await look_at(*log, base);
     }
 }
 
 Task<> Scrubber::look_at_all() {
-    std::vector<uint64_t> all = home_.instances();
+    std::vector<uint64_t> all = logs_.instances();
     if (all.empty()) co_return;
     const size_t first = home_.runtime().random() % all.size();
     std::ranges::rotate(all, all.begin() + static_cast<ptrdiff_t>(first));
@@ -105,49 +102,49 @@ Task<> Scrubber::look_at_all() {
 }
 
 Task<> Scrubber::look_at_log(uint64_t instance) {
-    LogParts* const log = home_.find(instance);
-    if (log == nullptr || log->move.is_copy) co_return;
-    const Gate::Pass user = log->users.enter();
+    LogInstance* const log = logs_.find(instance);
+    if (log == nullptr || log->state().is_copy()) co_return;
+    const Gate::Pass user = log->users().enter();
     if (!user) co_return;
     std::vector<Offset> bases;
-    for (const auto& segment : log->segments) bases.push_back(segment->base());
+    for (const auto& segment : log->state().segments()) bases.push_back(segment->base());
     bases.pop_back();
     for (const Offset base : bases) {
-        const Status usable = log->usable();
+        const Status usable = log->state().usable();
         if (!usable || home_.gate().is_closed()) co_return;
         co_await look_at(*log, base);
     }
 }
 
-Task<> Scrubber::look_at(LogParts& log, Offset base) {
-    const size_t index = log.segments.index_of(base);
-    const std::shared_ptr<Segment> segment = log.segments[index];
-    const bool closed = index + 1 < log.segments.size() && segment->base() == base &&
+Task<> Scrubber::look_at(LogInstance& log, Offset base) {
+    const size_t index = log.state().segments().index_of(base);
+    const std::shared_ptr<Segment> segment = log.state().segments()[index];
+    const bool closed = index + 1 < log.state().segments().size() && segment->base() == base &&
                         segment->indexes().is_finished() &&
-                        log.segments[index + 1]->base() <= log.ends.synced();
+                        log.state().segments()[index + 1]->base() <= log.state().ends().synced();
     if (!closed || segment->size() == 0) co_return;
     // A file that cannot be read now is read in the next pass; readers say what is wrong with it.
     static_cast<void>(co_await read(log, segment));
 }
 
-Task<Result<Buffer>> Scrubber::bytes_of(LogParts& log, Offset base, std::string_view suffix) {
-    const std::string path = log.path_of(offset_file_name(base, suffix));
+Task<Result<Buffer>> Scrubber::bytes_of(LogInstance& log, Offset base, std::string_view suffix) {
+    const std::string path = log.state().path_of(offset_file_name(base, suffix));
     auto bytes = co_await read_file(home_.files(), path, kMostIndex);
     if (!bytes && is_rebuildable(bytes.error())) co_return Buffer{};
     co_return bytes;
 }
 
-Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
+Task<Status> Scrubber::read(LogInstance& log, std::shared_ptr<Segment> segment) {
     const Offset base = segment->base();
-    SoundWalk walk(log, segment, segment->size(), log.limit_of(log.segments.index_of(base)));
-    const std::string folder = log.identity.path;
+    SoundWalk walk = log.reader().walk(log.view().segment(log.view().index_of(base)));
+    const std::string folder = log.state().identity().path;
     // The files, whatever is in memory of them.
     CO_TRY(const Buffer offset_file, co_await bytes_of(log, base, kOffsetIndexSuffix));
     CO_TRY(const Buffer time_file, co_await bytes_of(log, base, kTimeIndexSuffix));
     CO_TRY(const Buffer transaction_file, co_await bytes_of(log, base, kTransactionIndexSuffix));
     // They were read by name, and a compaction or a move renames files before the log knows of it.
-    const bool is_renaming = log.cleaning.swapping || log.move.current != nullptr;
-    if (is_renaming || log.identity.path != folder) co_return Status();
+    const bool is_renaming = log.state().is_swapping() || log.state().is_moving();
+    if (is_renaming || log.state().identity().path != folder) co_return Status();
     OffsetIndex offsets(base, static_cast<int64_t>(kMostIndex));
     TimeIndex times(base, static_cast<int64_t>(kMostIndex));
     const bool loaded =
@@ -164,12 +161,12 @@ Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
         }
         const bool goes_on = co_await pace(bytes.size());
         // Retention or a cleaning may have taken the segment. The walk itself notices a truncation.
-        if (!goes_on || log.deleted || !log.segments.holds(*segment)) co_return Status();
+        if (!goes_on || log.state().is_deleted() || !log.state().segments().holds(*segment)) co_return Status();
     }
     // With a hole in it nothing can be summed, and the damage is known.
     if (walk.met_damage()) co_return Status();
     SegmentSums found;
-    found.generation_id = home_.generation_id();
+    found.generation_id = home_.served().generation_id;
     found.base = segment->base();
     found.log_bytes = heads.position();
     found.has_gaps = heads.has_gaps();
@@ -181,13 +178,13 @@ Task<Status> Scrubber::read(LogParts& log, std::shared_ptr<Segment> segment) {
     co_return co_await compare(log, segment, std::move(found), loaded && witness.was_right());
 }
 
-Task<Status> Scrubber::compare(LogParts& log,
+Task<Status> Scrubber::compare(LogInstance& log,
                                std::shared_ptr<Segment> segment,
                                SegmentSums found,
                                bool indexes_right) {
-    const uint64_t cuts = log.segments.cuts();
-    CO_TRY(const auto before, co_await load_sums(log, segment));
-    if (!log.segments.holds(*segment) || cuts != log.segments.cuts() || log.cleaning.swapping)
+    const uint64_t cuts = log.state().segments().cuts();
+    CO_TRY(const auto before, co_await load_sums(log.state(), segment));
+    if (!log.state().segments().holds(*segment) || cuts != log.state().segments().cuts() || log.state().is_swapping())
         co_return Status();
     const auto wrong = before ? std::ranges::mismatch(before->chunks, found.chunks).in1
                               : std::vector<HeadChunk>::const_iterator{};
@@ -205,13 +202,13 @@ Task<Status> Scrubber::compare(LogParts& log,
         !before || (before->offsets == found.offsets && before->times == found.times &&
                     before->transactions == found.transactions);
     if (!indexes_right || !as_before) {
-        log.indexes.distrust(segment, "the background scrub found batches that do not match it");
+        log.indexes().distrust(segment, "the background scrub found batches that do not match it");
         // Its sums are made when a later pass finds it right.
-        co_return co_await drop_sums(log, segment);
+        co_return co_await log.indexes().drop_sums(segment);
     }
     if (before) co_return Status();
     ++sums_written_;
-    co_return co_await save_sums(log, segment, std::move(found));
+    co_return co_await log.indexes().save_sums(segment, std::move(found));
 }
 
 }  // namespace ottla::storage

@@ -19,17 +19,14 @@
 #include "ottla/result.h"
 #include "ottla/task.h"
 #include "ottla/types.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/segment_sums.h"
 
 namespace ottla::storage {
 
-class Segment;
-class ShardDirectory;
-struct LogParts;
-
 class Scrubber {
 public:
-    explicit Scrubber(ShardDirectory& home) : home_(home) {}
+    explicit Scrubber(LogHost& host) : home_(host.context()), logs_(host.logs()) {}
 
     /// Until the directory closes or fails.
     Task<> run();
@@ -43,18 +40,19 @@ public:
 private:
     Task<> look_at_log(uint64_t instance);
     Task<> look_at_noted();
-    Task<> look_at(LogParts& log, Offset base);
+    Task<> look_at(LogInstance& log, Offset base);
     /// Empty if the file is missing or too large to be an index; a failed read is an error.
-    Task<Result<Buffer>> bytes_of(LogParts& log, Offset base, std::string_view suffix);
-    Task<Status> read(LogParts& log, std::shared_ptr<Segment> segment);
-    Task<Status> compare(LogParts& log,
+    Task<Result<Buffer>> bytes_of(LogInstance& log, Offset base, std::string_view suffix);
+    Task<Status> read(LogInstance& log, std::shared_ptr<Segment> segment);
+    Task<Status> compare(LogInstance& log,
                          std::shared_ptr<Segment> segment,
                          SegmentSums found,
                          bool indexes_right);
     /// False: the end has come.
     Task<bool> pace(size_t bytes);
 
-    ShardDirectory& home_;
+    DirectoryContext& home_;
+    const LogRegistry<LogInstance>& logs_;
     std::deque<std::pair<uint64_t, Offset>> noted_;
     uint64_t bytes_read_ = 0;
     uint64_t sums_written_ = 0;

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // The entrance of storage/upkeep: what works on closed segments: cleaner, retention, scrubber.
 //
-// UpkeepWorkers: the workers behind the scenes of one directory of a shard, which starts them and tells them its
-// news through Upkeep.
+// UpkeepWorkers: the workers behind the scenes of one directory of a shard, which starts them.
 #pragma once
 
-#include "storage/log/upkeep.h"
+#include "storage/log/log_instance.h"
 #include "storage/upkeep/log_cleaner.h"
 #include "storage/upkeep/retention_worker.h"
 #include "storage/upkeep/scrubber.h"
 
 namespace ottla::storage {
 
-class UpkeepWorkers final : public Upkeep {
+class UpkeepWorkers {
 public:
-    explicit UpkeepWorkers(ShardDirectory& home);
-    /// Those of a directory.
-    static UpkeepWorkers& of(ShardDirectory& home);
+    explicit UpkeepWorkers(LogHost& host) : runtime_(host.context().runtime()), retention_(host), cleaner_(host), scrubber_(host) {}
 
-    void start() override;
-    void settings_changed() override { cleaner_.settings_changed(); }
-    void segment_closed(uint64_t instance, Offset base) override { scrubber_.note(instance, base); }
+    /// They run until the directory closes or fails.
+    void start() {
+        runtime_.spawn(retention_.run());
+        runtime_.spawn(cleaner_.run());
+        runtime_.spawn(scrubber_.run());
+    }
 
     [[nodiscard]] LogCleaner& cleaner() { return cleaner_; }
     [[nodiscard]] Scrubber& scrubber() { return scrubber_; }

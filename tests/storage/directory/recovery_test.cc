@@ -5,7 +5,8 @@
 
 #include "storage/directory/shard_directory.h"
 #include "storage/journal/journal_format.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
+#include "storage/log/log_truncate.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -353,7 +354,7 @@ TEST(Recovery, AMarkerThatWasNeverFinishedRetiresNoJournal) {
     bench.start();
     Log& log = bench.create("t");
     append_durably(bench, log, {"one"});
-    const uint64_t journal = log.parts().home.journal().id();
+    const uint64_t journal = log.instance().directory().journal().id();
     const Buffer marker = Buffer::copy_of(fmt::format("{:016x}\n", journal));
     ASSERT_TRUE(bench.append(log, "two"));
     bench.wait_until_durable(log);

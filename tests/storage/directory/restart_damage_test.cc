@@ -5,7 +5,7 @@
 // covers storage/log/log_load
 #include <gtest/gtest.h>
 
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "storage/state/log_sums.h"
 #include "tests/storage/damage_bench.h"
@@ -27,8 +27,8 @@ TEST(Restart, EpochsAreThoseOfAPictureThatDoesNotFitTheFiles) {
     fill_index(bench, log);
     const std::string epochs = log.path() + "/" + std::string(kLeaderEpochFile);
     const std::string index =
-        log.path() + "/" + offset_file_name(log.parts().segments.back()->base(), ".index");
-    ASSERT_GT(log.parts().segments.size(), 2U);
+        log.path() + "/" + offset_file_name(log.instance().state().segments().back()->base(), ".index");
+    ASSERT_GT(log.instance().state().segments().size(), 2U);
     bench.kill();
     const auto text = bench.bench.disk().contents(epochs);
     ASSERT_EQ(text, "0\n2\n1 0\n2 10\n");
@@ -49,7 +49,7 @@ TEST(Restart, EpochsAreKnownOfALogWhoseSegmentsWereChangingPlaces) {
         append_durably(bench, log, Values(10, "of one leader"));
     }
     checkpoint(bench);
-    log.parts().cleaning.swapping = true;
+    log.instance().state().is_swapping() = true;
     forget(bench);
     const std::string epochs = log.path() + "/" + std::string(kLeaderEpochFile);
     bench.kill();
@@ -328,8 +328,8 @@ TEST(Restart, AReplayedTruncationKeepsTheIndexesBelowTheRecoveryPoint) {
         Log& log = bench.create("t");
         append_durably(bench, log, Values(30, std::string(60, 'x')));
         checkpoint(bench);
-        ASSERT_GT(log.parts().segments.size(), 3U);
-        const bool keeps_first_index = log.parts().segments[1]->base() < Offset{kept};
+        ASSERT_GT(log.instance().state().segments().size(), 3U);
+        const bool keeps_first_index = log.instance().state().segments()[1]->base() < Offset{kept};
         ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{kept})));
         append_durably(bench, log, {"after the truncation"});
         Values wanted(static_cast<size_t>(kept), std::string(60, 'x'));
@@ -394,10 +394,10 @@ TEST(Restart, IndexesThatAStartRebuiltMatchTheirChecksums) {
     const Values wanted(30, std::string(60, 'x'));
     append_durably(bench, log, wanted);
     checkpoint(bench);
-    const std::shared_ptr<Segment> first = log.parts().segments.front();
+    const std::shared_ptr<Segment> first = log.instance().state().segments().front();
     const std::string bytes = bench.contents(first->log_path());
     SegmentSums sums;  // Of other index entries than a walk chooses.
-    sums.generation_id = log.parts().home.generation_id();
+    sums.generation_id = log.instance().directory().served().generation_id;
     sums.base = first->base();
     sums.log_bytes = bytes.size();
     HeadSummer heads(first->base());
@@ -405,15 +405,15 @@ TEST(Restart, IndexesThatAStartRebuiltMatchTheirChecksums) {
     while (cursor.next() == BatchStep::batch) heads.note(cursor.batch());
     sums.first_crc = heads.first_crc();
     sums.chunks = heads.finish();
-    ASSERT_TRUE(bench.bench.run(save_sums(log.parts(), first, sums)));
+    ASSERT_TRUE(bench.bench.run(log.instance().indexes().save_sums(first, sums)));
     // The recovery point falls to the end of the first segment, so the start walks that one.
-    const Offset end = log.parts().segments[1]->base();
+    const Offset end = log.instance().state().segments()[1]->base();
     ASSERT_TRUE(bench.bench.run(log.truncate_to(end)));
     append_durably(bench, log, {wanted[0]});
     bench.kill();
     bench.start();
-    LogParts& loaded = bench.find("t")->parts();
-    const auto renewed = bench.bench.run(load_sums(loaded, loaded.segments.front()));
+    LogInstance& loaded = bench.find("t")->instance();
+    const auto renewed = bench.bench.run(load_sums(loaded, loaded.state().segments().front()));
     ASSERT_TRUE(renewed && *renewed);
     const std::string index = bench.path_of(offset_file_name(Offset{0}, kOffsetIndexSuffix));
     EXPECT_EQ((*renewed)->offsets, sum_of(as_bytes(bench.contents(index))));
@@ -472,7 +472,7 @@ TEST(Restart, ASnapshotThatACrashLeftUnfinishedIsNoDamage) {
         one.change(bytes);
         bench.bench.disk().put(path, bytes);
         bench.start();
-        EXPECT_EQ(bench.find("t")->parts().producers.size(), 30U) << one.name;
+        EXPECT_EQ(bench.find("t")->instance().state().producers().size(), 30U) << one.name;
         EXPECT_EQ(bench.damages.size(), one.reports) << one.name;
     }
 }

@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/restart_bench.h"
 
@@ -46,11 +46,11 @@ Result<AppendResult> append_of_producer(StoreBench& bench, Log& log, int32_t seq
 
 /// All that a log knows, in words.
 std::string described(StoreBench& bench, Log& log) {
-    const LogParts& parts = log.parts();
+    const LogInstance& parts = log.instance();
     std::string text = fmt::format(
         "start {} end {} hw {} size {} stable {}\n", log.log_start().value(), log.log_end().value(),
-        parts.ends.high_watermark().value(), log.size_bytes(), log.last_stable_offset().value());
-    for (const auto& segment : parts.segments) {
+        parts.state().ends().high_watermark().value(), log.size_bytes(), log.last_stable_offset().value());
+    for (const auto& segment : parts.state().segments()) {
         text += fmt::format("{}: {} bytes, first time {}\n", segment->base().value(),
                             segment->size(), segment->extent().first_timestamp.value_or(kNoTimestamp).value());
     }
@@ -189,8 +189,8 @@ TEST(Restart, IndexEntriesThatAreNotThoseThatWereSyncedAreBuiltAnew) {
                 ASSERT_EQ(suffix, kTimeIndexSuffix);
             }
             bench.start();
-            const LogParts& parts = bench.find("t")->parts();
-            EXPECT_GT(parts.segments.back()->indexes().offsets().size(), 100U);
+            const LogInstance& parts = bench.find("t")->instance();
+            EXPECT_GT(parts.state().segments().back()->indexes().offsets().size(), 100U);
             EXPECT_EQ(bench.values(*bench.find("t"), Offset{150}).size(), 150U);
         }
     }
@@ -225,21 +225,21 @@ TEST(Restart, WhatIsVouchedForOfAnIndexComesBackWithItsTail) {
     bench.start();
     Log& log = bench.create("t");
     fill_index(bench, log);
-    const size_t before = log.parts().segments.back()->indexes().offsets().size();
+    const size_t before = log.instance().state().segments().back()->indexes().offsets().size();
     for (int i = 0; i < 3; ++i) {
         bench.kill();
         // Reading the log would say so.
         fail_next(bench, FileSystemOp::Kind::open, "/t-0/00000000000000000000.log");
         bench.start();
-        const LogParts& parts = bench.find("t")->parts();
-        ASSERT_EQ(parts.segments.back()->indexes().offsets().size(), before);
+        const LogInstance& parts = bench.find("t")->instance();
+        ASSERT_EQ(parts.state().segments().back()->indexes().offsets().size(), before);
         EXPECT_EQ(bench.values(*bench.find("t")).size(), 1U);  // <the planned error>
     }
     EXPECT_EQ(bench.values(*bench.find("t")).size(), 300U);
     bench.clean_stop();
     bench.start();
     EXPECT_EQ(bench.values(*bench.find("t"), Offset{150}).size(), 150U);
-    EXPECT_EQ(bench.find("t")->parts().segments.back()->indexes().offsets().size(), before);
+    EXPECT_EQ(bench.find("t")->instance().state().segments().back()->indexes().offsets().size(), before);
 }
 
 TEST(Restart, AfterACleanStopNoLogIsLookedAt) {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "tests/storage/store_bench.h"
 
 namespace ottla::storage::test {
@@ -20,7 +20,7 @@ struct TwoStreams : StoreBench {
     /// Like a fetcher: the next batch arrives a round trip after the last one is durable.
     Task<Status> stream(Log& log, AppendMode mode, Duration first_wait) {
         Runtime& runtime = bench.runtime();
-        Journal& journal = log.parts().home.journal();
+        Journal& journal = log.instance().directory().journal();
         CO_TRY_STATUS(co_await runtime.sleep_for(first_wait));
         for (uint64_t i = 0; i < kStreamBatches; ++i) {
             std::string batch(make_batch(codecs, "record").text());
@@ -45,7 +45,7 @@ struct TwoStreams : StoreBench {
         for (const Status& done : bench.run(when_all(bench.runtime(), std::move(streams)))) {
             EXPECT_TRUE(done);
         }
-        return first.parts().home.journal().durable_through();
+        return first.instance().directory().journal().durable_through();
     }
 
     Duration sync_time{};

@@ -2,7 +2,7 @@
 // Where batches lie in journal memory, and which loads get huge pages for it.
 #include <gtest/gtest.h>
 
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "tests/storage/store_bench.h"
 
 namespace ottla::storage::test {
@@ -29,7 +29,7 @@ struct JournalMemory : testing::Test, StoreBench {
         }
         return last().group->chunk->capacity;
     }
-    [[nodiscard]] const TailBatch& last() const { return log->parts().flush.tail().back(); }
+    [[nodiscard]] const TailBatch& last() const { return log->instance().state().flush().tail().back(); }
 
     Log* log = nullptr;
 };

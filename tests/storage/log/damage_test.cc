@@ -18,9 +18,9 @@ Log& cold_log(DamageBench& bench, int batches = 20) {
     bench.fill(*bench.find("t"), batches);
     bench.clean_stop();
     bench.start();
-    CHECK(bench.find("t")->parts().segments.size() > 3, "several segments");
+    CHECK(bench.find("t")->instance().state().segments().size() > 3, "several segments");
     // As a log that has been here since it was made.
-    bench.find("t")->parts().epochs.set_certain(true);
+    bench.find("t")->instance().state().epochs().set_certain(true);
     return *bench.find("t");
 }
 
@@ -37,8 +37,8 @@ TEST(Damage, AnyFlippedBitOfASegmentHurtsOnlyItsBatch) {
     DamageBench bench;
     Log& log = cold_log(bench);
     const StoredBatches wanted = bench.stored(log);
-    for (const size_t which : {0UZ, 1UZ, log.parts().segments.size() - 1}) {
-        const auto segment = log.parts().segments[which];
+    for (const size_t which : {0UZ, 1UZ, log.instance().state().segments().size() - 1}) {
+        const auto segment = log.instance().state().segments()[which];
         const std::string path = segment->log_path();
         const uint64_t bits = bench.contents(path).size() * 8;
         for (uint64_t bit = 0; bit < bits; bit += (bit / 8) % 160 < 61 ? 1 : 37) {
@@ -68,7 +68,7 @@ TEST(Damage, ASegmentThatCannotBeReadIsToldOnceAndItsReadersGetAnError) {
     DamageBench bench;
     Log& log = cold_log(bench);
     const StoredBatches wanted = bench.stored(log);
-    const auto& segments = log.parts().segments;
+    const auto& segments = log.instance().state().segments();
     const Offset behind = segments[1]->base();
     const std::string path = segments[0]->log_path();
     ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(path)));
@@ -85,7 +85,7 @@ TEST(Damage, AnyFlippedBitOfAnOffsetIndexChangesNoAnswer) {
     DamageBench bench;
     Log& log = cold_log(bench);
     const StoredBatches wanted = bench.stored(log);
-    const auto segment = log.parts().segments[1];
+    const auto segment = log.instance().state().segments()[1];
     const std::string path = DamageBench::path_of(offset_file_name(segment->base(), ".index"));
     const std::string before = bench.contents(path);
     ASSERT_GE(before.size(), 16U);
@@ -118,12 +118,12 @@ TEST(Damage, ATruncationGoesByNoFlippedBitOfAnIndex) {
         bench.settings.scrub_bytes_per_second = 0;
         Log& log = cold_log(bench);
         StoredBatches wanted = bench.stored(log);
-        const auto segment = log.parts().segments[1];
+        const auto segment = log.instance().state().segments()[1];
         const std::string path = DamageBench::path_of(offset_file_name(segment->base(), ".index"));
         if (bit >= bench.contents(path).size() * 8) break;
         ASSERT_TRUE(bench.flip(path, bit));
         DamageBench::forget(log);
-        const auto last = std::prev(wanted.find(log.parts().segments[2]->base()));
+        const auto last = std::prev(wanted.find(log.instance().state().segments()[2]->base()));
         const Offset end = last->first;
         const Status cut = bench.bench.run(log.truncate_to(end));
         ASSERT_TRUE(cut) << bit << ": " << cut.error().detail;
@@ -144,11 +144,11 @@ TEST(Damage, ATruncationPassesAnyFlippedBitOfASegment) {
         bench.settings.scrub_bytes_per_second = 0;
         Log& log = cold_log(bench);
         const StoredBatches wanted = bench.stored(log);
-        const auto segment = log.parts().segments[1];
+        const auto segment = log.instance().state().segments()[1];
         const std::string path = segment->log_path();
         if (bit >= bench.contents(path).size() * 8) break;
         const auto hurt = batch_at(wanted, segment->base(), bit / 8);
-        const auto last = std::prev(wanted.find(log.parts().segments[2]->base()));
+        const auto last = std::prev(wanted.find(log.instance().state().segments()[2]->base()));
         ASSERT_TRUE(bench.flip(path, bit));
         const Status cut = bench.bench.run(log.truncate_to(last->first));
         ASSERT_TRUE(cut) << bit << ": " << cut.error().detail;
@@ -168,7 +168,7 @@ TEST(Damage, ATruncationInsideADamagedBatchTakesTheBatch) {
     DamageBench bench;
     Log& log = cold_log(bench);
     const StoredBatches wanted = bench.stored(log);
-    const auto segment = log.parts().segments[1];
+    const auto segment = log.instance().state().segments()[1];
     auto hurt = std::next(wanted.find(segment->base()));
     while (hurt->second.last == hurt->first) ++hurt;
     uint64_t position = 0;
@@ -181,14 +181,14 @@ TEST(Damage, ATruncationInsideADamagedBatchTakesTheBatch) {
     EXPECT_EQ(log.log_end(), hurt->first);
     bench.fill(log, 3);
     EXPECT_EQ(bench.values(log, segment->base()).back().substr(0, 8), "value 2 ");
-    EXPECT_TRUE(log.parts().damage.ranges().empty()) << "other batches lie there";
+    EXPECT_TRUE(log.instance().reader().damage().ranges().empty()) << "other batches lie there";
 }
 
 TEST(Damage, MissingIndexesAreBuiltAnew) {
     DamageBench bench;
     Log& log = cold_log(bench);
     const StoredBatches wanted = bench.stored(log);
-    const auto segment = log.parts().segments[1];
+    const auto segment = log.instance().state().segments()[1];
     const std::string index = DamageBench::path_of(offset_file_name(segment->base(), ".index"));
     const std::string times = DamageBench::path_of(offset_file_name(segment->base(), ".timeindex"));
     const std::string index_before = bench.contents(index);
@@ -209,8 +209,8 @@ struct Waiter {
     std::optional<Error> error;
 };
 Task<> need_indexes(DamageBench& bench, Log& log, size_t which, Waiter& waiter) {
-    const std::shared_ptr<Segment> segment = log.parts().segments[which];
-    const auto pin = co_await log.parts().indexes.ensure(segment);
+    const std::shared_ptr<Segment> segment = log.instance().state().segments()[which];
+    const auto pin = co_await log.instance().indexes().ensure(segment);
     if (!pin) waiter.error = pin.error();
     waiter.done = bench.bench.world.now();
 }
@@ -218,7 +218,7 @@ Task<> need_indexes(DamageBench& bench, Log& log, size_t which, Waiter& waiter) 
 TEST(Damage, WhoWaitsForAnothersRebuildGoesOnInTheSameInstant) {
     DamageBench bench;
     Log& log = cold_log(bench);
-    const std::string name = offset_file_name(log.parts().segments[1]->base(), ".index");
+    const std::string name = offset_file_name(log.instance().state().segments()[1]->base(), ".index");
     ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(DamageBench::path_of(name))));
     DamageBench::forget(log);
     std::array<Waiter, 5> waiters;
@@ -235,7 +235,7 @@ TEST(Damage, WhoWaitsForAnothersRebuildGoesOnInTheSameInstant) {
 TEST(Damage, WhoWaitsForARebuildThatFailsIsTold) {
     DamageBench bench;
     Log& log = cold_log(bench);
-    const std::string name = offset_file_name(log.parts().segments[1]->base(), ".index");
+    const std::string name = offset_file_name(log.instance().state().segments()[1]->base(), ".index");
     ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(DamageBench::path_of(name))));
     DamageBench::forget(log);
     bench.bench.disk().faults.read_error = 1'000'000;
@@ -243,7 +243,7 @@ TEST(Damage, WhoWaitsForARebuildThatFailsIsTold) {
     for (Waiter& one : waiters) bench.ports().runtime.spawn(need_indexes(bench, log, 1, one));
     bench.run_for(std::chrono::seconds(1));
     for (const Waiter& one : waiters) EXPECT_TRUE(one.done && one.error);
-    EXPECT_FALSE(log.parts().indexes.is_rebuilding());
+    EXPECT_FALSE(log.instance().indexes().is_rebuilding());
     bench.bench.disk().faults.read_error = 0;
     Waiter later;
     bench.ports().runtime.spawn(need_indexes(bench, log, 1, later));
@@ -254,16 +254,16 @@ TEST(Damage, WhoWaitsForARebuildThatFailsIsTold) {
 TEST(Damage, ARebuildThatMayNotBeginKeepsNobodyWaiting) {
     DamageBench bench;
     Log& log = cold_log(bench);
-    bench.bench.run(log.parts().users.close());
-    log.parts().indexes.distrust(log.parts().segments[1], "of a test");
+    bench.bench.run(log.instance().users().close());
+    log.instance().indexes().distrust(log.instance().state().segments()[1], "of a test");
     bench.run_for(std::chrono::milliseconds(50));
-    EXPECT_FALSE(log.parts().indexes.is_rebuilding()) << "the log is on its way out";
+    EXPECT_FALSE(log.instance().indexes().is_rebuilding()) << "the log is on its way out";
 }
 
 TEST(Damage, IsToldOnceWithFileAndOffsetAndEverythingElseGoesOn) {
     DamageBench bench;
     Log& log = cold_log(bench);
-    const auto segment = log.parts().segments[1];
+    const auto segment = log.instance().state().segments()[1];
     const std::string path = segment->log_path();
     ASSERT_TRUE(bench.flip(path, 100 * 8));
     const StoredBatches wanted = bench.stored(log);
@@ -276,7 +276,7 @@ TEST(Damage, IsToldOnceWithFileAndOffsetAndEverythingElseGoesOn) {
     ASSERT_EQ(bench.damages.size(), 1U);
     EXPECT_EQ(bench.damages[0].kind, Damage::Kind::batch);
     EXPECT_EQ(bench.damages[0].position, 0U);
-    EXPECT_EQ(log.parts().home.damage_counts().batches, 1U);
+    EXPECT_EQ(log.instance().directory().damage_counts().batches, 1U);
     bench.fill(log, 5);
     bench.fill(*bench.find("other"), 5);
     bench.clean_stop();
@@ -287,7 +287,7 @@ TEST(Damage, OfAHeadThatHidesWhereTheNextBatchIsLeavesWhatIsBehindReadable) {
     DamageBench bench;
     Log& log = cold_log(bench);
     const StoredBatches wanted = bench.stored(log);
-    const auto segment = log.parts().segments[1];
+    const auto segment = log.instance().state().segments()[1];
     const std::string path = segment->log_path();
     // Two batches in a row, both with a wrong length.
     const auto second = std::next(wanted.find(segment->base()));
@@ -322,10 +322,10 @@ TEST(Damage, OfAShortenedSegmentIsNotTakenForItsEnd) {
     DamageBench bench;
     Log& log = cold_log(bench);
     const StoredBatches wanted = bench.stored(log);
-    const auto segment = log.parts().segments[1];
+    const auto segment = log.instance().state().segments()[1];
     const std::string whole = bench.contents(segment->log_path());
     bench.bench.disk().put(segment->log_path(), whole.substr(0, whole.size() - 10));
-    const Offset next = log.parts().segments[2]->base();
+    const Offset next = log.instance().state().segments()[2]->base();
     for (const auto& [base, batch] : wanted) {
         const std::string wrong = bench.read_wrongly(log, wanted, base, 100);
         EXPECT_EQ(wrong.empty(), batch.last + 1 != next) << base.value() << ": " << wrong;

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -146,7 +146,7 @@ TEST(DirectWrite, APowerCutAtAnyEventLeavesTheLastBatchWholeOrAbsent) {
 /// The segment has the first direct write, and the journal lacks its group. Is the log served after a start?
 bool starts_after_a_lone_direct_write(TestFaults faults) {
     DirectWriting writing(1, faults);
-    while (!writing.log->parts().direct.is_ready()) {
+    while (!writing.log->instance().files().direct().is_ready()) {
         writing.write(1);
         writing.run_for(5ms);
     }
@@ -285,7 +285,7 @@ TEST(DirectWrite, ABusyLogReservesRoomAndAnIdleOneGivesItBack) {
     writing.run_for(2s);
     EXPECT_EQ(writing.file_size(), writing.log->size_bytes());
     writing.run_for(40s);
-    EXPECT_FALSE(writing.log->parts().direct.is_open());
+    EXPECT_FALSE(writing.log->instance().files().direct().is_open());
 }
 
 /// Fills several journal files with small batches of another log.

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -196,7 +196,7 @@ TEST(VerifiedRanges, ScansThatAreFarApartBypassThePageCache) {
 TEST(HotTail, GrowsForAConsumerThatLagsAndNotForOneThatIsFarBehind) {
     Fetching fetching;
     const size_t budget = fetching.settings.chunk_budget_bytes;
-    const Journal& journal = fetching.log->parts().home.journal();
+    const Journal& journal = fetching.log->instance().directory().journal();
     fetching.write(300);
     fetching.fetch(Offset{0});
     fetching.write(60);
@@ -224,7 +224,7 @@ TEST(HotTail, GrowsOnlyWhileAConsumerKeepsMissingIt) {
     fetching.write(300);
     fetching.fetch(log.log_end() - lag);
     fetching.write(300);
-    EXPECT_LE(log.parts().home.journal().memory_bytes(), 2 * budget);
+    EXPECT_LE(log.instance().directory().journal().memory_bytes(), 2 * budget);
 
     for (int i = 0; i < 10; ++i) {
         fetching.fetch(log.log_end() - lag);

@@ -85,7 +85,7 @@ TEST(LogEpochs, WhoeverChangesThemMakesTheirFileOutdated) {
     EXPECT_FALSE(epochs.is_file_outdated()) << "they come from it";
     epochs.assign(LeaderEpoch{2}, Offset{10});
     EXPECT_TRUE(epochs.is_file_outdated());
-    EXPECT_EQ(epochs.write_file(), epochs.table().checkpoint());
+    epochs.begin_write();
     epochs.note_new_file(true);
     EXPECT_FALSE(epochs.is_file_outdated());
     EXPECT_TRUE(epochs.is_file_due()) << "the new one is not in its place yet";

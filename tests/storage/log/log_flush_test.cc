@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -174,7 +174,7 @@ TEST(LogFlush, WhatWaitsForItsBlockIsKeptByTheJournalOverACheckpoint) {
     bench.append_letters(log, 'a', 3, 30'000);
     bench.run_for(100ms);
     ASSERT_EQ(log.flushed_end(), Offset{2});
-    ASSERT_TRUE(bench.bench.run(log.parts().home.checkpointer().checkpoint(false)));
+    ASSERT_TRUE(bench.bench.run(directory_of(log).checkpointer().checkpoint(false)));
     ASSERT_EQ(log.synced_end(), Offset{2}) << "of the third there is a part, and it is synced";
     bench.power_cut(kNothing);
     bench.start();
@@ -189,7 +189,7 @@ TEST(LogFlush, NobodyReadsAPartlyWrittenBatchFromItsFile) {
     bench.start();
     // A leader's log was cleaned: offsets up to 1000 are nowhere.
     Log& log = *bench.find("topic");
-    ASSERT_TRUE(log.parts().flush.tail().empty()) << "what was there is in files alone";
+    ASSERT_TRUE(log.instance().state().flush().tail().empty()) << "what was there is in files alone";
     bench.append_at(log, Offset{1000}, std::string(90'000, 'z'));
     bench.wait_until_durable(log);
     bench.run_for(100ms);
@@ -202,7 +202,7 @@ TEST(LogFlush, NobodyReadsAPartlyWrittenBatchFromItsFile) {
     EXPECT_TRUE(cut) << "a part of a batch is no damage: " << cut.error().detail;
     EXPECT_EQ(log.log_end(), Offset{500});
     bench.append_letters(log, 'b', 1, 1000);
-    EXPECT_EQ(log.parts().home.damage_counts().batches, 0U);
+    EXPECT_EQ(log.instance().directory().damage_counts().batches, 0U);
     bench.run_for(11s);
     EXPECT_EQ(bench.file_size(), bench.log_bytes(log));
     bench.expect_all(log);
@@ -218,8 +218,8 @@ TEST(LogFlush, ATruncationToAnOffsetInFrontOfASegmentWithoutAFileCutsThatSegment
     Log& log = *bench.find("topic");
     bench.append_at(log, Offset{1000}, std::string(60'000, 'z'));
     bench.wait_until_durable(log);
-    ASSERT_EQ(log.parts().segments.size(), 2U);
-    ASSERT_FALSE(log.parts().segments.back()->file().exists());
+    ASSERT_EQ(log.instance().state().segments().size(), 2U);
+    ASSERT_FALSE(log.instance().state().segments().back()->file().exists());
     const Status cut = bench.bench.run(log.truncate_to(Offset{500}));
     EXPECT_TRUE(cut) << cut.error().detail;
     EXPECT_EQ(log.log_end(), Offset{500});
@@ -309,7 +309,7 @@ TEST(LogFlush, SecondDescriptorsAreAmongTheOpenFiles) {
     bench.start();
     std::vector<Log*> logs;
     for (int i = 0; i < 12; ++i) logs.push_back(&bench.create("topic", i));
-    const OpenFiles& open = logs[0]->parts().home.open_files();
+    const OpenFiles& open = logs[0]->instance().directory().open_files();
     const auto descriptors = [&] {
         size_t sum = 0;
         for (int i = 0; i < 12; ++i) {

@@ -238,12 +238,12 @@ TEST(LogMove, KeepsProducersOpenTransactionsAbortedOnesAndTheStableEnd) {
     log.note_high_watermark(log.log_end());
     // Of one whose records are gone the log still knows the last batch.
     ASSERT_TRUE(log.delete_before(Offset{5}));
-    const ProducerState before = log.parts().producers;
+    const ProducerState before = log.instance().state().producers();
     const Offset stable = log.last_stable_offset();
     ASSERT_TRUE(bench.move(log));
     bench.finish_move();
     ASSERT_EQ(log.log_dir(), kTo);
-    EXPECT_EQ(log.parts().producers, before);
+    EXPECT_EQ(log.instance().state().producers(), before);
     EXPECT_EQ(log.last_stable_offset(), stable);
     EXPECT_EQ(log.first_open_transaction(), Offset{9});
     const auto aborted = bench.bench.run(log.aborted_transactions(Offset{5}, log.log_end()));

@@ -6,7 +6,7 @@
 
 #include "records/control.h"
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/upkeep/workers.h"
 #include "tests/storage/store_bench.h"
 
@@ -151,7 +151,7 @@ public:
         const Table found = bench.run(read_committed());
         EXPECT_EQ(found, table_of(facts_, log().log_start().value())) << where;
     }
-    uint64_t swaps() { return UpkeepWorkers::of(log().parts().home).cleaner().swaps(); }
+    uint64_t swaps() { return directory_of(log()).upkeep().cleaner().swaps(); }
 
 private:
     void write(const Buffer& batch, const Fact& fact) {

@@ -4,7 +4,8 @@
 // covers storage/log/log_flush, storage/segment/segment, storage/log/log_load
 #include <gtest/gtest.h>
 
-#include "storage/log/log_parts.h"
+#include "storage/flush/catalogue_entry.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -109,9 +110,9 @@ TEST_F(Preallocate, APictureTellsOfTheRoomUntilTheCutIsSynced) {
     ASSERT_TRUE(bench.append(log, "two"));
     for (int i = 0; i < 1000 && file_size(kFirst) == kSegment; ++i) bench.bench.world.step();
     ASSERT_LT(file_size(kFirst), kSegment);
-    EXPECT_TRUE(log.parts().entry().segments.front().has_tail);
+    catalogue_entry(EXPECT_TRUE(log.instance().state()).segments.front().has_tail);
     ASSERT_TRUE(bench.bench.run(bench.store->checkpoint()));
-    EXPECT_FALSE(log.parts().entry().segments.front().has_tail);
+    catalogue_entry(EXPECT_FALSE(log.instance().state()).segments.front().has_tail);
 }
 
 TEST_F(Preallocate, ABitThatFlipsInTheReservedRoomIsNoBatchThatTheJournalLost) {
@@ -175,9 +176,9 @@ TEST_F(Preallocate, WithoutAPictureZerosAreCutAndAreNoDamage) {
         Log& stood = *other.find("t");
         const Values wanted = closed ? Values{"one", "two", "three"} : Values{"one", "two"};
         EXPECT_EQ(other.values(stood), wanted);
-        EXPECT_TRUE(stood.parts().damage.ranges().empty());
-        EXPECT_EQ(file_size_of(other, kFirst), stood.parts().segments.front()->size());
-        EXPECT_GT(stood.parts().segments.front()->size(), data);
+        EXPECT_TRUE(stood.instance().reader().damage().ranges().empty());
+        EXPECT_EQ(file_size_of(other, kFirst), stood.instance().state().segments().front()->size());
+        EXPECT_GT(stood.instance().state().segments().front()->size(), data);
         EXPECT_TRUE(other.append(stood, "four"));
     }
 }

@@ -4,10 +4,11 @@
 #include <gtest/gtest.h>
 
 #include "records/control.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/log/log_search.h"
 #include "storage/log/producer_recovery.h"
 #include "storage/segment/file_names.h"
+#include "storage/state/producer_batches.h"
 #include "tests/storage/store_bench.h"
 
 namespace ottla::storage::test {
@@ -62,7 +63,7 @@ struct Rescan final : BatchVisitor {
     ProducerState producers;
     std::vector<AbortedTransaction> aborted;
     void visit(const BatchView& batch, uint64_t) override {
-        const auto done = feed_producers(producers, batch);
+        const auto done = apply_batch(producers, batch);
         if (!done || !done->aborted) return;
         const Offset stable = producers.first_open_transaction().value_or(done->last + 1);
         aborted.push_back({done->producer, done->first, done->last, stable});
@@ -70,7 +71,7 @@ struct Rescan final : BatchVisitor {
 };
 
 Task<Status> rescan(Log& log, Rescan& into) {
-    co_return co_await visit_batches(log.parts(), Offset{0}, log.log_end(), into);
+    co_return co_await log.instance().reader().visit_batches(Offset{0}, log.log_end(), into);
 }
 
 void expect_as_rescanned(TransactionBench& bench, Log& log, const std::string& where) {
@@ -172,9 +173,9 @@ TEST(Transactions, OneThatSpansSegmentsIsInTheIndexOfItsMarker) {
     for (int i = 0; i < 20; ++i) bench.write(log, 1);
     const Offset marker = bench.abort(log, 1);
     bench.replicate(log);
-    ASSERT_GT(log.parts().segments.size(), 2U);
+    ASSERT_GT(log.instance().state().segments().size(), 2U);
     EXPECT_EQ(bench.aborted(log, Offset{0}, Offset{1}).size(), 1U);
-    EXPECT_TRUE(log.parts().segments.front()->indexes().transactions().empty());
+    EXPECT_TRUE(log.instance().state().segments().front()->indexes().transactions().empty());
     ASSERT_TRUE(log.roll());
     bench.clean_stop();
     const Offset base = [&] {

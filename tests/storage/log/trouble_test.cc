@@ -7,7 +7,7 @@
 #include <array>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -75,8 +75,8 @@ protected:
         bench.run_for(10ms);
         bench.bench.run(take_lane());
     }
-    Task<Status> take_lane() { co_return co_await log->parts().lane.take(); }
-    Journal& journal() { return log->parts().home.journal(); }
+    Task<Status> take_lane() { co_return co_await log->instance().files().lane().take(); }
+    Journal& journal() { return log->instance().directory().journal(); }
     bool append() {
         const auto done = bench.append(*log, std::string(9'000, 'j'));
         if (done) bench.wait_until_durable(*log);
@@ -98,7 +98,7 @@ TEST_F(FullJournal, At75PercentACheckpointIsWantedAndAppendsGoOn) {
     EXPECT_LT(percent(), 80U);
     ASSERT_TRUE(append());
     // Long before the interval, once the flusher may.
-    log->parts().lane.give_back();
+    log->instance().files().lane().give_back();
     bench.run_for(2s);
     EXPECT_EQ(log->synced_end(), log->log_end());
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(append()) << "and the journal begins behind it";
@@ -113,7 +113,7 @@ TEST_F(FullJournal, At100PercentAppendsWaitUntilACheckpointMadeRoom) {
     EXPECT_FALSE(bench.store->has_room(kDirectory));
     bench.run_for(1s);
     EXPECT_FALSE(bench.store->has_room(kDirectory)) << "nobody makes room yet";
-    log->parts().lane.give_back();
+    log->instance().files().lane().give_back();
     bench.bench.run(bench.store->wait_for_room(kDirectory));
     ASSERT_TRUE(append());
     bench.power_cut(kNothing);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Indexes of closed segments: the bound of what stays in memory, what is never dropped, and readers of
 // logs that have far more segments than that.
+#include "storage/flush/catalogue_entry.h"
 #include "storage/segment/index_cache.h"
 
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "tests/sim/random.h"
 #include "tests/storage/store_bench.h"
 
@@ -50,8 +51,8 @@ public:
     }
     void forget_tail(Log& log) {
         ASSERT_TRUE(bench.run(store->checkpoint()));
-        log.parts().home.journal().trim();
-        ASSERT_TRUE(log.parts().flush.tail().empty());
+        log.instance().directory().journal().trim();
+        ASSERT_TRUE(log.instance().state().flush().tail().empty());
     }
     Task<std::string> value_at(Log& log, Offset at) {
         const auto slice = co_await log.read_cold(at, 1, log.log_end(), true);
@@ -70,12 +71,12 @@ public:
         const auto found = co_await log.offset_for_timestamp(time_of(at));
         if (value == value_of(at) && found && *found && (*found)->offset == Offset{at}) ++right;
     }
-    static IndexCache& cache(Log& log) { return log.parts().home.index_cache(); }
+    static IndexCache& cache(Log& log) { return log.instance().directory().index_cache(); }
     /// Of closed segments, as they say themselves.
     static size_t held(Log& log, bool pinned_only) {
         size_t bytes = 0;
-        for (const auto& segment : log.parts().segments) {
-            const bool closed = segment != log.parts().segments.back();
+        for (const auto& segment : log.instance().state().segments()) {
+            const bool closed = segment != log.instance().state().segments().back();
             const bool counts = !pinned_only || segment->is_pinned();
             if (closed && counts) bytes += segment->index_bytes();
         }
@@ -89,7 +90,7 @@ TEST(IndexCache, SegmentsReadAtRandomStayWithinTheBound) {
     IndexBench bench;
     bench.start();
     Log& log = bench.fill();
-    ASSERT_GT(log.parts().segments.size(), 50U);
+    ASSERT_GT(log.instance().state().segments().size(), 50U);
     sim::Random random(11);
     for (int i = 0; i < 500; ++i) {
         const auto at = static_cast<int64_t>(random.below(kRecords));
@@ -109,8 +110,8 @@ TEST(IndexCache, WhatIsCountedIsWhatIsHeld) {
     bench.start();
     Log& log = bench.fill();
     size_t bytes = 0;
-    for (const auto& segment : log.parts().segments) {
-        if (segment == log.parts().segments.back()) continue;
+    for (const auto& segment : log.instance().state().segments()) {
+        if (segment == log.instance().state().segments().back()) continue;
         ASSERT_TRUE(segment->indexes().is_loaded()) << "they have grown in memory";
         const OffsetIndex& offsets = segment->indexes().offsets();
         ASSERT_EQ(offsets.room(), offsets.size()) << "room to grow is memory too";
@@ -151,9 +152,9 @@ TEST(IndexCache, WhatIsPinnedStaysWhileOthersComeAndGo) {
     IndexBench bench;
     bench.start();
     Log& log = bench.fill();
-    const std::shared_ptr<Segment> first = log.parts().segments.front();
+    const std::shared_ptr<Segment> first = log.instance().state().segments().front();
     {
-        const auto pin = bench.bench.run(log.parts().indexes.ensure(first));
+        const auto pin = bench.bench.run(log.instance().indexes().ensure(first));
         ASSERT_TRUE(pin);
         ASSERT_GT(pin->offsets().size(), 0U);
         EXPECT_EQ(bench.values(log, Offset{50}).size(), kRecords - 50U);
@@ -179,7 +180,7 @@ TEST(IndexCache, OneThatIsLargerThanAllRoomStaysUntilTheNextIsUsed) {
     bench.settings.index_cache_bytes = 1;
     bench.start();
     Log& log = bench.fill();
-    const auto& segments = log.parts().segments;
+    const auto& segments = log.instance().state().segments();
     int right = 0;
     bench.bench.run(bench.look_up(log, 0, right));
     EXPECT_TRUE(segments[0]->indexes().is_loaded());
@@ -194,13 +195,13 @@ TEST(IndexCache, ASegmentThatATruncationOpensAgainIsNotDropped) {
     IndexBench bench;
     bench.start();
     Log& log = bench.fill();
-    const Offset cut = log.parts().segments[20]->base() + 3;
-    const std::shared_ptr<Segment> opened = log.parts().segments[20];
+    const Offset cut = log.instance().state().segments()[20]->base() + 3;
+    const std::shared_ptr<Segment> opened = log.instance().state().segments()[20];
     int right = 0;
     bench.bench.run(bench.look_up(log, 0, right));
     ASSERT_FALSE(opened->indexes().is_loaded());
     ASSERT_TRUE(bench.bench.run(log.truncate_to(cut)));
-    ASSERT_EQ(log.parts().segments.back(), opened);
+    ASSERT_EQ(log.instance().state().segments().back(), opened);
     for (int64_t at = 0; at < cut.value(); ++at) bench.bench.run(bench.look_up(log, at, right));
     EXPECT_EQ(right, cut.value() + 1);
     EXPECT_TRUE(opened->indexes().is_loaded());
@@ -232,13 +233,13 @@ TEST(IndexCache, APictureSaysTheSameOfASegmentWhoseIndexesAreDropped) {
     bench.settings.index_cache_bytes = 1UZ << 20U;
     bench.start();
     Log& log = bench.fill();
-    const CatalogueEntry before = log.parts().entry();
-    for (size_t i = 0; i + 1 < log.parts().segments.size(); ++i) {
-        log.parts().segments[i]->drop_indexes();
-        ASSERT_FALSE(log.parts().segments[i]->indexes().is_loaded());
+    const CatalogueEntry before = catalogue_entry(log.instance().state());
+    for (size_t i = 0; i + 1 < log.instance().state().segments().size(); ++i) {
+        log.instance().state().segments()[i]->drop_indexes();
+        ASSERT_FALSE(log.instance().state().segments()[i]->indexes().is_loaded());
     }
     EXPECT_EQ(IndexBench::cache(log).bytes(), 0U);
-    const CatalogueEntry after = log.parts().entry();
+    const CatalogueEntry after = catalogue_entry(log.instance().state());
     EXPECT_EQ(after.segments, before.segments);
     EXPECT_TRUE(after.whole);
     bench.append(log, "one more");
@@ -254,19 +255,19 @@ TEST(IndexCache, RetentionTakesSegmentsThatAreDroppedAndThatAreNot) {
     Log& log = bench.fill();
     int right = 0;
     bench.bench.run(bench.look_up(log, 0, right));
-    const std::shared_ptr<Segment> loaded = log.parts().segments[0];
-    const std::shared_ptr<Segment> dropped = log.parts().segments[1];
+    const std::shared_ptr<Segment> loaded = log.instance().state().segments()[0];
+    const std::shared_ptr<Segment> dropped = log.instance().state().segments()[1];
     ASSERT_TRUE(loaded->indexes().is_loaded());
     ASSERT_FALSE(dropped->indexes().is_loaded());
-    ASSERT_TRUE(log.delete_before(log.parts().segments[4]->base()));
+    ASSERT_TRUE(log.delete_before(log.instance().state().segments()[4]->base()));
     bench.run_for(std::chrono::seconds(1));
-    ASSERT_FALSE(log.parts().segments.holds(*loaded));
+    ASSERT_FALSE(log.instance().state().segments().holds(*loaded));
     EXPECT_EQ(IndexBench::cache(log).bytes(), IndexBench::held(log, false));
-    EXPECT_TRUE(bench.bench.run(log.parts().indexes.ensure(loaded))) << "a reader was there first";
-    const auto gone = bench.bench.run(log.parts().indexes.ensure(dropped));
+    EXPECT_TRUE(bench.bench.run(log.instance().indexes().ensure(loaded))) << "a reader was there first";
+    const auto gone = bench.bench.run(log.instance().indexes().ensure(dropped));
     ASSERT_FALSE(gone);
     EXPECT_EQ(gone.error().code, ErrorCode::offset_out_of_range);
-    EXPECT_EQ(log.parts().home.damage_counts().indexes, 0U);
+    EXPECT_EQ(log.instance().directory().damage_counts().indexes, 0U);
 }
 
 }  // namespace

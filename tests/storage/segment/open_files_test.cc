@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "tests/storage/store_bench.h"
 
 namespace ottla::storage::test {
@@ -129,7 +129,7 @@ public:
                   "a record is taken");
         }
     }
-    OpenFiles& open_files() { return logs.front()->parts().home.open_files(); }
+    OpenFiles& open_files() { return logs.front()->instance().directory().open_files(); }
     /// The most that were open at once while time passes.
     size_t most_open(Duration span) {
         size_t most = 0;
@@ -146,8 +146,8 @@ public:
     /// Out of memory: what follows is read from files.
     void forget_tails() {
         ASSERT_TRUE(bench.run(store->checkpoint()));
-        logs.front()->parts().home.journal().trim();
-        for (Log* log : logs) ASSERT_TRUE(log->parts().flush.tail().empty());
+        logs.front()->instance().directory().journal().trim();
+        for (Log* log : logs) ASSERT_TRUE(log->instance().state().flush().tail().empty());
     }
     std::vector<Log*> logs;
 };

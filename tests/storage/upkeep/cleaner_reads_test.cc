@@ -46,15 +46,15 @@ TEST(LogCleaner, ACommittedReaderIsToldOfEveryAbortedTransactionWhoseRecordsItGe
         Log& log = bench.create("t");
         fill_with_aborted(bench, log);
         ASSERT_TRUE(bench.bench.run(bench.store->checkpoint()));
-        log.parts().home.journal().trim();
-        for (const auto& segment : log.parts().segments) segment->drop_indexes();
+        log.instance().directory().journal().trim();
+        for (const auto& segment : log.instance().state().segments()) segment->drop_indexes();
         bench.bench.disk().faults.cache_miss = 1'000'000;
         std::optional<Result<CommittedSlice>> answer;
         bench.ports().runtime.spawn(read_committed(log, answer));
         for (uint64_t i = 0; i < events && !answer; ++i) bench.bench.world.step();
         if (!answer) ++swapped_under_way;
         ASSERT_TRUE(
-            bench.bench.run(UpkeepWorkers::of(log.parts().home).cleaner().clean_dirtiest()));
+            bench.bench.run(directory_of(log).upkeep().cleaner().clean_dirtiest()));
         ASSERT_GT(bench.swaps(log), 0U);
         bench.run_for(std::chrono::seconds(1));
         ASSERT_TRUE(answer && *answer);
@@ -78,14 +78,14 @@ TEST(LogCleaner, AHeadThatNoChecksumCoversIsNotMadePartOfAnotherSegment) {
     bench.fill(log, 40, 4);
     bench.run_for(std::chrono::milliseconds(40));
     ASSERT_EQ(bench.swaps(log), 0U);
-    const std::string path = log.parts().segments.front()->log_path();
+    const std::string path = log.instance().state().segments().front()->log_path();
     const auto bytes = bench.bench.disk().contents(path);
     const auto first = parse_batch(as_bytes(*bytes));
     // The base offset of the second batch: its CRC begins behind it.
     ASSERT_TRUE(bench.bench.disk().flip_bit(path, first->size() + 7, 1));
     bench.wait();
-    ASSERT_TRUE(log.parts().cleaning.failure) << "copied, nobody could tell it any more";
-    EXPECT_NE(log.parts().cleaning.failure->detail.find(path), std::string::npos);
+    ASSERT_TRUE(cleaning_failure(log)) << "copied, nobody could tell it any more";
+    EXPECT_NE(cleaning_failure(log)->detail.find(path), std::string::npos);
     EXPECT_EQ(bench.swaps(log), 0U);
 }
 
@@ -109,7 +109,7 @@ TEST(LogCleaner, ABaseOffsetNextToAGapIsKnownFromTheMomentOfTheSwap) {
     bench.clean_stop();
     bench.start();
     Log& again = *bench.find("t");
-    const auto segment = again.parts().segments.front();
+    const auto segment = again.instance().state().segments().front();
     const std::string path = segment->log_path();
     const auto bytes = bench.bench.disk().contents(path);
     HeadSummer heads(segment->base());
@@ -126,7 +126,7 @@ TEST(LogCleaner, ABaseOffsetNextToAGapIsKnownFromTheMomentOfTheSwap) {
         const auto slice = bench.bench.run(read_from_files(again, base));
         EXPECT_FALSE(slice) << base.value();
         ASSERT_TRUE(bench.bench.disk().flip_bit(path, position + 7, 0));
-        again.parts().damage.clear();
+        again.instance().reader().damage().clear();
         EXPECT_TRUE(bench.bench.run(read_from_files(again, base))) << base.value();
     }
 }

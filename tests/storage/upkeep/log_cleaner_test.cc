@@ -6,7 +6,7 @@
 #include "records/control.h"
 #include "storage/directory/shard_directory.h"
 #include "storage/flush/segment_swap.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/cleaner_bench.h"
@@ -56,7 +56,7 @@ TEST(LogCleaner, TheLastValueOfEachKeyIsLeftAndOffsetsStay) {
     EXPECT_TRUE(seen.in_order);
     EXPECT_EQ(seen.last, end - 1);
     EXPECT_LT(seen.records, 40U);
-    EXPECT_EQ(bench.names(".log").size(), log.parts().segments.size());
+    EXPECT_EQ(bench.names(".log").size(), log.instance().state().segments().size());
     EXPECT_TRUE(bench.names(".cleaned").empty());
     EXPECT_TRUE(bench.names(".swap").empty());
 }
@@ -97,7 +97,7 @@ TEST(LogCleaner, SizesAreThoseOfTheFiles) {
     bench.fill(log, 200, 10);
     bench.wait();
     uint64_t bytes = 0;
-    for (const auto& segment : log.parts().segments) bytes += segment->size();
+    for (const auto& segment : log.instance().state().segments()) bytes += segment->size();
     EXPECT_EQ(log.size_bytes(), bytes);
 }
 
@@ -107,7 +107,7 @@ TEST(LogCleaner, ACleanedLogComesBackAfterAnyStop) {
         bench.start();
         bench.fill(bench.create("t"), 200, 10);
         bench.wait();
-        const Offset cleaned = bench.find("t")->parts().cleaning.end;
+        const Offset cleaned = bench.find("t")->instance().state().cleaned_end();
         EXPECT_GT(cleaned, Offset{150});
         bench.wait();
         if (how == 0) bench.clean_stop();
@@ -115,7 +115,7 @@ TEST(LogCleaner, ACleanedLogComesBackAfterAnyStop) {
         if (how == 2) bench.power_cut();
         bench.start();
         Log& log = *bench.find("t");
-        EXPECT_EQ(log.parts().cleaning.end, cleaned) << how;
+        EXPECT_EQ(log.instance().state().cleaned_end(), cleaned) << how;
         EXPECT_EQ(bench.read(log).table, bench.wanted) << how;
         bench.fill(log, 200, 10);
         bench.wait();
@@ -129,7 +129,7 @@ TEST(LogCleaner, ACleanStopWritesKafkasCheckpointAndReadsIt) {
     bench.start();
     bench.fill(bench.create("t"), 200, 10);
     bench.wait();
-    const Offset cleaned = bench.find("t")->parts().cleaning.end;
+    const Offset cleaned = bench.find("t")->instance().state().cleaned_end();
     bench.clean_stop();
     const std::string path = join_path(kDirectory, kCleanerOffsetFile);
     const auto text = bench.bench.run(read_file_of(bench, path));
@@ -242,10 +242,10 @@ TEST(LogCleaner, AMapThatIsTooSmallCleansInSeveralRounds) {
     Log& log = bench.create("t");
     bench.fill(log, 400, 300);
     bench.run_for(std::chrono::seconds(3));
-    EXPECT_GT(log.parts().cleaning.end, Offset{0});
+    EXPECT_GT(log.instance().state().cleaned_end(), Offset{0});
     EXPECT_EQ(bench.read(log).table, bench.wanted);
-    EXPECT_LT(log.parts().cleaning.end, log.log_end() + 1);
-    EXPECT_FALSE(log.parts().cleaning.failure);
+    EXPECT_LT(log.instance().state().cleaned_end(), log.log_end() + 1);
+    EXPECT_FALSE(cleaning_failure(log));
 }
 
 TEST(LogCleaner, ADamagedBatchStopsTheCleaningOfItsLogAndKeepsItAsItIs) {
@@ -254,11 +254,11 @@ TEST(LogCleaner, ADamagedBatchStopsTheCleaningOfItsLogAndKeepsItAsItIs) {
     Log& log = bench.create("t");
     bench.fill(log, 40, 4);
     bench.run_for(std::chrono::milliseconds(40));
-    const std::string path = log.parts().segments.front()->log_path();
+    const std::string path = log.instance().state().segments().front()->log_path();
     bench.bench.run(hurt(bench, path));
     bench.wait();
-    ASSERT_TRUE(log.parts().cleaning.failure);
-    EXPECT_NE(log.parts().cleaning.failure->detail.find(path), std::string::npos);
+    ASSERT_TRUE(cleaning_failure(log));
+    EXPECT_NE(cleaning_failure(log)->detail.find(path), std::string::npos);
     EXPECT_EQ(bench.swaps(log), 0U);
     EXPECT_TRUE(bench.names(".cleaned").empty());
 }
@@ -294,7 +294,7 @@ TEST(LogCleaner, AReplacedSegmentIsClosedBeforeTheNextOneIsRewritten) {
     Log& log = bench.create("t");
     bench.fill(log, 400, 10);
     bench.wait();
-    const auto& segments = log.parts().segments;
+    const auto& segments = log.instance().state().segments();
     const std::vector<std::weak_ptr<Segment>> old(segments.begin(), segments.end());
     bench.config.compacts = true;
     log.configure(bench.config);
@@ -312,10 +312,10 @@ TEST(LogCleaner, AReaderInTheMiddleOfAnOldSegmentReadsOn) {
     bench.start();
     Log& log = bench.create("t");
     bench.fill(log, 100, 10);
-    const std::shared_ptr<Segment> old = log.parts().segments.front();
+    const std::shared_ptr<Segment> old = log.instance().state().segments().front();
     const uint64_t size = old->size();
     bench.wait();
-    ASSERT_FALSE(log.parts().segments.holds(*old));
+    ASSERT_FALSE(log.instance().state().segments().holds(*old));
     const auto bytes = bench.bench.run(old->read(0, size));
     ASSERT_TRUE(bytes) << bytes.error().detail;
     EXPECT_EQ(bytes->size(), size) << "of the old file, which it holds open";
@@ -333,7 +333,7 @@ TEST(LogCleaner, ATruncationIntoACleanedSegmentIsReplayedAfterACrash) {
         ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{cut})));
         const Offset end = log.log_end();
         EXPECT_LE(end, Offset{cut});
-        EXPECT_LE(log.parts().cleaning.end, end);
+        EXPECT_LE(log.instance().state().cleaned_end(), end);
         bench.put(log, "key 3", "after ");
         bench.wait_until_durable(log);
         const Table before = bench.read(log).table;
@@ -364,8 +364,8 @@ TEST(LogCleaner, GivesWayToATruncationAndCleansAgainLater) {
         ASSERT_TRUE(bench.bench.run(log.truncate_to(Offset{2})));
         bench.fill(log, 30, 3);
         bench.wait();
-        ASSERT_EQ(log.parts().home.damage_counts().batches, 0U) << steps;
-        ASSERT_FALSE(log.parts().cleaning.failure) << steps;
+        ASSERT_EQ(log.instance().directory().damage_counts().batches, 0U) << steps;
+        ASSERT_FALSE(cleaning_failure(log)) << steps;
         ASSERT_GT(bench.swaps(log), 0U) << steps;
         ASSERT_EQ(bench.read(log).table, bench.wanted) << steps;
     }

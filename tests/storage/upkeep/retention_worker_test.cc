@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/directory/shard_directory.h"
-#include "storage/log/log_parts.h"
+#include "storage/log/log_instance.h"
 #include "storage/segment/file_names.h"
 #include "tests/storage/store_bench.h"
 
@@ -65,8 +65,8 @@ TEST(RetentionWorker, ALogAboveItsSizeLosesItsOldestSegments) {
     EXPECT_LT(log.size_bytes(), 3000U + 1200U);
     const Values left = bench.values(log, log.log_start());
     EXPECT_EQ(left.size(), static_cast<size_t>(log.log_end() - log.log_start()));
-    EXPECT_EQ(bench.files_of(".log"), log.parts().segments.size());
-    EXPECT_EQ(bench.files_of(".index"), log.parts().segments.size() - 1);
+    EXPECT_EQ(bench.files_of(".log"), log.instance().state().segments().size());
+    EXPECT_EQ(bench.files_of(".index"), log.instance().state().segments().size() - 1);
     EXPECT_EQ(log.read(Offset{0}, 1000, log.log_end(), true).error().code,
               ErrorCode::offset_out_of_range);
 }
@@ -145,7 +145,7 @@ TEST(RetentionWorker, AReaderOnItsWayKeepsItsFileOrLearnsThatTheRecordsWent) {
     bench.start();
     Log& log = bench.create("t");
     bench.add(log, 40, bench.now());
-    const std::shared_ptr<Segment> first = log.parts().segments.front();
+    const std::shared_ptr<Segment> first = log.instance().state().segments().front();
     bench.run_for(std::chrono::milliseconds(100));
     const auto held = bench.bench.run(first->file().open(false));
     ASSERT_TRUE(held);
@@ -164,14 +164,14 @@ TEST(DeleteRecords, MovesTheLogStartAtOnceAndRemovesWholeSegmentsBelow) {
     bench.start();
     Log& log = bench.create("t");
     bench.add(log, 20, bench.now());
-    const size_t segments = log.parts().segments.size();
+    const size_t segments = log.instance().state().segments().size();
     EXPECT_EQ(log.delete_records(Offset{9}), Offset{9});
     EXPECT_EQ(log.log_start(), Offset{9});
     EXPECT_EQ(log.read(Offset{8}, 100, log.log_end(), true).error().code,
               ErrorCode::offset_out_of_range);
     bench.wait();
-    EXPECT_LT(log.parts().segments.size(), segments);
-    EXPECT_LE(log.parts().segments.front()->base(), Offset{9});
+    EXPECT_LT(log.instance().state().segments().size(), segments);
+    EXPECT_LE(log.instance().state().segments().front()->base(), Offset{9});
     EXPECT_EQ(bench.values(log, Offset{9}).size(), 11U);
     EXPECT_EQ(log.delete_records(Offset{3}), Offset{9}) << "never goes back";
 }
@@ -195,7 +195,7 @@ TEST(DeleteRecords, SegmentsThatWereUnflushedGoAtTheNextLook) {
     bench.add(log, 20, bench.now());
     ASSERT_TRUE(log.delete_records(Offset{20}));
     bench.run_for(std::chrono::seconds(12));
-    EXPECT_EQ(log.parts().segments.size(), 1U);
+    EXPECT_EQ(log.instance().state().segments().size(), 1U);
     EXPECT_EQ(bench.files_of(".log"), 1U);
 }
 
@@ -208,7 +208,7 @@ TEST(Segments, AConfigurationChangeKeepsTheJitterOfASegment) {
     Log& log = bench.create("t");
     const auto rolls_at = [&log] {
         for (int64_t at = 1000;; at += 1000) {
-            Segment& active = log.parts().segments.active();
+            Segment& active = log.instance().state().segments().active();
             if (active.active().must_roll(100, log.log_end(), WallTime{at}, WallTime{0})) return at;
         }
     };
@@ -227,8 +227,8 @@ TEST(Segments, ACompactedTopicRollsInTimeForItsCompactionLag) {
     Log& log = bench.create("t");
     bench.add(log, 1, WallTime{1000});
     EXPECT_FALSE(
-        log.parts().segments.active().active().must_roll(1, Offset{1}, WallTime{6000}, WallTime{0}));
-    EXPECT_TRUE(log.parts().segments.active().active().must_roll(1, Offset{1}, WallTime{6001}, WallTime{0}));
+        log.instance().state().segments().active().active().must_roll(1, Offset{1}, WallTime{6000}, WallTime{0}));
+    EXPECT_TRUE(log.instance().state().segments().active().active().must_roll(1, Offset{1}, WallTime{6001}, WallTime{0}));
 }
 
 /// A follower takes batches from `offsets`, each of one record.
@@ -256,7 +256,7 @@ TEST(Segments, ALeapOfOffsetsThatNoIndexCanCountBeginsASegmentAtTheBatch) {
         bench.start();
         Log& log = bench.create("t");
         follow(bench, log, {7, kFar, 3 * kFar});
-        EXPECT_EQ(log.parts().segments.active().base(), Offset{3 * kFar});
+        EXPECT_EQ(log.instance().state().segments().active().base(), Offset{3 * kFar});
         EXPECT_EQ(bench.values(log), wanted);
         if (clean) {
             bench.clean_stop();
@@ -274,7 +274,7 @@ TEST(Segments, AnEmptyLogMayLeapAtOnce) {
     bench.start();
     Log& log = bench.create("t");
     follow(bench, log, {3LL << 31U});
-    EXPECT_EQ(log.parts().segments.size(), 2U);
+    EXPECT_EQ(log.instance().state().segments().size(), 2U);
     bench.clean_stop();
     bench.start();
     EXPECT_EQ(bench.values(*bench.find("t")).size(), 1U);

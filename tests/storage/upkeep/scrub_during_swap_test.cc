@@ -25,14 +25,14 @@ TEST(Scrubber, DoesNotCompareASegmentWithTheIndexesOfItsReplacement) {
         bench.wait();
         bench.config.compacts = true;
         log.configure(bench.config);
-        for (int i = 0; i < 100'000 && !log.parts().cleaning.swapping; ++i)
+        for (int i = 0; i < 100'000 && !log.instance().state().is_swapping(); ++i)
             bench.bench.world.step();
-        ASSERT_TRUE(log.parts().cleaning.swapping);
+        ASSERT_TRUE(log.instance().state().is_swapping());
         bench.bench.disk().faults.slow_under = kDirectory;
         for (int i = 0; i < steps && bench.swaps(log) == 0; ++i) bench.bench.world.step();
         if (bench.swaps(log) > 0) break;
         bench.bench.disk().faults.slow_under.clear();
-        bench.bench.run(UpkeepWorkers::of(log.parts().home).scrubber().look_at_all());
+        bench.bench.run(directory_of(log).upkeep().scrubber().look_at_all());
         ASSERT_EQ(bench.reports, std::vector<std::string>()) << "after " << steps << " events";
     }
 }

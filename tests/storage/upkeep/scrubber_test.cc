@@ -97,10 +97,10 @@ public:
         return log;
     }
     void scrub(Log& log) {
-        bench.run(UpkeepWorkers::of(log.parts().home).scrubber().look_at_all());
+        bench.run(directory_of(log).upkeep().scrubber().look_at_all());
     }
     std::string sums_of(Log& log, size_t segment) {
-        return path_of(offset_file_name(log.parts().segments[segment]->base(), kSumsSuffix));
+        return path_of(offset_file_name(log.instance().state().segments()[segment]->base(), kSumsSuffix));
     }
     Log& again() {
         clean_stop();
@@ -109,7 +109,7 @@ public:
     }
     /// The bit that adds 1 to the base offset of the second batch of a segment.
     uint64_t base_bit(Log& log, size_t segment) {
-        const std::string bytes = contents(log.parts().segments[segment]->log_path());
+        const std::string bytes = contents(log.instance().state().segments()[segment]->log_path());
         const auto first = parse_batch(as_bytes(bytes));
         return (first->size() + 7) * 8;
     }
@@ -123,7 +123,7 @@ TEST(Sums, AreMadeForClosedSegmentsSoonAfterwards) {
     bench.fill(*bench.find("t"), 20);
     bench.run_for(std::chrono::seconds(30));
     Log& now = *bench.find("t");
-    EXPECT_GT(UpkeepWorkers::of(now.parts().home).scrubber().sums_written(), 0U);
+    EXPECT_GT(directory_of(now).upkeep().scrubber().sums_written(), 0U);
     (void)log;
 }
 
@@ -134,7 +134,7 @@ TEST(Sums, AWrongBaseOffsetInAGapIsNeverServed) {
     bench.scrub(log);
     const auto before = bench.stored(log);
     Log& now = bench.again();
-    const auto segment = now.parts().segments[1];
+    const auto segment = now.instance().state().segments()[1];
     ASSERT_TRUE(bench.bench.disk().exists(bench.sums_of(now, 1)));
     ASSERT_TRUE(bench.flip(segment->log_path(), bench.base_bit(now, 1)));
     size_t refused = 0;
@@ -154,14 +154,14 @@ TEST(Sums, ATimeIndexThatIsNotTheirsIsBuiltAnewBeforeItAnswers) {
     bench.fill(*bench.find("t"), 60);
     bench.scrub(bench.again());
     Log& log = bench.again();
-    const auto segment = log.parts().segments[1];
+    const auto segment = log.instance().state().segments()[1];
     const std::string path = DamageBench::path_of(offset_file_name(segment->base(), ".timeindex"));
     const std::string before = bench.contents(path);
     // Of each batch: its time, and its first offset.
     std::vector<std::pair<WallTime, Offset>> wanted;
     for (const auto& [base, batch] : bench.stored(log)) {
         const auto view = parse_batch(as_bytes(batch.bytes));
-        if (log.parts().segments.index_of(base) == 1)
+        if (log.instance().state().segments().index_of(base) == 1)
             wanted.emplace_back(view->max_timestamp(), base);
     }
     ASSERT_GT(wanted.size(), 2U);
@@ -174,7 +174,7 @@ TEST(Sums, ATimeIndexThatIsNotTheirsIsBuiltAnewBeforeItAnswers) {
             EXPECT_EQ((*found)->offset, base) << "bit " << bit;
         }
         // Another segment may have been looked at first.
-        ASSERT_TRUE(bench.bench.run(log.parts().indexes.ensure(segment)));
+        ASSERT_TRUE(bench.bench.run(log.instance().indexes().ensure(segment)));
         EXPECT_EQ(bench.contents(path), before) << "bit " << bit;
         if (testing::Test::HasFailure()) return;
         // Before it is synced it is not dropped again.
@@ -211,7 +211,7 @@ TEST(Sums, OfASegmentThatWasTruncatedAndGrewAgainCauseNoAlarm) {
     bench.sparse_log();
     bench.scrub(bench.again());
     Log& log = *bench.find("t");
-    const Offset middle = log.parts().segments[1]->base();
+    const Offset middle = log.instance().state().segments()[1]->base();
     ASSERT_TRUE(bench.bench.run(log.truncate_to(middle)));
     bench.fill(log, 30);
     bench.run_for(std::chrono::seconds(30));
@@ -225,11 +225,11 @@ TEST(Scrubber, FindsADamagedBatchThatNobodyReads) {
     SumsBench bench;
     bench.sparse_log();
     Log& log = bench.again();
-    ASSERT_TRUE(bench.flip(log.parts().segments[2]->log_path(), 80 * 8));
+    ASSERT_TRUE(bench.flip(log.instance().state().segments()[2]->log_path(), 80 * 8));
     bench.scrub(log);
     ASSERT_EQ(bench.found(Damage::Kind::batch), 1U);
     EXPECT_TRUE(
-        bench.damages[0].what.starts_with(log.parts().segments[2]->log_path() + " at byte 0: "))
+        bench.damages[0].what.starts_with(log.instance().state().segments()[2]->log_path() + " at byte 0: "))
         << bench.damages[0].what;
     bench.scrub(log);
     EXPECT_EQ(bench.found(Damage::Kind::batch), 1U) << "told once";
@@ -242,9 +242,9 @@ TEST(Scrubber, FindsAWrongLeaderEpochByTheSums) {
     bench.sparse_log();
     bench.scrub(bench.again());
     Log& log = bench.again();
-    log.parts().epochs.loading() = LeaderEpochs();  // Nothing else would tell.
+    log.instance().state().epochs().loading() = LeaderEpochs();  // Nothing else would tell.
     ASSERT_TRUE(
-        bench.flip(log.parts().segments[1]->log_path(), (batch_layout::kLeaderEpoch + 3) * 8));
+        bench.flip(log.instance().state().segments()[1]->log_path(), (batch_layout::kLeaderEpoch + 3) * 8));
     bench.scrub(log);
     EXPECT_EQ(bench.found(Damage::Kind::batch), 1U);
 }
@@ -254,7 +254,7 @@ TEST(Scrubber, FindsAnyWrongBitOfAnIndexAndBuildsItAnew) {
     bench.sparse_log();
     bench.scrub(bench.again());
     Log& log = bench.again();
-    const Offset base = log.parts().segments[1]->base();
+    const Offset base = log.instance().state().segments()[1]->base();
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix}) {
         const std::string path = DamageBench::path_of(offset_file_name(base, suffix));
         const std::string before = bench.contents(path);
@@ -277,7 +277,7 @@ TEST(Scrubber, DoesNotTakeAFailedReadForAnEmptyIndex) {
         SumsBench bench;
         bench.sparse_log();
         Log& log = bench.again();
-        const std::string name = offset_file_name(log.parts().segments[1]->base(), suffix);
+        const std::string name = offset_file_name(log.instance().state().segments()[1]->base(), suffix);
         for (const bool has_sums : {false, true}) {
             bench.bench.disk().plan({.file_kind = FileOp::Kind::read, .path = name});
             bench.scrub(log);
@@ -296,14 +296,14 @@ TEST(Sums, ThatCannotBeReadDoNotOutliveTheirIndexes) {
     const std::string path = bench.sums_of(log, 1);
     ASSERT_FALSE(bench.contents(path).empty());
     bench.bench.disk().plan({.file_kind = FileOp::Kind::read, .path = path});
-    ASSERT_TRUE(bench.bench.run(renew_sums(log.parts(), log.parts().segments[1])));
+    ASSERT_TRUE(bench.bench.run(renew_sums(log.instance().state(), log.instance().state().segments()[1])));
     EXPECT_FALSE(bench.bench.disk().contents(path));
 }
 
 TEST(Scrubber, DoesNotTakeATruncationForCorruption) {
     constexpr int kMaxSteps = 100'000;
     const auto scrub = [](Log& log, bool& done) -> Task<> {
-        co_await UpkeepWorkers::of(log.parts().home).scrubber().look_at_all();
+        co_await directory_of(log).upkeep().scrubber().look_at_all();
         done = true;
     };
     // The truncation begins after each event of a pass in turn, and overtakes slow reads.
@@ -332,11 +332,11 @@ TEST(Scrubber, FinishesASegmentWhileItsLogRolls) {
     bench.settings.scrub_bytes_per_second = 1000;
     bench.sparse_log();
     Log& log = bench.again();
-    Scrubber& scrubber = UpkeepWorkers::of(log.parts().home).scrubber();
+    Scrubber& scrubber = directory_of(log).upkeep().scrubber();
     bench.bench.runtime().spawn(scrubber.look_at_all());
     while (scrubber.bytes_read() == 0) bench.bench.world.step();
-    const size_t segments = log.parts().segments.size();
-    while (log.parts().segments.size() == segments) ASSERT_TRUE(bench.append(log, "more"));
+    const size_t segments = log.instance().state().segments().size();
+    while (log.instance().state().segments().size() == segments) ASSERT_TRUE(bench.append(log, "more"));
     ASSERT_TRUE(bench.contents(bench.sums_of(log, 0)).empty());
     bench.run_for(std::chrono::seconds(5));
     EXPECT_FALSE(bench.contents(bench.sums_of(log, 0)).empty());
@@ -349,7 +349,7 @@ TEST(Scrubber, ReadsNoFasterThanItMay) {
     bench.sparse_log();
     Log& log = bench.again();
     bench.run_for(std::chrono::seconds(4));
-    const uint64_t read = UpkeepWorkers::of(log.parts().home).scrubber().bytes_read();
+    const uint64_t read = directory_of(log).upkeep().scrubber().bytes_read();
     EXPECT_GT(read, 0U);
     EXPECT_LT(read, 6000U);
 }

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+// LoadingLog: write access to the contents of a log that is not served yet. It lives only as long as load_log runs.
+#pragma once
+
+#include <algorithm>
+
+#include "storage/load/found_log.h"
+#include "storage/log/log_instance.h"
+
+namespace ottla::storage {
+
+struct LoadingLog {
+    explicit LoadingLog(LogInstance& log)
+        : state(log.state()), directory(log.directory()), files(log.files()), reader(log.reader()), ends(state.loading().ends),
+          segments(state.loading().segments), epochs(state.loading().epochs), producers(state.loading().producers) {}
+
+    /// The segments are loaded, and their records end at `log_end`.
+    void set_ends(const FoundLog& found, Offset log_end) {
+        const Offset start = std::max({found.log_start, segments.front()->base(), Offset{0}});
+        // If the log start is above every record, the log was emptied and continues there.
+        const Offset end = std::max(log_end, start);
+        ends = LogEnds(start, end, std::clamp(found.high_watermark, start, end));
+        state.set_cleaned_end(std::min(found.cleaned, end));
+    }
+
+    LogState& state;
+    DirectoryContext& directory;
+    LogFiles& files;
+    LogReader& reader;
+    LogEnds& ends;
+    SegmentList& segments;
+    LogEpochs& epochs;
+    ProducerState& producers;
+};
+
+}  // namespace ottla::storage

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+// Truncation. Memory shows it at once, the files follow in the lane, and the producer state is rebuilt.
+#pragma once
+
+#include "storage/log/log_instance.h"
+
+namespace ottla::storage {
+
+/// Removes the batch that holds `offset`, and all behind it. The caller holds the log's shape.
+Task<Status> truncate_log(LogInstance& instance, Offset offset);
+
+}  // namespace ottla::storage

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "storage/read/log_reader.h"
+
+#include <algorithm>
+
+#include "records/records.h"
+#include "storage/read/cold_read.h"
+
+namespace ottla::storage {
+
+namespace {
+
+constexpr size_t kMaxDecompressed = 256UZ * 1024 * 1024;
+
+/// The first record of `batch` at or after `at` whose offset is not below `log_start`.
+Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
+                                                         WallTime at,
+                                                         Offset log_start,
+                                                         Codecs& codecs) {
+    TRY(const auto plain, codecs.records_of(batch, kMaxDecompressed));
+    RecordIterator records(batch, plain);
+    Record record;
+    while (records.next(record)) {
+        const Offset offset = batch.base_offset() + record.offset_delta;
+        if (record.timestamp >= at && offset >= log_start) {
+            return TimestampedOffset{record.timestamp, offset, batch.leader_epoch()};
+        }
+    }
+    TRY_STATUS(records.finish());
+    return std::nullopt;
+}
+
+}  // namespace
+
+LogReader::LogReader(DirectoryContext& directory, ReadCaches& caches, const LogView& view, IndexLoader& indexes, Gate& users)
+    : damage_(directory, view),
+      log_{directory, caches.verified_ranges, caches.buffers, view, indexes, damage_, users},
+      read_ahead_(caches.read_ahead) {}
+
+/// Records are taken to be of equal size.
+void LogReader::note_missed_tail(Offset from) const {
+    const std::optional<Offset> in_memory = log_.view.memory_start();
+    if (!in_memory || from >= *in_memory) return;
+    const auto held = static_cast<double>(log_.view.end() - *in_memory);
+    log_.directory.journal().note_missed_tail(static_cast<double>(log_.view.end() - from) / held);
+}
+
+Task<Result<LogSlice>> LogReader::read_cold(Wanted wanted, bool is_fetch) {
+    CHECK(is_fetch || !wanted.can_send_file, "only a fetch leaves mapped bytes unread");
+    const Gate::Pass pass = log_.users.enter();
+    is_fetch = is_fetch && log_.view.usable() && wanted.from >= log_.view.start();
+    bool is_sequential = false;
+    if (is_fetch) {
+        note_missed_tail(wanted.from);
+        std::optional<LogSlice> slice = co_await read_ahead_.take(log_, wanted, is_sequential);
+        if (slice) co_return *std::move(slice);
+    }
+    ColdRead reading(log_, wanted);
+    const VerifiedRange* const range = is_fetch ? reading.find_reusable_range() : nullptr;
+    if (range != nullptr) {
+        std::optional<Buffer> mapped = co_await reading.map(*range);
+        if (mapped) co_return LogSlice{*std::move(mapped), range->next, false};
+    }
+    auto slice = co_await reading.run();
+    if (!slice) reading.report_unreadable(slice.error());
+    if (is_fetch && slice && reading.came_from_disk()) {
+        read_ahead_.expect(log_, wanted.continued_at(slice->next), is_sequential);
+    }
+    co_return slice;
+}
+
+Task<Result<LogSlice>> LogReader::read_any(Offset from) {
+    constexpr size_t kScanBytes = 1024UZ * 1024;
+    return read_cold({from, log_.view.end(), kScanBytes, true}, /*is_fetch=*/false);
+}
+
+Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Offset from, Offset to) {
+    CO_TRY_STATUS(log_.view.usable());
+    const Gate::Pass pass = log_.users.enter();
+    std::vector<AbortedTransaction> found;
+    const SegmentSnapshot segments = log_.view.snapshot(from);
+    for (const SealedSegment& segment : segments) {
+        const auto indexes = co_await log_.indexes.ensure(segment.source());
+        // A truncation takes the markers with the segment. One that retention has deleted is an
+        // error, because the caller already has its records.
+        if (!indexes && !log_.view.holds(segment) && segment.base() >= log_.view.end()) break;
+        if (!indexes) co_return std::unexpected(indexes.error());
+        if (!indexes->transactions().collect(from, to, found)) break;
+    }
+    std::ranges::sort(found, {}, [](const auto& one) { return std::pair(one.first, one.last); });
+    co_return found;
+}
+
+/// No record before the result has a timestamp of `at` or later.
+Task<Result<Offset>> LogReader::search_start(WallTime at) {
+    const LogView& view = log_.view;
+    for (size_t i = 0; i < view.segment_count(); ++i) {
+        const SealedSegment segment = view.segment(i);
+        if (segment.max_timestamp() < at) continue;
+        const auto indexes = co_await log_.indexes.ensure(segment.source());
+        if (!indexes && view.holds(segment)) co_return std::unexpected(indexes.error());
+        if (!indexes) co_return view.start();  // Retention has deleted it.
+        const Offset not_before = indexes->times().lookup(at).offset;
+        co_return std::max(view.start(), indexes->offsets().lookup(not_before).offset);
+    }
+    co_return view.start();
+}
+
+Task<Status> LogReader::visit_batches(Offset from, Offset end, BatchVisitor& visitor) {
+    while (from < end) {
+        const auto slice = co_await read_any(from);
+        const bool damaged = !slice && slice.error().code == ErrorCode::corrupt;
+        if (damaged && log_.damage.behind(from) > from) {
+            from = log_.damage.behind(from);
+            continue;
+        }
+        if (!slice) co_return std::unexpected(slice.error());
+        if (slice->bytes.empty()) co_return Status();
+        for (const Buffer& piece : slice->bytes.pieces()) {
+            BatchCursor cursor(piece.span());
+            while (cursor.next() == BatchStep::batch) visitor.visit(cursor.batch(), 0);
+        }
+        from = slice->next;
+        if (from < end) co_await log_.directory.runtime().yield();  // Reads from memory never wait.
+    }
+    co_return Status();
+}
+
+Task<Result<std::optional<TimestampedOffset>>> LogReader::offset_for_timestamp(WallTime at) {
+    CO_TRY_STATUS(log_.view.usable());
+    const Gate::Pass pass = log_.users.enter();
+    CO_TRY(Offset from, co_await search_start(at));
+    while (from < log_.view.end()) {
+        CO_TRY(const LogSlice slice, co_await read_any(from));
+        for (const Buffer& piece : slice.bytes.pieces()) {
+            BatchCursor cursor(piece.span());
+            while (cursor.next() == BatchStep::batch) {
+                if (cursor.batch().max_timestamp() < at) continue;
+                CO_TRY(const auto found,
+                       first_record_at(cursor.batch(), at, log_.view.start(), log_.directory.codecs()));
+                if (found) co_return found;
+            }
+        }
+        if (slice.bytes.empty()) break;
+        from = slice.next;
+    }
+    co_return std::nullopt;
+}
+
+Task<Result<std::optional<TimestampedOffset>>> LogReader::max_timestamp() {
+    WallTime largest = kNoTimestamp;
+    for (size_t i = 0; i < log_.view.segment_count(); ++i) {
+        largest = std::max(largest, log_.view.segment(i).max_timestamp());
+    }
+    if (largest == kNoTimestamp) co_return std::nullopt;
+    co_return co_await offset_for_timestamp(largest);
+}
+
+}  // namespace ottla::storage

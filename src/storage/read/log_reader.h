@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// LogReader: every read of one log that may need its segments: records, aborted transactions, and the search by time. It
+// owns what is known about corrupt ranges. It sees the log through a LogView, and the bytes through SegmentSources.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "storage/read/read_ahead.h"
+#include "storage/read/read_context.h"
+#include "storage/segment/segment_scan.h"
+
+namespace ottla::storage {
+
+/// What the readers of all logs in one directory share.
+struct ReadCaches {
+    explicit ReadCaches(DirectoryContext& directory)
+        : read_ahead(directory), buffers(directory.runtime(), static_cast<int64_t>(directory.settings().cold_read_bytes)) {}
+
+    ReadAhead read_ahead;
+    VerifiedRanges verified_ranges;
+    Budget buffers;
+};
+
+class LogReader {
+public:
+    /// Reads hold a pass of `users`, for which the deletion of the log waits.
+    LogReader(DirectoryContext& directory, ReadCaches& caches, const LogView& view, IndexLoader& indexes, Gate& users);
+    LogReader(const LogReader&) = delete;
+    LogReader& operator=(const LogReader&) = delete;
+
+    /// `is_fetch`: the following records are read ahead, and the journal's cache may grow for this reader.
+    Task<Result<LogSlice>> read_cold(Wanted wanted, bool is_fetch);
+    /// Visits the batches of [from, end), in segments and in memory, and passes over corrupt ones.
+    Task<Status> visit_batches(Offset from, Offset end, BatchVisitor& visitor);
+    [[nodiscard]] SoundWalk walk(SealedSegment segment, size_t piece_bytes = SoundWalk::kWalkPiece) {
+        return {log_.view, damage_, std::move(segment), piece_bytes};
+    }
+
+    /// Those that overlap [from, to), ordered by first offset.
+    Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(Offset from, Offset to);
+    /// The first record whose timestamp is at least `at`.
+    Task<Result<std::optional<TimestampedOffset>>> offset_for_timestamp(WallTime at);
+    Task<Result<std::optional<TimestampedOffset>>> max_timestamp();
+
+    [[nodiscard]] LogDamage& damage() { return damage_; }
+    [[nodiscard]] const ReadContext& context() const { return log_; }
+
+private:
+    Task<Result<LogSlice>> read_any(Offset from);
+    Task<Result<Offset>> search_start(WallTime at);
+    void note_missed_tail(Offset from) const;
+
+    LogDamage damage_;
+    const ReadContext log_;
+    ReadAhead& read_ahead_;
+};
+
+}  // namespace ottla::storage

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// All that storage/read sees of a log: LogView, through which nothing can be changed, and IndexLoader.
+//
+// A reader takes SealedSegments from the view, and compares the generation after every wait. While that is unchanged, the
+// segments and positions that it has seen are still those of the log.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/read/log_slice.h"
+#include "storage/segment/leader_epochs.h"
+#include "storage/segment/sealed_segment.h"
+
+namespace ottla::storage {
+
+/// Neighboring segments as they were at one moment.
+using SegmentSnapshot = std::vector<SealedSegment>;
+
+class LogView {
+public:
+    [[nodiscard]] virtual uint64_t instance() const = 0;
+    [[nodiscard]] virtual const std::string& path() const = 0;
+    /// Fails once the log is deleted or offline.
+    [[nodiscard]] virtual Status usable() const = 0;
+    [[nodiscard]] virtual Offset start() const = 0;
+    [[nodiscard]] virtual Offset end() const = 0;
+    /// The epochs that batches are checked against. Null if they may be wrong themselves.
+    [[nodiscard]] virtual const LeaderEpochs* certain_epochs() const = 0;
+
+    /// Rises whenever segments are added, removed, replaced or truncated.
+    [[nodiscard]] virtual uint64_t generation() const = 0;
+    /// Rises with truncations only.
+    [[nodiscard]] virtual uint64_t cuts() const = 0;
+    /// A compaction is renaming files, and the generation will rise soon.
+    [[nodiscard]] virtual bool is_swapping() const = 0;
+    /// At least one.
+    [[nodiscard]] virtual size_t segment_count() const = 0;
+    /// Of the last segment whose base offset is at most `offset`, or else the first.
+    [[nodiscard]] virtual size_t index_of(Offset offset) const = 0;
+    [[nodiscard]] virtual SealedSegment segment(size_t index) const = 0;
+
+    /// The newest batches are in memory. This is where they begin, if there are any.
+    [[nodiscard]] virtual std::optional<Offset> memory_start() const = 0;
+    /// The base offset of the first of them that ends at or after `offset`.
+    [[nodiscard]] virtual std::optional<Offset> next_in_memory(Offset offset) const = 0;
+    /// would_block: the records are only in segments. offset_out_of_range: outside [start, end].
+    [[nodiscard]] virtual Result<LogSlice> read_memory(const Wanted& wanted) const = 0;
+
+    [[nodiscard]] bool holds(const SealedSegment& one) const {
+        return segment(index_of(one.base())).source() == one.source();
+    }
+    /// From the segment that has `offset` to the last one.
+    [[nodiscard]] SegmentSnapshot snapshot(Offset offset) const {
+        SegmentSnapshot segments;
+        for (size_t i = index_of(offset); i < segment_count(); ++i) segments.push_back(segment(i));
+        return segments;
+    }
+
+protected:
+    ~LogView() = default;
+};
+
+/// Loads the indexes and checksums of the view's segments, and rebuilds indexes that are corrupt.
+class IndexLoader {
+public:
+    /// offset_out_of_range: the segment was deleted meanwhile.
+    virtual Task<Result<IndexPin>> ensure(SourcePtr segment) = 0;
+    /// Loads the checksums that a reader needs. The reader holds an IndexPin.
+    virtual Task<Status> ensure_sums(SourcePtr segment) = 0;
+    /// Counts what is loaded in the index cache, which may drop it once it is not pinned.
+    virtual void keep(SegmentSource& segment) const = 0;
+    /// An index entry was wrong. The indexes are rebuilt in the background.
+    virtual void distrust(SourcePtr segment, std::string why) = 0;
+
+protected:
+    ~IndexLoader() = default;
+};
+
+}  // namespace ottla::storage
