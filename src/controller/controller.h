@@ -50,6 +50,10 @@ public:
     /// default.replication.factor, delete.topic.enable and the defaults of topic settings.
     Controller(std::string cluster_id, const Settings& settings, TestFaults faults = {});
 
+    /// A copy with the sessions as they are now, on which another thread can hold elections. It is cheap,
+    /// and must not create topics, because it lacks the index of their names.
+    [[nodiscard]] Controller copy_for_elections() const;
+
     /// What it decides on: committed and proposed records.
     [[nodiscard]] const metadata::MetadataImage& image() const { return image_; }
     [[nodiscard]] const std::string& cluster_id() const { return cluster_id_; }
@@ -103,6 +107,9 @@ public:
 
     /// The only mutations: the committed log at load, then what was decided here.
     void load(const metadata::MetadataImage& committed);
+    /// The same in two steps. The second takes long, and uses nothing that heartbeats change.
+    void load_image(const metadata::MetadataImage& committed);
+    void index_topic_names();
     /// `end`: the log's end behind these records.
     Status replay(std::span<const protocol::MetadataRecord> records,
                   Offset end,
@@ -152,6 +159,7 @@ private:
     bool lose(const metadata::Broker& broker,
               const std::vector<Uuid>& directories,
               Records& records) const;
+    Controller(const Controller& other, Collisions collisions);
     void shut_down(const metadata::Broker& broker,
                    Decision<protocol::BrokerHeartbeatResponse>& decision) const;
     [[nodiscard]] ErrorCode assign_directory(const metadata::Broker& broker,

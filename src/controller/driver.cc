@@ -182,6 +182,7 @@ Task<> ControllerDriver::look_after_brokers(LeaderEpoch term) {
     Instant idle_since;
     while (is_active() && office_ == term) {
         const Result<bool> has_proposed = co_await proposer_->maintain(upkeep_, term);
+        if (office_ != term) break;
         if (has_proposed ? *has_proposed : has_proposed.error().code == ErrorCode::not_controller) {
             co_await ports_.runtime.yield();
             continue;

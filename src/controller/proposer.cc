@@ -37,14 +37,6 @@ private:
     std::array<uint64_t, 3> state_{};
 };
 
-/// Clients create single topics in bursts. Decided in place, a burst shares one sync.
-bool is_for_worker(const ControllerAsk& request) {
-    constexpr size_t kSmallRequestBytes = 512;
-    const bool is_small_creation =
-        request.key == protocol::ApiKey::create_topics && request.body.size() <= kSmallRequestBytes;
-    return !is_small_creation && !uses_sessions(request.key);
-}
-
 struct PreparedWrite {
     std::vector<Buffer> batches;
     Controller::Transition transition;
@@ -82,7 +74,7 @@ Proposer::Proposer(Runtime& runtime,
       quotas_(quota_windows(settings)),
       lock_(runtime, 1),
       administration_lock_(runtime, 1) {
-    if (faults.small_metadata_batches) limits_.records = max_inline_records_ = 2;
+    if (faults.small_metadata_batches) limits_.records = max_inline_records_ = max_inline_partitions_ = 2;
 }
 
 Status Proposer::check_leader(LeaderEpoch epoch) const {
@@ -90,12 +82,32 @@ Status Proposer::check_leader(LeaderEpoch epoch) const {
     return fail(ErrorCode::not_controller, "this node is not the active controller");
 }
 
+bool Proposer::is_cluster_large() const {
+    const metadata::MetadataImage& image = controller_.image();
+    return image.topics.size() > max_inline_partitions_ || image.partition_count() > max_inline_partitions_;
+}
+
+bool Proposer::is_for_worker(const ControllerAsk& request) const {
+    constexpr size_t kSmallCreationBytes = 512;
+    constexpr size_t kSmallNodeRequestBytes = 8192;
+    // Clients create single topics in bursts. Decided in place, a burst shares one sync.
+    if (request.key == protocol::ApiKey::create_topics) return request.body.size() > kSmallCreationBytes;
+    if (request.key == protocol::ApiKey::broker_registration) return is_cluster_large();
+    return !is_from_nodes(request.key) || request.body.size() > kSmallNodeRequestBytes;
+}
+
 Task<Status> Proposer::load(metadata::ImagePtr committed, LeaderEpoch epoch) {
     (void)co_await lock_.take(1);
-    const Status leads = check_leader(epoch);
-    if (leads) controller_.load(*committed);
+    if (check_leader(epoch)) {
+        controller_.load_image(*committed);
+        auto index = [this] {
+            controller_.index_topic_names();
+            return true;
+        };
+        (void)co_await run_on_worker(runtime_, index, is_cluster_large());
+    }
     lock_.give_back(1);
-    co_return leads;
+    co_return check_leader(epoch);
 }
 
 Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
@@ -106,7 +118,11 @@ Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
     if (is_administration) (void)co_await administration_lock_.take(1);
     (void)co_await lock_.take(1);
     quotas_.follow(controller_.image());
-    Result<EncodedDecision> decision = co_await decide_request(request, epoch);
+    const bool on_worker = is_for_worker(request);
+    std::optional<Controller> copy;
+    if (on_worker && uses_sessions(request.key)) copy.emplace(controller_.copy_for_elections());
+    Controller& decider = copy ? *copy : controller_;
+    Result<EncodedDecision> decision = co_await decide_request(decider, request, epoch, on_worker);
     Status written;
     if (decision) written = co_await write(*decision, epoch);
     lock_.give_back(1);
@@ -133,7 +149,10 @@ Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
         has_lock = true;
         release();
     }
-    Result<EncodedDecision> decision = co_await decide_request(request, epoch);
+    auto deciding = has_lock && !controller_.changes_nothing(heartbeat) && is_cluster_large()
+                        ? decide_heartbeat_on_worker(request, heartbeat, epoch)
+                        : decide_request(controller_, request, epoch, /*on_worker=*/false);
+    Result<EncodedDecision> decision = co_await std::move(deciding);
     CHECK(has_lock || !decision || decision->records.empty(), "only the lock's holder writes");
     sessions.hold_response(broker, broker_epoch);
     Status written;
@@ -144,6 +163,29 @@ Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
     co_return response;
 }
 
+/// The sessions learn of the heartbeat at once, so that a disconnect during the decision comes after it.
+Task<Result<EncodedDecision>> Proposer::decide_heartbeat_on_worker(const ControllerAsk& request, const protocol::BrokerHeartbeatRequest& heartbeat, LeaderEpoch epoch) {
+    CO_TRY_STATUS(check_leader(epoch));
+    const BrokerId id{heartbeat.broker_id};
+    const BrokerEpoch broker_epoch{heartbeat.broker_epoch};
+    const metadata::Broker* const known = controller_.image().broker(id);
+    if (known == nullptr || known->epoch != broker_epoch) {
+        co_return co_await decide_request(controller_, request, epoch, /*on_worker=*/false);
+    }
+    Controller copy = controller_.copy_for_elections();
+    BrokerSessions& sessions = controller_.sessions();
+    note_heard(sessions, heartbeat, request.asker);
+    sessions.hold_response(id, broker_epoch);
+    auto decision = co_await decide_request(copy, request, epoch, /*on_worker=*/true);
+    sessions.advance(runtime_.now());
+    sessions.release_response(id, broker_epoch);
+    CO_TRY_STATUS(check_leader(epoch));
+    if (decision && heartbeat.want_shut_down) {
+        sessions.leaves(id, broker_epoch, raft_.raft().log_end(), decision->records.size());
+    }
+    co_return decision;
+}
+
 Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
     (void)co_await lock_.take(1);
     EncodedDecision step{.atomic = false};
@@ -151,7 +193,9 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         const Instant now = runtime_.now();
         controller_.sessions().advance(now);
         controller_.sessions().quorum_heard(raft_.raft().majority_heard(now));
-        step.records = maintenance.next(controller_, now);
+        const Controller copy = controller_.copy_for_elections();
+        auto next = [&] { return maintenance.next(copy, now); };
+        step.records = co_await run_on_worker(runtime_, next, is_cluster_large());
     }
     const Status written = co_await write(step, epoch);
     lock_.give_back(1);
@@ -167,17 +211,16 @@ Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, Le
     co_return written;
 }
 
-Task<Result<EncodedDecision>> Proposer::decide_request(const ControllerAsk& request,
-                                                       LeaderEpoch epoch) {
+Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on, const ControllerAsk& request, LeaderEpoch epoch, bool on_worker) {
     CO_TRY_STATUS(check_leader(epoch));
     DerivedIds ids(runtime_);
     if (is_about_tokens(request.key)) {
-        co_return decide_token(controller_, request, ids.next_id(), runtime_.wall_time());
+        co_return decide_token(on, request, ids.next_id(), runtime_.wall_time());
     }
     auto run = [&, next_offset = raft_.raft().log_end(), now = runtime_.now()] {
-        return decide(controller_, request, next_offset, ids, quotas_, now);
+        return decide(on, request, next_offset, ids, quotas_, now);
     };
-    co_return co_await run_on_worker(runtime_, run, is_for_worker(request));
+    co_return co_await run_on_worker(runtime_, run, on_worker);
 }
 
 Task<Status> Proposer::write(const EncodedDecision& decision, LeaderEpoch epoch) {

@@ -5,7 +5,7 @@
 //
 // Invariants:
 //   - The image changes only under the lock, so a worker may read it while its caller holds the lock.
-//     A worker never uses the broker sessions, which change at any time.
+//     The broker sessions change at any time, so a worker gets a copy of them.
 //   - Records are replayed before they are proposed, so the log gets none that a node could not apply.
 //   - All batches of a decision are proposed in one step.
 //   - A broker's request waits for at most one administrative request, and a heartbeat that changes nothing
@@ -50,7 +50,11 @@ private:
     Task<Result<Buffer>> serve_heartbeat(ControllerAsk request,
                                          protocol::BrokerHeartbeatRequest heartbeat,
                                          LeaderEpoch epoch);
-    Task<Result<EncodedDecision>> decide_request(const ControllerAsk& request, LeaderEpoch epoch);
+    /// A pass over all partitions would be a long step.
+    [[nodiscard]] bool is_cluster_large() const;
+    [[nodiscard]] bool is_for_worker(const ControllerAsk& request) const;
+    Task<Result<EncodedDecision>> decide_request(Controller& on, const ControllerAsk& request, LeaderEpoch epoch, bool on_worker);
+    Task<Result<EncodedDecision>> decide_heartbeat_on_worker(const ControllerAsk& request, const protocol::BrokerHeartbeatRequest& heartbeat, LeaderEpoch epoch);
     /// Under the lock.
     Task<Status> write(const EncodedDecision& decision, LeaderEpoch epoch);
     Task<Result<Buffer>> wait_for_commit(Result<EncodedDecision> decision, Status written);
@@ -62,6 +66,7 @@ private:
     raft::BatchLimits limits_;
     /// A decision with more records is encoded and replayed by a worker.
     size_t max_inline_records_ = 256;
+    size_t max_inline_partitions_ = 1000;
     Budget lock_;
     /// Taken before `lock_`.
     Budget administration_lock_;

@@ -297,9 +297,17 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
 }
 
 void Controller::load(const metadata::MetadataImage& committed) {
+    load_image(committed);
+    index_topic_names();
+}
+
+void Controller::load_image(const metadata::MetadataImage& committed) {
     image_ = committed;
     replaced_incarnations_.clear();
     effective_ = effective_.at(image_);
+}
+
+void Controller::index_topic_names() {
     collisions_.clear();
     for (const auto& [name, topic] : image_.topics) collisions_[metric_name(name)].insert(name);
 }
