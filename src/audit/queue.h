@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queue: the audit events of one shard until the node's writer takes them (node/audit_log.h).
+// Queue: the audit events of one shard until the node's writer takes them (node/audit/audit_log.h).
 // Recording never waits.
 //
 // Sampling: every login and every decision about an administrative change is an event. Of all other

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sink: where sealed audit lines go, a file (audit/file_sink.h) or a topic (node/audit_topic.h).
+// Sink: where sealed audit lines go, a file (audit/file_sink.h) or a topic (node/audit/audit_topic.h).
 // It keeps the lines that it could not store yet and tries them again, so a failure never leaves
 // a gap in the chain. One call at a time.
 #pragma once

@@ -1,10 +1,11 @@
+# The folders from the ground up (tests/tidy/layers.py).
 ottla_module(node SERVER COLD
-    UNIT audit_log.cc audit_topic.cc name_turns.cc node.cc
-    UNIT membership.cc partition_inventory.cc partition_manager.cc partition_work.cc quorum_link.cc
-        quorum_setup.cc stall_watch.cc
-    UNIT address_check.cc admin_port.cc broker.cc broker_listeners.cc certificates.cc cluster_search.cc
-        incarnation_files.cc initial_topics.cc listener_checks.cc log_directories.cc lost_replicas.cc node_isolation.cc
-        node_leaving.cc node_probe.cc node_recovery.cc node_report.cc other_controllers.cc patience.cc protection.cc
-        registrations.cc tiered_topics.cc
-        overridden_settings.cc
-    UNIT features.cc)
+    UNIT lifecycle/patience.cc quorum/cluster_search.cc quorum/other_controllers.cc quorum/quorum_link.cc
+        quorum/quorum_setup.cc directories/incarnation_files.cc directories/log_directories.cc
+    UNIT partitions/initial_topics.cc partitions/lost_replicas.cc partitions/name_turns.cc
+        partitions/overridden_settings.cc partitions/partition_inventory.cc partitions/partition_manager.cc
+        partitions/partition_work.cc partitions/tiered_topics.cc membership/address_check.cc membership/membership.cc
+        membership/registrations.cc membership/stall_watch.cc
+    UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/certificates.cc listeners/listener_checks.cc
+        listeners/protection.cc audit/audit_log.cc audit/audit_topic.cc broker.cc features.cc node.cc node_isolation.cc
+        node_leaving.cc node_probe.cc node_recovery.cc node_report.cc)

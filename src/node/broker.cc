@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Broker of include/ottla/broker.h: shards, a node below and a server above them, in their
 // order, and beside them what shows how they are.
+#include "node/audit/audit_log.h"
+#include "node/lifecycle/run_on.h"
 #include "ottla/broker.h"
-#include "node/audit_log.h"
-#include "node/run_on.h"
 
 #include <fmt/format.h>
 
@@ -14,14 +14,14 @@
 #include "base/settings/startup.h"
 #include "config/storage_settings.h"
 #include "contracts/node_view.h"
-#include "node/admin_port.h"
-#include "node/broker_listeners.h"
-#include "node/certificates.h"
 #include "node/features.h"
-#include "node/initial_topics.h"
-#include "node/listener_checks.h"
+#include "node/listeners/admin_port.h"
+#include "node/listeners/broker_listeners.h"
+#include "node/listeners/certificates.h"
+#include "node/listeners/listener_checks.h"
+#include "node/listeners/protection.h"
 #include "node/node.h"
-#include "node/protection.h"
+#include "node/partitions/initial_topics.h"
 #include "server/controller_server.h"
 #include "server/server.h"
 

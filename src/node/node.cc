@@ -13,11 +13,11 @@
 #include "config/peer_options.h"
 #include "config/topic_config.h"
 #include "features/observability/cluster_view.h"
-#include "node/cluster_search.h"
-#include "node/listener_checks.h"
-#include "node/protection.h"
-#include "node/run_on.h"
-#include "node/tiered_topics.h"
+#include "node/lifecycle/run_on.h"
+#include "node/listeners/listener_checks.h"
+#include "node/listeners/protection.h"
+#include "node/partitions/tiered_topics.h"
+#include "node/quorum/cluster_search.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::node {

@@ -7,7 +7,7 @@
 //   remove    ->  out of sight at once; let_go returns when nobody is inside its log any more
 //
 // Roles change in memory, for all partitions of a change at once, and files follow behind
-// (node/partition_manager.h): a failover of thousands of partitions waits for no disk.
+// (node/partitions/partition_manager.h): a failover of thousands of partitions waits for no disk.
 //
 // Invariants: a partition that is open has the role that was set last; one that was removed keeps its
 // Partition, for whoever is still inside, until let_go. Until then it may get a role again, but no log: the

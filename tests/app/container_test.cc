@@ -7,7 +7,7 @@
 #include "app/container/image.h"
 #include "app/container/this_container.h"
 #include "config/listener_protection.h"
-#include "node/initial_topics.h"
+#include "node/partitions/initial_topics.h"
 
 namespace ottla::app::container {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "config/storage_settings.h"
 #include "metadata/delta.h"
-#include "node/partition_manager.h"
+#include "node/partitions/partition_manager.h"
 #include "protocol/alter_partition.h"
 #include "protocol/delete_records.h"
 #include "server/server.h"

@@ -3,7 +3,7 @@
 // mounted file, a mount table and a list of topics.
 #include "app/container/image.h"
 #include "app/container/this_container.h"
-#include "node/initial_topics.h"
+#include "node/partitions/initial_topics.h"
 #include "ottla/buffer.h"
 #include "ottla/check.h"
 #include "tests/fuzz/fuzzers.h"

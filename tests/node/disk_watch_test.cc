@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/disk_watch.h"
+#include "node/membership/disk_watch.h"
 
 #include <gtest/gtest.h>
 

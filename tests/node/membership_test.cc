@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A broker among controllers that are scripts: two of them, on one simulated machine. It also covers node/patience.
-#include "node/membership.h"
+#include "node/membership/membership.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/name_turns.h"
+#include "node/partitions/name_turns.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/other_controllers.h"
+#include "node/quorum/other_controllers.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

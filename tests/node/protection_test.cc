@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/protection.h"
+#include "node/listeners/protection.h"
 
 #include <gtest/gtest.h>
 

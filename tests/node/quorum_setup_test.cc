@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who founds a cluster, who joins one, and what contradicts itself.
-#include "node/quorum_setup.h"
+#include "node/quorum/quorum_setup.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "config/storage_settings.h"
-#include "node/partition_manager.h"
+#include "node/partitions/partition_manager.h"
 #include "server/server.h"
 #include "storage/directory/log_directory.h"
 #include "tests/server/handler_fixture.h"

@@ -17,7 +17,7 @@
 #include "client/configs.h"
 #include "client/groups.h"
 #include "metadata/features.h"
-#include "node/protection.h"
+#include "node/listeners/protection.h"
 
 namespace ottla::app {
 namespace migrate_verbs {

@@ -15,7 +15,7 @@
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
 #include "base/settings/process.h"
-#include "node/protection.h"
+#include "node/listeners/protection.h"
 
 namespace ottla::app {
 

@@ -32,7 +32,7 @@ Result<std::pair<std::string, std::string>> parse_override(std::string_view text
 struct Configured {
     Settings settings;
     std::vector<std::string> warnings;
-    /// Settings that only tune protection which is off, as node/protection.h lets a node start.
+    /// Settings that only tune protection which is off, as node/listeners/protection.h lets a node start.
     std::vector<std::string> without_effect;
     /// Settings that this version does not honour yet, where they ask for something else than the default.
     std::vector<std::string> not_yet;

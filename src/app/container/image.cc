@@ -9,7 +9,7 @@
 #include "app/common/environment.h"
 #include "app/common/mounted_secrets.h"
 #include "app/container/draft.h"
-#include "node/initial_topics.h"
+#include "node/partitions/initial_topics.h"
 
 namespace ottla::app::container {
 namespace {

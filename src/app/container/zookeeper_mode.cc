@@ -9,7 +9,7 @@
 #include "base/numbers.h"
 #include "config/node_facts.h"
 #include "controller/access_rules.h"
-#include "node/initial_topics.h"
+#include "node/partitions/initial_topics.h"
 
 namespace ottla::app::container {
 namespace {

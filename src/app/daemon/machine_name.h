@@ -5,7 +5,7 @@
 // controller that is configured and leads to this machine alone.
 //
 // Only there: elsewhere a name may stand for many nodes and lead to the first of them while it is alone, and
-// each would found a cluster of its own (node/other_controllers.h).
+// each would found a cluster of its own (node/quorum/other_controllers.h).
 #pragma once
 
 #include <functional>

@@ -21,8 +21,8 @@
 #include "config/storage_settings.h"
 #include "io/backend.h"
 #include "metadata/features.h"
-#include "node/log_directories.h"
-#include "node/quorum_setup.h"
+#include "node/directories/log_directories.h"
+#include "node/quorum/quorum_setup.h"
 #include "security/scram.h"
 
 namespace ottla::app {

@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/directories/log_directories.h"
+
+#include <fmt/format.h>
+
+#include "base/printable.h"
+#include "base/settings/logs.h"
+#include "base/settings/quorum.h"
+#include "metadata/delta.h"
+#include "storage/directory/interrupted_moves.h"
+#include "storage/segment/atomic_file.h"
+
+namespace ottla::node {
+
+namespace {
+
+std::vector<std::string> data_paths_of(const Settings& settings) {
+    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
+    return settings.list(old_name ? setting::kLogDir : setting::kLogDirs);
+}
+
+/// log.dirs, or log.dir, with the directory of the metadata log in front.
+std::vector<std::string> paths_of(const Settings& settings) {
+    std::vector<std::string> paths = data_paths_of(settings);
+    if (const auto metadata = settings.find(setting::kMetadataLogDir);
+        metadata && !metadata->empty()) {
+        std::erase(paths, *metadata);
+        paths.insert(paths.begin(), *metadata);
+    }
+    return paths;
+}
+
+/// Apache Kafka refuses a directory with a folder in it that is no partition, so none may lie in
+/// another; and one that is named twice would find its own lock.
+Status check_paths(std::vector<std::string> paths) {
+    for (std::string& path : paths) {
+        while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+    }
+    for (size_t i = 0; i < paths.size(); ++i) {
+        for (size_t k = 0; k < paths.size(); ++k) {
+            if (i == k) continue;
+            if (paths[i] == paths[k]) {
+                return fail(ErrorCode::invalid_config,
+                            fmt::format("log.dirs lists {} more than once", paths[i]));
+            }
+            if (paths[i].starts_with(paths[k] == "/" ? paths[k] : paths[k] + "/")) {
+                return fail(ErrorCode::invalid_config,
+                            fmt::format("log directory {} is inside log directory {}: log "
+                                        "directories must not be nested",
+                                        paths[i], paths[k]));
+            }
+        }
+    }
+    return {};
+}
+
+}  // namespace
+
+Task<Result<std::unique_ptr<LogDirectories>>> LogDirectories::open(
+    Ports ports, const broker::NodeFacts& facts, storage::StorageSettings storage) {
+    std::unique_ptr<LogDirectories> all(new LogDirectories(ports, facts));
+    const std::vector<std::string> paths = paths_of(facts.settings);
+    if (paths.empty()) co_return fail(ErrorCode::invalid_config, "log.dirs is empty");
+    CO_TRY_STATUS(check_paths(paths));
+    const Status opened = co_await all->open_all(paths, storage);
+    if (opened) co_return all;
+    co_await all->leave_as_found();
+    co_return std::unexpected(opened.error());
+}
+
+Task<Status> LogDirectories::open_all(std::vector<std::string> paths,
+                                      storage::StorageSettings storage) {
+    for (const std::string& path : paths) {
+        const Status opened = co_await open_one(path, storage);
+        if (!opened) CO_TRY_STATUS(note_offline({.path = path}, opened.error()));
+    }
+    if (are_new()) co_return co_await check_offline_are_unused();
+    co_return Status();
+}
+
+Status LogDirectories::note_offline(storage::ServedDirectory directory, const Error& why) {
+    const bool is_of_disk = why.code == ErrorCode::io_error || why.code == ErrorCode::no_space;
+    const bool has_metadata = directory.path == paths_of(facts_.settings).front();
+    const bool is_last = offline_.size() + 1 >= data_paths_of(facts_.settings).size();
+    if (!is_of_disk || has_metadata || is_last) return std::unexpected(why);
+    directory.failure = why;
+    if (why.code == ErrorCode::no_space) {
+        directory.failure->detail += "; the disk is only full: free some space and restart this node";
+    }
+    offline_.push_back(std::move(directory));
+    return {};
+}
+
+Status LogDirectories::take_offline(const storage::LogDirectory& directory, const Error& why) {
+    TRY_STATUS(note_offline(directory.served(), why));
+    std::erase_if(directories_, [&directory](const auto& one) { return one.get() == &directory; });
+    return {};
+}
+
+/// An empty metadata directory beside a used one is a disk that is not mounted, and must not be formatted.
+Task<Status> LogDirectories::check_offline_are_unused() {
+    for (const storage::ServedDirectory& directory : offline_) {
+        const auto entries = co_await ports_.files.list(directory.path);
+        const bool is_unused = entries ? std::ranges::none_of(*entries, storage::tells_of_logs)
+                                       : entries.error().code == ErrorCode::not_found;
+        if (is_unused) continue;
+        co_return fail(directory.failure->code,
+                       fmt::format("{}; it may belong to a cluster, so the empty directory {} is "
+                                   "not formatted",
+                                   directory.failure->detail, directories_.front()->path()));
+    }
+    co_return Status();
+}
+
+Task<> LogDirectories::leave_as_found() {
+    for (const auto& directory : directories_) co_await directory->leave_as_found();
+}
+
+/// A node without such a listener is alone: nobody calls it, and Kafka's tools want to read an address.
+std::vector<raft::VoterEndpoint> LogDirectories::voter_endpoints(const broker::NodeFacts& facts) {
+    std::vector<raft::VoterEndpoint> endpoints;
+    for (const broker::ListenerConfig& one : facts.controller_endpoints) {
+        endpoints.push_back({one.name, one.host, one.port});
+    }
+    if (endpoints.empty()) endpoints.push_back({"CONTROLLER", "localhost", 9093});
+    return endpoints;
+}
+
+Task<Status> LogDirectories::open_one(std::string path, storage::StorageSettings storage) {
+    CO_TRY_STATUS(co_await make_parents(path));
+    auto directory = co_await storage::LogDirectory::open(ports_, path, storage);
+    if (!directory) {
+        co_return fail(directory.error().code,
+                       fmt::format("log directory {}: {}", path, directory.error().detail));
+    }
+    directories_.push_back(*std::move(directory));
+    co_return Status();
+}
+
+Task<Status> LogDirectories::make_parents(std::string path) {
+    const std::string parent = storage::parent_path(path);
+    if (parent == "." || parent.empty() || parent == path) co_return Status();
+    const auto there = co_await ports_.files.status(parent);
+    if (there) co_return Status();
+    CO_TRY_STATUS(co_await make_parents(parent));
+    const Status made = co_await ports_.files.make_directory(parent);
+    if (!made && made.error().code != ErrorCode::already_exists) {
+        co_return fail(made.error().code,
+                       fmt::format("cannot create directory {}: {}", parent, made.error().detail));
+    }
+    co_return co_await ports_.files.sync_directory(storage::parent_path(parent));
+}
+
+bool LogDirectories::are_new() const {
+    return std::ranges::none_of(
+        directories_, [](const auto& directory) { return directory->meta().has_value(); });
+}
+
+Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
+    constexpr size_t kMaxBytes = 1024;
+    auto id = facts_.settings.find(setting::kClusterId);
+    if (!id || id->empty()) return std::nullopt;
+    // Kafka takes any text, not only the base64 of a UUID.
+    if (id->size() <= kMaxBytes && printable(*id) == *id) return id;
+    return fail(ErrorCode::invalid_config,
+                fmt::format("cluster.id={} (CLUSTER_ID): must be printable text of at most {} "
+                            "bytes; generate one with `ottla cluster new-id`",
+                            quoted(*id), kMaxBytes));
+}
+
+Task<Status> LogDirectories::format(raft::Beginning beginning,
+                                    std::optional<std::string> cluster_id,
+                                    std::vector<raft::VersionedRecord> first_records) {
+    raft::FormatOptions options;
+    options.beginning = beginning;
+    options.has_static_voters = !facts_.settings.list(setting::kControllerQuorumVoters).empty();
+    if (are_new()) options.cluster_id = std::move(cluster_id);
+    options.metadata_dir = directories_.front()->path();
+    options.node = facts_.id;
+    options.controller_endpoints = voter_endpoints(facts_);
+    if (first_records.empty() ||
+        !std::holds_alternative<protocol::FeatureLevelRecord>(first_records.front().record)) {
+        for (const auto& level : metadata::levels_of_new_clusters())
+            options.features.push_back({level, 0});
+    }
+    std::ranges::move(first_records, std::back_inserter(options.features));
+    std::vector<storage::LogDirectory*> used = pointers();
+    std::erase_if(used, [&options](const storage::LogDirectory* one) {
+        return one->is_empty() && one->path() != options.metadata_dir;
+    });
+    auto formatting = raft::format_if_empty(ports_, std::move(used), std::move(options));
+    auto formatted = co_await std::move(formatting);
+    if (!formatted) {
+        co_await leave_as_found();
+        co_return std::unexpected(formatted.error());
+    }
+    identity_ = *std::move(formatted);
+    // One of several founders cannot know whether the cluster is new, or only its disk.
+    founded_ = beginning == raft::Beginning::alone;
+    co_return Status();
+}
+
+Task<Result<std::vector<std::string>>> LogDirectories::format_added(std::vector<Uuid> registered) {
+    for (const storage::ServedDirectory& one : served()) std::erase(registered, one.directory_id);
+    // Each directory that could not be opened accounts for one that is missing.
+    if (registered.size() <= offline_.size()) registered.clear();
+    std::vector<std::string> added;
+    for (storage::LogDirectory* const directory : pointers()) {
+        auto formatting = raft::format_added(ports_, {directory}, identity_, registered);
+        const auto formatted = co_await std::move(formatting);
+        if (formatted) added.insert(added.end(), formatted->begin(), formatted->end());
+        if (!formatted) CO_TRY_STATUS(take_offline(*directory, formatted.error()));
+    }
+    std::vector<std::string> lines;
+    const auto wanted = wanted_cluster_id().value_or(std::nullopt);
+    if (wanted && *wanted != identity_.cluster_id) {
+        lines.push_back(
+            fmt::format("cluster.id={} (CLUSTER_ID) is ignored: the log directories are already "
+                        "formatted for cluster {}",
+                        *wanted, identity_.cluster_id));
+    }
+    if (identity_.formatted_now) {
+        lines.push_back(fmt::format("log directory {} was empty: formatted it for {} {}",
+                                    directories_.front()->path(),
+                                    founded_ ? "a new cluster," : "cluster", identity_.cluster_id));
+    }
+    for (const std::string& path : added) {
+        lines.push_back(
+            fmt::format("log directory {} was empty: formatted it for node {} of cluster {}", path,
+                        facts_.id.value(), identity_.cluster_id));
+    }
+    co_return lines;
+}
+
+std::vector<storage::LogDirectory*> LogDirectories::pointers() const {
+    std::vector<storage::LogDirectory*> all;
+    for (const auto& directory : directories_) all.push_back(directory.get());
+    return all;
+}
+
+raft::LastWriter LogDirectories::last_writer() const {
+    return directories_.front()->was_ours() ? raft::LastWriter::ours : raft::LastWriter::anybody;
+}
+
+std::optional<storage::MetadataEnd> LogDirectories::metadata_end() const {
+    return directories_.front()->metadata_end();
+}
+
+std::vector<std::string> LogDirectories::paths() const {
+    std::vector<std::string> all;
+    for (const auto& directory : directories_) all.push_back(directory->path());
+    return all;
+}
+
+std::vector<Uuid> LogDirectories::directory_ids() const {
+    std::vector<Uuid> ids;
+    for (const auto& directory : directories_) ids.push_back(directory->meta()->directory_id);
+    return ids;
+}
+
+std::vector<storage::ServedDirectory> LogDirectories::served() const {
+    std::vector<storage::ServedDirectory> served;
+    for (const auto& directory : directories_) served.push_back(directory->served());
+    served.insert(served.end(), offline_.begin(), offline_.end());
+    return served;
+}
+
+std::vector<storage::FoundLog> LogDirectories::logs() const {
+    std::vector<storage::FoundLog> logs;
+    for (const auto& directory : directories_) {
+        logs.insert(logs.end(), directory->logs().begin(), directory->logs().end());
+    }
+    return logs;
+}
+
+std::vector<storage::FoundLog> LogDirectories::absent_logs() const {
+    std::vector<storage::FoundLog> logs;
+    for (const auto& one : directories_)
+        std::ranges::copy(one->absent_logs(), std::back_inserter(logs));
+    return logs;
+}
+
+std::vector<storage::FoundCopy> LogDirectories::copies() const {
+    std::vector<storage::FoundCopy> copies;
+    for (const auto& directory : directories_) {
+        copies.insert(copies.end(), directory->copies().begin(), directory->copies().end());
+    }
+    return copies;
+}
+
+BrokerEpoch LogDirectories::previous_broker_epoch() const {
+    if (!offline_.empty()) return BrokerEpoch{-1};
+    const BrokerEpoch first = directories_.front()->previous_broker_epoch();
+    for (const auto& directory : directories_) {
+        const bool same = directory->was_clean() && directory->previous_broker_epoch() == first;
+        if (!same) return BrokerEpoch{-1};
+    }
+    return first;
+}
+
+Task<Status> LogDirectories::replay_and_serve() {
+    for (storage::LogDirectory* const directory : pointers()) {
+        const Status replayed = co_await directory->replay();
+        if (!replayed) CO_TRY_STATUS(take_offline(*directory, replayed.error()));
+    }
+    while (true) {
+        const storage::LogDirectory* last_used = directories_.front().get();
+        const Status resolved =
+            co_await storage::resolve_interrupted_moves(ports_.files, pointers(), &last_used);
+        if (resolved) break;
+        CO_TRY_STATUS(take_offline(*last_used, resolved.error()));
+    }
+    for (storage::LogDirectory* const directory : pointers()) {
+        const Status serving = co_await directory->begin_serving();
+        if (!serving) CO_TRY_STATUS(take_offline(*directory, serving.error()));
+    }
+    co_return Status();
+}
+
+Task<Status> LogDirectories::finish_recovery(size_t index) {
+    co_return co_await directories_[index]->finish_recovery();
+}
+
+std::vector<std::string> LogDirectories::damage() const {
+    std::vector<std::string> lines;
+    for (const auto& directory : directories_) {
+        for (const storage::Damage& one : directory->damage()) lines.push_back(one.what);
+    }
+    return lines;
+}
+
+Task<Status> LogDirectories::close(std::vector<std::vector<storage::LogCheckpoint>> checkpoints,
+                                   BrokerEpoch broker_epoch,
+                                   std::optional<storage::MetadataEnd> metadata) {
+    for (size_t i = 0; i < directories_.size(); ++i) {
+        const auto held = i == 0 ? metadata : std::nullopt;
+        CO_TRY_STATUS(
+            co_await directories_[i]->close(std::move(checkpoints[i]), broker_epoch, held));
+    }
+    co_return Status();
+}
+
+}  // namespace ottla::node

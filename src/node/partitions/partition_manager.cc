@@ -1,0 +1,489 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/partitions/partition_manager.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "base/settings/logs.h"
+#include "base/settings/quorum.h"
+#include "base/uuid.h"
+#include "config/topic_config.h"
+#include "metadata/directory_ids.h"
+#include "node/partitions/overridden_settings.h"
+#include "node/partitions/tiered_topics.h"
+#include "replication/partition_metadata.h"
+#include "storage/disk/offset_checkpoint.h"
+
+namespace ottla::node {
+namespace {
+
+/// Of a start, whose plans are carried out in pieces: they take memory.
+constexpr size_t kPartitionsInPiece = 4096;
+/// Batches of file work that wait for a disk; more make the metadata wait too.
+constexpr size_t kMostBatches = 1000;
+constexpr size_t kNamesInLine = 10;
+/// Between two attempts to open a log that lacks space.
+constexpr Duration kSpacePause = std::chrono::seconds(1);
+
+std::string some_of(const std::vector<std::string_view>& topics) {
+    const auto shown = std::span(topics).first(std::min(topics.size(), kNamesInLine));
+    const char* const more = shown.size() < topics.size() ? ", ..." : "";
+    return fmt::format("{} topic(s): {}{}", topics.size(), fmt::join(shown, ", "), more);
+}
+
+/// Apache Kafka looks for no topics there.
+bool is_only_for_metadata(const Settings& settings, const std::string& path) {
+    if (settings.find(setting::kMetadataLogDir) != path) return false;
+    return std::ranges::count(settings.list(setting::kLogDirs), path) == 0 &&
+           std::ranges::count(settings.list(setting::kLogDir), path) == 0;
+}
+
+}  // namespace
+
+PartitionManager::PartitionManager(const broker::NodeFacts& facts,
+                                   broker::Shard& control,
+                                   Logger& log)
+    : facts_(facts),
+      effective_(std::make_shared<const metadata::EffectiveSettings>(facts.settings, facts.id)),
+      control_(control),
+      log_(log),
+      turn_ended_(control.runtime()),
+      behind_(control.runtime()) {}
+
+const metadata::Partition* PartitionManager::partition_in(const metadata::MetadataImage& image,
+                                                          const broker::PartitionKey& key) {
+    const metadata::TopicPtr topic = image.topic(key.topic_id);
+    return topic ? topic->partition(key.index) : nullptr;
+}
+
+Task<Status> PartitionManager::load(metadata::ImagePtr image) {
+    CO_TRY_STATUS(refuse_tiered_logs(*image));
+    take_settings(*image);
+    take_brokers(*image);
+    if (effective_->settings().text(setting::kOttlaDurability) == "relaxed") {
+        log_.write(
+            LogLevel::warning,
+            "ottla.durability=relaxed: records are acknowledged before they are synced to disk and "
+            "can be lost in a power failure");
+    }
+    std::vector<std::string> topics;
+    for (const auto& [name, topic] : image->topics) topics.push_back(name);
+    warn_of_topics(*image, topics);
+    Plan plan;
+    TimeSlice slice(control_.runtime());
+    for (const auto& [name, topic] : image->topics) {
+        co_await plan_topic(*image, *topic, plan, slice);
+        if (plan.planned >= kPartitionsInPiece) co_await open_now(std::exchange(plan, {}), image);
+    }
+    co_await open_now(std::move(plan), image);
+    co_await publish(std::move(image));
+    co_return Status();
+}
+
+Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::MetadataChanges changes) {
+    while (turns_.batches() >= kMostBatches) co_await turn_ended_.wait();
+    const bool all = effective_->are_touched_by(changes.configs);
+    if (all) take_settings(*image);
+    take_brokers(*image);
+    Plan plan;
+    TimeSlice slice(control_.runtime());
+    // All of them first: a topic that was made anew needs the names of the old one.
+    for (const metadata::TopicChange& change : changes.topics) {
+        if (slice.is_over()) co_await slice.yield();
+        plan_removals(change, plan);
+    }
+    for (const metadata::TopicChange& change : changes.topics) {
+        if (!change.after) continue;
+        for (const PartitionIndex index : change.partitions) {
+            if (slice.is_over()) co_await slice.yield();
+            plan_partition(*image, *change.after, index, plan);
+        }
+    }
+    if (all) {
+        for (const auto& [name, topic] : image->topics) {
+            co_await plan_topic(*image, *topic, plan, slice);
+        }
+    }
+    std::vector<std::string> configured;
+    for (const metadata::ConfigResource& resource : changes.configs) {
+        if (resource.type != metadata::ResourceType::topic) continue;
+        const metadata::TopicPtr topic = image->topic(resource.name);
+        if (!topic) continue;
+        configured.push_back(resource.name);
+        if (!all) co_await plan_topic(*image, *topic, plan, slice);
+    }
+    warn_of_topics(*image, configured);
+    std::set<std::string> deleted;
+    std::set<std::string> made_anew;
+    for (const metadata::TopicChange& change : changes.topics) {
+        if (!change.before || change.after) continue;
+        auto& names = image->topic(change.before->name) ? made_anew : deleted;
+        names.insert(change.before->name);
+    }
+    co_await change_roles_of(plan, image);
+    work_behind(std::move(plan.removals));
+    work_behind(std::move(plan.openings));
+    // Before anybody can commit to the new topic of a name, after the last commit to an old one.
+    co_await forget_topics(std::move(made_anew));
+    co_await publish(std::move(image));
+    co_await forget_topics(std::move(deleted));
+    co_return Status();
+}
+
+void PartitionManager::take_settings(const metadata::MetadataImage& image) {
+    auto next = std::make_shared<const metadata::EffectiveSettings>(effective_->at(image));
+    for (const std::string& why : next->ignored()) {
+        const auto& said = effective_->ignored();
+        if (std::ranges::find(said, why) != said.end()) continue;
+        log_.write(LogLevel::warning, "ignoring a dynamic config: " + why);
+    }
+    if (!next->without_effect().empty() && next->without_effect() != effective_->without_effect()) {
+        log_.write(LogLevel::warning,
+                   fmt::format("these dynamic configs have no effect in this version: {}",
+                               fmt::join(next->without_effect(), ", ")));
+    }
+    const auto logged = std::exchange(overridden_, overridden_settings(*next, image));
+    for (const std::string& sentence : overridden_) {
+        if (!logged.contains(sentence)) log_.write(LogLevel::warning, sentence);
+    }
+    effective_ = std::move(next);
+}
+
+void PartitionManager::take_brokers(const metadata::MetadataImage& image) {
+    if (image_ && image_->brokers.is_same(image.brokers)) return;
+    active_ = replication::active_brokers(image);
+}
+
+void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
+                                      std::span<const std::string> topics) const {
+    std::vector<std::string_view> relaxed;
+    std::vector<std::string_view> tiered;
+    for (const std::string& topic : topics) {
+        const auto& own = image.config(metadata::ResourceType::topic, topic);
+        if (broker::is_relaxed(own)) relaxed.emplace_back(topic);
+        if (is_tiered(image, topic)) tiered.emplace_back(topic);
+    }
+    if (!relaxed.empty()) {
+        log_.write(
+            LogLevel::warning,
+            fmt::format("flush.messages=9223372036854775807: records are acknowledged before they "
+                        "are synced to disk and can be lost in a power failure, for {}",
+                        some_of(relaxed)));
+    }
+    if (!tiered.empty()) {
+        log_.write(
+            LogLevel::warning,
+            fmt::format(
+                "remote.storage.enable=true is set for {}, but tiered storage is not supported: "
+                "this broker accepts no new replicas of them, and cannot restart while it has one",
+                some_of(tiered)));
+    }
+}
+
+Task<> PartitionManager::recreate(std::map<broker::PartitionKey, LeaderEpoch> logs) {
+    Plan plan;
+    for (const auto& [key, epoch] : logs) {
+        const metadata::Partition* const partition = partition_in(*image_, key);
+        if (partition == nullptr || partition->leader_epoch != epoch) continue;
+        const metadata::TopicPtr topic = image_->topic(key.topic_id);
+        plan_removal(*topic, key.index,
+                     {ErrorCode::not_leader_or_follower,
+                      "this replica is being deleted and replicated again"},
+                     plan);
+        plan_partition(*image_, *topic, key.index, plan);
+    }
+    co_await change_roles_of(plan, image_);
+    work_behind(std::move(plan.removals));
+    work_behind(std::move(plan.openings));
+}
+
+void PartitionManager::plan_removals(const metadata::TopicChange& change, Plan& plan) {
+    const metadata::Topic& topic = change.after ? *change.after : *change.before;
+    const Error why = change.after
+                          ? Error{ErrorCode::not_leader_or_follower,
+                                  "this broker is no longer a replica of the partition"}
+                          : Error{ErrorCode::unknown_topic_or_partition, "the topic was deleted"};
+    for (const PartitionIndex index : change.partitions) {
+        const metadata::Partition* now = change.after ? change.after->partition(index) : nullptr;
+        if (now == nullptr || !now->has_replica(facts_.id)) plan_removal(topic, index, why, plan);
+        if (now == nullptr) former_.erase({topic.id, index});
+    }
+}
+
+void PartitionManager::plan_removal(const metadata::Topic& topic,
+                                    PartitionIndex index,
+                                    Error why,
+                                    Plan& plan) {
+    const auto here = hosted_.find({topic.id, index});
+    if (here == hosted_.end()) return;
+    --logs_in_directory_[here->second];
+    if (directories_.size() + failed_.size() > 1)
+        former_.insert_or_assign(here->first, here->second);
+    RoleChange role;
+    role.key = here->first;
+    role.gone = std::move(why);
+    FileWork files;
+    files.kind = FileWork::Kind::remove;
+    files.key = here->first;
+    files.name = {topic.name, index};
+    const ShardIndex owner = broker::owner_of(here->first, facts_.shard_count);
+    plan.names_in_use.insert(files.name);
+    plan.roles[owner].push_back(std::move(role));
+    plan.removals[owner].push_back(std::move(files));
+    hosted_.erase(here);
+}
+
+Task<> PartitionManager::plan_topic(const metadata::MetadataImage& image,
+                                    const metadata::Topic& topic,
+                                    Plan& plan,
+                                    TimeSlice& slice) {
+    for (const auto& [index, partition] : topic.partitions) {
+        if (slice.is_over()) co_await slice.yield();
+        plan_partition(image, topic, index, plan);
+    }
+}
+
+void PartitionManager::plan_partition(const metadata::MetadataImage& image,
+                                      const metadata::Topic& topic,
+                                      PartitionIndex index,
+                                      Plan& plan) {
+    const metadata::Partition* partition = topic.partition(index);
+    if (partition == nullptr || !partition->has_replica(facts_.id)) return;
+    ++plan.planned;
+    RoleChange role;
+    role.key = {topic.id, index};
+    role.name = {topic.name, index};
+    role.leadership = replication::leadership_of(*partition, active_);
+    const TopicOverrides& overrides = image.config(metadata::ResourceType::topic, topic.name);
+    role.config = broker::partition_config(effective_->settings(), overrides);
+    broker::set_throttles(role.config, overrides, index, facts_.id);
+    role.config.rules.max_decompressed_bytes = facts_.memory.decompressed_bytes;
+    if (hosted_.contains(role.key)) {
+        note_unassigned(*partition, role.key);
+    } else {
+        plan_log(image, *partition, role, plan);
+    }
+    plan.roles[broker::owner_of(role.key, facts_.shard_count)].push_back(std::move(role));
+}
+
+void PartitionManager::plan_log(const metadata::MetadataImage& image,
+                                const metadata::Partition& partition,
+                                RoleChange& role,
+                                Plan& plan) {
+    FileWork files;
+    files.key = role.key;
+    files.name = role.name;
+    claim_log(files);
+    if (!image_ && plan_offline(partition, files, role)) return;
+    files.log_dir = files.found ? files.found->log_dir : choose_directory(image, partition);
+    const auto former = former_.extract(files.key);
+    if (!former.empty() && !files.found) files.log_dir = former.mapped();
+    ++logs_in_directory_[files.log_dir];
+    hosted_.emplace(files.key, files.log_dir);
+    role.is_tiered = is_tiered(image, role.name.topic);
+    role.is_offline = role.must_report_offline =
+        std::ranges::count(failed_, files.log_dir, &storage::ServedDirectory::path) != 0;
+    if (role.is_tiered || role.is_offline) return;
+    take_copies(files);
+    note_misplaced(partition, files);
+    const bool is_free = turns_.is_free(files.name) && !plan.names_in_use.contains(files.name);
+    if (is_free && !files.found && !files.replaces && files.copies.empty()) {
+        role.new_log_in = files.log_dir;
+        return;
+    }
+    plan.openings[broker::owner_of(files.key, facts_.shard_count)].push_back(std::move(files));
+}
+
+/// The directory that the metadata names, else the one with the fewest logs. Cordoned and failed ones come last.
+std::string PartitionManager::choose_directory(const metadata::MetadataImage& image,
+                                               const metadata::Partition& partition) {
+    const Uuid wanted = partition.directory_of(facts_.id);
+    const metadata::Broker* self = image.broker(facts_.id);
+    const auto burden = [&](const storage::ServedDirectory& directory) {
+        const bool cordoned = self != nullptr && self->is_cordoned(directory.directory_id);
+        const bool has_failed =
+            self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0;
+        return std::tuple{has_failed, is_only_for_metadata(facts_.settings, directory.path),
+                          cordoned, logs_in_directory_[directory.path]};
+    };
+    const storage::ServedDirectory* chosen = nullptr;
+    for (const storage::ServedDirectory& directory : directories_) {
+        if (!wanted.is_zero() && directory.directory_id == wanted) return directory.path;
+        if (chosen == nullptr || burden(directory) < burden(*chosen)) chosen = &directory;
+    }
+    CHECK(chosen != nullptr, "a broker serves at least one directory");
+    return chosen->path;
+}
+
+/// Of several under this name the topic's own.
+void PartitionManager::claim_log(FileWork& work) {
+    const auto [first, last] = unclaimed_.equal_range(work.name);
+    if (first == last) return;
+    const auto is_own = [&work](const auto& one) {
+        return storage::may_be_damaged_id(one.second.topic_id, work.key.topic_id);
+    };
+    const auto own = std::find_if(first, last, is_own);
+    const bool same = own != last;
+    auto node = unclaimed_.extract(same ? own : first);
+    storage::FoundLog& log = node.mapped();
+    log.rewrite_topic_id = same && log.topic_id != work.key.topic_id;
+    if (same) log.topic_id = work.key.topic_id;
+    (same ? work.found : work.replaces) = std::move(log);
+}
+
+void PartitionManager::take_copies(FileWork& work) {
+    std::erase_if(copies_, [&work](storage::FoundCopy& copy) {
+        const bool of_it = copy.name == work.name &&
+                           (copy.topic_id.is_zero() || copy.topic_id == work.key.topic_id);
+        if (of_it) work.copies.push_back(std::move(copy));
+        return of_it;
+    });
+}
+
+/// With a single directory the controller knows without being told (KIP-858), unless it believes in one that is gone:
+/// a replica there may not lead.
+void PartitionManager::note_misplaced(const metadata::Partition& partition, const FileWork& work) {
+    const Uuid known = partition.directory_of(facts_.id);
+    const bool is_implied =
+        directories_.size() + failed_.size() < 2 && metadata::is_reserved_directory(known);
+    if (is_implied && known != metadata::kUnassignedDirectory) return;
+    const auto at = std::ranges::find(directories_, work.log_dir, &storage::ServedDirectory::path);
+    if (at->directory_id == known) return;
+    misplaced_.push_back({work.key, work.log_dir});
+}
+
+/// A leader raises the partition epoch by giving up its directory assignment (features/followers/isr_proposer.cc).
+void PartitionManager::note_unassigned(const metadata::Partition& partition,
+                                       const broker::PartitionKey& key) {
+    if (!image_ || partition.directory_of(facts_.id) != metadata::kUnassignedDirectory) return;
+    const metadata::Partition* const before = partition_in(*image_, key);
+    if (before == nullptr || before->partition_epoch == partition.partition_epoch) return;
+    if (before->directory_of(facts_.id) == metadata::kUnassignedDirectory) return;
+    misplaced_.push_back({key, hosted_.at(key)});
+}
+
+bool PartitionManager::is_unplaced(const broker::PartitionKey& key) const {
+    const metadata::Partition* const partition = partition_in(*image_, key);
+    if (partition == nullptr || !hosted_.contains(key)) return false;
+    const Uuid known = partition->directory_of(facts_.id);
+    return known != metadata::kLostDirectory &&
+           std::ranges::count(directories_, known, &storage::ServedDirectory::directory_id) == 0;
+}
+
+void PartitionManager::moved(const broker::AssignedLog& log) {
+    const auto here = hosted_.find(log.key);
+    if (here == hosted_.end()) return;
+    --logs_in_directory_[here->second];
+    ++logs_in_directory_[log.log_dir];
+    here->second = log.log_dir;
+}
+
+Task<> PartitionManager::change_roles_of(Plan& plan, metadata::ImagePtr image) {
+    std::vector<Task<Status>> calls;
+    for (auto& [owner, roles] : plan.roles) {
+        auto on_owner = [held = std::move(roles), image](broker::Shard& there) mutable {
+            there.partitions().replica_events().prepare_roles(*image);
+            return change_roles(there, std::move(held));
+        };
+        calls.push_back(control_.on(owner, std::move(on_owner)));
+    }
+    auto all = when_all(control_.runtime(), std::move(calls));
+    (void)co_await std::move(all);
+}
+
+/// Of a start: only what needs a name that another topic's log has comes later, since nothing is deleted
+/// before the journals begin.
+Task<> PartitionManager::open_now(Plan plan, metadata::ImagePtr image) {
+    co_await change_roles_of(plan, image);
+    FilesByShard later;
+    std::vector<Task<std::vector<FileWork>>> calls;
+    for (auto& [owner, works] : plan.openings) {
+        const auto waits = std::ranges::partition(
+            works, [](const FileWork& work) { return !work.replaces.has_value(); });
+        if (!waits.empty()) {
+            later[owner].assign(std::make_move_iterator(waits.begin()),
+                                std::make_move_iterator(waits.end()));
+            works.erase(waits.begin(), waits.end());
+        }
+        calls.push_back(work_on(owner, std::move(works)));
+    }
+    auto all = when_all(control_.runtime(), std::move(calls));
+    std::vector<std::vector<FileWork>> left = co_await std::move(all);
+    for (std::vector<FileWork>& lacking : left) {
+        for (FileWork& work : lacking) {
+            later[broker::owner_of(work.key, facts_.shard_count)].push_back(std::move(work));
+        }
+    }
+    work_behind(std::move(later));
+}
+
+Task<std::vector<FileWork>> PartitionManager::work_on(ShardIndex owner,
+                                                      std::vector<FileWork> works) {
+    auto on_owner = [held = std::move(works)](broker::Shard& there) mutable {
+        return work_on_files(there, std::move(held));
+    };
+    auto working = control_.on(owner, std::move(on_owner));
+    co_return co_await std::move(working);
+}
+
+void PartitionManager::work_behind(FilesByShard works) {
+    for (auto& [owner, some] : works) {
+        std::vector<TopicPartition> names;
+        for (const FileWork& work : some) names.push_back(work.name);
+        const NameTurns::Ticket ticket = turns_.join(std::move(names));
+        control_.runtime().spawn(work_in_turn(owner, std::move(some), ticket));
+    }
+}
+
+Task<> PartitionManager::work_in_turn(ShardIndex owner,
+                                      std::vector<FileWork> works,
+                                      NameTurns::Ticket ticket) {
+    const Gate::Pass inside = behind_.enter();
+    while (!turns_.may_begin(ticket)) co_await turn_ended_.wait();
+    works = co_await work_on(owner, std::move(works));
+    turns_.leave(ticket);
+    turn_ended_.notify_all();
+    if (works.empty() || is_closing_) co_return;
+    // Without their names: deletions that make space go first.
+    (void)co_await control_.runtime().sleep_for(kSpacePause);
+    FilesByShard again;
+    again.emplace(owner, std::move(works));
+    if (!is_closing_) work_behind(std::move(again));
+}
+
+Task<> PartitionManager::publish(metadata::ImagePtr image) {
+    image_ = image;
+    for (uint32_t index = 0; index < control_.router().count_with_control(); ++index) {
+        auto show = [image, effective = effective_](broker::Shard& there) {
+            return there.show(image, effective);
+        };
+        auto showing = control_.on(ShardIndex{index}, std::move(show));
+        (void)co_await std::move(showing);
+    }
+}
+
+Task<> PartitionManager::forget_topics(std::set<std::string> names) {
+    for (uint32_t index = 0; index < facts_.shard_count && !names.empty(); ++index) {
+        auto work = [names](broker::Shard& there) { return there.topics_deleted(names); };
+        auto telling = control_.on(ShardIndex{index}, std::move(work));
+        (void)co_await std::move(telling);
+    }
+}
+
+/// A clean stop writes checkpoints and indexes of open logs only, so a node that stops before it has joined opens them.
+Task<> PartitionManager::close() {
+    is_closing_ = true;
+    if (image_ == nullptr) {
+        FilesByShard works;
+        for (const auto& [name, log] : unclaimed_) {
+            if (unclaimed_.count(name) == 1) plan_unclaimed(FileWork::Kind::open, log, works);
+        }
+        work_behind(std::move(works));
+    }
+    while (turns_.batches() != 0) co_await turn_ended_.wait();
+    co_await behind_.close();
+}
+
+}  // namespace ottla::node
