@@ -105,12 +105,12 @@ public:
         node_ = std::make_unique<node::Node>(facts_, std::move(setup), pointers_, control);
         audit_ = std::make_unique<node::AuditLog>(first.frontend, first.produce);
         server_ = std::make_unique<server::Server>(first.frontend);
-        controller_server_ = std::make_unique<server::ControllerServer>(control, *node_);
+        controller_server_ = std::make_unique<server::ControllerServer>(control, node_->quorum());
         admin_port_ = std::make_unique<node::AdminPort>(services);
         shards_.front()->add_routes(admin_port_->router());
         certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
         listeners_ =
-            std::make_unique<node::BrokerListeners>(services, *server_, *certificates_, *node_);
+            std::make_unique<node::BrokerListeners>(services, *server_, *certificates_, node_->registration());
         if (facts_.is_broker && !topics.empty())
             initial_topics_.emplace(services, std::move(topics));
     }
@@ -140,7 +140,7 @@ public:
         co_return co_await on_control(node_->leave());
     }
 
-    Task<Error> failed() override { return on_control(node_->failed()); }
+    Task<Error> failed() override { return on_control(node_->lifecycle().failed()); }
 
     BrokerId id() const override { return facts_.id; }
 
@@ -162,11 +162,11 @@ private:
                             std::move(task));
     }
     Task<Status> node_status() const {
-        if (node_->failure()) co_return std::unexpected(*node_->failure());
+        if (node_->lifecycle().failure()) co_return std::unexpected(*node_->lifecycle().failure());
         co_return Status();
     }
-    Task<> give_up_waiting() { co_return node_->give_up_waiting(); }
-    Task<> start_finishing_recovery() { co_return node_->start_finishing_recovery(); }
+    Task<> give_up_waiting() { co_return node_->lifecycle().retries().end(); }
+    Task<> start_finishing_recovery() { co_return node_->storage().start_finishing_recovery(); }
     Task<health::NodeState> control_health() const {
         broker::NodeReport report = node_->report();
         health::NodeState state;
@@ -181,7 +181,7 @@ private:
         auto opening = node_->open(broker::storage_settings(facts_.settings, facts_));
         CO_TRY_STATUS(co_await on_control(std::move(opening)));
         // The node does nothing between `open` and `join_quorum`, so this shard may read it.
-        CO_TRY_STATUS(co_await audit_->start(node_->metadata_directory()));
+        CO_TRY_STATUS(co_await audit_->start(node_->storage().metadata_directory()));
         co_await certificates_->start(node_->found_settings());
         auto serving = on_control(controller_server_->serve(facts_.controller_listeners));
         CO_TRY(controllers_bound_, co_await std::move(serving));
@@ -190,7 +190,7 @@ private:
         CO_TRY_STATUS(co_await listeners_->open());
         std::vector<node::AdvertisedListener> bound = listeners_->bound();
         for (const auto& [name, endpoint] : controllers_bound_) bound.push_back({name, endpoint});
-        co_await on_control(node_->check_addresses(listeners_->advertised(), std::move(bound)));
+        co_await on_control(node_->registration().check_addresses(listeners_->advertised(), std::move(bound)));
         CO_TRY_STATUS(co_await on_control(node_->join(listeners_->advertised())));
         co_await listeners_->follow();
         if (initial_topics_) co_await initial_topics_->start();

@@ -97,7 +97,7 @@ Task<Status> MetadataLog::clean(MetadataRetention retention) {
     if (plan.remove.empty()) co_return Status();
     // The newest stays whatever the plan says: an append may be writing it.
     while (segments_.size() > 1 && segments_[1]->base() <= plan.log_start) {
-        segments_.front()->let_go();
+        segments_.front()->file().let_go();
         segments_.erase(segments_.begin());
     }
     for (const std::string& name : plan.remove) {

@@ -22,6 +22,11 @@ inline ShardDirectory& directory_of(Log& log) {
     return static_cast<ShardDirectory&>(log.instance().host());
 }
 
+/// For tests that change what a served log believes.
+inline LogEpochs& tamper_with_epochs(Log& log) {
+    return const_cast<LogEpochs&>(log.instance().state().epochs());
+}
+
 inline std::optional<Error> cleaning_failure(Log& log) {
     return directory_of(log).upkeep().cleaner().failure_of(log.instance().view().instance());
 }

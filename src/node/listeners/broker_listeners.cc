@@ -36,7 +36,7 @@ std::unexpected<Error> needs_restart(std::string_view listener, std::string_view
 BrokerListeners::BrokerListeners(const broker::Services& services,
                                  server::Server& server,
                                  Certificates& certificates,
-                                 Node& node)
+                                 NodeRegistration& node)
     : ports_(services.ports),
       log_(services.log),
       config_(services.node),

@@ -13,7 +13,7 @@
 #include "config/node_facts.h"
 #include "contracts/node_view.h"
 #include "node/listeners/certificates.h"
-#include "node/node.h"
+#include "node/membership/node_registration.h"
 #include "server/server.h"
 #include "shard/metadata_view.h"
 
@@ -24,7 +24,7 @@ public:
     BrokerListeners(const broker::Services& services,
                     server::Server& server,
                     Certificates& certificates,
-                    Node& node);
+                    NodeRegistration& node);
 
     /// Binds those of the configuration file.
     Task<Status> open();
@@ -68,7 +68,7 @@ private:
     const broker::MetadataView& metadata_;
     server::Server& server_;
     Certificates& certificates_;
-    Node& node_;
+    NodeRegistration& node_;
     std::vector<Open> open_;
     /// Why the last attempt failed; empty if it did not.
     std::string failure_;

@@ -49,7 +49,7 @@ TEST(Restart, EpochsAreKnownOfALogWhoseSegmentsWereChangingPlaces) {
         append_durably(bench, log, Values(10, "of one leader"));
     }
     checkpoint(bench);
-    log.instance().state().is_swapping() = true;
+    log.instance().directory().journal().effect_done(log.instance().state().begin_swap(Offset{0}));
     forget(bench);
     const std::string epochs = log.path() + "/" + std::string(kLeaderEpochFile);
     bench.kill();
@@ -413,7 +413,7 @@ TEST(Restart, IndexesThatAStartRebuiltMatchTheirChecksums) {
     bench.kill();
     bench.start();
     LogInstance& loaded = bench.find("t")->instance();
-    const auto renewed = bench.bench.run(load_sums(loaded, loaded.state().segments().front()));
+    const auto renewed = bench.bench.run(load_sums(loaded.state(), loaded.state().segments().front()));
     ASSERT_TRUE(renewed && *renewed);
     const std::string index = bench.path_of(offset_file_name(Offset{0}, kOffsetIndexSuffix));
     EXPECT_EQ((*renewed)->offsets, sum_of(as_bytes(bench.contents(index))));

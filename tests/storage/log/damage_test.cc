@@ -20,7 +20,7 @@ Log& cold_log(DamageBench& bench, int batches = 20) {
     bench.start();
     CHECK(bench.find("t")->instance().state().segments().size() > 3, "several segments");
     // As a log that has been here since it was made.
-    bench.find("t")->instance().state().epochs().set_certain(true);
+    tamper_with_epochs(*bench.find("t")).set_certain(true);
     return *bench.find("t");
 }
 

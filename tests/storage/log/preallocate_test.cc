@@ -110,9 +110,9 @@ TEST_F(Preallocate, APictureTellsOfTheRoomUntilTheCutIsSynced) {
     ASSERT_TRUE(bench.append(log, "two"));
     for (int i = 0; i < 1000 && file_size(kFirst) == kSegment; ++i) bench.bench.world.step();
     ASSERT_LT(file_size(kFirst), kSegment);
-    catalogue_entry(EXPECT_TRUE(log.instance().state()).segments.front().has_tail);
+    EXPECT_TRUE(catalogue_entry(log.instance().state()).segments.front().has_tail);
     ASSERT_TRUE(bench.bench.run(bench.store->checkpoint()));
-    catalogue_entry(EXPECT_FALSE(log.instance().state()).segments.front().has_tail);
+    EXPECT_FALSE(catalogue_entry(log.instance().state()).segments.front().has_tail);
 }
 
 TEST_F(Preallocate, ABitThatFlipsInTheReservedRoomIsNoBatchThatTheJournalLost) {

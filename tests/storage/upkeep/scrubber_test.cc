@@ -242,7 +242,7 @@ TEST(Scrubber, FindsAWrongLeaderEpochByTheSums) {
     bench.sparse_log();
     bench.scrub(bench.again());
     Log& log = bench.again();
-    log.instance().state().epochs().loading() = LeaderEpochs();  // Nothing else would tell.
+    tamper_with_epochs(log).loading() = LeaderEpochs();  // Nothing else would tell.
     ASSERT_TRUE(
         bench.flip(log.instance().state().segments()[1]->log_path(), (batch_layout::kLeaderEpoch + 3) * 8));
     bench.scrub(log);

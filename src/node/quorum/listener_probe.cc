@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a controller tells a broker whose process has ended from one whose connection broke (ADR 97).
-#include "base/settings/network.h"
+#include "node/quorum/listener_probe.h"
+
 #include "client/connector.h"
-#include "node/node.h"
 
 namespace ottla::node {
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -14,6 +14,8 @@ constexpr Duration kLongestProbe = 200ms;
 /// Of one attempt, which needs a round trip and perhaps a DNS lookup.
 constexpr Duration kConnectTimeout = 1s;
 constexpr Duration kProbeBackoff = 2ms;
+
+}  // namespace
 
 /// A process that ends closes its listeners last: a connection that is taken says nothing until it stays open.
 Task<bool> refuses_connections(Ports ports, Endpoint listener, Event& stop) {
@@ -31,26 +33,6 @@ Task<bool> refuses_connections(Ports ports, Endpoint listener, Event& stop) {
         (void)co_await ports.runtime.sleep_for(pause);
     }
     co_return false;
-}
-
-}  // namespace
-
-void Node::heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected) {
-    if (leaving_) return;
-    quorum_->broker_disconnected(broker, epoch, connected);
-    // A mere controller that was not told which listener is for nodes might try one that it can never reach.
-    if (!facts_.is_broker && !facts_.settings.is_set(setting::kInterBrokerListenerName)) return;
-    const metadata::Broker* const known = quorum_->image()->broker(broker);
-    if (known == nullptr || known->epoch != epoch || known->fenced) return;
-    if (const metadata::ListenerEndpoint* const at = known->endpoint(peer_listeners_.broker)) {
-        ports_.runtime.spawn(probe({at->host, at->port}, broker, epoch, connected));
-    }
-}
-
-Task<> Node::probe(Endpoint listener, BrokerId broker, BrokerEpoch epoch, Instant connected) {
-    const Gate::Pass pass = background_.enter();
-    const bool has_ended = co_await refuses_connections(ports_, std::move(listener), failed_);
-    if (has_ended && !leaving_) quorum_->broker_ended(broker, epoch, connected);
 }
 
 }  // namespace ottla::node

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// NodeRegistration: what this process tells the active controller about itself, as a controller and as a broker, and the
+// check that the addresses in it work. It belongs to the control shard.
+#pragma once
+
+#include <vector>
+
+#include "node/directories/node_storage.h"
+#include "node/membership/address_check.h"
+#include "node/membership/membership.h"
+#include "node/membership/registrations.h"
+#include "node/quorum/quorum_member.h"
+
+namespace ottla::node {
+
+class NodeRegistration {
+public:
+    NodeRegistration(Lifecycle& lifecycle, const broker::NodeFacts& facts, QuorumMember& quorum, NodeStorage& storage, Membership& membership)
+        : lifecycle_(lifecycle), facts_(facts), quorum_(quorum), storage_(storage), membership_(membership), addresses_(lifecycle.ports(), lifecycle.log()) {}
+
+    Task<Status> register_controller();
+    /// Before `register_broker`, with all listeners bound: can the other nodes reach this one?
+    Task<> check_addresses(std::vector<AdvertisedListener> advertised, std::vector<AdvertisedListener> bound);
+    /// `lacks_logs`: the broker has lost replicas, so its last shutdown does not count as clean.
+    Task<Status> register_broker(std::vector<AdvertisedListener> listeners, bool lacks_logs);
+    /// The broker's listeners have changed.
+    Task<> advertise(std::vector<AdvertisedListener> listeners);
+    [[nodiscard]] Status check_not_replaced(const metadata::MetadataImage& image) const;
+
+    [[nodiscard]] AddressCheck& addresses() { return addresses_; }
+    [[nodiscard]] Membership& membership() const { return membership_; }
+
+private:
+    Lifecycle& lifecycle_;
+    const broker::NodeFacts& facts_;
+    QuorumMember& quorum_;
+    NodeStorage& storage_;
+    Membership& membership_;
+    AddressCheck addresses_;
+    Uuid incarnation_id_;
+};
+
+}  // namespace ottla::node
