@@ -107,7 +107,7 @@ Task<Status> ControllerDriver::start() {
         // This node may have been elected meanwhile; then it is ready when its controller is.
         if (caught_up && !raft_->is_leader()) {
             // If the snapshot has everything, the first fetch may not have come back to publish it.
-            if (begins_with_snapshot_ && !is_replaying_) this->caught_up();
+            if (begins_with_snapshot_ && !is_replaying_) publish(finish_delta(raft_->applied_kraft_version()));
             if (begins_with_snapshot_) {
                 co_await replayed_.wait();
                 continue;
@@ -413,6 +413,7 @@ Task<Status> ControllerDriver::committed(std::span<const Buffer> batches) {
     const bool is_long = bytes > kMaxInlineReplayBytes || is_in_transaction_ ||
                          options_.raft.faults.small_metadata_batches;
     auto replay = [this, batches] { return replay_committed(batches); };
+    has_large_delta_ = has_large_delta_ || is_long;
     is_replaying_ = true;
     const Status replayed = co_await run_on_worker(ports_.runtime, replay, is_long);
     is_replaying_ = false;
@@ -427,14 +428,27 @@ Task<Status> ControllerDriver::committed(std::span<const Buffer> batches) {
     co_return Status();
 }
 
-void ControllerDriver::caught_up() {
-    delta_->set_kraft_version(raft_->applied_kraft_version());
-    const metadata::ImagePtr before = published_;
-    published_ = delta_->finish(committed_end_, committed_epoch_, committed_timestamp_);
-    metadata::MetadataChanges changes = std::exchange(begins_with_snapshot_, false)
-                                            ? metadata::changes_between(*before, *published_)
-                                            : delta_->changes();
-    delta_ = delta_->next_delta(*published_);
+Task<> ControllerDriver::caught_up() {
+    auto finish = [this, version = raft_->applied_kraft_version()] { return finish_delta(version); };
+    is_replaying_ = true;
+    Publication next = co_await run_on_worker(ports_.runtime, finish, has_large_delta_);
+    is_replaying_ = false;
+    publish(std::move(next));
+    replayed_.notify_all();
+}
+
+ControllerDriver::Publication ControllerDriver::finish_delta(int16_t kraft_version) {
+    delta_->set_kraft_version(kraft_version);
+    Publication next{delta_->finish(committed_end_, committed_epoch_, committed_timestamp_)};
+    next.changes = begins_with_snapshot_ ? metadata::changes_between(*published_, *next.image) : delta_->changes();
+    delta_ = delta_->next_delta(*next.image);
+    return next;
+}
+
+void ControllerDriver::publish(Publication next) {
+    begins_with_snapshot_ = has_large_delta_ = false;
+    const metadata::ImagePtr before = std::exchange(published_, std::move(next.image));
+    metadata::MetadataChanges& changes = next.changes;
     if (!changes.brokers.empty()) brokers_changed_.notify_all();
     tell_of_brokers(*before, changes);
     listener_.published(published_, std::move(changes));

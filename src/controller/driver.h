@@ -140,7 +140,14 @@ public:
     // raft::RaftListener
     Status load_snapshot(const raft::SnapshotId& id, const raft::Snapshot& snapshot) override;
     Task<Status> committed(std::span<const Buffer> batches) override;
-    void caught_up() override;
+    Task<> caught_up() override;
+    struct Publication {
+        metadata::ImagePtr image;
+        metadata::MetadataChanges changes;
+    };
+    /// Changes nothing but `delta_`, so a worker may run it.
+    Publication finish_delta(int16_t kraft_version);
+    void publish(Publication next);
     void leadership_changed(const raft::Leadership& now) override;
     void failed(const Error& why) override;
 
@@ -182,6 +189,7 @@ private:
     std::optional<metadata::MetadataDelta> delta_;
     /// A worker may be changing `delta_`.
     bool is_replaying_ = false;
+    bool has_large_delta_ = false;
     bool is_in_transaction_ = false;
     bool begins_with_snapshot_ = false;
     Offset committed_end_{0};

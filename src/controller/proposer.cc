@@ -193,9 +193,10 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         const Instant now = runtime_.now();
         controller_.sessions().advance(now);
         controller_.sessions().quorum_heard(raft_.raft().majority_heard(now));
-        const Controller copy = controller_.copy_for_elections();
-        auto next = [&] { return maintenance.next(copy, now); };
-        step.records = co_await run_on_worker(runtime_, next, is_cluster_large());
+        std::optional<Controller> copy;
+        if (is_cluster_large()) copy.emplace(controller_.copy_for_elections());
+        auto next = [&] { return maintenance.next(copy ? *copy : controller_, now); };
+        step.records = co_await run_on_worker(runtime_, next, copy.has_value());
     }
     const Status written = co_await write(step, epoch);
     lock_.give_back(1);

@@ -337,8 +337,10 @@ Task<Status> RaftDriver::apply(Offset end) {
     if (applied_ > Offset{0}) founding_.committed();
     if (raft_.is_leader() && raft_.voters().is_only(raft_.self().id)) contact_.alone(applied_);
     recent_.trim(applied_, kKeptBytes);
+    busy_since_ = kNever;
+    co_await listener_.caught_up();
+    busy_since_ = ports_.runtime.now();
     applying_from_.reset();
-    listener_.caught_up();
     if (raft_.is_leader()) led_ = {applied_, raft_.epoch()};
     progress_.notify_all();
     news_.notify_all();

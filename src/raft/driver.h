@@ -49,7 +49,7 @@ public:
     /// Control batches included. An error is final, as a failed sync is.
     virtual Task<Status> committed(std::span<const Buffer> batches) = 0;
     /// Everything that is committed has been given: a good moment to publish.
-    virtual void caught_up() = 0;
+    virtual Task<> caught_up() = 0;
     /// The leader of the quorum is another one now, or there is none. Behind the quorum-state that says so.
     virtual void leadership_changed(const Leadership& now) = 0;
     /// Nothing more will ever be committed here; end the process.

@@ -32,7 +32,7 @@ struct Member final : RaftListener {
         }
         co_return Status();
     }
-    void caught_up() override {}
+    Task<> caught_up() override { co_return; }
     void leadership_changed(const Leadership& now) override { leadership = now; }
     void failed(const Error& why) override { ADD_FAILURE() << why.detail; }
 

@@ -15,7 +15,7 @@ class Quiet final : public RaftListener {
 public:
     Status load_snapshot(const SnapshotId&, const Snapshot&) override { return {}; }
     Task<Status> committed(std::span<const Buffer>) override { co_return Status(); }
-    void caught_up() override {}
+    Task<> caught_up() override { co_return; }
     void leadership_changed(const Leadership&) override {}
     void failed(const Error&) override {}
 };
