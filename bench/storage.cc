@@ -112,7 +112,7 @@ Task<Status> journal_loop(Store& store, benchmark::State& state) {
         }
         if (!appended) co_return std::unexpected(appended.error());
         while (store.log->durable_end() < store.log->log_end() && !store.durable.failed) {
-            co_await store.durable.moved.wait();
+            (void)co_await store.durable.moved.wait();
         }
     }
     state.SetBytesProcessed(state.iterations() * static_cast<int64_t>(batch.size()));
@@ -132,7 +132,7 @@ Task<Status> paced_loop(Store& store, benchmark::State& state) {
         const auto appended = store.append(batch);
         if (!appended) co_return std::unexpected(appended.error());
         while (store.log->durable_end() < store.log->log_end() && !store.durable.failed) {
-            co_await store.durable.moved.wait();
+            (void)co_await store.durable.moved.wait();
         }
         spans.push_back((store.ports.runtime.now() - begun).count() / 1000);
     }

@@ -41,6 +41,11 @@ else()
     target_compile_options(ottla_flags INTERFACE -foptimize-sibling-calls)
 endif()
 
+option(OTTLA_INLINE_LESS "Inline only what is tiny: for builds that are compiled more than they run" OFF)
+if(OTTLA_INLINE_LESS AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+    target_compile_options(ottla_flags INTERFACE -mllvm=-inline-threshold=20)
+endif()
+
 if(OTTLA_SANITIZE STREQUAL "address")
     set(sanitizers -fsanitize=address,undefined -fno-sanitize-recover=all)
 elseif(OTTLA_SANITIZE STREQUAL "thread")

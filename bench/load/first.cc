@@ -82,7 +82,7 @@ Task<int64_t> insist(
         if (done) co_return monotonic_ns();
         // The error of an attempt that the deadline cut short says less than the one before.
         if (reason || runtime.now() < until) reason = std::move(done);
-        co_await runtime.sleep_for(kRetry);
+        (void)co_await runtime.sleep_for(kRetry);
     }
     if (!reason) {
         app::notice(fmt::format("gave up after {} s (--patience): {}", load.patience,

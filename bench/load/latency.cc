@@ -82,7 +82,7 @@ Task<int> send_at_rate(Bench& bench, client::Connection& connection) {
     const Instant began = runtime.now();
     for (int64_t sent = 0; bench.goes_on(connection); ++sent) {
         const Instant due = began + Duration{sent * 1'000'000'000 / bench.load.rate};
-        if (due > runtime.now()) co_await runtime.sleep_until(due);
+        if (due > runtime.now()) (void)co_await runtime.sleep_until(due);
         const Instant starts = std::min(runtime.now(), due + kTick);
         const auto partition = static_cast<int32_t>(sent % bench.load.partitions);
         runtime.spawn(send_one(

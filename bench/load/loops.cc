@@ -50,7 +50,7 @@ Task<Result<int64_t>> wait_for_lag(Bench& bench,
         if (target < 0) co_return fail(ErrorCode::invalid_argument, "--behind exceeds the log");
         if (!position) position = target;
         if (*position < target) break;
-        co_await runtime.sleep_for(kPollInterval);
+        (void)co_await runtime.sleep_for(kPollInterval);
     }
     co_return position.value_or(0);
 }
@@ -195,7 +195,7 @@ Task<int> produce_loop(Bench& bench, client::Connection& connection, int32_t fir
         } else {
             bench.score.errors += 1;
             bench.score.last_error = error;
-            co_await runtime.sleep_for(kPauseAfterError);
+            (void)co_await runtime.sleep_for(kPauseAfterError);
         }
         // An idempotent loop stays until its batch is stored.
         if (error == 0 || !load.idempotent) {
@@ -237,7 +237,7 @@ Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t parti
         if (error != 0) {
             bench.score.errors += 1;
             bench.score.last_error = error;
-            co_await runtime.sleep_for(kPauseAfterError);
+            (void)co_await runtime.sleep_for(kPauseAfterError);
             continue;
         }
         const auto& data = answer->responses[0].partitions[0];
@@ -260,13 +260,13 @@ Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t parti
 
 Task<int> referee(Bench& bench) {
     Runtime& runtime = bench.ports.runtime;
-    co_await runtime.sleep_for(std::chrono::seconds(bench.load.warmup));
+    (void)co_await runtime.sleep_for(std::chrono::seconds(bench.load.warmup));
     bench.score = {};
     const double cpu_before = cpu_seconds(bench.load.pids);
     const Instant began = runtime.now();
     while (runtime.now() < bench.until && !bench.is_read()) {
         const Instant look = bench.load.once ? runtime.now() + kLook : bench.until;
-        co_await runtime.sleep_until(look);
+        (void)co_await runtime.sleep_until(look);
     }
     const double elapsed = static_cast<double>((runtime.now() - began).count()) / 1e9;
     const double cpu = cpu_seconds(bench.load.pids) - cpu_before;

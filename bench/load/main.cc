@@ -39,7 +39,7 @@ Task<Status> wait_for_leadership(Runtime& runtime,
             app::notice(fmt::format("waiting for {}, at most {} s in all (--patience): {}", broker,
                                     load.patience, why));
         }
-        co_await runtime.sleep_for(kRetryInterval);
+        (void)co_await runtime.sleep_for(kRetryInterval);
     }
 }
 

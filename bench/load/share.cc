@@ -38,7 +38,7 @@ Task<Status> create_share_group(Runtime& runtime,
             group.topic_id = altered.responses[0].topic_id;
             co_return Status();
         }
-        co_await runtime.sleep_for(std::chrono::milliseconds(100));
+        (void)co_await runtime.sleep_for(std::chrono::milliseconds(100));
     }
     co_return fail(ErrorCode::request_timed_out, "the share group was not created");
 }

@@ -40,7 +40,7 @@ public:
                 co_await sequences_.open(connection_, load_.partitions, deadline, id_);
             const bool retries = !opened && client::is_retriable(opened.error().code);
             if (!retries || runtime_.now() >= deadline) co_return opened;
-            co_await runtime_.sleep_for(kStartPause);
+            (void)co_await runtime_.sleep_for(kStartPause);
         }
     }
 
@@ -78,7 +78,7 @@ private:
             if (!client::is_retriable(code) || runtime_.now() >= deadline) {
                 co_return fail(code, fmt::format("{}: {}", id_, name_of(code)));
             }
-            co_await runtime_.sleep_for(kRetryPause);
+            (void)co_await runtime_.sleep_for(kRetryPause);
         }
     }
 

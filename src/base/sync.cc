@@ -63,7 +63,7 @@ Gate::Pass Gate::enter() {
 
 Task<> Gate::close() {
     closed_ = true;
-    while (inside_ != 0) co_await left_.wait();
+    while (inside_ != 0) (void)co_await left_.wait();
 }
 
 }  // namespace ottla

@@ -164,7 +164,7 @@ Task<Result<Coordinator>> Client::coordinator(Coordinated what, std::string key,
             !found && (found.error().code == ErrorCode::coordinator_not_available ||
                        found.error().code == ErrorCode::coordinator_load_in_progress);
         if (!is_coming || runtime().now() + kBetweenAsks >= deadline) co_return found;
-        co_await runtime().sleep_for(kBetweenAsks);
+        (void)co_await runtime().sleep_for(kBetweenAsks);
     }
 }
 

@@ -278,7 +278,7 @@ Task<> Connection::write_loop() {
     Gate::Pass pass = inside_.enter();
     while (!ended_) {
         if (active_.frames.empty()) {
-            co_await outgoing_changed_.wait();
+            (void)co_await outgoing_changed_.wait();
             continue;
         }
         const Status written = co_await stream_->write(std::exchange(active_.frames, {}));

@@ -141,7 +141,7 @@ Task<Result<std::vector<ConsumedRecord>>> Consumer::poll(Duration wait) {
         client_.forget(topic_);
         // A broker that is gone refuses at once: nobody gains by asking it a thousand times a second.
         if (records.empty()) {
-            co_await runtime.sleep_until(std::min(until, runtime.now() + kBackoff));
+            (void)co_await runtime.sleep_until(std::min(until, runtime.now() + kBackoff));
         }
     }
     co_return records;
@@ -169,7 +169,7 @@ Task<std::vector<ConsumedRecord>> Consumer::poll_leaders(Duration wait) {
     for (const auto& [partition, leader] : topic->leaders) {
         if (positions_.contains(partition)) by_leader[leader].push_back(partition);
     }
-    if (by_leader.empty()) co_await client_.runtime().sleep_until(start + wait);
+    if (by_leader.empty()) (void)co_await client_.runtime().sleep_until(start + wait);
     for (auto& [leader, partitions] : by_leader) {
         const Duration share =
             records.empty() ? wait / static_cast<int64_t>(by_leader.size()) : Duration{};

@@ -94,7 +94,7 @@ Task<Status> GroupMember::join() {
             co_return group_error(group_, code);
         }
         drop_out(next);
-        co_await client_.runtime().sleep_for(kBetweenJoins);
+        (void)co_await client_.runtime().sleep_for(kBetweenJoins);
     }
     is_member_ = true;
     next_heartbeat_ =

@@ -107,7 +107,7 @@ Task<Result<Found>> offsets_at(Client& client,
         const bool is_moving = is_retriable(code) && code != ErrorCode::unknown_topic_or_partition;
         if (!is_moving || runtime.now() + kBetweenAsks >= deadline) co_return found;
         for (const TopicPartition& partition : partitions) client.forget(partition.topic);
-        co_await runtime.sleep_for(kBetweenAsks);
+        (void)co_await runtime.sleep_for(kBetweenAsks);
     }
 }
 

@@ -200,7 +200,7 @@ Task<Result<Offset>> Producer::append_in_lane(std::string topic,
             options_.observer->trying_again(result.error(), runtime.now() - began);
         }
         client_.forget(topic);
-        co_await runtime.sleep_for(options_.retry_backoff);
+        (void)co_await runtime.sleep_for(options_.retry_backoff);
     }
 }
 

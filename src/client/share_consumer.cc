@@ -92,7 +92,7 @@ Task<Result<ShareConsumer::Records>> ShareConsumer::poll(Duration wait, int32_t 
     held_.clear();
     if (client_.runtime().now() >= next_heartbeat_) CO_TRY_STATUS(co_await heartbeat());
     CO_TRY(const auto leaders, co_await find_leaders());
-    if (leaders.empty()) co_await client_.runtime().sleep_for(kUnassignedInterval);
+    if (leaders.empty()) (void)co_await client_.runtime().sleep_for(kUnassignedInterval);
     // All brokers are tried without waiting first, so that an idle one does not slow down a busy one.
     for (int64_t i = 0; i < 2 * std::ssize(leaders); ++i) {
         auto next = leaders.upper_bound(last_leader_);

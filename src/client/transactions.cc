@@ -176,7 +176,7 @@ Task<Status> Transactions::fence(DescribedTransaction transaction, Instant deadl
         if (!is_aborting || client_.runtime().now() + kRetryPause >= deadline) {
             co_return check("transactional id " + id, answer.error_code);
         }
-        co_await client_.runtime().sleep_for(kRetryPause);
+        (void)co_await client_.runtime().sleep_for(kRetryPause);
     }
 }
 

@@ -69,7 +69,8 @@ Decision<protocol::BrokerHeartbeatResponse> decide_one(
     if (decision.response.error_code != 0) return decision;
     note_heard(controller.sessions(), request, at.asker);
     if (request.want_shut_down) {
-        controller.sessions().leaves(BrokerId{request.broker_id}, BrokerEpoch{request.broker_epoch}, at.next_offset, decision.records.size());
+        controller.sessions().leaves(BrokerId{request.broker_id}, BrokerEpoch{request.broker_epoch},
+                                     at.next_offset, decision.records.size());
     }
     return decision;
 }
@@ -250,16 +251,18 @@ RequestKind request_kind(ApiKey key) {
 
 }  // namespace
 
-void note_heard(BrokerSessions& sessions, const protocol::BrokerHeartbeatRequest& request, const Asker& caller) {
+void note_heard(BrokerSessions& sessions,
+                const protocol::BrokerHeartbeatRequest& request,
+                const Asker& caller) {
     const BrokerId id{request.broker_id};
     const BrokerEpoch epoch{request.broker_epoch};
     // On the wire it is the last offset that the broker acts on, not the one behind.
     const Offset applied = Offset{std::min(request.current_metadata_offset, INT64_MAX - 1)} + 1;
     sessions.heard(id, epoch,
-                                {.applied = applied,
-                                 .connected = caller.connected,
-                                 .in_this_process = caller.is_this_process,
-                                 .timing = declared_timing(request)});
+                   {.applied = applied,
+                    .connected = caller.connected,
+                    .in_this_process = caller.is_this_process,
+                    .timing = declared_timing(request)});
 }
 
 bool is_from_nodes(ApiKey key) { return request_kind(key) == RequestKind::from_node; }

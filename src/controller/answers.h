@@ -34,7 +34,9 @@ bool is_from_nodes(protocol::ApiKey key);
 bool uses_sessions(protocol::ApiKey key);
 
 /// What `decide` tells the sessions about the heartbeat of a registered broker.
-void note_heard(BrokerSessions& sessions, const protocol::BrokerHeartbeatRequest& request, const Asker& caller);
+void note_heard(BrokerSessions& sessions,
+                const protocol::BrokerHeartbeatRequest& request,
+                const Asker& caller);
 
 /// `next_offset`: where the first record will stand. `quotas`: what clients may change now. What a heartbeat says of
 /// its broker is kept in the controller's sessions. Errors: unsupported_version for what the controller is not asked,

@@ -54,8 +54,13 @@ Controller::Controller(std::string cluster_id, const Settings& settings, TestFau
                 settings.is_set(setting::kBrokerSessionTimeoutMs)) {}
 
 Controller::Controller(const Controller& other, Collisions collisions)
-    : cluster_id_(other.cluster_id_), faults_(other.faults_), effective_(other.effective_), image_(other.image_),
-      sessions_(other.sessions_), replaced_incarnations_(other.replaced_incarnations_), collisions_(std::move(collisions)) {}
+    : cluster_id_(other.cluster_id_),
+      faults_(other.faults_),
+      effective_(other.effective_),
+      image_(other.image_),
+      sessions_(other.sessions_),
+      replaced_incarnations_(other.replaced_incarnations_),
+      collisions_(std::move(collisions)) {}
 
 Controller Controller::copy_for_elections() const { return {*this, Collisions()}; }
 

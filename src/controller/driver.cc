@@ -100,16 +100,17 @@ Task<Status> ControllerDriver::start() {
     while (!failure_ && !gate_.is_closed()) {
         if (is_active()) co_return Status();
         if (raft_->is_leader() || raft_->raft().leader() == kNoBroker) {
-            co_await leadership_changed_.wait();
+            (void)co_await leadership_changed_.wait();
             continue;
         }
         const Status caught_up = co_await catch_up(ports_.runtime.now() + kCatchUpRound);
         // This node may have been elected meanwhile; then it is ready when its controller is.
         if (caught_up && !raft_->is_leader()) {
             // If the snapshot has everything, the first fetch may not have come back to publish it.
-            if (begins_with_snapshot_ && !is_replaying_) publish(finish_delta(raft_->applied_kraft_version()));
+            if (begins_with_snapshot_ && !is_replaying_)
+                publish(finish_delta(raft_->applied_kraft_version()));
             if (begins_with_snapshot_) {
-                co_await replayed_.wait();
+                (void)co_await replayed_.wait();
                 continue;
             }
             co_return Status();
@@ -429,7 +430,9 @@ Task<Status> ControllerDriver::committed(std::span<const Buffer> batches) {
 }
 
 Task<> ControllerDriver::caught_up() {
-    auto finish = [this, version = raft_->applied_kraft_version()] { return finish_delta(version); };
+    auto finish = [this, version = raft_->applied_kraft_version()] {
+        return finish_delta(version);
+    };
     is_replaying_ = true;
     Publication next = co_await run_on_worker(ports_.runtime, finish, has_large_delta_);
     is_replaying_ = false;
@@ -440,7 +443,8 @@ Task<> ControllerDriver::caught_up() {
 ControllerDriver::Publication ControllerDriver::finish_delta(int16_t kraft_version) {
     delta_->set_kraft_version(kraft_version);
     Publication next{delta_->finish(committed_end_, committed_epoch_, committed_timestamp_)};
-    next.changes = begins_with_snapshot_ ? metadata::changes_between(*published_, *next.image) : delta_->changes();
+    next.changes = begins_with_snapshot_ ? metadata::changes_between(*published_, *next.image)
+                                         : delta_->changes();
     delta_ = delta_->next_delta(*next.image);
     return next;
 }

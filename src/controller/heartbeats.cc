@@ -128,7 +128,8 @@ bool Controller::changes_nothing(const BrokerHeartbeatRequest& request) const {
     const auto known = registered(request.broker_id, request.broker_epoch);
     if (!known || !sessions_.is_heard(**known) || request.want_shut_down) return false;
     // A lost directory or a change of the fence holds elections, which are too long to compute here.
-    return lost_directories(**known, request).empty() && (*known)->fenced == request.want_fence && heartbeat(request).records.empty();
+    return lost_directories(**known, request).empty() && (*known)->fenced == request.want_fence &&
+           heartbeat(request).records.empty();
 }
 
 std::vector<protocol::MetadataRecord> Controller::fence_silent() const {

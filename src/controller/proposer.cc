@@ -74,7 +74,8 @@ Proposer::Proposer(Runtime& runtime,
       quotas_(quota_windows(settings)),
       lock_(runtime, 1),
       administration_lock_(runtime, 1) {
-    if (faults.small_metadata_batches) limits_.records = max_inline_records_ = max_inline_partitions_ = 2;
+    if (faults.small_metadata_batches)
+        limits_.records = max_inline_records_ = max_inline_partitions_ = 2;
 }
 
 Status Proposer::check_leader(LeaderEpoch epoch) const {
@@ -84,14 +85,16 @@ Status Proposer::check_leader(LeaderEpoch epoch) const {
 
 bool Proposer::is_cluster_large() const {
     const metadata::MetadataImage& image = controller_.image();
-    return image.topics.size() > max_inline_partitions_ || image.partition_count() > max_inline_partitions_;
+    return image.topics.size() > max_inline_partitions_ ||
+           image.partition_count() > max_inline_partitions_;
 }
 
 bool Proposer::is_for_worker(const ControllerAsk& request) const {
     constexpr size_t kSmallCreationBytes = 512;
     constexpr size_t kSmallNodeRequestBytes = 8192;
     // Clients create single topics in bursts. Decided in place, a burst shares one sync.
-    if (request.key == protocol::ApiKey::create_topics) return request.body.size() > kSmallCreationBytes;
+    if (request.key == protocol::ApiKey::create_topics)
+        return request.body.size() > kSmallCreationBytes;
     if (request.key == protocol::ApiKey::broker_registration) return is_cluster_large();
     return !is_from_nodes(request.key) || request.body.size() > kSmallNodeRequestBytes;
 }
@@ -164,7 +167,10 @@ Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
 }
 
 /// The sessions learn of the heartbeat at once, so that a disconnect during the decision comes after it.
-Task<Result<EncodedDecision>> Proposer::decide_heartbeat_on_worker(const ControllerAsk& request, const protocol::BrokerHeartbeatRequest& heartbeat, LeaderEpoch epoch) {
+Task<Result<EncodedDecision>> Proposer::decide_heartbeat_on_worker(
+    const ControllerAsk& request,
+    const protocol::BrokerHeartbeatRequest& heartbeat,
+    LeaderEpoch epoch) {
     CO_TRY_STATUS(check_leader(epoch));
     const BrokerId id{heartbeat.broker_id};
     const BrokerEpoch broker_epoch{heartbeat.broker_epoch};
@@ -212,7 +218,10 @@ Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, Le
     co_return written;
 }
 
-Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on, const ControllerAsk& request, LeaderEpoch epoch, bool on_worker) {
+Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
+                                                       const ControllerAsk& request,
+                                                       LeaderEpoch epoch,
+                                                       bool on_worker) {
     CO_TRY_STATUS(check_leader(epoch));
     DerivedIds ids(runtime_);
     if (is_about_tokens(request.key)) {

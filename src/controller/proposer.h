@@ -53,8 +53,14 @@ private:
     /// A pass over all partitions would be a long step.
     [[nodiscard]] bool is_cluster_large() const;
     [[nodiscard]] bool is_for_worker(const ControllerAsk& request) const;
-    Task<Result<EncodedDecision>> decide_request(Controller& on, const ControllerAsk& request, LeaderEpoch epoch, bool on_worker);
-    Task<Result<EncodedDecision>> decide_heartbeat_on_worker(const ControllerAsk& request, const protocol::BrokerHeartbeatRequest& heartbeat, LeaderEpoch epoch);
+    Task<Result<EncodedDecision>> decide_request(Controller& on,
+                                                 const ControllerAsk& request,
+                                                 LeaderEpoch epoch,
+                                                 bool on_worker);
+    Task<Result<EncodedDecision>> decide_heartbeat_on_worker(
+        const ControllerAsk& request,
+        const protocol::BrokerHeartbeatRequest& heartbeat,
+        LeaderEpoch epoch);
     /// Under the lock.
     Task<Status> write(const EncodedDecision& decision, LeaderEpoch epoch);
     Task<Result<Buffer>> wait_for_commit(Result<EncodedDecision> decision, Status written);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "io/reactor.h"
 #include "io/runtime_loop.h"
+#include "io/reactor.h"
 
 #include <sys/random.h>
 #include <unistd.h>
@@ -53,7 +53,11 @@ RuntimeLoop::RuntimeLoop(ShardIndex shard,
                          uint32_t data_shards,
                          Clock::time_point origin,
                          std::optional<uint64_t> seed)
-    : shard_(shard), shards_(shards), data_shards_(data_shards), origin_(origin), reactor_(Reactor::create()) {
+    : shard_(shard),
+      shards_(shards),
+      data_shards_(data_shards),
+      origin_(origin),
+      reactor_(Reactor::create()) {
     if (seed) seed_ = *seed + uint64_t{shard.value()} * 0xd1342543de82ef95U;
     read_clock();
 }
@@ -171,7 +175,8 @@ void RuntimeLoop::wait(Duration at_most) {
     const Instant until = sleeps ? std::max(wake_time(at_most), idle_from) : idle_from;
     if (until > idle_from) {
         clear_vector_registers();
-        reactor_->sleep_until(until == kNever ? Clock::time_point::max() : origin_ + until.since_start);
+        reactor_->sleep_until(until == kNever ? Clock::time_point::max()
+                                              : origin_ + until.since_start);
     }
     reactor_->poll();
     steps_.end_step(/*has_slept=*/true);

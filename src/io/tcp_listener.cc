@@ -75,7 +75,9 @@ Result<ListeningSocket> open_listening(const SocketAddress& address,
     return socket;
 }
 
-Result<ListeningSocket> open_listening(const Endpoint& endpoint, int backlog, const ShardNetwork& network) {
+Result<ListeningSocket> open_listening(const Endpoint& endpoint,
+                                       int backlog,
+                                       const ShardNetwork& network) {
     TRY(const auto addresses, resolve(endpoint));
     const std::string name = to_string(endpoint);
     if (to_endpoint(addresses.front()).host == "0.0.0.0" && !endpoint.host.contains(':')) {

@@ -73,7 +73,10 @@ private:
 class Acceptor {
 public:
     Acceptor(ListeningSocket socket, Endpoint asked, Endpoint local)
-        : socket_(std::move(socket)), descriptor_(socket_.native_handle()), asked_(std::move(asked)), local_(std::move(local)) {}
+        : socket_(std::move(socket)),
+          descriptor_(socket_.native_handle()),
+          asked_(std::move(asked)),
+          local_(std::move(local)) {}
     /// Accepts until the last seat is gone.
     static Task<> serve(std::shared_ptr<Acceptor> self, RuntimeLoop& home, const Warn& warn);
 

@@ -389,8 +389,7 @@ void TcpConnection::close_socket() {
 }
 
 std::unique_ptr<DetachedStream> TcpConnection::detach() {
-    CHECK(!is_reading() && writing_ == nullptr,
-          "a stream moves between operations");
+    CHECK(!is_reading() && writing_ == nullptr, "a stream moves between operations");
     if (closed_ || torn_ || job_ != nullptr || is_in_handshake_ || !socket_.is_open()) {
         return nullptr;
     }

@@ -76,9 +76,7 @@ Task<Status> TcpTransport::complete(SocketOp& operation, Instant deadline) {
 }
 
 /// Before there is a stream: who opens a connection speaks first, and has to know to whom.
-Task<Status> TcpTransport::shake_hands(TlsSession& session,
-                                       Socket& socket,
-                                       Instant deadline) {
+Task<Status> TcpTransport::shake_hands(TlsSession& session, Socket& socket, Instant deadline) {
     auto advance = [&session] { return session.shake_hands(); };
     while (true) {
         const TlsOutcome outcome = co_await run_on_worker(network_.runtime, advance);
@@ -90,15 +88,14 @@ Task<Status> TcpTransport::shake_hands(TlsSession& session,
                                                  "handshake"
                                                : outcome.why);
         }
-        auto wait = wait_for_socket(network_.runtime, socket, reads ? Socket::wait_read : Socket::wait_write);
+        auto wait = wait_for_socket(network_.runtime, socket,
+                                    reads ? Socket::wait_read : Socket::wait_write);
         CO_TRY_STATUS(co_await complete(wait, deadline));
     }
 }
 
 /// Gives `socket` a new descriptor and connects it.
-Task<Status> TcpTransport::connect_socket(Socket& socket,
-                                          SocketAddress address,
-                                          Instant deadline) {
+Task<Status> TcpTransport::connect_socket(Socket& socket, SocketAddress address, Instant deadline) {
     const Runtime& here = network_.runtime;
     AsioError error;
     socket.close(error);

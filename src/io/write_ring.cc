@@ -63,7 +63,8 @@ void WriteRing::cancel_unsubmitted() {
         ::io_uring_prep_nop(request.entry);
         request.entry->rw_flags = 0;
         ::io_uring_sqe_set_data(request.entry, nullptr);
-        if (Write* const write = std::exchange(request.write, nullptr)) write->completed(-ECANCELED);
+        if (Write* const write = std::exchange(request.write, nullptr))
+            write->completed(-ECANCELED);
     }
 }
 

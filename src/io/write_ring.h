@@ -37,9 +37,7 @@ public:
     WriteRing& operator=(const WriteRing&) = delete;
     ~WriteRing();
 
-    [[nodiscard]] bool has_capacity() const {
-        return !is_disabled_ && unfinished_ < kEntries;
-    }
+    [[nodiscard]] bool has_capacity() const { return !is_disabled_ && unfinished_ < kEntries; }
     /// `write`, `pieces` and their bytes have to stay until it has completed.
     void add(int descriptor, uint64_t position, std::span<const iovec> pieces, Write& write);
 

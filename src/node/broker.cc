@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Broker of include/ottla/broker.h: shards, a node below and a server above them, in their
 // order, and beside them what shows how they are.
+#include "ottla/broker.h"
 #include "node/audit/audit_log.h"
 #include "node/lifecycle/run_on.h"
-#include "ottla/broker.h"
 
 #include <fmt/format.h>
 
@@ -190,7 +190,8 @@ private:
         CO_TRY_STATUS(co_await listeners_->open());
         std::vector<node::AdvertisedListener> bound = listeners_->bound();
         for (const auto& [name, endpoint] : controllers_bound_) bound.push_back({name, endpoint});
-        co_await on_control(node_->registration().check_addresses(listeners_->advertised(), std::move(bound)));
+        co_await on_control(
+            node_->registration().check_addresses(listeners_->advertised(), std::move(bound)));
         CO_TRY_STATUS(co_await on_control(node_->join(listeners_->advertised())));
         co_await listeners_->follow();
         if (initial_topics_) co_await initial_topics_->start();

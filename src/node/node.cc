@@ -14,13 +14,23 @@
 
 namespace ottla::node {
 
-Node::Node(broker::NodeFacts& facts, QuorumSetup setup, std::span<broker::Shard* const> shards, server::Frontend& frontend)
-    : facts_(facts), control_(*shards.back()), frontend_(frontend),
+Node::Node(broker::NodeFacts& facts,
+           QuorumSetup setup,
+           std::span<broker::Shard* const> shards,
+           server::Frontend& frontend)
+    : facts_(facts),
+      control_(*shards.back()),
+      frontend_(frontend),
       lifecycle_(frontend.services().ports, frontend.services().log),
       partitions_(facts, control_, lifecycle_.log()),
       storage_(lifecycle_, facts, control_, [this](const Uuid& id) { membership_.lost(id); }),
       quorum_(lifecycle_, facts, std::move(setup), frontend.services().metrics),
-      membership_(lifecycle_.ports(), membership_options(facts.id, facts.settings, controller_connection_options(facts)), quorum_.channel(), quorum_, lifecycle_.log()),
+      membership_(
+          lifecycle_.ports(),
+          membership_options(facts.id, facts.settings, controller_connection_options(facts)),
+          quorum_.channel(),
+          quorum_,
+          lifecycle_.log()),
       registration_(lifecycle_, facts, quorum_, storage_, membership_),
       metadata_(lifecycle_, frontend, quorum_, storage_, registration_, partitions_),
       requests_({lifecycle_, facts, quorum_, storage_, registration_, partitions_, metadata_}),
@@ -34,7 +44,8 @@ Task<Status> Node::open(storage::StorageSettings storage) {
     CO_TRY_STATUS(check_found_settings());
     const controller::FoundMetadata& found = quorum_.driver().found();
     if (!quorum_.setup().others.empty()) {
-        CO_TRY_STATUS(check_controllers_are_admitted(facts_, found.has_acl_for_nodes(), lifecycle_.log()));
+        CO_TRY_STATUS(
+            check_controllers_are_admitted(facts_, found.has_acl_for_nodes(), lifecycle_.log()));
     }
     LogDirectories& directories = storage_.directories();
     const std::vector<std::string> paths = directories.paths();
@@ -95,7 +106,8 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     // A quorum that never knew this broker may have been founded anew: these logs may be the last copies.
     const bool is_known = quorum_.image()->broker(facts_.id) != nullptr;
     if (facts_.is_broker) {
-        const bool lacks_logs = partitions_.report_missing(*quorum_.image(), storage_.directories().absent_logs());
+        const bool lacks_logs =
+            partitions_.report_missing(*quorum_.image(), storage_.directories().absent_logs());
         CO_TRY_STATUS(co_await registration_.register_broker(std::move(listeners), lacks_logs));
     }
     CO_TRY_STATUS(co_await metadata_.load_image());
@@ -139,10 +151,11 @@ Task<Status> Node::leave() {
     co_await close_partitions();
     const Status closed = co_await storage_.close(membership_.epoch(), metadata_end_);
     if (!closed) {
-        lifecycle_.log().write(LogLevel::error,
-                   fmt::format("the shutdown was not clean, so the next start will replay the "
-                               "journal: {}",
-                               closed.error().detail));
+        lifecycle_.log().write(
+            LogLevel::error,
+            fmt::format("the shutdown was not clean, so the next start will replay the "
+                        "journal: {}",
+                        closed.error().detail));
     }
     co_return closed;
 }

@@ -165,7 +165,7 @@ void RaftDriver::witness_vote(const Request& request) const {
 /// Returns when whatever the core has promised by now is on the disk.
 Task<Status> RaftDriver::keep_promises() {
     const uint64_t given = raft_.promises();
-    while (promises_kept_ < given && !stopped()) co_await progress_.wait();
+    while (promises_kept_ < given && !stopped()) (void)co_await progress_.wait();
     if (promises_kept_ >= given) co_return Status();
     co_return fail(ErrorCode::not_controller, "the metadata quorum has stopped");
 }

@@ -358,7 +358,8 @@ Task<Status> MetadataLog::append_piece(std::vector<Buffer> batches) {
     const BatchView newest{batches.back().span()};
     const WallTime now = ports_.runtime.wall_time();
     if (segments_.empty() || begin_segment_ ||
-        segments_.back()->active().must_roll(bytes, newest.last_offset(), newest.max_timestamp(), now)) {
+        segments_.back()->active().must_roll(bytes, newest.last_offset(), newest.max_timestamp(),
+                                             now)) {
         CO_TRY_STATUS(co_await roll());
     }
     storage::Segment& active = *segments_.back();

@@ -93,7 +93,7 @@ Task<> Connection::drain() {
         (void)co_await when_any(changed, over);
     }
     tell_gone();
-    while (!closing_ && (!answers_.empty() || writing_)) co_await changed_.wait();
+    while (!closing_ && (!answers_.empty() || writing_)) (void)co_await changed_.wait();
 }
 
 void Connection::close() {
@@ -394,7 +394,7 @@ Task<Status> Connection::wait_for_turn(Next next) {
     }
     const bool blocks_others = arriving_.has_grant() && !may_start(next);
     if (blocks_others) arriving_.wait_for_client(true);
-    while (!closing_ && !may_start(next)) co_await changed_.wait();
+    while (!closing_ && !may_start(next)) (void)co_await changed_.wait();
     if (blocks_others) arriving_.wait_for_client(false);
     // The response that it waited for may have throttled the client.
     if (services_.runtime.now() < paused_until_ && !arriving_.has_grant()) co_await wait_out_pause();
@@ -469,7 +469,7 @@ Task<> Connection::write_loop() {
     const Gate::Pass pass = inside_.enter();
     while (!closing_) {
         if (answers_.empty() || !answers_.front().done) {
-            co_await writable_.wait();
+            (void)co_await writable_.wait();
             continue;
         }
         const bool go_on = co_await write_ready();

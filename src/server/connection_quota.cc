@@ -139,7 +139,7 @@ Task<Status> ConnectionQuota::admit(std::string address, Slot slot) {
     co_await wait_for_turn(limits_of(slot.listener).pace);
     if (slot.guests == Guests::clients) co_await wait_for_turn(pace_);
     for (bool is_retry = false; !closed_ && must_wait(slot, is_retry); is_retry = true) {
-        co_await changed_.wait();
+        (void)co_await changed_.wait();
     }
     co_return take_place(address, slot);
 }

@@ -24,7 +24,7 @@ public:
         runtime.spawn(deliver(std::move(task), result, done), thread_activity.current);
         if (!is_nested) spent_ += precise_now(runtime) - began;
         is_running_ = is_nested;
-        while (!result) co_await done.wait();
+        while (!result) (void)co_await done.wait();
         co_return *std::move(result);
     }
 

@@ -76,7 +76,7 @@ void StorageEvents::directory_full(const std::string& log_dir, const Error& why)
                                             runtime().shard().value(), why.detail));
 }
 
-void StorageEvents::directory_has_room(const std::string& log_dir) {
+void StorageEvents::directory_has_space(const std::string& log_dir) {
     partitions_.replica_events().set_directory_full(log_dir, false);
     log_.write(LogLevel::info, fmt::format("shard {} resumed writing to {}: disk space is "
                                            "available again",

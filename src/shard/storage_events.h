@@ -35,7 +35,7 @@ public:
 
     void directory_failed(const std::string& log_dir, const Error& why) override;
     void directory_full(const std::string& log_dir, const Error& why) override;
-    void directory_has_room(const std::string& log_dir) override;
+    void directory_has_space(const std::string& log_dir) override;
     void directory_is_buffered(const std::string& log_dir) override;
     void damage_found(const storage::Damage& damage) override;
     void journal_synced(size_t bytes, Duration took) override;

@@ -51,7 +51,7 @@ Task<> TopicCreator::run(std::string topic, std::string cause) {
     const Instant deadline = runtime_.now() + kWaitForBrokers;
     while (runtime_.now() < deadline &&
            expects_more_brokers(topic, node_.settings, metadata_.image())) {
-        co_await runtime_.sleep_for(kPollInterval);
+        (void)co_await runtime_.sleep_for(kPollInterval);
         if (is_cancelled_) co_return;
     }
     protocol::CreateTopicsRequest request;

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 using test::ManualRuntime;
 
 Task<int> plus_one_later(Runtime& runtime, int value, Duration span) {
-    co_await runtime.sleep_for(span);
+    (void)co_await runtime.sleep_for(span);
     co_return value + 1;
 }
 
@@ -42,7 +42,7 @@ TEST(Task, DestroyingRootsEndsAWholeChainOfFramesWithoutResumingIt) {
 }
 
 Task<> wait_for(Event& event, std::string& log, std::string name) {
-    co_await event.wait();
+    (void)co_await event.wait();
     log += name;
 }
 
@@ -148,7 +148,7 @@ TEST(Budget, ATakeThatTimedOutHoldsNothingAndLetsTheNextOneIn) {
 
 Task<> stay(Runtime& runtime, Gate& gate, Duration span) {
     Gate::Pass pass = gate.enter();
-    co_await runtime.sleep_for(span);
+    (void)co_await runtime.sleep_for(span);
 }
 
 Task<> close(Gate& gate, bool& closed) {

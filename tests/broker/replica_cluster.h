@@ -107,7 +107,7 @@ public:
         if (ask.key != protocol::ApiKey::alter_partition) {
             co_return fail(ErrorCode::not_controller, "this test has none");
         }
-        co_await ports_.runtime.sleep_for(1ms);
+        (void)co_await ports_.runtime.sleep_for(1ms);
         auto request = protocol::decode<protocol::AlterPartitionRequest>(ask.body, ask.version);
         CO_TRY_STATUS(request ? Status() : std::unexpected(request.error()));
         co_return protocol::encode(ask.version, metadata_.alter(*request)).flatten();
@@ -135,7 +135,7 @@ private:
     Task<> apply_loop() {
         while (true) {
             if (news_.empty()) {
-                co_await changed_.wait();
+                (void)co_await changed_.wait();
                 continue;
             }
             auto [image, changes] = std::move(news_.front());

@@ -83,7 +83,7 @@ protected:
         co_return all;
     }
     Task<int> rest(Duration span) {
-        co_await laptop_.runtime(0).sleep_for(span);
+        (void)co_await laptop_.runtime(0).sleep_for(span);
         co_return 0;
     }
     protocol::SaslHandshakeResponse handshake(test::RawClient& raw, int16_t version, const std::string& name) {

@@ -208,7 +208,7 @@ Task<int> reads_beside_bulk_work(Ports ports, std::string directory) {
     EXPECT_EQ(all, bytes);
     EXPECT_EQ(open, 0U);
     const int writer = ::open(pipe.c_str(), O_RDWR | O_CLOEXEC);
-    while (open < kMany) co_await ports.runtime.sleep_for(std::chrono::milliseconds(1));
+    while (open < kMany) (void)co_await ports.runtime.sleep_for(std::chrono::milliseconds(1));
     ::close(writer);
     co_return 0;
 }

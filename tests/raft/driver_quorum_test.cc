@@ -54,9 +54,9 @@ public:
                              int16_t version,
                              Buffer body,
                              Instant deadline) override {
-        co_await runtime_.sleep_for(1ms);
+        (void)co_await runtime_.sleep_for(1ms);
         if (is_cut || cut_members.contains(to.port)) {
-            co_await runtime_.sleep_for(deadline - runtime_.now());
+            (void)co_await runtime_.sleep_for(deadline - runtime_.now());
             co_return fail(ErrorCode::request_timed_out, "cut off");
         }
         RaftDriver* const there = members_.at(to.port).driver.get();
@@ -71,7 +71,7 @@ public:
         auto answering = there->answer(key, version, std::move(body));
         Result<Buffer> answer = co_await std::move(answering);
         if (!answer) co_return fail(ErrorCode::connection_reset, answer.error().detail);
-        co_await runtime_.sleep_for(1ms);
+        (void)co_await runtime_.sleep_for(1ms);
         co_return answer;
     }
 

@@ -307,7 +307,7 @@ private:
             // Behind the last transaction, and everything is decided.
             if (!was_last || !at_end.value_or(false)) continue;
             if (--rounds_left == 0 || history_.check_whole().empty()) break;
-            co_await runtime_.sleep_for(std::chrono::seconds(1));
+            (void)co_await runtime_.sleep_for(std::chrono::seconds(1));
         }
         if (goes_on()) tell(history_.check_whole());
         --world_.clients_running;

@@ -154,7 +154,7 @@ private:
             const Instant patience = deadline();
             runtime_.spawn(send(lane, batch, *way, patience));
         }
-        while (lane.running != 0) co_await lane.answered.wait();
+        while (lane.running != 0) (void)co_await lane.answered.wait();
     }
 
     struct Way {

@@ -10,7 +10,8 @@ ottla_tests(directory/start_test.cc log/crash_test.cc log/disk_full_test.cc log/
 ottla_tests(log/log_flush_test.cc segment/producer_state_test.cc segment/transaction_index_test.cc
     upkeep/cleaner_reads_test.cc upkeep/log_cleaner_test.cc upkeep/retention_test.cc
     upkeep/retention_worker_test.cc upkeep/scrubber_test.cc)
-ottla_tests(log/log_move_crash_test.cc log/log_move_test.cc log/log_move_trouble_test.cc upkeep/cleaning_test.cc)
+ottla_tests(log/log_move_crash_test.cc log/log_move_test.cc log/log_move_trouble_test.cc)
+ottla_tests(upkeep/cleaning_test.cc)
 ottla_tests(log/preallocate_test.cc log/trouble_test.cc log/direct_write_test.cc log/fetch_reads_test.cc
     log/flush_pacing_test.cc journal/commit_delay_test.cc journal/journal_memory_test.cc)
 ottla_tests(log/resource_limits_test.cc upkeep/scrub_during_swap_test.cc)

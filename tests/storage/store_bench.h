@@ -79,7 +79,7 @@ public:
         failures.push_back(why);
     }
     void directory_full(const std::string&, const Error&) override { ++disk_full; }
-    void directory_has_room(const std::string&) override { ++has_room; }
+    void directory_has_space(const std::string&) override { ++has_room; }
     void retention_took(const std::string& what) override { retention.push_back(what); }
 
     Ports ports(uint32_t shard = 0) { return bench.process.ports(shard); }

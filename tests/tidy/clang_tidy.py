@@ -34,7 +34,7 @@ ENVIRONMENT = os.environ | {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.mall
 
 def members(unit):
     """The source files of an entry of compile_commands.json."""
-    if not unit.name.endswith("_unit.cc"):
+    if not unit.name.endswith("_cxx.cxx"):
         return [unit]
     return [(unit.parent / name).resolve() for name in re.findall(r'#include "(.*)"', unit.read_text())]
 

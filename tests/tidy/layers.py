@@ -37,7 +37,8 @@ ALLOWED = {
 }
 
 # Rooms of a module, from the ground up: each may include those before it.
-ROOMS = {"storage": ("segment", "journal", "disk", "read", "state", "flush", "log", "load", "move", "upkeep", "directory")}
+ROOMS = {"storage": ("segment", "journal", "disk", "read", "state", "flush", "log", "load", "move", "upkeep", "directory"),
+         "node": ("lifecycle", "quorum", "directories", "partitions", "membership", "metadata", "listeners", "audit")}
 
 # One file of a module may go further than its module: the driver of a pure core writes its log.
 EXTRA = {
@@ -128,12 +129,14 @@ def rooms(tree):
         if order is None:
             continue
         room = source.path.split("/")[2]
+        if source.module == "node" and source.path.count("/") == 2:
+            continue  # These files put the rooms together.
         if room not in order:
             yield source.path, 1, f"{source.module} has rooms ({', '.join(order)}), and this is in none"
             continue
         for line, name, is_system in source.includes:
             parts = name.split("/")
-            if is_system or parts[0] != source.module or len(parts) < 3:
+            if is_system or parts[0] != source.module:
                 continue
             if parts[1] not in order[:order.index(room) + 1]:
                 yield source.path, line, f"{room} may not include what is above it (\"{name}\")"

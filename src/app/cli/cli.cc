@@ -178,7 +178,7 @@ Task<> wait_for_broker(client::Client& client, Duration wait) {
         const bool is_absent = code == ErrorCode::connection_refused ||
                                code == ErrorCode::not_found || code == ErrorCode::io_error;
         if (!is_absent) co_return;
-        co_await runtime.sleep_for(kRetryInterval);
+        (void)co_await runtime.sleep_for(kRetryInterval);
     }
 }
 

@@ -86,7 +86,7 @@ Task<Result<client::Topic>> ConsumeLoop::wait_for_topic(Session session, std::st
             runtime.now() >= deadline)
             co_return found;
         if (is_first) notice(fmt::format("topic {} does not exist; waiting for it", name));
-        co_await runtime.sleep_for(kPollTimeout);
+        (void)co_await runtime.sleep_for(kPollTimeout);
     }
 }
 
@@ -193,7 +193,7 @@ Task<Status> ConsumeLoop::read(Session session) {
                 co_return std::unexpected(changed.error());
             if (!changed) {
                 report_trouble(changed.error());
-                co_await runtime.sleep_for(kPollTimeout);
+                (void)co_await runtime.sleep_for(kPollTimeout);
                 continue;
             }
             if (*changed) last_progress_ = runtime.now();

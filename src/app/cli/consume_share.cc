@@ -52,7 +52,7 @@ Task<Status> ConsumeLoop::read_shared(Session session, client::ShareConsumer& co
             if (!client::is_retriable(polled.error().code))
                 co_return std::unexpected(polled.error());
             report_trouble(polled.error());
-            co_await runtime.sleep_for(kShareBackoff);
+            (void)co_await runtime.sleep_for(kShareBackoff);
         }
         if (is_joining || (polled && !polled->empty())) last_progress_ = runtime.now();
         if (options.idle_timeout && runtime.now() - last_progress_ > *options.idle_timeout) break;

@@ -202,7 +202,7 @@ private:
                 notice(fmt::format("{} of {} partitions are reassigned, {}", arrived, moves_.size(),
                                    progress));
             }
-            if (arrived < end) co_await runtime.sleep_for(kBetweenLooks);
+            if (arrived < end) (void)co_await runtime.sleep_for(kBetweenLooks);
         }
         co_return Status();
     }

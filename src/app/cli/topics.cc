@@ -61,7 +61,7 @@ Task<Result<client::Topic>> find_topic(Session session, std::string name, bool c
         if (!creates || !is_coming || attempt == kMaxAttempts ||
             session.client.runtime().now() >= deadline)
             co_return found;
-        co_await session.client.runtime().sleep_for(std::chrono::milliseconds(50));
+        (void)co_await session.client.runtime().sleep_for(std::chrono::milliseconds(50));
     }
 }
 

@@ -123,7 +123,7 @@ Task<int> run_broker(io::Backend& backend,
                                  to_string(*broker.endpoint())));
         if (when_ready) log.announce(*when_ready);
         notify_service_manager("READY=1\nSTATUS=Serving", log);
-        while (!ending.asked && !ending.failure) co_await ending.came.wait();
+        while (!ending.asked && !ending.failure) (void)co_await ending.came.wait();
         if (!ending.failure) log.write(LogLevel::info, "stopping");  // The broker tells a failure.
     }
     notify_service_manager("STOPPING=1\nSTATUS=Stopping", log);

@@ -38,7 +38,7 @@ constexpr std::array kLogColumns = {
     Column{"journal_group", 0, true},
     Column{"log_instance", 16, true},
     Column{"no_torn_end", 0, true},
-    Column{"picture_lost", 0, true},
+    Column{"snapshot_lost", 0, true},
     Column{"epochs_changed", 0, true},
     Column{"directory_id", 22, true},
 };
@@ -92,7 +92,7 @@ public:
                      if_pictured(static_cast<uint64_t>(last.base.value())), if_pictured(last.bytes),
                      entry_.grown.empty() ? nothing() : number_cell(entry_.grown.back().bytes),
                      fmt::format("{:016x}", catalogue_.journal_id), number_cell(entry_.group),
-                     fmt::format("{:016x}", entry_.instance), entry_.complete, entry_.picture_lost,
+                     fmt::format("{:016x}", entry_.instance), entry_.complete, entry_.snapshot_lost,
                      entry_.epochs_changed, to_string(catalogue_.directory_id)});
     }
 

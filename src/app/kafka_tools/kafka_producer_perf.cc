@@ -246,7 +246,7 @@ private:
                 wake = batch.samples.front().created + plan_.linger;
                 oldest = partition;
             }
-            co_await runtime_.sleep_until(wake);
+            (void)co_await runtime_.sleep_until(wake);
             if (oldest >= 0) co_await flush(oldest);
         }
     }
@@ -266,7 +266,7 @@ private:
     }
 
     Task<> confirm() {
-        while (sending_ > 0) co_await finished_one_.wait();
+        while (sending_ > 0) (void)co_await finished_one_.wait();
         if (status_ && std::exchange(unconfirmed_bytes_, 0) > 0)
             status_ = co_await flush_requests(session_, topic_);
     }

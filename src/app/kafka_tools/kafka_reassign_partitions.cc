@@ -225,7 +225,7 @@ private:
                     code));
                 break;
             }
-            co_await runtime.sleep_for(std::chrono::milliseconds(100));
+            (void)co_await runtime.sleep_for(std::chrono::milliseconds(100));
         }
         print(fmt::format(
             "Successfully started moving log directory to {} for replica {} with broker {} \n",

@@ -103,7 +103,7 @@ public:
         auto created = co_await create_topic(session, topic);
         while (!created && created.error().code == ErrorCode::invalid_replication_factor &&
                runtime.now() < deadline) {
-            co_await runtime.sleep_for(std::chrono::milliseconds(200));
+            (void)co_await runtime.sleep_for(std::chrono::milliseconds(200));
             created = co_await create_topic(session, topic);
         }
         if (!created && created.error().code == ErrorCode::topic_already_exists) {

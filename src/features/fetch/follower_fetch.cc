@@ -103,7 +103,7 @@ Task<FetchResponse> fetch_as_follower(FetchContext context,
         auto work = [ticket](broker::Fetch& there) { return there.reader().cancel(ticket); };
         (void)co_await context.on(owner, work);
     }
-    while (!pending.response) co_await pending.done.wait();
+    while (!pending.response) (void)co_await pending.done.wait();
 
     response.error_code = wire_code(pending.response->error);
     response.session_id = pending.response->session_id;

@@ -58,7 +58,8 @@ void ShardWatch::abandon() {
 }
 
 Task<> ShardWatch::keep_until_finished(std::shared_ptr<ShardWatch> watch) {
-    while (!watch->has_reported_ || watch->is_cancelling_) co_await watch->message_arrived_.wait();
+    while (!watch->has_reported_ || watch->is_cancelling_)
+        (void)co_await watch->message_arrived_.wait();
 }
 
 void ShardWatch::on_report() {

@@ -24,7 +24,7 @@ void ShardWatches::arm(const broker::FetchCaller& caller,
 
 Task<> ShardWatches::disarm() {
     for (const Shard& shard : shards_) shard.watch->cancel();
-    while (is_armed()) co_await changed_.wait();
+    while (is_armed()) (void)co_await changed_.wait();
 }
 
 bool ShardWatches::try_abandon() {

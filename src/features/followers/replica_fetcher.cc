@@ -230,7 +230,7 @@ Task<Status> ReplicaFetcher::connect() {
     (void)has_lost_contact();  // Only later changes count.
     connections_.connect({at->host, at->port});
     if (auto error = connections_.take_error()) co_return std::unexpected(*std::move(error));
-    if (connections_.active() == nullptr) co_await changed_.wait();
+    if (connections_.active() == nullptr) (void)co_await changed_.wait();
     co_return Status();
 }
 

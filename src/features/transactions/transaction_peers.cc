@@ -218,14 +218,14 @@ Task<TransactionAnswer> TransactionPeers::ask(BrokerId coordinator, AddAsk ask) 
     const Gate::Pass inside = inside_.enter();
     if (!inside) co_return unreachable;
     Line& line = lines_[coordinator];  // Nobody removes one.
-    while (line.gathering && line.gathering->asks.contains(ask.id)) co_await answered_.wait();
+    while (line.gathering && line.gathering->asks.contains(ask.id)) (void)co_await answered_.wait();
     if (inside_.is_closed()) co_return unreachable;
     if (!line.gathering) line.gathering = std::make_shared<Round>();
     const std::shared_ptr<Round> round = line.gathering;
     const std::string id = ask.id;
     round->asks.emplace(id, std::move(ask));
     if (!std::exchange(line.is_asking, true)) runtime_.spawn(ask_rounds(coordinator));
-    while (!round->answer) co_await answered_.wait();
+    while (!round->answer) (void)co_await answered_.wait();
     if (!*round->answer) co_return unreachable;
     co_return answer_of(**round->answer, id);
 }

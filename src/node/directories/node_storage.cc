@@ -31,7 +31,7 @@ Task<Status> lose_directory(broker::Shard& shard, std::string log_dir, Error why
     co_return Status();
 }
 
-double milliseconds(Duration span) {
+double in_milliseconds(Duration span) {
     return std::chrono::duration<double, std::milli>(span).count();
 }
 
@@ -40,8 +40,8 @@ Task<Status> prepare_store(broker::Shard& shard,
     co_return co_await shard.store().prepare(std::move(directories));
 }
 
-Task<Status> set_cluster_id(broker::NodeFacts& facts, std::string id) {
-    facts.cluster_id = std::move(id);
+Task<Status> set_cluster_id(broker::NodeFacts& config, std::string id) {
+    config.cluster_id = std::move(id);
     co_return Status();
 }
 
@@ -61,10 +61,10 @@ Task<Result<Checkpoints>> close_store(broker::Shard& shard,
 }  // namespace
 
 Task<Status> NodeStorage::open(storage::StorageSettings settings, const QuorumSetup& setup) {
-    CO_TRY(directories_, co_await LogDirectories::open(lifecycle_.ports(), facts_, settings));
+    CO_TRY(directories_, co_await LogDirectories::open(lifecycle_.ports(), config_, settings));
     CO_TRY(std::optional<std::string> cluster, directories_->wanted_cluster_id());
     if (directories_->are_new() && setup.beginning == raft::Beginning::alone &&
-        !facts_.settings.flag(setting::kOttlaAllowNewCluster)) {
+        !config_.settings.flag(setting::kOttlaAllowNewCluster)) {
         co_await directories_->leave_as_found();
         co_return fail(
             ErrorCode::invalid_config,
@@ -74,8 +74,9 @@ Task<Status> NodeStorage::open(storage::StorageSettings settings, const QuorumSe
                         directories_->paths().front()));
     }
     if (directories_->are_new() && setup.beginning == raft::Beginning::joins) {
-        auto learning = learn_cluster_id(lifecycle_.ports(), setup.others, controller_connection_options(facts_),
-                                         cluster, lifecycle_.retries());
+        auto learning =
+            learn_cluster_id(lifecycle_.ports(), setup.others,
+                             controller_connection_options(config_), cluster, lifecycle_.retries());
         const Result<std::string> learned = co_await std::move(learning);
         if (!learned) {
             co_await directories_->leave_as_found();
@@ -94,13 +95,13 @@ Task<Status> NodeStorage::open(storage::StorageSettings settings, const QuorumSe
     }
     CO_TRY_STATUS(co_await directories_->format(setup.beginning, std::move(cluster)));
     // Shard 0 serves metrics already, which have the cluster id.
-    auto setting = set_cluster_id(facts_, directories_->identity().cluster_id);
+    auto setting = set_cluster_id(config_, directories_->identity().cluster_id);
     co_return co_await run_on(lifecycle_.runtime(), ShardIndex{0}, std::move(setting));
 }
 
 Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
     const std::vector<std::string> paths = directories().paths();
-    const auto given_up = facts_.settings.list(setting::kOttlaLostDirectories);
+    const auto given_up = config_.settings.list(setting::kOttlaLostDirectories);
     std::erase_if(expected, [&given_up](const Uuid& id) {
         return std::ranges::find(given_up, to_string(id)) != given_up.end();
     });
@@ -117,7 +118,7 @@ Task<Status> NodeStorage::serve(std::vector<Uuid> expected) {
     }
     const auto served = directories_->served();
     CO_TRY_STATUS(co_await incarnation_.open(paths, !directories_->damage().empty()));
-    for (uint32_t index = 0; index < facts_.shard_count; ++index) {
+    for (uint32_t index = 0; index < config_.shard_count; ++index) {
         auto work = [served](broker::Shard& there) { return prepare_store(there, served); };
         auto opening = control_.on(ShardIndex{index}, std::move(work));
         CO_TRY_STATUS(co_await std::move(opening));
@@ -158,7 +159,7 @@ Task<Status> NodeStorage::finish_recovery_of(size_t index) {
         finished = co_await directories_->finish_recovery(index);
     }
     CO_TRY_STATUS(finished);
-    for (uint32_t i = 0; i < facts_.shard_count; ++i) {
+    for (uint32_t i = 0; i < config_.shard_count; ++i) {
         auto work = [path](broker::Shard& there) { return begin_writing(there, path); };
         CO_TRY_STATUS(co_await control_.on(ShardIndex{i}, std::move(work)));
     }
@@ -170,13 +171,13 @@ Task<Status> NodeStorage::finish_recovery_of(size_t index) {
                     "journals, {} writes: read in {:.0f} ms, replayed in {:.0f} ms, then synced in "
                     "{:.0f} ms",
                     path, static_cast<double>(took.journal_bytes) / (1024 * 1024), took.groups,
-                    milliseconds(took.finding), milliseconds(took.replaying),
-                    milliseconds(took.syncing)));
+                    in_milliseconds(took.finding), in_milliseconds(took.replaying),
+                    in_milliseconds(took.syncing)));
     co_return Status();
 }
 
 Task<> NodeStorage::take_offline(std::string log_dir, Error why) {
-    for (uint32_t i = 0; i < facts_.shard_count; ++i) {
+    for (uint32_t i = 0; i < config_.shard_count; ++i) {
         auto work = [log_dir, why](broker::Shard& there) {
             return lose_directory(there, log_dir, why);
         };
@@ -192,9 +193,10 @@ void NodeStorage::directory_lost(const std::string& log_dir, const Error& why) {
         }
     }
     if (directories_ && lost_directories_.size() == directories_->served().size()) {
-        lifecycle_.fail_with({why.code, fmt::format("all log directories are offline; the last to fail was "
-                                         "{}: {}",
-                                         log_dir, why.detail)});
+        lifecycle_.fail_with(
+            {why.code, fmt::format("all log directories are offline; the last to fail was "
+                                   "{}: {}",
+                                   log_dir, why.detail)});
     }
 }
 
@@ -202,12 +204,13 @@ Task<> NodeStorage::finish_recovery_before_close() {
     if (stores_open_ && !std::exchange(finishing_recovery_, true)) co_await finish_recovery();
 }
 
-Task<Status> NodeStorage::close(BrokerEpoch epoch, std::optional<storage::MetadataEnd> metadata_end) {
+Task<Status> NodeStorage::close(BrokerEpoch epoch,
+                                std::optional<storage::MetadataEnd> metadata_end) {
     if (!stores_open_) co_return Status();
     CHECK(finishing_recovery_, "what was replayed is synced before a clean shutdown");
     const auto served = directories_->served();
     std::vector<Task<Result<Checkpoints>>> closing;
-    for (uint32_t index = 0; index < facts_.shard_count; ++index) {
+    for (uint32_t index = 0; index < config_.shard_count; ++index) {
         auto work = [served](broker::Shard& there) { return close_store(there, served); };
         closing.push_back(control_.on(ShardIndex{index}, std::move(work)));
     }

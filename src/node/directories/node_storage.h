@@ -24,8 +24,15 @@ namespace ottla::node {
 class NodeStorage final : public broker::DirectoryWatcher {
 public:
     /// `on_lost` gets the id of each directory that fails while the node runs.
-    NodeStorage(Lifecycle& lifecycle, broker::NodeFacts& facts, broker::Shard& control, std::move_only_function<void(const Uuid&)> on_lost)
-        : lifecycle_(lifecycle), facts_(facts), control_(control), on_lost_(std::move(on_lost)), incarnation_(lifecycle.ports().files, facts.id) {}
+    NodeStorage(Lifecycle& lifecycle,
+                broker::NodeFacts& config,
+                broker::Shard& control,
+                std::move_only_function<void(const Uuid&)> on_lost)
+        : lifecycle_(lifecycle),
+          config_(config),
+          control_(control),
+          on_lost_(std::move(on_lost)),
+          incarnation_(lifecycle.ports().files, config.id) {}
 
     /// Locks the directories, and formats them if all are new. A node that joins learns the cluster id first.
     Task<Status> open(storage::StorageSettings settings, const QuorumSetup& setup);
@@ -56,7 +63,7 @@ private:
     Task<> take_offline(std::string log_dir, Error why);
 
     Lifecycle& lifecycle_;
-    broker::NodeFacts& facts_;
+    broker::NodeFacts& config_;
     broker::Shard& control_;
     std::move_only_function<void(const Uuid&)> on_lost_;
     std::unique_ptr<LogDirectories> directories_;

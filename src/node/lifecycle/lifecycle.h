@@ -15,7 +15,11 @@ namespace ottla::node {
 class Lifecycle {
 public:
     Lifecycle(Ports ports, Logger& log)
-        : ports_(ports), log_(log), retries_(ports.runtime, log), interrupted_(ports.runtime), background_(ports.runtime) {}
+        : ports_(ports),
+          log_(log),
+          retries_(ports.runtime, log),
+          interrupted_(ports.runtime),
+          background_(ports.runtime) {}
 
     [[nodiscard]] const Ports& ports() const { return ports_; }
     [[nodiscard]] Runtime& runtime() const { return ports_.runtime; }

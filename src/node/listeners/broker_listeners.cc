@@ -242,7 +242,7 @@ Task<> BrokerListeners::watch() {
     const Gate::Pass pass = inside_.enter();
     while (pass && !is_stopping_) {
         if (!has_new_settings_ && failure_.empty()) {
-            co_await wake_.wait();
+            (void)co_await wake_.wait();
         } else if (!has_new_settings_) {
             auto woken = wake_.wait();
             auto retry = ports_.runtime.sleep_for(kListenerRetryInterval);

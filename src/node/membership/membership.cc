@@ -330,7 +330,7 @@ Task<> Membership::pause(const Line& line, BrokerId controller) {
     auto wake = wake_.wait();
     // A controller in this process lives as long as its broker.
     if (controller == self_ && !in_a_hurry) {
-        co_await wake;
+        (void)co_await wake;
         co_return;
     }
     const bool is_active = line.is_active || controller == quorum_.active_controller();

@@ -28,7 +28,7 @@ Uuid random_id(Runtime& runtime) {
 
 Task<Status> NodeRegistration::register_controller() {
     const auto request =
-        controller_registration(facts_, *quorum_.image(), random_id(lifecycle_.runtime()));
+        controller_registration(config_, *quorum_.image(), random_id(lifecycle_.runtime()));
     while (true) {
         auto registering = quorum_.request(request, kRegistrationTimeout);
         const auto response = co_await std::move(registering);
@@ -46,7 +46,7 @@ Task<Status> NodeRegistration::register_controller() {
 }
 
 Task<> NodeRegistration::check_addresses(std::vector<AdvertisedListener> advertised,
-                             std::vector<AdvertisedListener> bound) {
+                                         std::vector<AdvertisedListener> bound) {
     if (quorum_.setup().others.empty() && quorum_.image()->brokers.size() < 2) co_return;
     const auto find = [](const std::vector<AdvertisedListener>& all, const std::string& name) {
         const auto found = std::ranges::find(all, name, &AdvertisedListener::name);
@@ -63,12 +63,13 @@ Task<> NodeRegistration::check_addresses(std::vector<AdvertisedListener> adverti
             .observer = &membership_};
         co_await addresses_.check(std::move(address));
     }
-    const std::optional<Endpoint> for_controllers = find(bound, quorum_.peer_listeners().controller);
-    const std::optional<Endpoint> told_controllers = quorum_.driver().endpoint_of(facts_.id);
+    const std::optional<Endpoint> for_controllers =
+        find(bound, quorum_.peer_listeners().controller);
+    const std::optional<Endpoint> told_controllers = quorum_.driver().endpoint_of(config_.id);
     if (for_controllers && told_controllers) {
         AddressCheck::Address address{
             .setting = quorum_.setup().static_voters.voters.empty() ? "the voter set of the quorum"
-                                                           : "controller.quorum.voters",
+                                                                    : "controller.quorum.voters",
             .told = *told_controllers,
             .bound = *for_controllers,
             .consequence = "The quorum may not survive the failure of another controller"};
@@ -76,15 +77,16 @@ Task<> NodeRegistration::check_addresses(std::vector<AdvertisedListener> adverti
     }
 }
 
-Task<Status> NodeRegistration::register_broker(std::vector<AdvertisedListener> listeners, bool lacks_logs) {
-    CHECK(facts_.is_broker && incarnation_id_ == Uuid(), "a broker process has one incarnation");
-    auto request = broker_registration(facts_, *quorum_.image(), std::move(listeners));
+Task<Status> NodeRegistration::register_broker(std::vector<AdvertisedListener> listeners,
+                                               bool lacks_logs) {
+    CHECK(config_.is_broker && incarnation_id_ == Uuid(), "a broker process has one incarnation");
+    auto request = broker_registration(config_, *quorum_.image(), std::move(listeners));
     request.log_dirs = storage_.directories().directory_ids();
     request.incarnation_id = incarnation_id_ = random_id(lifecycle_.runtime());
     const BrokerEpoch clean = storage_.directories().previous_broker_epoch();
-    const BrokerEpoch previous =
-        lacks_logs ? BrokerEpoch{-1}
-                   : storage_.incarnation().previous_epoch(*quorum_.image(), request.log_dirs, clean);
+    const BrokerEpoch previous = lacks_logs ? BrokerEpoch{-1}
+                                            : storage_.incarnation().previous_epoch(
+                                                  *quorum_.image(), request.log_dirs, clean);
     request.previous_broker_epoch = previous.value();
     co_await storage_.incarnation().begin(request.incarnation_id, previous, clean.value() >= 0);
     co_return co_await membership_.enter(std::move(request), lifecycle_.retries());
@@ -92,18 +94,18 @@ Task<Status> NodeRegistration::register_broker(std::vector<AdvertisedListener> l
 
 Task<> NodeRegistration::advertise(std::vector<AdvertisedListener> listeners) {
     membership_.amend(
-        broker_registration(facts_, *quorum_.image(), std::move(listeners)).listeners);
+        broker_registration(config_, *quorum_.image(), std::move(listeners)).listeners);
     co_return;
 }
 
 /// Shards take roles and the broker epoch from the image: they must never see those of another process (KIP-903).
 Status NodeRegistration::check_not_replaced(const metadata::MetadataImage& image) const {
-    const metadata::Broker* const self = image.broker(facts_.id);
-    if (!facts_.is_broker || self == nullptr || self->incarnation == incarnation_id_) return {};
+    const metadata::Broker* const self = image.broker(config_.id);
+    if (!config_.is_broker || self == nullptr || self->incarnation == incarnation_id_) return {};
     return fail(ErrorCode::duplicate_broker_registration,
                 fmt::format("another process has registered as broker {}: this one was replaced, "
                             "or two nodes have the same node.id",
-                            facts_.id.value()));
+                            config_.id.value()));
 }
 
 }  // namespace ottla::node

@@ -15,12 +15,22 @@ namespace ottla::node {
 
 class NodeRegistration {
 public:
-    NodeRegistration(Lifecycle& lifecycle, const broker::NodeFacts& facts, QuorumMember& quorum, NodeStorage& storage, Membership& membership)
-        : lifecycle_(lifecycle), facts_(facts), quorum_(quorum), storage_(storage), membership_(membership), addresses_(lifecycle.ports(), lifecycle.log()) {}
+    NodeRegistration(Lifecycle& lifecycle,
+                     const broker::NodeFacts& config,
+                     QuorumMember& quorum,
+                     NodeStorage& storage,
+                     Membership& membership)
+        : lifecycle_(lifecycle),
+          config_(config),
+          quorum_(quorum),
+          storage_(storage),
+          membership_(membership),
+          addresses_(lifecycle.ports(), lifecycle.log()) {}
 
     Task<Status> register_controller();
     /// Before `register_broker`, with all listeners bound: can the other nodes reach this one?
-    Task<> check_addresses(std::vector<AdvertisedListener> advertised, std::vector<AdvertisedListener> bound);
+    Task<> check_addresses(std::vector<AdvertisedListener> advertised,
+                           std::vector<AdvertisedListener> bound);
     /// `lacks_logs`: the broker has lost replicas, so its last shutdown does not count as clean.
     Task<Status> register_broker(std::vector<AdvertisedListener> listeners, bool lacks_logs);
     /// The broker's listeners have changed.
@@ -32,7 +42,7 @@ public:
 
 private:
     Lifecycle& lifecycle_;
-    const broker::NodeFacts& facts_;
+    const broker::NodeFacts& config_;
     QuorumMember& quorum_;
     NodeStorage& storage_;
     Membership& membership_;

@@ -25,7 +25,8 @@ constexpr Duration kIsolationCheckInterval = std::chrono::milliseconds(100);
 /// follower's long poll, and than the other nodes wait before they replace this broker.
 Duration base_silence(const Settings& settings) {
     const Duration poll = interval_of(settings.number(setting::kReplicaFetchWaitMaxMs));
-    const Duration silence = std::max(replication::Isolation::kSilence, poll + kIsolationCheckInterval);
+    const Duration silence =
+        std::max(replication::Isolation::kSilence, poll + kIsolationCheckInterval);
     if (!settings.is_set(setting::kBrokerSessionTimeoutMs)) return silence;
     return std::max(silence, interval_of(settings.number(setting::kBrokerSessionTimeoutMs)));
 }
@@ -57,7 +58,7 @@ std::string lost_quorum_warning(const broker::NodeReport& report, Duration since
 Task<> QuorumWatch::log_outages() {
     const Gate::Pass pass = lifecycle_.background().enter();
     const auto is_alone = [this] {
-        return facts_.is_controller && quorum_.driver().raft().voters().voters.size() < 2;
+        return config_.is_controller && quorum_.driver().raft().voters().voters.size() < 2;
     };
     while (!lifecycle_.is_stopping() && is_alone()) (void)co_await applied_.wait();
     Duration outage{};
@@ -67,9 +68,10 @@ Task<> QuorumWatch::log_outages() {
         if (lifecycle_.is_stopping()) co_return;
         if (const BrokerId active = quorum_.heard_controller(); active != kNoBroker) {
             if (outage >= kFirstQuorumWarning) {
-                lifecycle_.log().write(LogLevel::info,
-                           fmt::format("node {} is the active controller, after {} s without one",
-                                       active.value(), outage / std::chrono::seconds(1)));
+                lifecycle_.log().write(
+                    LogLevel::info,
+                    fmt::format("node {} is the active controller, after {} s without one",
+                                active.value(), outage / std::chrono::seconds(1)));
             }
             outage = {};
             next_warning = kFirstQuorumWarning;
@@ -84,8 +86,9 @@ Task<> QuorumWatch::log_outages() {
 
 Task<> QuorumWatch::detect_isolation(const Membership& membership, broker::Shard& control) {
     const Gate::Pass pass = lifecycle_.background().enter();
-    while (!lifecycle_.is_stopping() && quorum_.image()->brokers.size() < 2) (void)co_await applied_.wait();
-    const Duration base = base_silence(facts_.settings);
+    while (!lifecycle_.is_stopping() && quorum_.image()->brokers.size() < 2)
+        (void)co_await applied_.wait();
+    const Duration base = base_silence(config_.settings);
     Duration limit = base + membership.network_allowance();
     for (Duration silence{}; pass && !lifecycle_.is_stopping();) {
         const Instant began = lifecycle_.runtime().now();
@@ -97,7 +100,7 @@ Task<> QuorumWatch::detect_isolation(const Membership& membership, broker::Shard
         silence = heard >= began ? Duration{} : silence + kIsolationCheckInterval;
         if (heard >= began) limit = base + membership.network_allowance();
         const bool is_heard = silence + kIsolationCheckInterval / 2 < limit;
-        for (uint32_t index = 0; index < facts_.shard_count && is_heard != was_heard; ++index) {
+        for (uint32_t index = 0; index < config_.shard_count && is_heard != was_heard; ++index) {
             auto work = [is_heard, limit](broker::Shard& there) {
                 return set_quorum_heard(there, is_heard, limit);
             };

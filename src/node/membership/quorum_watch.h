@@ -12,8 +12,11 @@ namespace ottla::node {
 class QuorumWatch {
 public:
     /// A node that is alone has nothing to watch, and looks again whenever `applied` is notified.
-    QuorumWatch(Lifecycle& lifecycle, const broker::NodeFacts& facts, const QuorumMember& quorum, Event& applied)
-        : lifecycle_(lifecycle), facts_(facts), quorum_(quorum), applied_(applied) {}
+    QuorumWatch(Lifecycle& lifecycle,
+                const broker::NodeFacts& config,
+                const QuorumMember& quorum,
+                Event& applied)
+        : lifecycle_(lifecycle), config_(config), quorum_(quorum), applied_(applied) {}
 
     /// Logs a warning while there is no active controller.
     Task<> log_outages();
@@ -22,7 +25,7 @@ public:
 
 private:
     Lifecycle& lifecycle_;
-    const broker::NodeFacts& facts_;
+    const broker::NodeFacts& config_;
     const QuorumMember& quorum_;
     Event& applied_;
 };

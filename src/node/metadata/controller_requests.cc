@@ -27,13 +27,15 @@ broker::NodeReport ControllerRequests::report() const {
 }
 
 Task<Result<Buffer>> ControllerRequests::ask(controller::ControllerAsk request) {
-    const Duration timeout = interval_of(node_.facts.settings.number(setting::kRequestTimeoutMs));
+    const Duration timeout = interval_of(node_.config.settings.number(setting::kRequestTimeoutMs));
     if (request.is_single_attempt) {
-        const Instant deadline = node_.lifecycle.runtime().now() + std::min(timeout, kAttemptTimeout);
+        const Instant deadline =
+            node_.lifecycle.runtime().now() + std::min(timeout, kAttemptTimeout);
         co_return co_await node_.quorum.channel().ask(std::move(request), deadline);
     }
-    auto sending = node_.quorum.channel().ask(std::move(request), node_.lifecycle.runtime().now() + timeout);
-    CO_TRY(Buffer response, co_await std::move(requesting));
+    auto sending =
+        node_.quorum.channel().ask(std::move(request), node_.lifecycle.runtime().now() + timeout);
+    CO_TRY(Buffer response, co_await std::move(sending));
     // Until the rebuild no metadata is applied here, and the brokers that it waits for may need this
     // response to start.
     if (!node_.metadata.awaits_rebuild()) (void)co_await node_.metadata.show_committed();
@@ -41,9 +43,10 @@ Task<Result<Buffer>> ControllerRequests::ask(controller::ControllerAsk request) 
 }
 
 Task<Status> ControllerRequests::assign_directories(std::vector<broker::AssignedLog> logs) {
-    if (node_.lifecycle.is_stopping()) co_return fail(ErrorCode::not_controller, "the node is stopping");
+    if (node_.lifecycle.is_stopping())
+        co_return fail(ErrorCode::not_controller, "the node is stopping");
     protocol::AssignReplicasToDirsRequest request;
-    request.broker_id = node_.facts.id.value();
+    request.broker_id = node_.config.id.value();
     request.broker_epoch = broker_epoch().value();
     for (const storage::ServedDirectory& served : node_.storage.directories().served()) {
         protocol::AssignReplicasToDirsRequest::DirectoryData wanted;
@@ -78,7 +81,8 @@ Task<> ControllerRequests::assign_in_background(std::vector<broker::AssignedLog>
     const Gate::Pass pass = node_.lifecycle.background().enter();
     for (bool is_first = true; pass && !node_.lifecycle.is_stopping(); is_first = false) {
         const Status assigned = co_await assign_directories(logs);
-        std::erase_if(logs, [this](const auto& log) { return !node_.partitions.is_unplaced(log.key); });
+        std::erase_if(logs,
+                      [this](const auto& log) { return !node_.partitions.is_unplaced(log.key); });
         if (logs.empty() || node_.lifecycle.is_stopping()) co_return;
         if (is_first) {
             node_.lifecycle.log().write(

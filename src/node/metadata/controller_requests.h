@@ -14,7 +14,7 @@ class ControllerRequests final : public broker::ControllerLink {
 public:
     struct Parts {
         Lifecycle& lifecycle;
-        const broker::NodeFacts& facts;
+        const broker::NodeFacts& config;
         QuorumMember& quorum;
         NodeStorage& storage;
         NodeRegistration& registration;
@@ -29,10 +29,16 @@ public:
 
     Task<Result<Buffer>> ask(controller::ControllerAsk request) override;
     [[nodiscard]] broker::NodeReport report() const override;
-    [[nodiscard]] BrokerEpoch broker_epoch() const override { return node_.registration.membership().epoch(); }
-    [[nodiscard]] Instant metadata_valid_until() override { return node_.metadata.metadata_valid_until(); }
+    [[nodiscard]] BrokerEpoch broker_epoch() const override {
+        return node_.registration.membership().epoch();
+    }
+    [[nodiscard]] Instant metadata_valid_until() override {
+        return node_.metadata.metadata_valid_until();
+    }
     Task<Status> assign_directories(std::vector<broker::AssignedLog> logs) override;
-    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) override { node_.metadata.recreate_log(key, epoch); }
+    void recreate_log(const broker::PartitionKey& key, LeaderEpoch epoch) override {
+        node_.metadata.recreate_log(key, epoch);
+    }
     void log_moved(const broker::AssignedLog& log) override { node_.partitions.moved(log); }
 
 private:

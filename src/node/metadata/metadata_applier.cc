@@ -20,13 +20,26 @@ constexpr Duration kApplyTimeout = std::chrono::seconds(30);
 
 }  // namespace
 
-MetadataApplier::MetadataApplier(Lifecycle& lifecycle, server::Frontend& frontend, QuorumMember& quorum, NodeStorage& storage, NodeRegistration& registration, PartitionManager& partitions)
-    : lifecycle_(lifecycle), frontend_(frontend), facts_(frontend.services().node), quorum_(quorum), storage_(storage), registration_(registration), membership_(registration.membership()), partitions_(partitions),
+MetadataApplier::MetadataApplier(Lifecycle& lifecycle,
+                                 server::Frontend& frontend,
+                                 QuorumMember& quorum,
+                                 NodeStorage& storage,
+                                 NodeRegistration& registration,
+                                 PartitionManager& partitions)
+    : lifecycle_(lifecycle),
+      frontend_(frontend),
+      config_(frontend.services().node),
+      quorum_(quorum),
+      storage_(storage),
+      registration_(registration),
+      membership_(registration.membership()),
+      partitions_(partitions),
       isr_shrinks_(frontend.services().metrics.counter(
           "ottla_isr_shrinks_total", "Replicas that left the ISR of a partition led here.")),
       isr_expands_(frontend.services().metrics.counter(
           "ottla_isr_expands_total", "Replicas that joined the ISR of a partition led here.")),
-      published_changed_(lifecycle.runtime()), applied_(lifecycle.runtime()) {}
+      published_changed_(lifecycle.runtime()),
+      applied_(lifecycle.runtime()) {}
 
 /// The node keeps its place in the quorum meanwhile, which the election of other leaders may need.
 Task<Status> MetadataApplier::wait_for_lost_logs() {
@@ -44,14 +57,16 @@ Task<Status> MetadataApplier::wait_for_lost_logs() {
 /// the leader epochs of an older one.
 Task<Status> MetadataApplier::load_image() {
     const Instant deadline = lifecycle_.runtime().now() + kFirstImageTimeout;
-    while (published_.empty() || published_.back().image->end.value() <= membership_.epoch().value()) {
+    while (published_.empty() ||
+           published_.back().image->end.value() <= membership_.epoch().value()) {
         if (lifecycle_.failure()) co_return std::unexpected(*lifecycle_.failure());
         auto wait = published_changed_.wait();
         auto interruption = lifecycle_.interrupted().wait();
         auto timeout = lifecycle_.runtime().sleep_until(deadline);
         const size_t first = co_await when_any(timeout, wait, interruption);
         if (first == 0) {
-            co_return fail(ErrorCode::request_timed_out, "the metadata does not show this node's registration");
+            co_return fail(ErrorCode::request_timed_out,
+                           "the metadata does not show this node's registration");
         }
     }
     metadata::ImagePtr image = published_.back().image;
@@ -77,7 +92,7 @@ void MetadataApplier::report_cordoned() {
 
 Task<Status> MetadataApplier::note_durability(metadata::ImagePtr image) {
     const auto is_relaxed = [](const auto& config) { return broker::is_relaxed(*config.second); };
-    const bool any = facts_.settings.text(setting::kOttlaDurability) == "relaxed" ||
+    const bool any = config_.settings.text(setting::kOttlaDurability) == "relaxed" ||
                      std::ranges::any_of(image->configs, is_relaxed);
     if (!any) co_return Status();
     co_return co_await storage_.incarnation().note_relaxed();
@@ -87,7 +102,7 @@ void MetadataApplier::on_published(metadata::ImagePtr image, metadata::MetadataC
     if (stalls_) stalls_->follow(*image);
     const Offset before = published_.empty() ? applied_end_ : published_.back().image->end;
     CHECK(image->end >= before, "images come in the order of the metadata log");
-    const admin::IsrChanges isr = admin::isr_changes(changes, facts_.id);
+    const admin::IsrChanges isr = admin::isr_changes(changes, config_.id);
     isr_shrinks_.add(isr.shrinks);
     isr_expands_.add(isr.expands);
     published_.push_back({std::move(image), std::move(changes)});
@@ -127,7 +142,8 @@ Task<> MetadataApplier::run(std::move_only_function<void()> on_applied) {
 
 Task<Status> MetadataApplier::show_committed() {
     const Instant deadline = lifecycle_.runtime().now() + kApplyTimeout;
-    if (quorum_.active_controller() != facts_.id) CO_TRY_STATUS(co_await quorum_.driver().catch_up(deadline));
+    if (quorum_.active_controller() != config_.id)
+        CO_TRY_STATUS(co_await quorum_.driver().catch_up(deadline));
     const Offset end = quorum_.image()->end;
     while (applied_end_ < end && !lifecycle_.is_stopping()) {
         auto wait = applied_.wait();
@@ -149,11 +165,11 @@ void MetadataApplier::recreate_log(const broker::PartitionKey& key, LeaderEpoch 
 }
 
 void MetadataApplier::on_controllers(std::map<BrokerId, Endpoint> controllers) {
-    if (facts_.is_broker) membership_.beat_to(std::move(controllers));
+    if (config_.is_broker) membership_.beat_to(std::move(controllers));
 }
 
 void MetadataApplier::watch_stalls() {
-    CHECK(facts_.is_broker && !stalls_, "a broker has one stall watch");
+    CHECK(config_.is_broker && !stalls_, "a broker has one stall watch");
     stalls_.emplace(frontend_, quorum_.driver(), membership_, storage_.metadata_directory());
     stalls_->follow(*quorum_.image());
 }

@@ -21,7 +21,12 @@ namespace ottla::node {
 
 class MetadataApplier final : public QuorumMember::Observer {
 public:
-    MetadataApplier(Lifecycle& lifecycle, server::Frontend& frontend, QuorumMember& quorum, NodeStorage& storage, NodeRegistration& registration, PartitionManager& partitions);
+    MetadataApplier(Lifecycle& lifecycle,
+                    server::Frontend& frontend,
+                    QuorumMember& quorum,
+                    NodeStorage& storage,
+                    NodeRegistration& registration,
+                    PartitionManager& partitions);
 
     /// Before the broker registers, which makes the metadata forget where its lost logs were.
     Task<Status> wait_for_lost_logs();
@@ -60,7 +65,7 @@ private:
 
     Lifecycle& lifecycle_;
     server::Frontend& frontend_;
-    const broker::NodeFacts& facts_;
+    const broker::NodeFacts& config_;
     QuorumMember& quorum_;
     NodeStorage& storage_;
     const NodeRegistration& registration_;

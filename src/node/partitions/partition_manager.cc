@@ -83,7 +83,7 @@ Task<Status> PartitionManager::load(metadata::ImagePtr image) {
 }
 
 Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::MetadataChanges changes) {
-    while (turns_.batches() >= kMostBatches) co_await turn_ended_.wait();
+    while (turns_.batches() >= kMostBatches) (void)co_await turn_ended_.wait();
     const bool all = effective_->are_touched_by(changes.configs);
     if (all) take_settings(*image);
     take_brokers(*image);
@@ -441,7 +441,7 @@ Task<> PartitionManager::work_in_turn(ShardIndex owner,
                                       std::vector<FileWork> works,
                                       NameTurns::Ticket ticket) {
     const Gate::Pass inside = behind_.enter();
-    while (!turns_.may_begin(ticket)) co_await turn_ended_.wait();
+    while (!turns_.may_begin(ticket)) (void)co_await turn_ended_.wait();
     works = co_await work_on(owner, std::move(works));
     turns_.leave(ticket);
     turn_ended_.notify_all();
@@ -482,7 +482,7 @@ Task<> PartitionManager::close() {
         }
         work_behind(std::move(works));
     }
-    while (turns_.batches() != 0) co_await turn_ended_.wait();
+    while (turns_.batches() != 0) (void)co_await turn_ended_.wait();
     co_await behind_.close();
 }
 

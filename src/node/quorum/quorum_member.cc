@@ -15,23 +15,36 @@
 
 namespace ottla::node {
 
-client::ConnectionOptions controller_connection_options(const broker::NodeFacts& facts) {
-    return broker::peer_options(facts.to_controllers, facts.settings);
+client::ConnectionOptions controller_connection_options(const broker::NodeFacts& config) {
+    return broker::peer_options(config.to_controllers, config.settings);
 }
 
-QuorumMember::QuorumMember(Lifecycle& lifecycle, const broker::NodeFacts& facts, QuorumSetup setup, Metrics& metrics)
-    : lifecycle_(lifecycle), facts_(facts), setup_(std::move(setup)), peer_listeners_(broker::peer_listeners(facts.settings)), events_(metrics),
-      link_(lifecycle.ports(), controller_connection_options(facts)), peers_(lifecycle.ports(), controller_connection_options(facts)),
-      channel_(lifecycle.runtime(), facts.id, *this, peers_, interval_of(facts.settings.number(setting::kControllerSocketTimeoutMs))) {}
+QuorumMember::QuorumMember(Lifecycle& lifecycle,
+                           const broker::NodeFacts& config,
+                           QuorumSetup setup,
+                           Metrics& metrics)
+    : lifecycle_(lifecycle),
+      config_(config),
+      setup_(std::move(setup)),
+      peer_listeners_(broker::peer_listeners(config.settings)),
+      events_(metrics),
+      link_(lifecycle.ports(), controller_connection_options(config)),
+      peers_(lifecycle.ports(), controller_connection_options(config)),
+      channel_(lifecycle.runtime(),
+               config.id,
+               *this,
+               peers_,
+               interval_of(config.settings.number(setting::kControllerSocketTimeoutMs))) {}
 
 Task<Status> QuorumMember::open(controller::ControllerOptions options, Observer& observer) {
     CHECK(observer_ == nullptr, "the metadata log is opened once");
     observer_ = &observer;
     options.events = &events_;
-    options.raft.witness = facts_.witness;
+    options.raft.witness = config_.witness;
     options.raft.link = &link_;
     options.raft.log = &lifecycle_.log();
-    auto opening = controller::ControllerDriver::open(lifecycle_.ports(), std::move(options), *this);
+    auto opening =
+        controller::ControllerDriver::open(lifecycle_.ports(), std::move(options), *this);
     CO_TRY(quorum_, co_await std::move(opening));
     co_return Status();
 }
@@ -45,7 +58,8 @@ Task<std::optional<storage::MetadataEnd>> QuorumMember::close() {
         if (closed) {
             end = quorum_->metadata_end();
         } else if (!lifecycle_.failure()) {
-            lifecycle_.log().write(LogLevel::error, "the metadata log was not closed cleanly: " + closed.error().detail);
+            lifecycle_.log().write(LogLevel::error, "the metadata log was not closed cleanly: " +
+                                                        closed.error().detail);
         }
     }
     co_await link_.close();
@@ -90,11 +104,13 @@ std::string QuorumMember::missing_controllers() const {
                        fmt::join(names, ", "));
 }
 
-Task<Result<Buffer>> QuorumMember::answer_here(controller::ControllerAsk ask) {
-    return quorum_->answer(std::move(ask));
+Task<Result<Buffer>> QuorumMember::answer_here(controller::ControllerAsk request) {
+    return quorum_->answer(std::move(request));
 }
 
-Task<Result<Buffer>> QuorumMember::answer_quorum(protocol::ApiKey key, int16_t version, Buffer body) {
+Task<Result<Buffer>> QuorumMember::answer_quorum(protocol::ApiKey key,
+                                                 int16_t version,
+                                                 Buffer body) {
     return quorum_->raft_answer(key, version, std::move(body));
 }
 
@@ -102,7 +118,7 @@ void QuorumMember::heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant c
     if (lifecycle_.is_stopping()) return;
     quorum_->broker_disconnected(broker, epoch, connected);
     // A mere controller that was not told which listener is for nodes might try one that it can never reach.
-    if (!facts_.is_broker && !facts_.settings.is_set(setting::kInterBrokerListenerName)) return;
+    if (!config_.is_broker && !config_.settings.is_set(setting::kInterBrokerListenerName)) return;
     const metadata::Broker* const known = quorum_->image()->broker(broker);
     if (known == nullptr || known->epoch != epoch || known->fenced) return;
     if (const metadata::ListenerEndpoint* const at = known->endpoint(peer_listeners_.broker)) {
@@ -110,9 +126,13 @@ void QuorumMember::heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant c
     }
 }
 
-Task<> QuorumMember::probe(Endpoint listener, BrokerId broker, BrokerEpoch epoch, Instant connected) {
+Task<> QuorumMember::probe(Endpoint listener,
+                           BrokerId broker,
+                           BrokerEpoch epoch,
+                           Instant connected) {
     const Gate::Pass pass = lifecycle_.background().enter();
-    const bool has_ended = co_await refuses_connections(lifecycle_.ports(), std::move(listener), lifecycle_.interrupted());
+    const bool has_ended = co_await refuses_connections(lifecycle_.ports(), std::move(listener),
+                                                        lifecycle_.interrupted());
     if (has_ended && !lifecycle_.is_stopping()) quorum_->broker_ended(broker, epoch, connected);
 }
 
@@ -138,20 +158,21 @@ void QuorumMember::follow_controllers() {
     if (leader != kNoBroker)
         controllers[leader] = quorum_->endpoint_of(leader).value_or(Endpoint());
     std::erase_if(controllers, [this](const auto& controller) {
-        return controller.first != facts_.id && controller.second.host.empty();
+        return controller.first != config_.id && controller.second.host.empty();
     });
     for (const auto& [id, endpoint] : controllers) {
-        if (id != facts_.id) peers_.learn({peers::PeerRole::controller, id}, endpoint);
+        if (id != config_.id) peers_.learn({peers::PeerRole::controller, id}, endpoint);
     }
     observer_->on_controllers(std::move(controllers));
 }
 
 void QuorumMember::snapshot_taken(const Status& how) {
     if (how) return;
-    lifecycle_.log().write(LogLevel::warning,
-               fmt::format("failed to write a metadata snapshot, so the metadata log keeps "
-                           "growing: {}",
-                           how.error().detail));
+    lifecycle_.log().write(
+        LogLevel::warning,
+        fmt::format("failed to write a metadata snapshot, so the metadata log keeps "
+                    "growing: {}",
+                    how.error().detail));
 }
 
 void QuorumMember::quorum_failed(const Error& why) {

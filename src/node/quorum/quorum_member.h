@@ -35,7 +35,10 @@ public:
         ~Observer() = default;
     };
 
-    QuorumMember(Lifecycle& lifecycle, const broker::NodeFacts& facts, QuorumSetup setup, Metrics& metrics);
+    QuorumMember(Lifecycle& lifecycle,
+                 const broker::NodeFacts& config,
+                 QuorumSetup setup,
+                 Metrics& metrics);
 
     /// Reads the metadata log, and changes nothing yet. `options` has what the log directories know.
     Task<Status> open(controller::ControllerOptions options, Observer& observer);
@@ -61,13 +64,14 @@ public:
     Task<Result<typename M::Response>> request(M message, Duration timeout) {
         controller::Asker self;
         self.is_this_process = true;
-        auto sending = channel_.ask(controller::make_ask(message, std::move(self)), lifecycle_.runtime().now() + timeout);
+        auto sending = channel_.ask(controller::make_ask(message, std::move(self)),
+                                    lifecycle_.runtime().now() + timeout);
         Result<Buffer> response = co_await std::move(sending);
         co_return controller::read_answer<M>(std::move(response));
     }
 
     [[nodiscard]] BrokerId active_controller() const override { return active_controller_; }
-    Task<Result<Buffer>> answer_here(controller::ControllerAsk ask) override;
+    Task<Result<Buffer>> answer_here(controller::ControllerAsk request) override;
     Task<Result<Buffer>> answer_quorum(protocol::ApiKey key, int16_t version, Buffer body) override;
     void heartbeats_lost(BrokerId broker, BrokerEpoch epoch, Instant connected) override;
 
@@ -83,7 +87,7 @@ private:
     Task<> probe(Endpoint listener, BrokerId broker, BrokerEpoch epoch, Instant connected);
 
     Lifecycle& lifecycle_;
-    const broker::NodeFacts& facts_;
+    const broker::NodeFacts& config_;
     const QuorumSetup setup_;
     const broker::PeerListeners peer_listeners_;
     Observer* observer_ = nullptr;
@@ -97,6 +101,6 @@ private:
 };
 
 /// For this node's connections to controllers.
-client::ConnectionOptions controller_connection_options(const broker::NodeFacts& facts);
+client::ConnectionOptions controller_connection_options(const broker::NodeFacts& config);
 
 }  // namespace ottla::node

@@ -89,7 +89,7 @@ bool LogDirectory::look_up(FoundLog& found, const Recovery& recovery) const {
     found.log_start = known->log_start;
     found.high_watermark = known->high_watermark;
     found.cleaned = known->cleaned;
-    found.picture_lost = known->picture_lost;
+    found.snapshot_lost = known->snapshot_lost;
     if (known->whole) found.entry = known;
     if (replayed == nullptr) found.end = known->known_end();
     if (replayed != nullptr) found.epochs = replayed->epochs;
@@ -113,7 +113,7 @@ Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
         // Without the catalogue nobody knows about truncations since: nothing is below a recovery point.
         if (!guarded_ || !known_.is_damaged())
             found->recovery_point = value_of(points, found->name);
-        found->picture_lost = known_.is_damaged() || is_unvouched;
+        found->snapshot_lost = known_.is_damaged() || is_unvouched;
         found->log_start = value_of(starts, found->name);
         found->high_watermark = value_of(watermarks, found->name);
         found->cleaned = known_.is_damaged() ? kNoOffset : value_of(cleaned, found->name);

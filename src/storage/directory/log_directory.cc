@@ -378,7 +378,7 @@ Task<Status> LogDirectory::write_recovered() {
         }
         entry.log_end = log.end;
         entry.complete = log.complete;
-        entry.picture_lost = log.picture_lost;
+        entry.snapshot_lost = log.snapshot_lost;
         entry.name = log.name;
         entry.topic_id = log.topic_id;
         entry.recovery_point = log.recovery_point;

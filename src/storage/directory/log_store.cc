@@ -105,7 +105,8 @@ void LogStore::configure(const StorageSettings& settings) {
     own.cleaner_map_bytes = settings.cleaner_map_bytes;
     own.cleaner_io_bytes = settings.cleaner_io_bytes;
     own.cleaner_bytes_per_second = settings.cleaner_bytes_per_second;
-    for (auto& [path, directory] : parts_->directories) directory->upkeep().cleaner().settings_changed();
+    for (auto& [path, directory] : parts_->directories)
+        directory->upkeep().cleaner().settings_changed();
 }
 
 const StorageSettings& LogStore::settings() const { return parts_->settings; }
@@ -127,7 +128,8 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
     // Nobody can tell which directories are on one disk: they are treated as if all were.
     const uint64_t sharing = uint64_t{parts_->settings.shards} * directories.size();
     for (const ServedDirectory& served : directories) {
-        const ShardResources shard{parts_->ports, parts_->settings, parts_->observer, parts_->index_cache, parts_->producer_budget};
+        const ShardResources shard{parts_->ports, parts_->settings, parts_->observer,
+                                   parts_->index_cache, parts_->producer_budget};
         auto directory = std::make_unique<ShardDirectory>(shard, served, sharing);
         ShardDirectory& opened = *directory;
         parts_->directories.emplace(served.path, std::move(directory));
@@ -216,9 +218,9 @@ Status LogStore::move_log(Log& log, NewMove wanted) {
     if (home->context().error()) return std::unexpected(*home->context().error());
     if (parts_->closing) return fail(ErrorCode::cancelled, "the store is closing");
     if (home == &own.host() || parts_->moves.contains(log.name())) {
-        return fail(
-            ErrorCode::already_exists,
-            own.state().identity().path + " is already in that log directory, or is already being moved");
+        return fail(ErrorCode::already_exists,
+                    own.state().identity().path +
+                        " is already in that log directory, or is already being moved");
     }
     const uint64_t high = home->context().runtime().random();
     const uint64_t low = home->context().runtime().random();
@@ -229,8 +231,9 @@ Status LogStore::move_log(Log& log, NewMove wanted) {
                                 own.state().identity().path));
     }
     // At the segment's base: the first batch may begin below the log's start.
-    auto copy = make_log(identity_of(log.name(), own.state().identity().topic_id, *home, *std::move(name)),
-                         own.state().config(), *home, own.state().segments().front()->base());
+    auto copy =
+        make_log(identity_of(log.name(), own.state().identity().topic_id, *home, *std::move(name)),
+                 own.state().config(), *home, own.state().segments().front()->base());
     copy->instance().state().set_move_role(MoveRole::copy);
     auto made = std::make_unique<LogMove>(log, std::move(copy), std::move(wanted));
     LogMove& move = *made;
@@ -288,7 +291,10 @@ std::vector<DirectoryUse> LogStore::uses(bool with_logs) const {
     std::map<std::string, size_t> places;
     for (const auto& [path, directory] : parts_->directories) {
         places.emplace(path, all.size());
-        all.push_back({path, directory->context().served().directory_id, directory->context().error().has_value(), {}});
+        all.push_back({path,
+                       directory->context().served().directory_id,
+                       directory->context().error().has_value(),
+                       {}});
     }
     if (!with_logs) return all;
     for (const auto& [name, log] : parts_->logs) {
@@ -344,7 +350,8 @@ std::vector<LogCheckpoint> LogStore::checkpoints(const std::string& log_dir) con
     std::vector<LogCheckpoint> all;
     // As Kafka's files have them.
     const auto note_copy = [&all, &log_dir](Log* copy) {
-        if (copy == nullptr || !copy->instance().state().is_copy() || copy->log_dir() != log_dir) return;
+        if (copy == nullptr || !copy->instance().state().is_copy() || copy->log_dir() != log_dir)
+            return;
         all.push_back(checkpoint_of(copy->instance()));
     };
     for (auto& [name, log] : parts_->logs) {

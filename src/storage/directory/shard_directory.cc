@@ -10,9 +10,12 @@ namespace ottla::storage {
 ShardDirectory::ShardDirectory(ShardResources shard, ServedDirectory served, uint64_t sharing)
     : direct_writer_(context_, log_files_, flusher_),
       context_(std::move(shard), std::move(served), *this, direct_writer_),
-      space_(context_, sharing), read_caches_(context_), checkpoints_(context_.runtime()),
+      space_(context_, sharing),
+      read_caches_(context_),
+      checkpoints_(context_.runtime()),
       flusher_(context_, log_files_, checkpoints_),
-      checkpointer_(context_, space_, log_files_, checkpoints_, flusher_, read_caches_.read_ahead), upkeep_(*this) {}
+      checkpointer_(context_, space_, log_files_, checkpoints_, flusher_, read_caches_.read_ahead),
+      upkeep_(*this) {}
 
 // Life.
 
@@ -79,20 +82,22 @@ void ShardDirectory::stop_waiting_for_space() {
 }
 
 void ShardDirectory::give_up_on_journal() {
-    context_.fail_with({ErrorCode::no_space, context_.path() + ": not enough disk space for the journal"});
+    context_.fail_with(
+        {ErrorCode::no_space, context_.path() + ": not enough disk space for the journal"});
 }
 
 Task<Status> ShardDirectory::close() {
     stop_waiting_for_space();
     if (!writing_)
-        context_.fail_with({ErrorCode::no_space, context_.path() + ": the journal was never started"});
+        context_.fail_with(
+            {ErrorCode::no_space, context_.path() + ": the journal was never started"});
     Status done = co_await checkpointer_.checkpoint(true);
     // The workers end before their events and lanes do; an offline directory just lets go.
     auto closing = context_.gate().close();
     flusher_.wake();
     checkpoints_.hurry();
     context_.end_rests();
-    context_.room_changed().notify_all();
+    context_.capacity_changed().notify_all();
     space_.wake();
     co_await std::move(closing);
     if (done) done = co_await checkpointer_.finish();
@@ -109,7 +114,7 @@ void ShardDirectory::on_failure(const Error& why) {
     for (const uint64_t instance : logs_.instances()) logs_.find(instance)->report_failure(why);
     if (context_.observer() != nullptr) context_.observer()->directory_failed(context_.path(), why);
     flusher_.wake();
-    context_.room_changed().notify_all();
+    context_.capacity_changed().notify_all();
     checkpoints_.hurry();
     context_.end_rests();
     space_.wake();
@@ -118,7 +123,8 @@ void ShardDirectory::on_failure(const Error& why) {
 // Logs.
 
 void ShardDirectory::add(LogInstance& log) {
-    CHECK(&log.host() == this && !log.state().is_loading(), "a directory serves its own, loaded logs");
+    CHECK(&log.host() == this && !log.state().is_loading(),
+          "a directory serves its own, loaded logs");
     logs_.add(log.state().identity().instance, log);
     log_files_.add(log.state().identity().instance, log.files());
     checkpointer_.catalogue_outdated();
@@ -154,7 +160,8 @@ void ShardDirectory::group_written(const JournalGroup& group) {
         LogInstance* log = logs_.find(mark.instance);
         if (log == nullptr) continue;
         const bool relaxed = log->state().config().durability == Durability::relaxed;
-        if (relaxed || context_.settings().faults.relax_whole_group) log->state().advance_durable(mark.end);
+        if (relaxed || context_.settings().faults.relax_whole_group)
+            log->state().advance_durable(mark.end);
     }
 }
 
@@ -172,7 +179,7 @@ void ShardDirectory::group_durable(const JournalGroup& group) {
         log->state().advance_durable(group.marks[i].end);
         flusher_.note_work(log->files());
     }
-    context_.room_changed().notify_all();
+    context_.capacity_changed().notify_all();
     flusher_.note_commit(group.end - group.begin);
     if (context_.journal().wants_checkpoint()) checkpoints_.hurry();
 }
@@ -185,7 +192,7 @@ void ShardDirectory::chunk_evicted(uint64_t instance, const Chunk& chunk) {
 /// Who waits for what is in doubt is told; it may become durable all the same, as after any error.
 void ShardDirectory::journal_stalled(const Error& why) {
     space_.stall_journal(why);
-    context_.room_changed().notify_all();
+    context_.capacity_changed().notify_all();
     for (const uint64_t instance : context_.journal().in_doubt()) {
         if (const LogInstance* log = logs_.find(instance)) log->report_stall(why);
     }

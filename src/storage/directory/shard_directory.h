@@ -54,7 +54,9 @@ private:
     void on_failure(const Error& why) override;
     void on_pressure() override;
     void on_space_measured() override { flusher_.retry_stalled(); }
-    void on_segment_finished(uint64_t instance, Offset base) override { upkeep_.scrubber().note(instance, base); }
+    void on_segment_finished(uint64_t instance, Offset base) override {
+        upkeep_.scrubber().note(instance, base);
+    }
 
     [[nodiscard]] bool acts_when_written(const JournalGroup& group) const override;
     void group_written(const JournalGroup& group) override;

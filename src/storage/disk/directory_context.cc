@@ -5,10 +5,24 @@
 
 namespace ottla::storage {
 
-DirectoryContext::DirectoryContext(ShardResources shard, ServedDirectory served, DirectoryListener& listener, DirectWrites& direct_writes)
-    : shard_(std::move(shard)), served_(std::move(served)), listener_(listener),
-      journal_(runtime(), files(), {served_.path, served_.directory_id}, settings(), listener, direct_writes),
-      open_files_(settings().open_files), room_changed_(runtime()), leaving_(runtime()), gate_(runtime()), shedding_(runtime()) {
+DirectoryContext::DirectoryContext(ShardResources shard,
+                                   ServedDirectory served,
+                                   DirectoryListener& listener,
+                                   DirectWrites& direct_writes)
+    : shard_(std::move(shard)),
+      served_(std::move(served)),
+      listener_(listener),
+      journal_(runtime(),
+               files(),
+               {served_.path, served_.directory_id},
+               settings(),
+               listener,
+               direct_writes),
+      open_files_(settings().open_files),
+      capacity_changed_(runtime()),
+      leaving_(runtime()),
+      gate_(runtime()),
+      shedding_(runtime()) {
     files().observe(*this);
 }
 

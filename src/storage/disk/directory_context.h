@@ -45,7 +45,10 @@ protected:
 
 class DirectoryContext final : private ShortageObserver {
 public:
-    DirectoryContext(ShardResources shard, ServedDirectory served, DirectoryListener& listener, DirectWrites& direct_writes);
+    DirectoryContext(ShardResources shard,
+                     ServedDirectory served,
+                     DirectoryListener& listener,
+                     DirectWrites& direct_writes);
     /// After the gate is closed: closes the journal and the files.
     Task<Status> close();
 
@@ -54,7 +57,9 @@ public:
     [[nodiscard]] const StorageSettings& settings() const { return shard_.settings; }
     [[nodiscard]] StoreObserver* observer() const { return shard_.observer; }
     [[nodiscard]] IndexCache& index_cache() const { return shard_.index_cache; }
-    [[nodiscard]] const std::shared_ptr<ProducerBudget>& producer_budget() const { return shard_.producer_budget; }
+    [[nodiscard]] const std::shared_ptr<ProducerBudget>& producer_budget() const {
+        return shard_.producer_budget;
+    }
     [[nodiscard]] const ServedDirectory& served() const { return served_; }
     [[nodiscard]] const std::string& path() const { return served_.path; }
     [[nodiscard]] DirectoryListener& listener() const { return listener_; }
@@ -73,7 +78,7 @@ public:
     Task<bool> rest(Duration span, Event& sooner);
     void end_rests() { leaving_.notify_all(); }
     /// Something became durable, was flushed or synced, or the free space was measured.
-    [[nodiscard]] Event& room_changed() { return room_changed_; }
+    [[nodiscard]] Event& capacity_changed() { return capacity_changed_; }
 
     /// Direct I/O is used until a file refuses it.
     [[nodiscard]] bool takes_direct() const { return takes_direct_; }
@@ -96,7 +101,7 @@ private:
     std::optional<Error> error_;
     DamageCounts damage_counts_;
     bool takes_direct_ = true;
-    Event room_changed_;
+    Event capacity_changed_;
     Event leaving_;
     Gate gate_;
     /// Stays open longer than `gate_`, because closing needs descriptors too.

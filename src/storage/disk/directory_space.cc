@@ -71,7 +71,7 @@ void DirectorySpace::forget_refused() {
 Task<> DirectorySpace::wait_for_room() {
     while (!has_room()) {
         home_.listener().on_pressure();
-        const Status woken = co_await home_.room_changed().wait();
+        const Status woken = co_await home_.capacity_changed().wait();
         if (!woken) co_return;
     }
     forget_refused();
@@ -103,7 +103,7 @@ Task<Status> DirectorySpace::wait_and_claim(uint64_t cost) {
     DiskRoom::Answer answer = disk_.ask(cost);
     while (answer == DiskRoom::Answer::wait && !home_.error() && !home_.gate().is_closed()) {
         home_.listener().on_pressure();
-        CO_TRY_STATUS(co_await home_.room_changed().wait());
+        CO_TRY_STATUS(co_await home_.capacity_changed().wait());
         answer = disk_.ask(cost);
     }
     if (home_.error()) co_return std::unexpected(*home_.error());
@@ -133,7 +133,7 @@ Task<Status> DirectorySpace::look() {
     home_.journal().may_grow(disk_.share() > kRoomyFiles * home_.settings().journal_file_bytes);
     const bool has_room_again = !disk_.is_full() && std::exchange(told_full_, false);
     if (has_room_again && home_.observer() != nullptr) {
-        home_.observer()->directory_has_room(home_.path());
+        home_.observer()->directory_has_space(home_.path());
     }
     co_return Status();
 }
@@ -150,7 +150,7 @@ Task<> DirectorySpace::run() {
         // Should it fail, what was seen last is all there is; the writes will show.
         static_cast<void>(co_await look());
         home_.listener().on_space_measured();
-        home_.room_changed().notify_all();
+        home_.capacity_changed().notify_all();
         static_cast<void>(co_await home_.runtime().sleep_for(kLeastBetweenLooks));
         if (disk_.is_sample_urgent() || home_.is_ending()) continue;
         auto sleep = home_.runtime().sleep_for(home_.settings().disk_interval);
@@ -171,7 +171,7 @@ void DirectorySpace::refused(const Error& why) {
 Task<bool> DirectorySpace::becomes_durable(uint64_t group) {
     while (home_.journal().durable_through() < group && !home_.error()) {
         if (journal_stalled_) co_return false;
-        const Status woken = co_await home_.room_changed().wait();
+        const Status woken = co_await home_.capacity_changed().wait();
         if (!woken) co_return false;
     }
     co_return !home_.error();

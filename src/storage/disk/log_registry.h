@@ -24,7 +24,9 @@ public:
         CHECK(removed == 1, "a log is removed once");
     }
 
-    [[nodiscard]] Entry* find(uint64_t instance) const { return found_.find(entries_, instance, instance); }
+    [[nodiscard]] Entry* find(uint64_t instance) const {
+        return found_.find(entries_, instance, instance);
+    }
     [[nodiscard]] size_t size() const { return entries_.size(); }
     [[nodiscard]] std::vector<uint64_t> instances() const {
         std::vector<uint64_t> all;

@@ -34,8 +34,19 @@ Offset end_of_first_unfinished(const SegmentList& segments) {
 
 }  // namespace
 
-Checkpointer::Checkpointer(DirectoryContext& home, DirectorySpace& space, const LogRegistry<LogFiles>& logs, CheckpointQueue& queue, Flusher& flusher, ReadAhead& read_ahead)
-    : home_(home), space_(space), logs_(logs), queue_(queue), flusher_(flusher), read_ahead_(read_ahead), turn_(home.runtime(), 1) {
+Checkpointer::Checkpointer(DirectoryContext& home,
+                           DirectorySpace& space,
+                           const LogRegistry<LogFiles>& logs,
+                           CheckpointQueue& queue,
+                           Flusher& flusher,
+                           ReadAhead& read_ahead)
+    : home_(home),
+      space_(space),
+      logs_(logs),
+      queue_(queue),
+      flusher_(flusher),
+      read_ahead_(read_ahead),
+      turn_(home.runtime(), 1) {
     CHECK(turn_.try_take(1), "nobody makes a checkpoint before that is allowed");
 }
 
@@ -66,7 +77,7 @@ Task<> Checkpointer::run() {
         if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
         // Whoever is pressed asks for the next one at once: not on a full disk.
         if (!done) (void)co_await home_.rest(home_.settings().disk_interval);
-        home_.room_changed().notify_all();
+        home_.capacity_changed().notify_all();
     }
 }
 
@@ -107,7 +118,7 @@ Task<Status> Checkpointer::flush_all() {
     for (const uint64_t instance : logs_.instances()) {
         if (slice.is_over()) co_await slice.yield();
         if (logs_.find(instance) == nullptr) continue;
-        const LogLane& lane = logs_.find(instance)->lane();
+        const LogLane& lane = logs_.find(instance)->queue();
         if (lane.has_work() || lane.is_taken()) instances.push_back(instance);
     }
     Status all;
@@ -207,21 +218,21 @@ Task<Status> Checkpointer::sync_logs(std::vector<uint64_t> instances) {
 Task<Status> Checkpointer::prepare_sync(uint64_t instance, Unsynced& found) {
     LogFiles* const log = logs_.find(instance);
     if (log == nullptr) co_return Status();
-    CO_TRY_STATUS(co_await log->lane().take());
+    CO_TRY_STATUS(co_await log->queue().take());
     if (log->folder().take_parent_changed()) found.parent = true;
     found.logs += log->folder().has_unsynced() ? 1 : 0;
     const Status written = co_await log->folder().write_small_files();
-    log->folder().begin_sweep();
-    log->lane().give_back();
+    log->folder().begin_syncfs();
+    log->queue().give_back();
     co_return written;
 }
 
 Task<Status> Checkpointer::sync_log(uint64_t instance, SyncBy by) {
     LogFiles* const log = logs_.find(instance);
     if (log == nullptr || !log->folder().has_unsynced()) co_return Status();
-    CO_TRY_STATUS(co_await log->lane().take());
+    CO_TRY_STATUS(co_await log->queue().take());
     const Status synced = co_await log->sync(by);
-    log->lane().give_back();
+    log->queue().give_back();
     co_return final_status(synced);
 }
 
@@ -262,7 +273,7 @@ Task<Buffer> Checkpointer::basic_catalogue() const {
         const LogFiles& log = *logs_.find(instance);
         CatalogueEntry entry = basic_catalogue_entry(log.state());
         // The file of the leader epochs says less than the batches, which have to be walked.
-        entry.picture_lost = log.state().epochs().is_file_due();
+        entry.snapshot_lost = log.state().epochs().is_file_due();
         writer.add(entry);
     }
     co_return writer.finish();
@@ -272,7 +283,8 @@ Task<Buffer> Checkpointer::basic_catalogue() const {
 
 Task<Status> Checkpointer::finish() {
     // What a crash leaves of the last snapshots has to be known.
-    for (const uint64_t instance : logs_.instances()) logs_.find(instance)->state().snapshots().expect_last();
+    for (const uint64_t instance : logs_.instances())
+        logs_.find(instance)->state().snapshots().expect_last();
     CO_TRY_STATUS(co_await write_catalogue());
     CO_TRY_STATUS(co_await finish_logs());
     co_return co_await write_catalogue();
@@ -301,7 +313,7 @@ Task<Status> Checkpointer::finish_logs() {
 Task<Status> Checkpointer::finish_log(uint64_t instance) {
     LogFiles* const log = logs_.find(instance);
     if (log == nullptr) co_return Status();
-    CO_TRY_STATUS(co_await log->lane().finish());
+    CO_TRY_STATUS(co_await log->queue().finish());
     log->state().begin_checkpoint();
     co_return Status();
 }

@@ -23,7 +23,12 @@ namespace ottla::storage {
 
 class Checkpointer {
 public:
-    Checkpointer(DirectoryContext& home, DirectorySpace& space, const LogRegistry<LogFiles>& logs, CheckpointQueue& queue, Flusher& flusher, ReadAhead& read_ahead);
+    Checkpointer(DirectoryContext& home,
+                 DirectorySpace& space,
+                 const LogRegistry<LogFiles>& logs,
+                 CheckpointQueue& queue,
+                 Flusher& flusher,
+                 ReadAhead& read_ahead);
 
     /// From here on there may be one; also said when the directory failed before, since somebody
     /// may wait for it.

@@ -35,8 +35,9 @@ bool DirectSegment::note_large_group() {
 }
 
 bool DirectSegment::should_trim() const {
-    return is_open() && open_->segment == log_.segments().back() && open_->segment->file().has_tail() &&
-           !log_.config().preallocate && is_idle_for(kTrimAfter);
+    return is_open() && open_->segment == log_.segments().back() &&
+           open_->segment->file().has_tail() && !log_.config().preallocate &&
+           is_idle_for(kTrimAfter);
 }
 
 bool DirectSegment::should_close() const {
@@ -57,8 +58,7 @@ void DirectSegment::announce(uint64_t file) {
     if (log_.directory().settings().faults.direct_write_unannounced) return;
     // Like an append it must not take the last file of a journal that may not grow. The next large group tries again.
     if (!log_.directory().journal().fits_reserve(0)) return;
-    const JournalGroup& group =
-        log_.add_entry(EntryKind::intent, log_.ends().end());
+    const JournalGroup& group = log_.add_entry(EntryKind::intent, log_.ends().end());
     open_->announced_file = group.file_sequence;
     open_->announced_group = group.sequence;
 }
@@ -128,8 +128,9 @@ Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
 Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file) {
     DirectorySpace& space = log_.space();
     const auto segment_bytes = static_cast<uint64_t>(log_.config().segment_bytes);
-    const uint64_t ahead = std::min({open_->burst_bytes, log_.directory().settings().direct_reserve_bytes,
-                                     segment_bytes - std::min(segment_bytes, run.end)});
+    const uint64_t ahead =
+        std::min({open_->burst_bytes, log_.directory().settings().direct_reserve_bytes,
+                  segment_bytes - std::min(segment_bytes, run.end)});
     if (ahead < kMinReservedWrites * run.size() || !space.spares(kSpareReservations * ahead)) {
         co_return Status();
     }

@@ -55,12 +55,13 @@ void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durab
     if (!log.direct().is_announced(*group_, durable_file)) {
         return log.direct().announce(group_->file_sequence);
     }
-    if (log.lane().is_taken()) return;
+    if (log.queue().is_taken()) return;
     const std::optional<FlushRun> run = log.state().flush().run_through(*group_, kDirectAlignment);
-    const bool is_current = run && log.state().flush().next()->segment_base == log.state().segments().active().base() &&
-                            run->size() <= mark.bytes + directory_.settings().flush_piece_bytes;
+    const bool is_current =
+        run && log.state().flush().next()->segment_base == log.state().segments().active().base() &&
+        run->size() <= mark.bytes + directory_.settings().flush_piece_bytes;
     if (!is_current) return request_preparation(log);
-    if (!log.lane().try_take()) return;
+    if (!log.queue().try_take()) return;
     log.folder().request_sync();
     log.state().flush().begin(*run);
     chosen_.push_back({&log, *run, log.state().flush().bytes_of(*run)});
@@ -68,7 +69,8 @@ void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durab
 
 void DirectWriter::request_preparation(LogFiles& log) {
     const size_t max_logs = std::min(kMaxOpenLogs, directory_.open_files().most() / 2);
-    if (open_logs_.size() >= max_logs && !open_logs_.contains(log.state().identity().instance)) return;
+    if (open_logs_.size() >= max_logs && !open_logs_.contains(log.state().identity().instance))
+        return;
     log.direct().request();
     flusher_.flush_soon(log);
 }
@@ -106,7 +108,7 @@ void DirectWriter::finish(bool is_durable) {
             log.state().flush().abandon();
         }
         log.folder().request_sync();
-        log.lane().give_back();
+        log.queue().give_back();
     }
 }
 

@@ -22,7 +22,8 @@ namespace ottla::storage {
 
 class DirectWriter final : public DirectWrites, public DirectSegment::Listener {
 public:
-    DirectWriter(DirectoryContext& directory, LogRegistry<LogFiles>& logs, Flusher& flusher) : directory_(directory), logs_(logs), flusher_(flusher) {}
+    DirectWriter(DirectoryContext& directory, LogRegistry<LogFiles>& logs, Flusher& flusher)
+        : directory_(directory), logs_(logs), flusher_(flusher) {}
 
     std::vector<DirectRun> begin(const JournalGroup& group, uint64_t durable_file) override;
     Task<Status> write() override;

@@ -8,7 +8,10 @@
 
 namespace ottla::storage {
 
-Flusher::Flusher(DirectoryContext& home, const LogRegistry<LogFiles>& logs, CheckpointQueue& checkpoints) : home_(home), logs_(logs), checkpoints_(checkpoints), work_(home.runtime()) {}
+Flusher::Flusher(DirectoryContext& home,
+                 const LogRegistry<LogFiles>& logs,
+                 CheckpointQueue& checkpoints)
+    : home_(home), logs_(logs), checkpoints_(checkpoints), work_(home.runtime()) {}
 
 void Flusher::start() {
     for (size_t i = 0; i < home_.settings().flush_lanes; ++i) home_.runtime().spawn(run());
@@ -53,7 +56,8 @@ Instant Flusher::next_due_time() const {
 void Flusher::note_work(LogFiles& log) {
     if (log.state().is_deleted()) return;
     const size_t piece = home_.settings().flush_piece_bytes;
-    if (home_.writes_direct() && log.state().flush().has_work(piece, log.state().ends().durable())) flush_soon(log);
+    if (home_.writes_direct() && log.state().flush().has_work(piece, log.state().ends().durable()))
+        flush_soon(log);
     if (std::exchange(log.lists().is_queued_, true)) return;
     queue_.push_back({log.state().identity().instance, next_due_time()});
     // Else somebody sleeps until the front is due, which comes first.
@@ -88,7 +92,7 @@ Task<> Flusher::run() {
         // being deleted or cleaned.
         if (home_.open_files().is_full() && checkpoints_.gives_files_back()) {
             checkpoints_.hurry();
-            const Status synced = co_await home_.room_changed().wait();
+            const Status synced = co_await home_.capacity_changed().wait();
             if (!synced) co_return;
             continue;
         }
@@ -102,7 +106,7 @@ Task<> Flusher::run() {
         const Status done = co_await flush_log(*turn);
         if (!done && done.error().code != ErrorCode::no_space) home_.fail_with(done.error());
         pressed_ = false;
-        home_.room_changed().notify_all();
+        home_.capacity_changed().notify_all();
         if (slice.is_over()) co_await slice.yield();
     }
 }
@@ -113,7 +117,7 @@ Task<Status> Flusher::flush_log(Turn turn) {
     bool& waiting = turn.depth == Depth::pieces ? log->lists().is_ready_ : log->lists().is_queued_;
     waiting = false;
     // A log that is deleted meanwhile stays until everybody ahead of its deletion has had the lane.
-    CO_TRY_STATUS(co_await log->lane().take());
+    CO_TRY_STATUS(co_await log->queue().take());
     // Before and behind: a checkpoint that begins meanwhile counts the effects that are done, so it
     // has to sync them (it waits for the lane); what comes after is for the next one.
     log->folder().request_sync();
@@ -121,17 +125,17 @@ Task<Status> Flusher::flush_log(Turn turn) {
     const StorageSettings& settings = home_.settings();
     if (turn.depth == Depth::pieces) least = settings.flush_piece_bytes;
     if (turn.depth == Depth::large && home_.writes_direct() &&
-        log->lane().has_work(settings.direct_least_bytes)) {
+        log->queue().has_work(settings.direct_least_bytes)) {
         least = settings.direct_least_bytes;
     }
     const bool maintains = log->direct().needs_maintenance();
     if (maintains) least = 0;
-    Status done = co_await log->lane().run(least);
+    Status done = co_await log->queue().run(least);
     if (done && maintains) done = co_await log->direct().maintain();
     log->folder().request_sync();
-    log->lane().give_back();
+    log->queue().give_back();
     if (home_.open_files().is_crowded()) checkpoints_.hurry();
-    if (done && least > 0 && log->lane().has_work()) note_work(*log);
+    if (done && least > 0 && log->queue().has_work()) note_work(*log);
     if (done) end_stall(*log);
     if (!done && done.error().code == ErrorCode::no_space) stall(*log, done.error());
     co_return done;

@@ -23,7 +23,9 @@ namespace ottla::storage {
 
 class Flusher {
 public:
-    Flusher(DirectoryContext& home, const LogRegistry<LogFiles>& logs, CheckpointQueue& checkpoints);
+    Flusher(DirectoryContext& home,
+            const LogRegistry<LogFiles>& logs,
+            CheckpointQueue& checkpoints);
 
     void start();
     /// Who sleeps until a flush is due looks again.

@@ -27,22 +27,25 @@ Task<Status> InterimSnapshots::write(const LogRegistry<LogFiles>& logs) {
     for (Planned& planned : planned_) {
         LogFiles* const log = logs.find(planned.instance);
         if (log == nullptr || log->state().is_deleted()) continue;
-        CO_TRY_STATUS(co_await log->lane().take());
+        CO_TRY_STATUS(co_await log->queue().take());
         const Status written = co_await write_one(*log, std::move(planned));
         log->folder().request_sync();
-        log->lane().give_back();
+        log->queue().give_back();
         CO_TRY_STATUS(written);
     }
     co_return Status();
 }
 
 Task<Status> InterimSnapshots::write_one(LogFiles& log, Planned planned) {
-    const bool is_settled = log.state().usable() && log.state().effects().empty() && !log.state().is_moving();
-    if (!is_settled || !log.state().snapshots().add_planned(planned.segment_size)) co_return Status();
+    const bool is_settled =
+        log.state().usable() && log.state().effects().empty() && !log.state().is_moving();
+    if (!is_settled || !log.state().snapshots().add_planned(planned.segment_size))
+        co_return Status();
     const std::vector<Offset> known = log.state().snapshots().offsets();
     CO_TRY_STATUS(co_await log.folder().write_snapshot(known.back(), planned.bytes));
     for (size_t i = 0; i + 2 < known.size(); ++i) {
-        if (log.state().segments()[log.state().segments().index_of(known[i])]->base() == known[i]) continue;
+        if (log.state().segments()[log.state().segments().index_of(known[i])]->base() == known[i])
+            continue;
         const std::string path = log.state().path_of(offset_file_name(known[i], kSnapshotSuffix));
         CO_TRY_STATUS(co_await remove_file(log.state().directory().files(), path));
         log.state().snapshots().forget(known[i]);

@@ -25,17 +25,20 @@ class FlusherLists {
 class LogFiles {
 public:
     LogFiles(LogState& state, CheckpointQueue& checkpoints, DirectSegment::Listener& direct_writer)
-        : state_(state), folder_(state, checkpoints), lane_(state, folder_), direct_(state, direct_writer) {}
+        : state_(state),
+          folder_(state, checkpoints),
+          queue_(state, folder_),
+          direct_(state, direct_writer) {}
 
     [[nodiscard]] LogState& state() const { return state_; }
     [[nodiscard]] LogFolder& folder() { return folder_; }
-    [[nodiscard]] LogLane& lane() { return lane_; }
+    [[nodiscard]] LogLane& queue() { return queue_; }
     [[nodiscard]] DirectSegment& direct() { return direct_; }
     [[nodiscard]] FlusherLists& lists() { return lists_; }
 
     Task<Status> sync(SyncBy by) {
-        CHECK(lane_.is_taken(), "nothing is written during a sync");
-        lane_.close_direct_file();  // An idle log holds no descriptor.
+        CHECK(queue_.is_taken(), "nothing is written during a sync");
+        queue_.close_direct_file();  // An idle log holds no descriptor.
         return folder_.sync(by);
     }
 
@@ -43,7 +46,7 @@ private:
     LogState& state_;
     FlusherLists lists_;
     LogFolder folder_;
-    LogLane lane_;
+    LogLane queue_;
     DirectSegment direct_;
 };
 

@@ -49,7 +49,8 @@ Task<Status> LogFlush::write_run(std::shared_ptr<Segment> segment, FlushRun run,
         CO_TRY_STATUS(co_await segment->file().write(run.begin, part_of(bytes, 0, head)));
         bytes = part_of(bytes, head, run.size() - head);
     }
-    const Status written = co_await segment->file().write_direct(file, *run.direct_from, std::move(bytes));
+    const Status written =
+        co_await segment->file().write_direct(file, *run.direct_from, std::move(bytes));
     if (!file->is_direct()) log_.directory().found_no_direct();
     co_return written;
 }

@@ -117,7 +117,8 @@ Task<Status> LogFolder::write_epochs() {
     log_.epoch_file().begin_write();
     Buffer text = Buffer::copy_of(log_.epochs().table().checkpoint());
     // What a crash may still take back, a truncation say, is not for the file.
-    const bool durable = co_await log_.space().becomes_durable(log_.directory().journal().newest_group());
+    const bool durable =
+        co_await log_.space().becomes_durable(log_.directory().journal().newest_group());
     if (!durable) {
         log_.epoch_file().file_outdated();
         request_sync();
@@ -133,15 +134,15 @@ Task<Status> LogFolder::write_epochs() {
     co_return written;
 }
 
-void LogFolder::begin_sweep() {
+void LogFolder::begin_syncfs() {
     swept_.insert(swept_.end(), unsynced_.begin(), unsynced_.end());
     unsynced_.clear();
-    for (const auto& segment : log_.segments()) segment->begin_sweep();
+    for (const auto& segment : log_.segments()) segment->begin_syncfs();
 }
 
 Task<Status> LogFolder::sync(SyncBy by) {
     if (log_.is_deleted() || !exists_) co_return Status();
-    if (by == SyncBy::each) begin_sweep();
+    if (by == SyncBy::each) begin_syncfs();
     FileSystem& files = log_.directory().files();
     const std::vector<std::string> names = std::exchange(swept_, {});
     for (const std::string& name : names) {
@@ -184,7 +185,7 @@ Task<Status> LogFolder::sync_segments(SyncBy by) {
     for (size_t i = active_only ? segments.size() - 1 : 0; i < segments.size(); ++i) {
         const std::shared_ptr<Segment> segment = segments[i];
         if (!segment->is_dirty()) continue;
-        auto syncing = by == SyncBy::sweep ? segment->end_sweep() : segment->sync();
+        auto syncing = by == SyncBy::sweep ? segment->end_syncfs() : segment->sync();
         CO_TRY_STATUS(co_await std::move(syncing));
         log_.release_indexes(*segment);
     }

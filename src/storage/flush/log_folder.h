@@ -55,7 +55,7 @@ public:
     /// into theirs.
     Task<Status> write_small_files();
     /// What is there now and unsynced may be covered by a sweep that begins after this.
-    void begin_sweep();
+    void begin_syncfs();
     /// Everything that was written, then epochs, then names. By a sweep: what it covered, whose
     /// names are for the caller's next one; what came since stays unsynced.
     Task<Status> sync(SyncBy by);

@@ -9,10 +9,12 @@
 
 namespace ottla::storage {
 
-LogLane::LogLane(LogState& log, LogFolder& folder) : log_(log), folder_(folder), turn_(log.directory().runtime(), 1), flush_(log) {}
+LogLane::LogLane(LogState& log, LogFolder& folder)
+    : log_(log), folder_(folder), turn_(log.directory().runtime(), 1), flush_(log) {}
 
 bool LogLane::has_work(size_t least) const {
-    if (!log_.effects().empty()) return log_.effects().is_due(log_.directory().journal().durable_through());
+    if (!log_.effects().empty())
+        return log_.effects().is_due(log_.directory().journal().durable_through());
     return log_.flush().has_work(least, log_.ends().durable());
 }
 

@@ -92,7 +92,8 @@ Task<Status> finish_swap(FileSystem& files,
     Segment swapped(files, directory, base, {}, WallTime{0});
     swapped.file().set_extension(std::string(kSwapSuffix));
     IgnoreBatches nothing;
-    CO_TRY(const SegmentEnd end, co_await scan_segment(swapped, 0, BatchCursor::Crc::check, nothing));
+    CO_TRY(const SegmentEnd end,
+           co_await scan_segment(swapped, 0, BatchCursor::Crc::check, nothing));
     if (end.damage) co_return std::unexpected(*end.damage);
     for (const Offset old : logs) {
         if (old > base && old < end.offset) {

@@ -41,7 +41,7 @@ struct FoundLog {
     /// No crash has left a torn end in its files: what a walk finds is damage, and cuts nothing.
     bool complete = false;
     /// A damaged catalogue knew more of it than any file: every segment is walked.
-    bool picture_lost = false;
+    bool snapshot_lost = false;
 };
 
 }  // namespace ottla::storage

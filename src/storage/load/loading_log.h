@@ -11,8 +11,14 @@ namespace ottla::storage {
 
 struct LoadingLog {
     explicit LoadingLog(LogInstance& log)
-        : state(log.state()), directory(log.directory()), files(log.files()), reader(log.reader()), ends(state.loading().ends),
-          segments(state.loading().segments), epochs(state.loading().epochs), producers(state.loading().producers) {}
+        : state(log.state()),
+          directory(log.directory()),
+          files(log.files()),
+          reader(log.reader()),
+          ends(state.loading().ends),
+          segments(state.loading().segments),
+          epochs(state.loading().epochs),
+          producers(state.loading().producers) {}
 
     /// The segments are loaded, and their records end at `log_end`.
     void set_ends(const FoundLog& found, Offset log_end) {

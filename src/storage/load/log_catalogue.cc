@@ -39,7 +39,8 @@ private:
 };
 
 Error misfit(const LoadingLog& log, std::string_view why) {
-    return {ErrorCode::corrupt, fmt::format("{}: the catalogue {}", log.state.identity().path, why)};
+    return {ErrorCode::corrupt,
+            fmt::format("{}: the catalogue {}", log.state.identity().path, why)};
 }
 
 /// It lies below the log's start. Its files may still be there, and whoever reads them, Kafka say, would take
@@ -57,7 +58,8 @@ Task<Result<std::optional<Offset>>> take_grown(LoadingLog& log,
                                                GrownSegment grown,
                                                bool knows_producers) {
     SegmentList& segments = log.segments;
-    if (segments.empty() || segments.back()->base() != grown.base) log.state.add_segment(grown.base);
+    if (segments.empty() || segments.back()->base() != grown.base)
+        log.state.add_segment(grown.base);
     const std::shared_ptr<Segment> segment = segments.back();
     if (segment->size() == grown.bytes) co_return std::nullopt;
     if (!segment->indexes().is_loaded()) CO_TRY_STATUS(co_await segment->load_indexes());
@@ -148,7 +150,8 @@ Task<Status> load_from_catalogue(LoadingLog& log, FoundLog found) {
     }
     std::vector<std::shared_ptr<Segment>> closed;
     for (const auto& segment : log.segments) {
-        if (segment != log.segments.back() && !segment->indexes().is_finished()) closed.push_back(segment);
+        if (segment != log.segments.back() && !segment->indexes().is_finished())
+            closed.push_back(segment);
     }
     co_return co_await log.files.folder().finish_recovered(std::move(closed));
 }

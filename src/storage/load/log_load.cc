@@ -146,7 +146,7 @@ public:
           known_below_(grew(found) ? std::min(found.recovery_point, found.entry->end)
                                    : found.recovery_point),
           clean_(found.clean && !grew(found)),
-          walks_all_(found.picture_lost),
+          walks_all_(found.snapshot_lost),
           has_epochs_of_file_(!found.epochs),
           log_start_(found.log_start),
           verified_epochs_end_(found.epochs ? found.recovery_point : kNoOffset) {
@@ -233,7 +233,7 @@ private:
     void report_rebuild(size_t index, std::string_view why) {
         const std::string path = log_.segments[index]->log_path();
         log_.directory.report({Damage::Kind::index, path, 0,
-                          fmt::format("rebuilding the indexes of {}: {}", path, why)});
+                               fmt::format("rebuilding the indexes of {}: {}", path, why)});
     }
 
     /// After an unclean stop a missing index file is no damage. The journal replay and the end of an interrupted
@@ -350,8 +350,9 @@ void forget_all(LoadingLog& log) {
 Task<Status> rewrite_topic_id(LoadingLog& log) {
     Buffer text = Buffer::copy_of(partition_metadata_text(log.state.identity().topic_id));
     const std::string path = log.state.path_of(kPartitionMetadataFile);
-    log.directory.report({Damage::Kind::state, path, 0,
-                     fmt::format("{} did not contain the id of this topic: rewriting it", path)});
+    log.directory.report(
+        {Damage::Kind::state, path, 0,
+         fmt::format("{} did not contain the id of this topic: rewriting it", path)});
     co_return co_await replace_file(log.directory.files(), path, text);
 }
 
@@ -396,7 +397,8 @@ Task<Result<Offset>> load_segments(LoadingLog& log,
     const std::vector<Offset>& bases = files->bases;
     for (size_t i = 0; i < bases.size(); ++i) {
         log.state.add_segment(bases[i]);
-        if (files->transactions.contains(bases[i])) log.segments.back()->index_store().expect_transaction_file();
+        if (files->transactions.contains(bases[i]))
+            log.segments.back()->index_store().expect_transaction_file();
         const bool gone = i + 1 < bases.size() && bases[i + 1] <= found.log_start;
         if (!gone || found.clean) continue;
         // Retention took it away and a crash brought its name back; its bytes need not be whole.
@@ -449,7 +451,7 @@ Task<Status> read_files(LoadingLog& log, FoundLog found) {
     const bool unknown =
         ends.end() > ends.start() && epochs.epoch_at(ends.start()) == kNoLeaderEpoch;
     // While a catalogue spoke for the log nobody read that file: it may have been wrong for long.
-    const bool unchecked = found.picture_lost && found.clean;
+    const bool unchecked = found.snapshot_lost && found.clean;
     if (epochs_lost || unchecked || (!text && unknown)) CO_TRY_STATUS(co_await rebuild_epochs(log));
     epochs.truncate_end(ends.end());
     epochs.truncate_start(ends.start());
@@ -466,7 +468,8 @@ Task<Status> load_log(LogInstance& instance, FoundLog found) {
     if (found.entry != nullptr) {
         const Status loaded = co_await load_from_catalogue(log, found);
         log.files.folder().expect_leftovers(!found.clean);
-        const bool cleaned_before = log.state.config().compacts || log.state.cleaned_end() >= Offset{0};
+        const bool cleaned_before =
+            log.state.config().compacts || log.state.cleaned_end() >= Offset{0};
         if (loaded && cleaned_before) co_return co_await log.files.folder().remove_leftovers();
         if (loaded || !is_rebuildable(loaded.error())) co_return loaded;
         forget_all(log);

@@ -12,7 +12,9 @@
 
 namespace ottla::storage {
 
-Log::Log(std::unique_ptr<LogInstance> instance) : instance_(std::move(instance)) { instance_->set_owner(*this); }
+Log::Log(std::unique_ptr<LogInstance> instance) : instance_(std::move(instance)) {
+    instance_->set_owner(*this);
+}
 Log::~Log() = default;
 
 const TopicPartition& Log::name() const { return instance_->state().identity().name; }
@@ -23,7 +25,8 @@ bool Log::is_offline() const { return instance_->directory().error().has_value()
 
 Offset Log::log_start() const { return instance_->state().ends().start(); }
 Offset Log::local_log_start() const {
-    return std::max(instance_->state().ends().start(), instance_->state().segments().front()->base());
+    return std::max(instance_->state().ends().start(),
+                    instance_->state().segments().front()->base());
 }
 Offset Log::log_end() const { return instance_->state().ends().end(); }
 Offset Log::durable_end() const { return instance_->state().ends().durable(); }
@@ -35,9 +38,13 @@ void Log::observe(LogObserver* observer) { instance_->observe(observer); }
 const LogConfig& Log::config() const { return instance_->state().config(); }
 
 void Log::configure(const LogConfig& config) { instance_->state().configure(config); }
-Result<AppendResult> Log::append(const AppendRequest& request) { return instance_->state().append(request); }
+Result<AppendResult> Log::append(const AppendRequest& request) {
+    return instance_->state().append(request);
+}
 Status Log::delete_before(Offset offset) { return instance_->state().delete_before(offset); }
-void Log::note_high_watermark(Offset high_watermark) { instance_->state().note_high_watermark(high_watermark); }
+void Log::note_high_watermark(Offset high_watermark) {
+    instance_->state().note_high_watermark(high_watermark);
+}
 void Log::expire_producers(WallTime now) { instance_->state().expire_producers(now); }
 void Log::note_refused(const BatchView& batch) { instance_->state().note_refused(batch); }
 void Log::begin_epoch(LeaderEpoch epoch) { instance_->state().begin_epoch(epoch); }
@@ -53,7 +60,8 @@ void Log::prefetch_for_append(std::span<const Log* const> logs) {
         prefetch_bytes(instance.state().epochs().table().entries().data(), 1);
     }
     for (const Log* log : logs) {
-        if (!log->instance_->state().segments().empty()) prefetch(log->instance_->state().segments().active());
+        if (!log->instance_->state().segments().empty())
+            prefetch(log->instance_->state().segments().active());
     }
 }
 
@@ -69,10 +77,11 @@ Result<Offset> Log::delete_records(Offset before) {
     LogInstance& log = *instance_;
     const Offset wanted = before == kNoOffset ? log.state().ends().high_watermark() : before;
     if (wanted < Offset{0} || wanted > log.state().ends().high_watermark()) {
-        return fail(ErrorCode::offset_out_of_range,
-                    fmt::format("{}: cannot delete records before offset {}, which is above the "
-                                "high watermark {}",
-                                path(), wanted.value(), log.state().ends().high_watermark().value()));
+        return fail(
+            ErrorCode::offset_out_of_range,
+            fmt::format("{}: cannot delete records before offset {}, which is above the "
+                        "high watermark {}",
+                        path(), wanted.value(), log.state().ends().high_watermark().value()));
     }
     TRY_STATUS(delete_before(wanted));
     return log.state().ends().start();
@@ -120,7 +129,9 @@ EpochEnd Log::end_offset_for_epoch(LeaderEpoch epoch) const {
     return instance_->state().epochs().end_of(epoch, log_end());
 }
 
-LeaderEpoch Log::epoch_at(Offset offset) const { return instance_->state().epochs().table().epoch_at(offset); }
+LeaderEpoch Log::epoch_at(Offset offset) const {
+    return instance_->state().epochs().table().epoch_at(offset);
+}
 
 Task<Status> Log::restart_at(Offset offset) {
     if (offset < log_end()) {
@@ -140,7 +151,8 @@ Task<Status> Log::restart_at(Offset offset) {
     if (offset > log_end()) {
         instance_->state().leap_to(offset);
         // First the end is there for certain, then the start follows it: they never pass each other.
-        CO_TRY_STATUS(co_await instance_->directory().journal().wait_durable(instance_->state().marked_group()));
+        CO_TRY_STATUS(co_await instance_->directory().journal().wait_durable(
+            instance_->state().marked_group()));
     }
     CO_TRY_STATUS(delete_before(offset));
     // What the leader has deleted was committed.
@@ -152,7 +164,8 @@ const ProducerState& Log::producers() const { return instance_->state().producer
 
 bool Log::begins_transaction(const BatchView& batch) const {
     if (!batch.is_transactional() || batch.is_control()) return false;
-    const std::optional<ProducerFacts> known = instance_->state().producers().find(batch.producer_id());
+    const std::optional<ProducerFacts> known =
+        instance_->state().producers().find(batch.producer_id());
     if (known && known->transaction_start && known->epoch == batch.producer_epoch()) return false;
     const auto checked = instance_->state().producers().check(producer_batch(batch));
     return checked && !*checked;
@@ -163,7 +176,8 @@ Result<LogSlice> Log::read(Offset from, size_t max_bytes, Offset upper, bool at_
 }
 
 // These are coroutines, so that they read the instance that the log has when they start.
-Task<Result<LogSlice>> Log::read_cold(Offset from, size_t max_bytes, Offset upper, bool at_least_one, ReadUse use) {
+Task<Result<LogSlice>> Log::read_cold(
+    Offset from, size_t max_bytes, Offset upper, bool at_least_one, ReadUse use) {
     const Wanted wanted{from, upper, max_bytes, at_least_one, use == ReadUse::fetch_unread};
     co_return co_await instance_->reader().read_cold(wanted, use != ReadUse::internal);
 }

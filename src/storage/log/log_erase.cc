@@ -23,7 +23,7 @@ Task<Result<std::optional<std::string>>> erase_log(LogInstance& instance) {
     // Until then a crash leaves the log as it was, and the catalogue has to know it.
     instance.host().remove(instance);
     // Everybody in front has had it; nobody comes behind.
-    CO_TRY_STATUS(co_await instance.files().lane().take());
+    CO_TRY_STATUS(co_await instance.files().queue().take());
     log.drop_backlog();
     std::string gone =
         join_path(home.path(), deleted_directory_name(identity.name, identity.instance));

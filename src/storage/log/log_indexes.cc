@@ -40,7 +40,11 @@ std::shared_ptr<Segment> as_local(SourcePtr source) {
 
 }  // namespace
 
-LogIndexes::LogIndexes(LogFiles& files, LogReader& reader) : log_(files.state()), files_(files), reader_(reader), rebuilding_ended_(log_.directory().runtime()) {}
+LogIndexes::LogIndexes(LogFiles& files, LogReader& reader)
+    : log_(files.state()),
+      files_(files),
+      reader_(reader),
+      rebuilding_ended_(log_.directory().runtime()) {}
 
 Task<Result<IndexPin>> LogIndexes::ensure(SourcePtr source) {
     const std::shared_ptr<Segment> segment = as_local(std::move(source));
@@ -78,37 +82,39 @@ Task<Result<IndexPin>> LogIndexes::ensure(SourcePtr source) {
     co_return pin;
 }
 
-Task<Status> LogIndexes::ensure_sums(SourcePtr source) {
+Task<Status> LogIndexes::ensure_checksums(SourcePtr source) {
     const std::shared_ptr<Segment> segment = as_local(std::move(source));
-    if (segment->indexes().sums_were_sought() || segment == log_.segments().back()) co_return Status();
+    if (segment->indexes().checksums_were_sought() || segment == log_.segments().back())
+        co_return Status();
     CO_TRY(auto sums, co_await load_sums(log_, segment));
-    if (segment->indexes().sums_were_sought()) co_return Status();
+    if (segment->indexes().checksums_were_sought()) co_return Status();
     // In a log without gaps a batch is known by its neighbours.
     const bool needed = sums && sums->has_gaps;
-    segment->indexes().take_sums(needed ? std::make_shared<const SegmentSums>(*std::move(sums)) : nullptr);
+    segment->indexes().take_checksums(needed ? std::make_shared<const SegmentSums>(*std::move(sums))
+                                             : nullptr);
     co_return Status();
 }
 
 Task<Status> LogIndexes::save_sums(std::shared_ptr<Segment> segment, SegmentSums sums) {
-    CO_TRY_STATUS(co_await files_.lane().take());
+    CO_TRY_STATUS(co_await files_.queue().take());
     Status done;
     if (log_.usable() && log_.segments().holds(*segment) && segment->size() == sums.log_bytes) {
         done = co_await log_.directory().files().put(sums_path(log_, *segment), sums_bytes(sums));
         if (done && sums.has_gaps) {
-            segment->indexes().take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
+            segment->indexes().take_checksums(std::make_shared<const SegmentSums>(std::move(sums)));
         }
     }
-    files_.lane().give_back();
+    files_.queue().give_back();
     co_return done;
 }
 
 Task<Status> LogIndexes::drop_sums(std::shared_ptr<Segment> segment) {
-    segment->indexes().take_sums(nullptr);
-    CO_TRY_STATUS(co_await files_.lane().take());
+    segment->indexes().take_checksums(nullptr);
+    CO_TRY_STATUS(co_await files_.queue().take());
     Status done;
     if (log_.usable() && log_.segments().holds(*segment))
         done = co_await remove_file(log_.directory().files(), sums_path(log_, *segment));
-    files_.lane().give_back();
+    files_.queue().give_back();
     co_return done;
 }
 
@@ -182,7 +188,7 @@ Task<Status> LogIndexes::rebuild(std::shared_ptr<Segment> segment) {
         co_await log_.directory().runtime().yield();
         CO_TRY_STATUS(log_.usable());
     }
-    CO_TRY_STATUS(co_await files_.lane().take());
+    CO_TRY_STATUS(co_await files_.queue().take());
     Status done = log_.usable();
     if (done && log_.segments().generation() == before) {
         segment->adopt_indexes(scratch, flushed.size(), walk.offset(), closed);
@@ -191,7 +197,7 @@ Task<Status> LogIndexes::rebuild(std::shared_ptr<Segment> segment) {
         files_.folder().names_changed();
         if (!log_.is_loading()) files_.folder().request_sync();
     }
-    files_.lane().give_back();
+    files_.queue().give_back();
     co_return done;
 }
 

@@ -29,7 +29,7 @@ public:
     /// They are in memory and stay there while the pin is held; those that cannot be used are built
     /// anew.
     Task<Result<IndexPin>> ensure(SourcePtr source) override;
-    Task<Status> ensure_sums(SourcePtr source) override;
+    Task<Status> ensure_checksums(SourcePtr source) override;
     /// Write or remove the checksum file of a sealed segment.
     Task<Status> save_sums(std::shared_ptr<Segment> segment, SegmentSums sums);
     Task<Status> drop_sums(std::shared_ptr<Segment> segment);

@@ -6,9 +6,13 @@
 namespace ottla::storage {
 
 LogInstance::LogInstance(LogIdentity identity, const LogConfig& config, LogHost& host)
-    : host_(host), users_(host.context().runtime()), shape_(host.context().runtime(), 1),
-      state_(std::move(identity), config, host.context(), host.space(), *this), view_(state_),
-      files_(state_, host.checkpoints(), host.direct_writer()), indexes_(files_, reader_),
+    : host_(host),
+      users_(host.context().runtime()),
+      shape_(host.context().runtime(), 1),
+      state_(std::move(identity), config, host.context(), host.space(), *this),
+      view_(state_),
+      files_(state_, host.checkpoints(), host.direct_writer()),
+      indexes_(files_, reader_),
       reader_(host.context(), host.read_caches(), view_, indexes_, users_) {}
 
 void LogInstance::set_move(LogStateListener* move) {

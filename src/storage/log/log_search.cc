@@ -11,7 +11,8 @@ namespace {
 constexpr size_t kSearchBytes = 64UZ * 1024;
 
 BatchPlace place_of(const LogInstance& log, const TailBatch& batch) {
-    return {log.state().segments()[log.state().segments().index_of(batch.segment_base)], batch.position, batch.base};
+    return {log.state().segments()[log.state().segments().index_of(batch.segment_base)],
+            batch.position, batch.base};
 }
 
 /// In the file of `segment`, from `entry` of its index on; nothing if it has none.
@@ -54,7 +55,8 @@ Task<Result<BatchPlace>> locate(LogInstance& log, Offset offset) {
         // batch a part may be written, as far as its blocks go.
         const TailBatch* const unwritten = log.state().flush().next();
         const bool flushed = unwritten == nullptr || segment->base() <= unwritten->segment_base;
-        if (!flushed || log.state().flush().readable_end(segment->base(), segment->size()) == 0) continue;
+        if (!flushed || log.state().flush().readable_end(segment->base(), segment->size()) == 0)
+            continue;
         OffsetIndex::Entry from{segment->base(), 0};
         if (segment == held.front()) {
             CO_TRY(from, co_await log.indexes().search_start(segment, offset));
@@ -66,7 +68,8 @@ Task<Result<BatchPlace>> locate(LogInstance& log, Offset offset) {
     // The cleaner left none in the files; perhaps one is only in memory yet.
     const uint64_t number = tail.find(offset);
     if (number == tail.end()) {
-        co_return BatchPlace{log.state().segments().back(), log.state().segments().active().size(), log.state().ends().end()};
+        co_return BatchPlace{log.state().segments().back(), log.state().segments().active().size(),
+                             log.state().ends().end()};
     }
     co_return place_of(log, tail.at(number));
 }

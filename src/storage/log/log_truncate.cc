@@ -51,14 +51,16 @@ Task<Status> truncate_log(LogInstance& instance, Offset offset) {
     log.begin_epoch(kNoLeaderEpoch);  // Another leader says where the log ends.
     if (offset >= log.ends().end()) co_return Status();
     if (offset < log.ends().start()) {
-        co_return fail(ErrorCode::offset_out_of_range,
-                       fmt::format("{}: cannot truncate to offset {}, below the log start offset "
-                                   "{}",
-                                   log.identity().path, offset.value(), log.ends().start().value()));
+        co_return fail(
+            ErrorCode::offset_out_of_range,
+            fmt::format("{}: cannot truncate to offset {}, below the log start offset "
+                        "{}",
+                        log.identity().path, offset.value(), log.ends().start().value()));
     }
     auto located = co_await locate(instance, offset);
     // Retention may have taken what was about to be read.
-    if (!located && offset < log.ends().start()) co_return std::unexpected(passed_by_start(log, offset));
+    if (!located && offset < log.ends().start())
+        co_return std::unexpected(passed_by_start(log, offset));
     if (!located) co_return std::unexpected(located.error());
     BatchPlace place = *located;
     if (place.base > offset) {
@@ -86,7 +88,8 @@ Task<Status> truncate_log(LogInstance& instance, Offset offset) {
     do {
         start = log.ends().start();
         rebuilt = co_await find_largest_time(log, instance.reader());
-        if (rebuilt && !keeps_producers) rebuilt = co_await rebuild_producers(instance.files(), instance.reader());
+        if (rebuilt && !keeps_producers)
+            rebuilt = co_await rebuild_producers(instance.files(), instance.reader());
         // Retention may take what was about to be read: then from where the log begins now.
     } while (!rebuilt && rebuilt.error().code == ErrorCode::offset_out_of_range &&
              log.ends().start() != start);

@@ -19,7 +19,10 @@ constexpr uint64_t kScanWindowBytes = 4ULL * 1024 * 1024;
 /// Batches from `from` on change the state, those before it only fill windows.
 class ProducerFeeder final : public BatchVisitor {
 public:
-    ProducerFeeder(const LogState& log, ProducerState& producers, Offset from, Offset unindexed_from)
+    ProducerFeeder(const LogState& log,
+                   ProducerState& producers,
+                   Offset from,
+                   Offset unindexed_from)
         : log_(log), producers_(producers), from_(from), unindexed_from_(unindexed_from) {}
     void visit(const BatchView& batch, uint64_t) override {
         if (batch.offset_end() > from_) {  // It may begin below the log's start.
@@ -102,8 +105,8 @@ Task<Offset> load_snapshot(LogState& log, ProducerState& fresh, Offset at_most) 
             // Snapshots are written in place, and synced only by the next checkpoint.
             if (ProducerState::is_torn_snapshot(bytes->span())) continue;
             log.directory().report({Damage::Kind::state, path, 0,
-                             fmt::format("ignoring the producer snapshot {}: {}", path,
-                                         loaded.error().detail)});
+                                    fmt::format("ignoring the producer snapshot {}: {}", path,
+                                                loaded.error().detail)});
             continue;
         }
         // It does not say which transactions ended at or above the high watermark, and with them
@@ -141,9 +144,9 @@ Task<Status> rebuild_producers(LogFiles& files, LogReader& reader, Offset uninde
         const Offset retried = std::min(std::max(log.ends().high_watermark(), base), from);
         CO_TRY(const Offset window, co_await window_start(log, reader.context().indexes, retried));
         if (log.ends().start() > from) {
-            co_return fail(
-                ErrorCode::offset_out_of_range,
-                fmt::format("{}: the log start offset changed in the meantime", log.identity().path));
+            co_return fail(ErrorCode::offset_out_of_range,
+                           fmt::format("{}: the log start offset changed in the meantime",
+                                       log.identity().path));
         }
         look_from = std::clamp(window, log.ends().start(), from);
     }
@@ -167,8 +170,8 @@ Task<Result<ProducerState>> producers_at(const LogState& log, LogReader& reader,
     const std::vector<Offset> known = log.snapshots().offsets();
     for (size_t i = known.size(); i-- > 0;) {
         if (known[i] > base) continue;
-        const auto bytes =
-            co_await read_file(log.directory().files(), snapshot_path(log, known[i]), kMostSnapshot);
+        const auto bytes = co_await read_file(log.directory().files(), snapshot_path(log, known[i]),
+                                              kMostSnapshot);
         if (!bytes || !state.load_snapshot(bytes->span())) continue;
         from = std::max(from, known[i]);
         break;

@@ -15,7 +15,9 @@ namespace ottla::storage {
 
 /// The log's producers are those of its records, and its segments know their aborted transactions.
 /// `unindexed_from`: no segment knows the aborted transactions from there on.
-Task<Status> rebuild_producers(LogFiles& files, LogReader& reader, Offset unindexed_from = Offset{INT64_MAX});
+Task<Status> rebuild_producers(LogFiles& files,
+                               LogReader& reader,
+                               Offset unindexed_from = Offset{INT64_MAX});
 /// Producer state as it was when the record at `base` came.
 Task<Result<ProducerState>> producers_at(const LogState& log, LogReader& reader, Offset base);
 

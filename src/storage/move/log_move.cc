@@ -118,7 +118,8 @@ Task<Status> LogMove::catch_up() {
             wanted_.observer->move_caught_up(log_, target());
         }
         if (near && permitted_) co_return Status();
-        if (to().state().ends().end() == before && near) co_await pause(to().directory().settings().disk_interval);
+        if (to().state().ends().end() == before && near)
+            co_await pause(to().directory().settings().disk_interval);
     }
 }
 
@@ -146,7 +147,8 @@ Task<Status> LogMove::follow() {
     }
     const Offset start = std::min(from().state().ends().start(), to().state().ends().durable());
     if (start > to().state().ends().start()) CO_TRY_STATUS(copy_->delete_before(start));
-    copy_->note_high_watermark(std::min(from().state().ends().high_watermark(), to().state().ends().end()));
+    copy_->note_high_watermark(
+        std::min(from().state().ends().high_watermark(), to().state().ends().end()));
     co_return Status();
 }
 
@@ -243,14 +245,14 @@ Task<Status> LogMove::swap() {
 /// So that little is left to be synced while appends wait.
 Task<Status> LogMove::sync_copy() {
     LogInstance& own = to();
-    CO_TRY_STATUS(co_await own.files().lane().take());
-    Status done = co_await own.files().lane().run();
+    CO_TRY_STATUS(co_await own.files().queue().take());
+    Status done = co_await own.files().queue().run();
     if (done) done = co_await own.files().folder().write_small_files();
     if (done) {
         done = co_await own.files().sync(SyncBy::each);
         if (!done) done = fail(ErrorCode::io_error, done.error().detail);
     }
-    own.files().lane().give_back();
+    own.files().queue().give_back();
     if (done) co_return done;
     co_return target_failed(done.error());
 }
@@ -259,8 +261,10 @@ bool LogMove::is_level() {
     const LogInstance& own = from();
     const LogInstance& other = to();
     // Behind a truncation that the copy has not followed yet the log may be as long as it was.
-    return !cut_ && own.state().ends().durable() == own.state().ends().end() && other.state().ends().end() == own.state().ends().end() &&
-           other.state().ends().durable() == other.state().ends().end() && other.state().ends().start() == own.state().ends().start();
+    return !cut_ && own.state().ends().durable() == own.state().ends().end() &&
+           other.state().ends().end() == own.state().ends().end() &&
+           other.state().ends().durable() == other.state().ends().end() &&
+           other.state().ends().start() == own.state().ends().start();
 }
 
 Task<Status> LogMove::level() {
@@ -272,9 +276,11 @@ Task<Status> LogMove::level() {
         const Offset before = to().state().ends().end();
         const Offset upper = from().state().ends().durable();
         if (before < upper) CO_TRY_STATUS(co_await copy_piece(upper));
-        const bool all_durable = from().state().ends().durable() == from().state().ends().end() && !cut_;
+        const bool all_durable =
+            from().state().ends().durable() == from().state().ends().end() && !cut_;
         // The cleaner left nothing up to there, or the log was emptied.
-        if (all_durable && before < upper && exhausted_ && to().host().space().has_room_for_copy(1)) {
+        if (all_durable && before < upper && exhausted_ &&
+            to().host().space().has_room_for_copy(1)) {
             to().state().copy_state_of(from().state());  // Which the snapshot there describes.
             to().state().roll_to(upper);
             copy_->note_high_watermark(from().state().ends().high_watermark());
@@ -292,10 +298,11 @@ Task<Status> LogMove::finish_copy() {
     const bool durable = co_await own.host().space().becomes_durable(journal.newest_group());
     if (!durable) co_return std::unexpected(not_yet());
     // Behind the move before it, if this process or the one before made that.
-    CO_TRY(const MoveCount before, co_await count_moves(from().directory().files(), from().state().identity().path));
-    CO_TRY_STATUS(co_await own.files().lane().take());
+    CO_TRY(const MoveCount before,
+           co_await count_moves(from().directory().files(), from().state().identity().path));
+    CO_TRY_STATUS(co_await own.files().queue().take());
     const Status done = co_await finish_files(before.moves + 1);
-    own.files().lane().give_back();
+    own.files().queue().give_back();
     if (done) co_return done;
     co_return target_failed(done.error());
 }
@@ -311,14 +318,17 @@ Status LogMove::target_failed(const Error& why) {
 Task<Status> LogMove::finish_files(uint64_t moves) {
     LogInstance& own = to();
     FileSystem& files = own.directory().files();
-    CO_TRY_STATUS(co_await own.files().lane().run());
-    if (own.files().lane().has_work() || !own.files().folder().exists()) co_return std::unexpected(not_yet());
+    CO_TRY_STATUS(co_await own.files().queue().run());
+    if (own.files().queue().has_work() || !own.files().folder().exists())
+        co_return std::unexpected(not_yet());
     if (own.state().snapshots().newest() != own.state().ends().end()) {
         own.state().snapshots().add(own.state().ends().end());
         Buffer snapshot = own.state().producers().snapshot();
-        CO_TRY_STATUS(co_await own.files().folder().write_snapshot(own.state().ends().end(), snapshot));
+        CO_TRY_STATUS(
+            co_await own.files().folder().write_snapshot(own.state().ends().end(), snapshot));
     }
-    const Buffer text = Buffer::copy_of(move_count_text(own.directory().served().generation_id, moves));
+    const Buffer text =
+        Buffer::copy_of(move_count_text(own.directory().served().generation_id, moves));
     if (!own.directory().settings().faults.forget_move_mark) {
         CO_TRY_STATUS(co_await files.put(own.state().path_of(kMovedFile), text));
         own.files().folder().note_unsynced(std::string(kMovedFile));
@@ -348,8 +358,8 @@ Task<Status> LogMove::take_over() {
     FileSystem& files = own.directory().files();
     const std::string name = log_directory_name(log_.name());
     const std::string path = join_path(own.directory().path(), name);
-    CO_TRY_STATUS(co_await own.files().lane().take());
-    own.files().lane().close_direct_file();
+    CO_TRY_STATUS(co_await own.files().queue().take());
+    own.files().queue().close_direct_file();
     Status renamed = co_await files.rename(own.state().identity().path, path);
     while (!renamed && renamed.error().code == ErrorCode::no_space && !own.directory().error() &&
            stop_ == Stop::no) {
@@ -358,7 +368,7 @@ Task<Status> LogMove::take_over() {
     }
     if (renamed) own.state().take_name(name);
     if (renamed) renamed = co_await files.sync_directory(own.directory().path());
-    own.files().lane().give_back();
+    own.files().queue().give_back();
     if (!renamed) own.directory().fail_with(renamed.error());
     co_return renamed;
 }
@@ -403,7 +413,8 @@ Task<Status> LogMove::finish(Status how) {
         to().observe(nullptr);
     }
     // A log whose directory failed keeps its copy for the next start; so does a clean stop.
-    const bool stays = !swapped_ && (stop_ == Stop::leave || from().directory().error().has_value());
+    const bool stays =
+        !swapped_ && (stop_ == Stop::leave || from().directory().error().has_value());
     const bool in_doubt = swapped_ && !how;
     if (stays || in_doubt || to().directory().error()) co_return how;
     const Status erased = co_await erase_copy();

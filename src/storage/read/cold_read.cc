@@ -65,8 +65,9 @@ std::string wrong_entry(const OffsetIndex::Entry& entry) {
 
 }  // namespace
 
-Task<Result<bool>> leads_right(const LogView& log, SealedSegment segment,
-                                           OffsetIndex::Entry entry) {
+Task<Result<bool>> leads_right(const LogView& log,
+                               SealedSegment segment,
+                               OffsetIndex::Entry entry) {
     if (entry.position == 0) co_return true;
     PieceRules rules;
     rules.floor = segment.base();
@@ -88,8 +89,8 @@ Task<Result<bool>> leads_right(const LogView& log, SealedSegment segment,
 ColdRead::ColdRead(const ReadContext& log, const Wanted& wanted)
     : log_(log),
       wanted_(wanted),
-      earlier_(log.verified_ranges.find(log.view.instance(), wanted.from,
-                                               log.directory.runtime().now())),
+      earlier_(log.verified_ranges.find(
+          log.view.instance(), wanted.from, log.directory.runtime().now())),
       piece_bytes_(std::clamp(wanted.max_bytes, kLeastRead, kMostRead) + kLeastRead) {}
 
 void ColdRead::report_unreadable(const Error& why) const {
@@ -130,8 +131,8 @@ Task<std::optional<Buffer>> ColdRead::map(VerifiedRange range) {
 
 Task<Result<LogSlice>> ColdRead::run() {
     const auto& [from, upper, max_bytes, at_least_one, can_send_file] = wanted_;
-    fills_cache_ = can_send_file && log_.verified_ranges.is_shared(
-                                        log_.view.instance(), log_.directory.runtime().now());
+    fills_cache_ = can_send_file && log_.verified_ranges.is_shared(log_.view.instance(),
+                                                                   log_.directory.runtime().now());
     for (;;) {
         // Another look at everything: memory may have caught up, a truncation may have happened.
         auto warm = log_.view.read_memory(wanted_);
@@ -209,7 +210,7 @@ Task<Status> ColdRead::find_place() {
     if (generation_ != log_.view.generation()) co_return Status();
     if (!indexes) co_return std::unexpected(indexes.error());
     pin_ = *std::move(indexes);
-    CO_TRY_STATUS(co_await log_.indexes.ensure_sums(segment_->source()));
+    CO_TRY_STATUS(co_await log_.indexes.ensure_checksums(segment_->source()));
     if (generation_ != log_.view.generation()) co_return Status();
     const OffsetIndex::Entry found = pin_.offsets().lookup(wanted_.from);
     position_ = found.position;
@@ -229,7 +230,8 @@ Task<Status> ColdRead::find_place() {
 void ColdRead::continue_earlier_read() {
     // Checksum chunks and uncertain epochs are verified with the batches in front.
     const LeaderEpochs* const epochs = log_.view.certain_epochs();
-    if (segment_->sums() != nullptr || epochs == nullptr || epochs->doubts(wanted_.from)) return;
+    if (segment_->checksums() != nullptr || epochs == nullptr || epochs->doubts(wanted_.from))
+        return;
     const std::optional<VerifiedRange>& earlier = earlier_.preceding;
     if (!earlier || earlier->generation != generation_ ||
         earlier->segment_base != segment_->base()) {
@@ -241,8 +243,8 @@ void ColdRead::continue_earlier_read() {
 }
 
 void ColdRead::step_back_to_chunk() {
-    if (segment_->sums() == nullptr) return;
-    position_ = segment_->sums()->chunk_begin(position_);
+    if (segment_->checksums() == nullptr) return;
+    position_ = segment_->checksums()->chunk_begin(position_);
     doubted_ = entry_ && position_ < entry_->position;
 }
 
@@ -254,7 +256,7 @@ Task<Status> ColdRead::next_segment() {
     start_.reset();
     entry_.reset();
     doubted_ = false;
-    CO_TRY_STATUS(co_await log_.indexes.ensure_sums(segment_->source()));
+    CO_TRY_STATUS(co_await log_.indexes.ensure_checksums(segment_->source()));
     log_.indexes.keep(*segment_->source());
     co_return Status();
 }
@@ -274,7 +276,7 @@ PieceRules ColdRead::rules(uint64_t room) const {
 }
 
 PieceVerdict ColdRead::check(std::span<const std::byte> bytes, uint64_t room) const {
-    const SegmentSums* const sums = segment_->sums().get();
+    const SegmentSums* const sums = segment_->checksums().get();
     if (sums == nullptr) return check_piece(bytes, rules(room));
     const HeadVerdict heads = check_heads(bytes, position_, *sums);
     PieceRules known = rules(room);

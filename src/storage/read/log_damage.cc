@@ -100,8 +100,10 @@ Error DamagedRange::error() const {
                                             path, position, why, first.value(), end.value())};
 }
 
-SoundWalk::SoundWalk(
-    const LogView& log, LogDamage& damage, SealedSegment segment, size_t piece_bytes)
+SoundWalk::SoundWalk(const LogView& log,
+                     LogDamage& damage,
+                     SealedSegment segment,
+                     size_t piece_bytes)
     : log_(log),
       damage_(damage),
       segment_(std::move(segment)),
@@ -118,8 +120,8 @@ void SoundWalk::begin_at(OffsetIndex::Entry entry) {
 
 Status SoundWalk::check_not_truncated() const {
     if (log_.cuts() == cuts_) return {};
-    return fail(ErrorCode::cancelled, fmt::format("{} was truncated while {} was read",
-                                                  log_.path(), segment_.log_path()));
+    return fail(ErrorCode::cancelled, fmt::format("{} was truncated while {} was read", log_.path(),
+                                                  segment_.log_path()));
 }
 
 Task<Result<Buffer>> SoundWalk::next() {
@@ -181,8 +183,7 @@ Offset LogDamage::behind(Offset offset) const {
     return offset;
 }
 
-const DamagedRange* LogDamage::find(const SourcePtr& segment,
-                                    uint64_t position) const {
+const DamagedRange* LogDamage::find(const SourcePtr& segment, uint64_t position) const {
     const auto range = std::ranges::find_if(ranges_, [&](const DamagedRange& one) {
         return one.position == position && one.segment.lock() == segment;
     });
@@ -198,8 +199,8 @@ Task<Result<DamagedRange>> LogDamage::note(SealedSegment segment, FoundDamage fo
     const uint64_t cuts = log_.cuts();
     CO_TRY(const Resumption next, co_await find_sound(directory_.runtime(), segment, found, rules));
     if (const DamagedRange* const known = find(segment.source(), found.position)) co_return *known;
-    DamagedRange range{segment.source(),     segment.log_path(), found.position,      next.position,
-                       found.floor, next.offset,         std::move(found.why)};
+    DamagedRange range{segment.source(), segment.log_path(), found.position,      next.position,
+                       found.floor,      next.offset,        std::move(found.why)};
     if (cuts != log_.cuts()) co_return range;
     std::erase_if(ranges_, [](const DamagedRange& one) { return one.segment.expired(); });
     if (ranges_.size() < kMostNotes) ranges_.push_back(range);

@@ -71,8 +71,7 @@ public:
     void clear() { ranges_.clear(); }
 
 private:
-    [[nodiscard]] const DamagedRange* find(const SourcePtr& segment,
-                                           uint64_t position) const;
+    [[nodiscard]] const DamagedRange* find(const SourcePtr& segment, uint64_t position) const;
 
     DirectoryContext& directory_;
     const LogView& log_;
@@ -87,7 +86,9 @@ class SoundWalk {
 public:
     static constexpr size_t kWalkPiece = 512UZ * 1024;
 
-    SoundWalk(const LogView& log, LogDamage& damage, SealedSegment segment,
+    SoundWalk(const LogView& log,
+              LogDamage& damage,
+              SealedSegment segment,
               size_t piece_bytes = kWalkPiece);
 
     /// Before the first piece: an index entry leads to a sound batch, and nothing before it is

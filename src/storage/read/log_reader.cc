@@ -32,7 +32,11 @@ Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
 
 }  // namespace
 
-LogReader::LogReader(DirectoryContext& directory, ReadCaches& caches, const LogView& view, IndexLoader& indexes, Gate& users)
+LogReader::LogReader(DirectoryContext& directory,
+                     ReadCaches& caches,
+                     const LogView& view,
+                     IndexLoader& indexes,
+                     Gate& users)
     : damage_(directory, view),
       log_{directory, caches.verified_ranges, caches.buffers, view, indexes, damage_, users},
       read_ahead_(caches.read_ahead) {}
@@ -74,7 +78,8 @@ Task<Result<LogSlice>> LogReader::read_any(Offset from) {
     return read_cold({from, log_.view.end(), kScanBytes, true}, /*is_fetch=*/false);
 }
 
-Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Offset from, Offset to) {
+Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Offset from,
+                                                                              Offset to) {
     CO_TRY_STATUS(log_.view.usable());
     const Gate::Pass pass = log_.users.enter();
     std::vector<AbortedTransaction> found;
@@ -136,8 +141,8 @@ Task<Result<std::optional<TimestampedOffset>>> LogReader::offset_for_timestamp(W
             BatchCursor cursor(piece.span());
             while (cursor.next() == BatchStep::batch) {
                 if (cursor.batch().max_timestamp() < at) continue;
-                CO_TRY(const auto found,
-                       first_record_at(cursor.batch(), at, log_.view.start(), log_.directory.codecs()));
+                CO_TRY(const auto found, first_record_at(cursor.batch(), at, log_.view.start(),
+                                                         log_.directory.codecs()));
                 if (found) co_return found;
             }
         }

@@ -17,7 +17,9 @@ namespace ottla::storage {
 /// What the readers of all logs in one directory share.
 struct ReadCaches {
     explicit ReadCaches(DirectoryContext& directory)
-        : read_ahead(directory), buffers(directory.runtime(), static_cast<int64_t>(directory.settings().cold_read_bytes)) {}
+        : read_ahead(directory),
+          buffers(directory.runtime(), static_cast<int64_t>(directory.settings().cold_read_bytes)) {
+    }
 
     ReadAhead read_ahead;
     VerifiedRanges verified_ranges;
@@ -27,7 +29,11 @@ struct ReadCaches {
 class LogReader {
 public:
     /// Reads hold a pass of `users`, for which the deletion of the log waits.
-    LogReader(DirectoryContext& directory, ReadCaches& caches, const LogView& view, IndexLoader& indexes, Gate& users);
+    LogReader(DirectoryContext& directory,
+              ReadCaches& caches,
+              const LogView& view,
+              IndexLoader& indexes,
+              Gate& users);
     LogReader(const LogReader&) = delete;
     LogReader& operator=(const LogReader&) = delete;
 
@@ -35,7 +41,8 @@ public:
     Task<Result<LogSlice>> read_cold(Wanted wanted, bool is_fetch);
     /// Visits the batches of [from, end), in segments and in memory, and passes over corrupt ones.
     Task<Status> visit_batches(Offset from, Offset end, BatchVisitor& visitor);
-    [[nodiscard]] SoundWalk walk(SealedSegment segment, size_t piece_bytes = SoundWalk::kWalkPiece) {
+    [[nodiscard]] SoundWalk walk(SealedSegment segment,
+                                 size_t piece_bytes = SoundWalk::kWalkPiece) {
         return {log_.view, damage_, std::move(segment), piece_bytes};
     }
 

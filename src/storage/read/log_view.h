@@ -69,7 +69,7 @@ public:
     /// offset_out_of_range: the segment was deleted meanwhile.
     virtual Task<Result<IndexPin>> ensure(SourcePtr segment) = 0;
     /// Loads the checksums that a reader needs. The reader holds an IndexPin.
-    virtual Task<Status> ensure_sums(SourcePtr segment) = 0;
+    virtual Task<Status> ensure_checksums(SourcePtr segment) = 0;
     /// Counts what is loaded in the index cache, which may drop it once it is not pinned.
     virtual void keep(SegmentSource& segment) const = 0;
     /// An index entry was wrong. The indexes are rebuilt in the background.

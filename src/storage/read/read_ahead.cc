@@ -8,14 +8,17 @@
 namespace ottla::storage {
 
 // A piece that was read for sendfile may be a mapping of the file, which no other reader may touch.
-std::list<ReadAhead::Reader>::iterator ReadAhead::find(const ReadContext& log, const Wanted& wanted) {
+std::list<ReadAhead::Reader>::iterator ReadAhead::find(const ReadContext& log,
+                                                       const Wanted& wanted) {
     return std::ranges::find_if(readers_, [&](const Reader& one) {
         return one.instance == log.view.instance() && one.from == wanted.from &&
                one.can_send_file == wanted.can_send_file;
     });
 }
 
-Task<std::optional<LogSlice>> ReadAhead::take(const ReadContext& log, Wanted wanted, bool& is_expected) {
+Task<std::optional<LogSlice>> ReadAhead::take(const ReadContext& log,
+                                              Wanted wanted,
+                                              bool& is_expected) {
     const auto reader = find(log, wanted);
     is_expected = reader != readers_.end();
     if (!is_expected) co_return std::nullopt;
@@ -29,9 +32,10 @@ Task<std::optional<LogSlice>> ReadAhead::take(const ReadContext& log, Wanted wan
     bytes_ -= reader->cost;
     readers_.erase(reader);
     if (!piece) co_return std::nullopt;
-    while (!piece->is_done) co_await piece->done.wait();
+    while (!piece->is_done) (void)co_await piece->done.wait();
     const std::optional<LogSlice>& slice = piece->slice;
-    const bool is_valid = slice && log.view.usable() && piece->generation == log.view.generation() &&
+    const bool is_valid = slice && log.view.usable() &&
+                          piece->generation == log.view.generation() &&
                           wanted.from >= log.view.start() && slice->next <= wanted.upper &&
                           slice->bytes.size() <= wanted.max_bytes;
     if (!is_valid) co_return std::nullopt;

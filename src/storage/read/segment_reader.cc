@@ -7,8 +7,7 @@
 
 namespace ottla::storage {
 
-SegmentReader::SegmentReader(
-    const ReadContext& log, SealedSegment segment, size_t piece_bytes)
+SegmentReader::SegmentReader(const ReadContext& log, SealedSegment segment, size_t piece_bytes)
     : log_(log),
       segment_(std::move(segment)),
       walk_(log.view, log.damage, segment_, piece_bytes),
@@ -17,13 +16,13 @@ SegmentReader::SegmentReader(
 Task<Result<Buffer>> SegmentReader::next() {
     if (!std::exchange(begun_, true)) {
         const IndexPin pin(segment_.source());
-        CO_TRY_STATUS(co_await log_.indexes.ensure_sums(segment_.source()));
-        sums_ = segment_.sums();
+        CO_TRY_STATUS(co_await log_.indexes.ensure_checksums(segment_.source()));
+        sums_ = segment_.checksums();
     }
     CO_TRY(Buffer bytes, co_await walk_.next());
     if (walk_.met_damage()) {
-        co_return fail(ErrorCode::corrupt, fmt::format("{} is corrupt and will not be compacted",
-                                                       segment_.log_path()));
+        co_return fail(ErrorCode::corrupt,
+                       fmt::format("{} is corrupt and will not be compacted", segment_.log_path()));
     }
     if (sums_ == nullptr) co_return bytes;
     BatchCursor cursor(bytes.span());

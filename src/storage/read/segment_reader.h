@@ -21,8 +21,7 @@ namespace ottla::storage {
 
 class SegmentReader {
 public:
-    SegmentReader(const ReadContext& log, SealedSegment segment,
-                  size_t piece_bytes);
+    SegmentReader(const ReadContext& log, SealedSegment segment, size_t piece_bytes);
 
     /// Nothing at the end.
     Task<Result<Buffer>> next();

@@ -18,7 +18,8 @@ bool ActiveSegment::must_roll(size_t bytes, Offset last, WallTime timestamp, Wal
     if (static_cast<int64_t>(extent_.bytes + bytes) > limits_.segment_bytes) return true;
     // As in Kafka, the wall clock counts only if the first batch has no timestamp.
     const int64_t first = extent_.first_timestamp.value_or(kNoTimestamp).value();
-    const int64_t age = first >= 0 ? std::max(timestamp.value(), int64_t{-1}) - first : now.value() - created_.value();
+    const int64_t age = first >= 0 ? std::max(timestamp.value(), int64_t{-1}) - first
+                                   : now.value() - created_.value();
     if (age > limits_.segment_ms - limits_.jitter_ms) return true;
     return indexes_.offsets().is_full() || indexes_.times().is_full();
 }

@@ -36,7 +36,10 @@ struct SegmentExtent {
 class ActiveSegment {
 public:
     ActiveSegment(SegmentIndexes& indexes, const SegmentLimits& limits, WallTime created)
-        : indexes_(indexes), limits_(limits), created_(created), extent_{.offset_of_max_timestamp = indexes.base()} {}
+        : indexes_(indexes),
+          limits_(limits),
+          created_(created),
+          extent_{.offset_of_max_timestamp = indexes.base()} {}
 
     [[nodiscard]] const SegmentExtent& extent() const { return extent_; }
     [[nodiscard]] SegmentIndexes& indexes() { return indexes_; }

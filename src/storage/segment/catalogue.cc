@@ -182,7 +182,7 @@ CatalogueEntry read_entry(CompactReader& in) {
     entry.whole = (flags & kWhole) != 0;
     entry.epochs_changed = (flags & kEpochsChanged) != 0;
     entry.complete = (flags & kComplete) != 0;
-    entry.picture_lost = (flags & kPictureLost) != 0;
+    entry.snapshot_lost = (flags & kPictureLost) != 0;
     entry.epochs_known = (flags & kEpochsKnown) != 0;
     constexpr int64_t kOfPictures = kEpochsChanged | kProducersKnown;
     if (entry.whole ? entry.epochs_known : (flags & kOfPictures) != 0) in.fail();
@@ -198,7 +198,7 @@ CatalogueEntry read_entry(CompactReader& in) {
 }
 
 int64_t flags_without_picture(const CatalogueEntry& entry) {
-    return (entry.complete ? kComplete : 0) | (entry.picture_lost ? kPictureLost : 0);
+    return (entry.complete ? kComplete : 0) | (entry.snapshot_lost ? kPictureLost : 0);
 }
 
 /// They are the first ones.
@@ -333,7 +333,7 @@ Result<Catalogue> parse_catalogue(const Buffer& bytes) {
     auto ends = parse_part(plain);
     if (!ends) return found;
     ends->damage = found.error().detail;
-    for (CatalogueEntry& entry : ends->entries) entry.picture_lost = true;
+    for (CatalogueEntry& entry : ends->entries) entry.snapshot_lost = true;
     return ends;
 }
 

@@ -93,7 +93,7 @@ struct CatalogueEntry {
     /// Whoever noted it had opened the log: no torn end is left in its files, what a walk finds is damage.
     bool complete = false;
     /// Its picture was damaged, and perhaps nothing else knows all its leader epochs: it has to be walked.
-    bool picture_lost = false;
+    bool snapshot_lost = false;
     /// Only `epochs` of the picture are there, and they are true: of a log whose picture is not.
     bool epochs_known = false;
     /// Where the log ends, if the picture does not say: there is none, or a replay put more behind it.

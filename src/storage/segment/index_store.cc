@@ -31,7 +31,8 @@ void IndexStore::on_loaded() {
 }
 
 void IndexStore::on_truncated() {
-    if (indexes_.offsets().size() < in_files_.offsets || indexes_.times().size() < in_files_.times) {
+    if (indexes_.offsets().size() < in_files_.offsets ||
+        indexes_.times().size() < in_files_.times) {
         forget_entries();
     }
 }
@@ -44,7 +45,9 @@ Task<Status> IndexStore::write_all() {
     co_return Status();
 }
 
-Task<Status> IndexStore::write_index_file(std::string_view suffix, uint64_t position, Buffer entries) {
+Task<Status> IndexStore::write_index_file(std::string_view suffix,
+                                          uint64_t position,
+                                          Buffer entries) {
     const std::string name = log_.path(suffix);
     if (position == 0) co_return co_await files_.put(name, entries);
     OpenOptions options;
@@ -61,7 +64,8 @@ Task<Status> IndexStore::write_index_file(std::string_view suffix, uint64_t posi
 
 Task<Status> IndexStore::write_index_entries() {
     const IndexFiles before = in_files_;
-    CHECK(before.offsets <= indexes_.offsets().size() && before.times <= indexes_.times().size(), "the files have a prefix of the entries");
+    CHECK(before.offsets <= indexes_.offsets().size() && before.times <= indexes_.times().size(),
+          "the files have a prefix of the entries");
     const uint64_t version = indexes_.version();
     const Buffer offsets = indexes_.offsets().bytes(before.offsets);
     const Buffer times = indexes_.times().bytes(before.times);
@@ -88,7 +92,9 @@ Task<Status> IndexStore::save_new_entries(size_t at_least) {
     co_return co_await write_index_entries();
 }
 
-Task<Result<Buffer>> IndexStore::vouched_entries(std::string_view suffix, size_t bytes, uint32_t crc) {
+Task<Result<Buffer>> IndexStore::vouched_entries(std::string_view suffix,
+                                                 size_t bytes,
+                                                 uint32_t crc) {
     if (bytes == 0) co_return Buffer{};
     const std::string name = log_.path(suffix);
     CO_TRY(const std::unique_ptr<File> file, co_await files_.open(name, OpenOptions{}));
@@ -146,12 +152,12 @@ Task<Status> IndexStore::sync() {
     co_return co_await sync_indexes(SyncBy::each, in_files_, indexes_.version());
 }
 
-void IndexStore::begin_sweep() {
+void IndexStore::begin_syncfs() {
     swept_indexes_ = is_dirty_ ? std::optional(in_files_) : std::nullopt;
     swept_version_ = indexes_.version();
 }
 
-Task<Status> IndexStore::end_sweep() {
+Task<Status> IndexStore::end_syncfs() {
     if (!swept_indexes_) co_return Status();
     const IndexFiles covered = *std::exchange(swept_indexes_, std::nullopt);
     co_return co_await sync_indexes(SyncBy::sweep, covered, swept_version_);
@@ -161,8 +167,10 @@ void IndexStore::describe(SegmentEntry& entry, bool is_active) const {
     constexpr size_t kFewEntries = 128;  // 2.5 KB
     entry.finished = indexes_.is_finished() && !is_dirty_;
     entry.has_transactions = entry.finished && transaction_file_;
-    const size_t entries = std::max({indexes_.offsets().size(), indexes_.times().size(), indexes_.transactions().entries().size()});
-    entry.inlined = !entry.finished || (is_active && indexes_.is_loaded() && entries <= kFewEntries);
+    const size_t entries = std::max({indexes_.offsets().size(), indexes_.times().size(),
+                                     indexes_.transactions().entries().size()});
+    entry.inlined =
+        !entry.finished || (is_active && indexes_.is_loaded() && entries <= kFewEntries);
     if (!entry.inlined) return;
     if (!entry.finished) entry.in_files = synced_in_files_;
     entry.offsets = indexes_.offsets().bytes(entry.in_files.offsets);
@@ -180,8 +188,12 @@ Task<Status> IndexStore::restore(SegmentEntry from, uint64_t max_entries) {
     if (files.offsets > max_entries || files.times > max_entries) {
         co_return fail(ErrorCode::corrupt, "too many index entries");
     }
-    CO_TRY(Chain offsets, co_await vouched_entries(kOffsetIndexSuffix, files.offsets * OffsetIndex::kEntryBytes, files.offsets_crc));
-    CO_TRY(Chain times, co_await vouched_entries(kTimeIndexSuffix, files.times * TimeIndex::kEntryBytes, files.times_crc));
+    CO_TRY(Chain offsets,
+           co_await vouched_entries(kOffsetIndexSuffix, files.offsets * OffsetIndex::kEntryBytes,
+                                    files.offsets_crc));
+    CO_TRY(Chain times,
+           co_await vouched_entries(kTimeIndexSuffix, files.times * TimeIndex::kEntryBytes,
+                                    files.times_crc));
     offsets.append(from.offsets);
     times.append(from.times);
     const IndexBytes bytes{offsets.flatten(), times.flatten(), from.transactions, from.bytes};

@@ -43,8 +43,8 @@ public:
     [[nodiscard]] bool is_synced() const { return !is_dirty_ && !is_in_doubt_; }
     Task<Status> sync();
     /// The caller syncs the whole file system between these two.
-    void begin_sweep();
-    Task<Status> end_sweep();
+    void begin_syncfs();
+    Task<Status> end_syncfs();
 
     /// Fills in what a catalogue says of the indexes. `is_active`: a few entries are included, so that
     /// the first append after a restart reads no file.

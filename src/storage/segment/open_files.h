@@ -78,7 +78,7 @@ public:
     void note_synced();
     [[nodiscard]] bool is_dirty() const { return dirty_; }
     /// A sweep (sync_all) is about to begin, which covers what is dirty.
-    void begin_sweep() {
+    void begin_syncfs() {
         in_sweep_ = dirty_;
         dirty_since_ = false;
     }

@@ -29,12 +29,14 @@ public:
     /// It includes the records of the segment that are not flushed yet.
     [[nodiscard]] WallTime max_timestamp() const { return max_timestamp_; }
     [[nodiscard]] std::string log_path() const { return source_->log_path(); }
-    /// After IndexLoader::ensure_sums. Null if the reader needs none.
-    [[nodiscard]] const std::shared_ptr<const SegmentSums>& sums() const {
-        return source_->indexes().sums();
+    /// After IndexLoader::ensure_checksums. Null if the reader needs none.
+    [[nodiscard]] const std::shared_ptr<const SegmentSums>& checksums() const {
+        return source_->indexes().checksums();
     }
 
-    Task<Result<Buffer>> read(uint64_t position, size_t length, std::shared_ptr<CrcWalk> walk = nullptr) const {
+    Task<Result<Buffer>> read(uint64_t position,
+                              size_t length,
+                              std::shared_ptr<CrcWalk> walk = nullptr) const {
         return source_->read(position, length, std::move(walk));
     }
 

@@ -24,7 +24,12 @@ private:
 
 }  // namespace
 
-Segment::Segment(FileSystem& files, std::string directory, Offset base, SegmentLimits limits, WallTime created, OpenFiles* open_files)
+Segment::Segment(FileSystem& files,
+                 std::string directory,
+                 Offset base,
+                 SegmentLimits limits,
+                 WallTime created,
+                 OpenFiles* open_files)
     : SegmentSource(base, limits.index_bytes),
       files_(files),
       active_(indexes(), limits, created),
@@ -39,11 +44,13 @@ uint64_t Segment::max_entries(uint64_t loaded, uint64_t written) const {
 }
 
 uint64_t Segment::offset_index_bytes() const {
-    return max_entries(indexes().offsets().size(), index_store_.written().offsets) * OffsetIndex::kEntryBytes;
+    return max_entries(indexes().offsets().size(), index_store_.written().offsets) *
+           OffsetIndex::kEntryBytes;
 }
 
 uint64_t Segment::time_index_bytes() const {
-    return max_entries(indexes().times().size(), index_store_.written().times) * TimeIndex::kEntryBytes;
+    return max_entries(indexes().times().size(), index_store_.written().times) *
+           TimeIndex::kEntryBytes;
 }
 
 void Segment::note_truncate(Offset offset, uint64_t position) {
@@ -91,14 +98,14 @@ Task<Status> Segment::sync() {
     co_return co_await index_store_.sync();
 }
 
-void Segment::begin_sweep() {
-    file_.begin_sweep();
-    index_store_.begin_sweep();
+void Segment::begin_syncfs() {
+    file_.begin_syncfs();
+    index_store_.begin_syncfs();
 }
 
-Task<Status> Segment::end_sweep() {
-    CO_TRY_STATUS(co_await file_.end_sweep());
-    co_return co_await index_store_.end_sweep();
+Task<Status> Segment::end_syncfs() {
+    CO_TRY_STATUS(co_await file_.end_syncfs());
+    co_return co_await index_store_.end_syncfs();
 }
 
 void Segment::retire() {
@@ -109,7 +116,8 @@ void Segment::retire() {
 Task<Status> Segment::remove_files() {
     retire();
     file_.let_go();
-    for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix, kSumsSuffix, kLogSuffix}) {
+    for (const std::string_view suffix :
+         {kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix, kSumsSuffix, kLogSuffix}) {
         CO_TRY_STATUS(co_await remove_file(files_, file_.path(suffix)));
     }
     co_return Status();
@@ -148,7 +156,8 @@ Task<Status> Segment::load() {
     if (size() >= kBatchHeaderBytes) {
         CO_TRY(const Buffer head, co_await read(0, kBatchHeaderBytes));
         if (head.size() == kBatchHeaderBytes) {
-            found.first_timestamp = WallTime{load_be<int64_t>(head.data() + batch_layout::kMaxTimestamp)};
+            found.first_timestamp =
+                WallTime{load_be<int64_t>(head.data() + batch_layout::kMaxTimestamp)};
         }
     }
     active_.resume(found);
@@ -194,7 +203,8 @@ SegmentEntry Segment::entry(bool is_active) const {
 
 Task<Status> Segment::restore(SegmentEntry from) {
     reset(/*has_indexes=*/false);
-    active_.resume({from.bytes, from.max_timestamp, from.offset_of_max_timestamp, from.first_timestamp, from.bytes_since_index_entry});
+    active_.resume({from.bytes, from.max_timestamp, from.offset_of_max_timestamp,
+                    from.first_timestamp, from.bytes_since_index_entry});
     file_.forget_reservation(from.has_tail);
     const auto max_entries = static_cast<uint64_t>(active_.limits().index_bytes);
     co_return co_await index_store_.restore(std::move(from), max_entries);

@@ -26,7 +26,12 @@ namespace ottla::storage {
 class Segment final : public SegmentSource {
 public:
     /// Active and empty; it has no files yet.
-    Segment(FileSystem& files, std::string directory, Offset base, SegmentLimits limits, WallTime created, OpenFiles* open_files = nullptr);
+    Segment(FileSystem& files,
+            std::string directory,
+            Offset base,
+            SegmentLimits limits,
+            WallTime created,
+            OpenFiles* open_files = nullptr);
 
     /// Of all its batches, flushed or not.
     [[nodiscard]] uint64_t size() const { return extent().bytes; }
@@ -46,7 +51,9 @@ public:
     /// ActiveSegment::truncate. The caller truncates the file later.
     void note_truncate(Offset offset, uint64_t position);
     /// Corrects the max timestamp after that, even if the log has rolled since.
-    void note_largest_time(WallTime time, Offset offset) { active_.note_largest_time(time, offset); }
+    void note_largest_time(WallTime time, Offset offset) {
+        active_.note_largest_time(time, offset);
+    }
     /// Takes the indexes of a scan: of the whole segment, or of what lies below `position` and `offset`.
     void adopt_indexes(ActiveSegment& scan, uint64_t position, Offset offset, bool is_whole);
 
@@ -57,8 +64,8 @@ public:
     [[nodiscard]] bool is_dirty() const { return file_.is_dirty() || index_store_.is_dirty(); }
     /// All its files. The caller syncs the directory.
     Task<Status> sync();
-    void begin_sweep();
-    Task<Status> end_sweep();
+    void begin_syncfs();
+    Task<Status> end_syncfs();
     /// Another segment takes its names. It serves its readers from the open file and from memory.
     void retire();
     Task<Status> remove_files();
@@ -67,7 +74,9 @@ public:
     Task<Status> load();
     /// Scans the file, rebuilds the indexes, and cuts a torn end. Corruption below `keep_below` is not
     /// cut. Zeros up to the end of the file are reserved space, if they begin at offset `filled` or later.
-    Task<Result<SegmentEnd>> recover(BatchVisitor* visitor, Offset keep_below = Offset{0}, Offset filled = Offset{INT64_MAX});
+    Task<Result<SegmentEnd>> recover(BatchVisitor* visitor,
+                                     Offset keep_below = Offset{0},
+                                     Offset filled = Offset{INT64_MAX});
     [[nodiscard]] SegmentEntry entry(bool is_active) const;
     /// From a catalogue entry, without opening the `.log` file.
     Task<Status> restore(SegmentEntry from);
@@ -75,7 +84,9 @@ public:
     Task<Result<SegmentEnd>> catch_up(BatchVisitor* visitor, uint64_t end);
 
     [[nodiscard]] std::string log_path() const override { return file_.path(); }
-    Task<Result<Buffer>> read(uint64_t position, size_t length, std::shared_ptr<CrcWalk> walk = nullptr) override {
+    Task<Result<Buffer>> read(uint64_t position,
+                              size_t length,
+                              std::shared_ptr<CrcWalk> walk = nullptr) override {
         return file_.read(position, length, std::move(walk));
     }
     Task<Result<std::shared_ptr<File>>> local_file() override { return file_.open(false); }

@@ -47,7 +47,7 @@ std::string SegmentFile::path(std::string_view suffix) const {
 }
 
 Task<Result<std::shared_ptr<File>>> SegmentFile::open(bool create) {
-    while (Event* const synced = file_.pending_sync()) co_await synced->wait();
+    while (Event* const synced = file_.pending_sync()) (void)co_await synced->wait();
     if (file_.has_failed_sync()) co_return fail(ErrorCode::io_error, "failed to sync " + path());
     if (file_.is_open()) co_return file_.use();
     if (gone_) co_return fail(ErrorCode::not_found, path());
@@ -76,8 +76,8 @@ Task<Result<std::shared_ptr<File>>> SegmentFile::open(bool create) {
 }
 
 Task<Result<Buffer>> SegmentFile::read(uint64_t position,
-                                   size_t length,
-                                   std::shared_ptr<CrcWalk> walk) {
+                                       size_t length,
+                                       std::shared_ptr<CrcWalk> walk) {
     CO_TRY(const std::shared_ptr<File> source, co_await open(false));
     const ReadPlace place = place_for(files_, position, length);
     if (length <= kMaxInlineRead) {
@@ -103,7 +103,9 @@ Task<Status> SegmentFile::write(uint64_t position, Chain bytes) {
     co_return Status();
 }
 
-Task<Status> SegmentFile::write_direct(std::shared_ptr<File> direct, uint64_t position, Chain bytes) {
+Task<Status> SegmentFile::write_direct(std::shared_ptr<File> direct,
+                                       uint64_t position,
+                                       Chain bytes) {
     // The descriptor that the next sync uses stays open, as for any other write.
     CO_TRY([[maybe_unused]] const auto kept, co_await open(true));
     file_.note_dirty();
@@ -114,9 +116,9 @@ Task<Status> SegmentFile::write_direct(std::shared_ptr<File> direct, uint64_t po
 }
 
 Task<Status> SegmentFile::write_and_sync(std::shared_ptr<File> direct,
-                                     uint64_t position,
-                                     Chain bytes,
-                                     bool syncs) {
+                                         uint64_t position,
+                                         Chain bytes,
+                                         bool syncs) {
     const FileOp::WriteMode mode{
         .then_sync = syncs, .staged = true, .syncs_only_itself = syncs && !file_.is_dirty()};
     const auto written = co_await direct->write(position, std::move(bytes), mode);
@@ -189,7 +191,7 @@ Task<Status> SegmentFile::sync() {
 }
 
 /// Only the descriptor that wrote is told of a failed write-back.
-Task<Status> SegmentFile::end_sweep() {
+Task<Status> SegmentFile::end_syncfs() {
     if (!file_.is_swept()) co_return Status();
     CO_TRY(const std::shared_ptr<File> target, co_await open(true));
     file_.note_swept();

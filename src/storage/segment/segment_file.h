@@ -50,7 +50,10 @@ public:
     /// Writes whole blocks through `direct`, a descriptor of this file that bypasses the page cache.
     Task<Status> write_direct(std::shared_ptr<File> direct, uint64_t position, Chain bytes);
     /// The same, and the whole file is durable afterwards. `syncs` is false only for a planted bug.
-    Task<Status> write_and_sync(std::shared_ptr<File> direct, uint64_t position, Chain bytes, bool syncs);
+    Task<Status> write_and_sync(std::shared_ptr<File> direct,
+                                uint64_t position,
+                                Chain bytes,
+                                bool syncs);
     /// `was_served`: consumers may have fetched what is cut (File::truncate_mapped).
     Task<Status> truncate(uint64_t size, bool was_served = false);
 
@@ -67,8 +70,8 @@ public:
     [[nodiscard]] bool is_dirty() const { return file_.is_dirty(); }
     Task<Status> sync();
     /// The caller syncs the whole file system between these two. What changes meanwhile stays dirty.
-    void begin_sweep() { file_.begin_sweep(); }
-    Task<Status> end_sweep();
+    void begin_syncfs() { file_.begin_syncfs(); }
+    Task<Status> end_syncfs();
     /// A file of the segment was created, and its directory has not been synced since.
     [[nodiscard]] bool names_changed() const { return names_changed_; }
     void set_names_changed(bool changed) { names_changed_ = changed; }

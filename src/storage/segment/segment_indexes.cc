@@ -17,9 +17,11 @@ void SegmentIndexes::trim() {
 }
 
 size_t SegmentIndexes::memory_bytes() const {
-    const size_t of_sums =
-        sums_ == nullptr ? 0 : sizeof(SegmentSums) + sums_->chunks.size() * sizeof(HeadChunk);
-    return offsets_.memory_bytes() + times_.memory_bytes() + transactions_.memory_bytes() + of_sums;
+    const size_t of_checksums =
+        checksums_ == nullptr ? 0
+                              : sizeof(SegmentSums) + checksums_->chunks.size() * sizeof(HeadChunk);
+    return offsets_.memory_bytes() + times_.memory_bytes() + transactions_.memory_bytes() +
+           of_checksums;
 }
 
 void SegmentIndexes::clear() {
@@ -54,7 +56,7 @@ void SegmentIndexes::truncate(Offset end) {
     offsets_.truncate_to(end);
     times_.truncate_to(end);
     transactions_.truncate_to(end);
-    forget_sums();
+    forget_checksums();
 }
 
 void SegmentIndexes::replace(SegmentIndexes& rebuilt) {
@@ -87,14 +89,15 @@ void SegmentIndexes::reset(bool is_loaded) {
     is_finished_ = lacks_transactions_ = false;
 }
 
-Status SegmentIndexes::load(const IndexBytes& bytes, const std::optional<SegmentSums>& sums) {
+Status SegmentIndexes::load(const IndexBytes& bytes, const std::optional<SegmentSums>& checksums) {
     CHECK(!is_loaded_, "loading does not overwrite newer entries");
     Status valid = offsets_.load(bytes.offsets.span(), bytes.log_bytes);
     if (valid) valid = times_.load(bytes.times.span());
     if (valid) valid = transactions_.load(bytes.transactions.span(), base_);
-    const bool matches = !sums || (sums->offsets == sum_of(bytes.offsets.span()) &&
-                                   sums->times == sum_of(bytes.times.span()) &&
-                                   sums->transactions == sum_of(bytes.transactions.span()));
+    const bool matches =
+        !checksums || (checksums->offsets == sum_of(bytes.offsets.span()) &&
+                       checksums->times == sum_of(bytes.times.span()) &&
+                       checksums->transactions == sum_of(bytes.transactions.span()));
     if (valid && !matches) {
         valid = fail(ErrorCode::corrupt, "the indexes do not match the segment's checksums");
     }
@@ -107,19 +110,19 @@ void SegmentIndexes::drop() {
     CHECK(!lacks_transactions_, "incomplete indexes stay in memory");
     clear();
     is_loaded_ = false;
-    // Checksums of a segment without gaps are here because they did not match, which must stay known.
-    if (sums_ != nullptr && sums_->has_gaps) forget_sums();
+    // Checkchecksums of a segment without gaps are here because they did not match, which must stay known.
+    if (checksums_ != nullptr && checksums_->has_gaps) forget_checksums();
 }
 
-void SegmentIndexes::take_sums(std::shared_ptr<const SegmentSums> sums) {
-    CHECK(sums == nullptr || sums->base == base_, "checksums belong to their segment");
-    sums_ = std::move(sums);
-    sums_were_sought_ = true;
+void SegmentIndexes::take_checksums(std::shared_ptr<const SegmentSums> checksums) {
+    CHECK(checksums == nullptr || checksums->base == base_, "checksums belong to their segment");
+    checksums_ = std::move(checksums);
+    checksums_were_sought_ = true;
 }
 
-void SegmentIndexes::forget_sums() {
-    sums_.reset();
-    sums_were_sought_ = false;
+void SegmentIndexes::forget_checksums() {
+    checksums_.reset();
+    checksums_were_sought_ = false;
 }
 
 bool is_rebuildable(const Error& why) {

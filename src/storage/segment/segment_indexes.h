@@ -59,22 +59,22 @@ public:
     void set_lacks_transactions(bool lacks) { lacks_transactions_ = lacks; }
 
     [[nodiscard]] bool is_loaded() const { return is_loaded_; }
-    /// `corrupt` if the bytes are invalid or do not match `sums`. Nothing is loaded then.
-    Status load(const IndexBytes& bytes, const std::optional<SegmentSums>& sums);
+    /// `corrupt` if the bytes are invalid or do not match `checksums`. Nothing is loaded then.
+    Status load(const IndexBytes& bytes, const std::optional<SegmentSums>& checksums);
     void drop();
     /// Frees the capacity that was kept for growth.
     void trim();
     [[nodiscard]] size_t memory_bytes() const;
 
     /// Null if there are none, or readers do not need them.
-    [[nodiscard]] const std::shared_ptr<const SegmentSums>& sums() const { return sums_; }
-    [[nodiscard]] bool sums_were_sought() const { return sums_were_sought_; }
-    void take_sums(std::shared_ptr<const SegmentSums> sums);
+    [[nodiscard]] const std::shared_ptr<const SegmentSums>& checksums() const { return checksums_; }
+    [[nodiscard]] bool checksums_were_sought() const { return checksums_were_sought_; }
+    void take_checksums(std::shared_ptr<const SegmentSums> checksums);
 
 private:
     void note_change();
     void clear();
-    void forget_sums();
+    void forget_checksums();
 
     const Offset base_;
     OffsetIndex offsets_;
@@ -84,8 +84,8 @@ private:
     bool is_loaded_ = true;
     bool is_finished_ = false;
     bool lacks_transactions_ = false;
-    bool sums_were_sought_ = false;
-    std::shared_ptr<const SegmentSums> sums_;
+    bool checksums_were_sought_ = false;
+    std::shared_ptr<const SegmentSums> checksums_;
 };
 
 /// Whether an index or catalogue entry that failed to load with this error can be rebuilt from the batches.

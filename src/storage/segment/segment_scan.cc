@@ -23,7 +23,9 @@ std::optional<size_t> next_piece(std::span<const std::byte> bytes, size_t positi
 }
 
 /// No checksum covers a base offset; and no index has room for a place beyond 2 GiB.
-bool belongs_behind(const SegmentSource& segment, const SegmentEnd& before, const BatchView& batch) {
+bool belongs_behind(const SegmentSource& segment,
+                    const SegmentEnd& before,
+                    const BatchView& batch) {
     const Offset end = before.offset;
     if (before.position > INT32_MAX) return false;
     return batch.base_offset() >= end && batch.base_offset() < segment.indexes().reach() &&
@@ -38,10 +40,11 @@ Error stray(const SegmentSource& segment, uint64_t position, const BatchView& ba
 
 }  // namespace
 
-Task<Result<SegmentEnd>> scan_segment(SegmentSource& segment, uint64_t from,
-                                       BatchCursor::Crc crc,
-                                       BatchVisitor& visitor,
-                                       uint64_t limit) {
+Task<Result<SegmentEnd>> scan_segment(SegmentSource& segment,
+                                      uint64_t from,
+                                      BatchCursor::Crc crc,
+                                      BatchVisitor& visitor,
+                                      uint64_t limit) {
     SegmentEnd end{from, segment.base(), std::nullopt};
     size_t piece = kScanPiece;
     for (;;) {

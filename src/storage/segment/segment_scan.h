@@ -30,7 +30,11 @@ protected:
 
 /// Visits the whole batches from position `from` to `limit` or the end. A batch whose offsets go
 /// back, or cannot be in this segment, counts as corrupt.
-Task<Result<SegmentEnd>> scan_segment(SegmentSource& segment, uint64_t from, BatchCursor::Crc crc, BatchVisitor& visitor, uint64_t limit = UINT64_MAX);
+Task<Result<SegmentEnd>> scan_segment(SegmentSource& segment,
+                                      uint64_t from,
+                                      BatchCursor::Crc crc,
+                                      BatchVisitor& visitor,
+                                      uint64_t limit = UINT64_MAX);
 Task<Result<bool>> has_zeros_only(SegmentSource& segment, uint64_t from);
 
 }  // namespace ottla::storage

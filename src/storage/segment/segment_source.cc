@@ -7,13 +7,13 @@ Task<Result<std::shared_ptr<File>>> SegmentSource::local_file() {
     co_return fail(ErrorCode::not_found, log_path() + " is not a local file");
 }
 
-Task<Status> SegmentSource::load_indexes(std::optional<SegmentSums> sums) {
+Task<Status> SegmentSource::load_indexes(std::optional<SegmentSums> checksums) {
     while (!indexes_.is_loaded()) {
         const uint64_t version = indexes_.version();
         CO_TRY(const IndexBytes bytes, co_await read_indexes());
         // Another task may have loaded them meanwhile, and a truncation may have followed.
         if (indexes_.is_loaded() || version != indexes_.version()) continue;
-        CO_TRY_STATUS(indexes_.load(bytes, sums));
+        CO_TRY_STATUS(indexes_.load(bytes, checksums));
         on_indexes_loaded();
     }
     co_return Status();

@@ -26,15 +26,17 @@ public:
     [[nodiscard]] virtual std::string log_path() const = 0;
     /// At most `length` bytes at `position`; fewer only at the end. A source may run `walk` over them
     /// on another thread, which saves the caller those checksums.
-    virtual Task<Result<Buffer>> read(uint64_t position, size_t length, std::shared_ptr<CrcWalk> walk = nullptr) = 0;
+    virtual Task<Result<Buffer>> read(uint64_t position,
+                                      size_t length,
+                                      std::shared_ptr<CrcWalk> walk = nullptr) = 0;
     /// For sendfile. not_found if the bytes are not in a local file.
     virtual Task<Result<std::shared_ptr<File>>> local_file();
 
     /// They stay loaded across a wait only under an IndexPin.
     [[nodiscard]] SegmentIndexes& indexes() { return indexes_; }
     [[nodiscard]] const SegmentIndexes& indexes() const { return indexes_; }
-    /// Does nothing if they are loaded. `corrupt` if they are invalid or do not match `sums`.
-    Task<Status> load_indexes(std::optional<SegmentSums> sums = {});
+    /// Does nothing if they are loaded. `corrupt` if they are invalid or do not match `checksums`.
+    Task<Status> load_indexes(std::optional<SegmentSums> checksums = {});
     /// Does nothing while they are pinned, or could not be loaded again.
     void drop_indexes() final;
     void trim_indexes() final { indexes_.trim(); }
@@ -73,7 +75,8 @@ public:
 
 private:
     [[nodiscard]] const SegmentIndexes& loaded() const {
-        CHECK(segment_ != nullptr && segment_->indexes().is_loaded(), "indexes are loaded before use");
+        CHECK(segment_ != nullptr && segment_->indexes().is_loaded(),
+              "indexes are loaded before use");
         return segment_->indexes();
     }
 

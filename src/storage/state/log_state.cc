@@ -45,10 +45,21 @@ SegmentLimits segment_limits(const LogConfig& config) {
     return limits;
 }
 
-LogState::LogState(LogIdentity identity, const LogConfig& config, DirectoryContext& directory, DirectorySpace& space, LogStateListener& listener)
-    : identity_(std::move(identity)), config_(config), directory_(directory), space_(space), listener_(listener),
-      log_{.ends = LogEnds(), .producers = ProducerState(directory.settings().faults, directory.producer_budget())},
-      journal_(identity_, directory.journal()), flush_(directory.settings().faults), snapshots_(directory.settings().faults) {}
+LogState::LogState(LogIdentity identity,
+                   const LogConfig& config,
+                   DirectoryContext& directory,
+                   DirectorySpace& space,
+                   LogStateListener& listener)
+    : identity_(std::move(identity)),
+      config_(config),
+      directory_(directory),
+      space_(space),
+      listener_(listener),
+      log_{.ends = LogEnds(),
+           .producers = ProducerState(directory.settings().faults, directory.producer_budget())},
+      journal_(identity_, directory.journal()),
+      flush_(directory.settings().faults),
+      snapshots_(directory.settings().faults) {}
 
 LogContents& LogState::loading() {
     CHECK(is_loading(), "a served log changes only through its journal");
@@ -65,7 +76,8 @@ void LogState::create(Offset start) {
     loading().ends = LogEnds(start);
     add_segment(start);
     finish_loading();
-    effects_.add({.kind = FileEffect::Kind::make_directory, .group = &add_marked_entry(EntryKind::create, start)});
+    effects_.add({.kind = FileEffect::Kind::make_directory,
+                  .group = &add_marked_entry(EntryKind::create, start)});
     space_.claim(kDiskCostOfLog);
 }
 
@@ -89,7 +101,8 @@ SealedSegment LogState::flushed_part(size_t index) const {
     } else if (flush_.next() != nullptr && flush_.next()->segment_base == segment->base()) {
         limit = flush_.next()->base;
     }
-    return {segment, flush_.readable_end(segment->base(), segment->size()), limit, segment->extent().max_timestamp};
+    return {segment, flush_.readable_end(segment->base(), segment->size()), limit,
+            segment->extent().max_timestamp};
 }
 
 void LogState::release_indexes(SegmentSource& segment) const {
@@ -136,7 +149,8 @@ void LogState::add_segment(Offset base) {
         own.jitter_ms = static_cast<int64_t>(drawn % static_cast<uint64_t>(max_jitter));
     }
     log_.segments.add(std::make_shared<Segment>(directory_.files(), identity_.path, base, own,
-                                           directory_.runtime().wall_time(), &directory_.open_files()));
+                                                directory_.runtime().wall_time(),
+                                                &directory_.open_files()));
 }
 
 void LogState::roll_segment(Offset base) {
@@ -188,8 +202,8 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
     const Offset base = leads ? log_.ends.end() : sent.base_offset();
     if (base < log_.ends.end()) {
         return fail(ErrorCode::invalid_request,
-                    fmt::format("{}: batch offset {} is below the log end offset {}", identity_.path,
-                                base.value(), log_.ends.end().value()));
+                    fmt::format("{}: batch offset {} is below the log end offset {}",
+                                identity_.path, base.value(), log_.ends.end().value()));
     }
     // A marker has no sequence: its coordinator is fenced by epochs.
     if (leads && !sent.is_control()) {
@@ -216,7 +230,9 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
         case DirectorySpace::Room::yes: break;
         case DirectorySpace::Room::wait:
             return fail(ErrorCode::would_block, "waiting for buffered records to be flushed");
-        case DirectorySpace::Room::disk_full: note_refused(sent); return std::unexpected(space_.full_disk());
+        case DirectorySpace::Room::disk_full:
+            note_refused(sent);
+            return std::unexpected(space_.full_disk());
     }
     // At the batch, not at the log's end: a follower of a compacted log may have to leap further than
     // the offsets of one segment can.
@@ -224,7 +240,10 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
     return store(request, base, now, {.in_segment = reserved, .in_journal = from_reserve});
 }
 
-AppendResult LogState::store(const AppendRequest& request, Offset base, WallTime now, Reserved reserved) {
+AppendResult LogState::store(const AppendRequest& request,
+                             Offset base,
+                             WallTime now,
+                             Reserved reserved) {
     CHECK(phase_ == Phase::served, "only a served log grows");
     const BatchView sent(request.batch);
     const Offset last = base + sent.last_offset_delta();
@@ -278,8 +297,7 @@ void LogState::note_high_watermark(Offset high_watermark) {
 }
 
 void LogState::expire_producers(WallTime now) {
-    log_.producers.expire_before(
-        WallTime{now.value() - config_.producer_id_expiration_ms}, now);
+    log_.producers.expire_before(WallTime{now.value() - config_.producer_id_expiration_ms}, now);
     // Far beyond the default delivery timeouts of clients, so these are the safest to drop.
     constexpr int64_t kIdleMs = 15LL * 60 * 1000;
     log_.producers.drop_idle_before(WallTime{now.value() - kIdleMs});
@@ -308,7 +326,8 @@ void LogState::cut(const BatchPlace& place) {
     listener_.on_truncated(log_.ends.end());
     // An emptied log goes on in another segment, and this one then lies below its start. The journal
     // has to know that for as long as it knows about the cut.
-    if (log_.ends.end() == log_.ends.start() && log_.segments.front()->base() < log_.ends.start()) release_head();
+    if (log_.ends.end() == log_.ends.start() && log_.segments.front()->base() < log_.ends.start())
+        release_head();
 }
 
 void LogState::drop_backlog() {
@@ -343,16 +362,18 @@ void LogState::replace_producers(ProducerState producers) {
 }
 
 Offset LogState::last_stable_offset() const {
-    const Offset unstable =
-        producers().first_unstable().value_or(ends().high_watermark());
+    const Offset unstable = producers().first_unstable().value_or(ends().high_watermark());
     // A transaction that began below the log's start has nothing there any more.
     return std::min(std::max(unstable, ends().start()), ends().high_watermark());
 }
 
-void LogState::note_refused(const BatchView& batch) { log_.producers.refused(producer_batch(batch)); }
+void LogState::note_refused(const BatchView& batch) {
+    log_.producers.refused(producer_batch(batch));
+}
 
 std::shared_ptr<Segment> LogState::take_first_segment() {
-    CHECK(log_.segments.size() > 1 && log_.segments[1]->base() <= log_.ends.start(), "a segment is removed only below the log start");
+    CHECK(log_.segments.size() > 1 && log_.segments[1]->base() <= log_.ends.start(),
+          "a segment is removed only below the log start");
     return log_.segments.take_first();
 }
 
@@ -363,7 +384,8 @@ JournalGroup& LogState::begin_swap(Offset end) {
     return add_marked_entry(EntryKind::replaced, end);
 }
 
-void LogState::replace_segments(const std::vector<std::shared_ptr<Segment>>& old, std::shared_ptr<Segment> fresh) {
+void LogState::replace_segments(const std::vector<std::shared_ptr<Segment>>& old,
+                                std::shared_ptr<Segment> fresh) {
     CHECK(is_swapping_, "the journal knows of a swap before the log does");
     const Offset base = fresh->base();
     log_.segments.replace(old, std::move(fresh));

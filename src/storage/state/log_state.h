@@ -65,7 +65,11 @@ protected:
 class LogState {
 public:
     /// It is loading, until `finish_loading` or `create`.
-    LogState(LogIdentity identity, const LogConfig& config, DirectoryContext& directory, DirectorySpace& space, LogStateListener& listener);
+    LogState(LogIdentity identity,
+             const LogConfig& config,
+             DirectoryContext& directory,
+             DirectorySpace& space,
+             LogStateListener& listener);
     LogState(const LogState&) = delete;
     LogState& operator=(const LogState&) = delete;
 
@@ -130,12 +134,13 @@ public:
     void drop_backlog();
     /// The first segment lies below the log start.
     std::shared_ptr<Segment> take_first_segment();
-    void begin_checkpoint(Offset at_most = Offset{INT64_MAX}) { log_.ends.begin_checkpoint(at_most); }
+    void begin_checkpoint(Offset max = Offset{INT64_MAX}) { log_.ends.begin_checkpoint(max); }
     void end_checkpoint() { log_.ends.end_checkpoint(); }
 
     // Compaction. During a swap, the files are neither the old segments nor the new one.
     JournalGroup& begin_swap(Offset end);
-    void replace_segments(const std::vector<std::shared_ptr<Segment>>& old, std::shared_ptr<Segment> fresh);
+    void replace_segments(const std::vector<std::shared_ptr<Segment>>& old,
+                          std::shared_ptr<Segment> fresh);
     void end_swap();
     [[nodiscard]] bool is_swapping() const { return is_swapping_; }
     [[nodiscard]] Offset cleaned_end() const { return log_.cleaned_end; }

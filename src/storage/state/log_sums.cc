@@ -17,11 +17,13 @@ std::string sums_path(const LogState& log, const Segment& segment) {
 
 Task<Result<std::optional<SegmentSums>>> load_sums(const LogState& log,
                                                    std::shared_ptr<Segment> segment) {
-    const auto bytes = co_await read_file(log.directory().files(), sums_path(log, *segment), kMostSums);
+    const auto bytes =
+        co_await read_file(log.directory().files(), sums_path(log, *segment), kMostSums);
     if (!bytes) co_return std::nullopt;
     auto sums = parse_sums(bytes->span());
     // What cannot be read, or is of another file, is made again.
-    if (!sums || sums->generation_id != log.directory().served().generation_id || sums->base != segment->base())
+    if (!sums || sums->generation_id != log.directory().served().generation_id ||
+        sums->base != segment->base())
         co_return std::nullopt;
     if (sums->log_bytes != segment->size()) co_return std::nullopt;
     CO_TRY(const Buffer head, co_await segment->read(0, kBatchHeaderBytes));

@@ -18,7 +18,8 @@ namespace ottla::storage {
 
 [[nodiscard]] std::string sums_path(const LogState& log, const Segment& segment);
 /// Those of a closed segment, if there are any that count.
-Task<Result<std::optional<SegmentSums>>> load_sums(const LogState& log, std::shared_ptr<Segment> segment);
+Task<Result<std::optional<SegmentSums>>> load_sums(const LogState& log,
+                                                   std::shared_ptr<Segment> segment);
 
 // The caller holds the log's lane, or is loading the log.
 /// The segment's indexes were rebuilt: what its sums say about them is said again.

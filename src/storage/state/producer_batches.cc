@@ -21,8 +21,8 @@ ProducerBatch producer_batch(const BatchView& batch) {
 }
 
 std::optional<CompletedTransaction> apply_batch(ProducerState& producers,
-                                                   const BatchView& batch,
-                                                   WallTime appended_at) {
+                                                const BatchView& batch,
+                                                WallTime appended_at) {
     if (!batch.has_producer()) return std::nullopt;
     ProducerBatch header = producer_batch(batch);
     header.appended_at = appended_at;
@@ -45,9 +45,9 @@ std::optional<CompletedTransaction> apply_batch(ProducerState& producers,
 }
 
 void apply_batch(ProducerState& producers,
-                  const BatchView& batch,
-                  SegmentIndexes& indexes,
-                  WallTime appended_at) {
+                 const BatchView& batch,
+                 SegmentIndexes& indexes,
+                 WallTime appended_at) {
     const auto done = apply_batch(producers, batch, appended_at);
     if (!done || !done->aborted) return;
     const Offset stable = producers.first_open_transaction().value_or(done->last + 1);

@@ -12,8 +12,13 @@ namespace ottla::storage {
 
 ProducerBatch producer_batch(const BatchView& batch);
 /// Returns the transaction that a marker has ended, if it had records in this log.
-std::optional<CompletedTransaction> apply_batch(ProducerState& producers, const BatchView& batch, WallTime appended_at = kNoTimestamp);
+std::optional<CompletedTransaction> apply_batch(ProducerState& producers,
+                                                const BatchView& batch,
+                                                WallTime appended_at = kNoTimestamp);
 /// The same, and an aborted transaction is added to the `indexes` of the batch's segment.
-void apply_batch(ProducerState& producers, const BatchView& batch, SegmentIndexes& indexes, WallTime appended_at = kNoTimestamp);
+void apply_batch(ProducerState& producers,
+                 const BatchView& batch,
+                 SegmentIndexes& indexes,
+                 WallTime appended_at = kNoTimestamp);
 
 }  // namespace ottla::storage

@@ -68,11 +68,13 @@ CleaningPlan plan_of(const LogInstance* log) {
 }
 
 std::string partition_name(const LogInstance& log) {
-    return fmt::format("{}-{}", log.state().identity().name.topic, log.state().identity().name.partition.value());
+    return fmt::format("{}-{}", log.state().identity().name.topic,
+                       log.state().identity().name.partition.value());
 }
 
 Error given_up(const LogInstance& log) {
-    return {ErrorCode::cancelled, fmt::format("{}: log cleaning was aborted", log.state().identity().path)};
+    return {ErrorCode::cancelled,
+            fmt::format("{}: log cleaning was aborted", log.state().identity().path)};
 }
 
 }  // namespace
@@ -111,7 +113,8 @@ struct LogCleaner::Cleaning {
     std::optional<HeadSummer> heads;
 };
 
-LogCleaner::LogCleaner(LogHost& host) : home_(host.context()), logs_(host.logs()), changed_(home_.runtime()) {}
+LogCleaner::LogCleaner(LogHost& host)
+    : home_(host.context()), logs_(host.logs()), changed_(home_.runtime()) {}
 
 Task<> LogCleaner::run() {
     const Gate::Pass inside = home_.gate().enter();
@@ -198,8 +201,8 @@ Task<Status> LogCleaner::give_way(LogInstance& log, size_t bytes) {
     co_await home_.runtime().yield();
     const uint64_t most = home_.settings().cleaner_bytes_per_second;
     if (bytes > 0 && most != std::numeric_limits<uint64_t>::max()) co_await slow_down(bytes);
-    const bool ends =
-        home_.error() || home_.gate().is_closed() || log.state().is_deleted() || log.state().is_moving();
+    const bool ends = home_.error() || home_.gate().is_closed() || log.state().is_deleted() ||
+                      log.state().is_moving();
     if (ends) co_return std::unexpected(given_up(log));
     co_return Status();
 }
@@ -271,8 +274,8 @@ Task<Result<SegmentReader>> LogCleaner::open_reader(Cleaning& cleaning,
 
 Task<Status> LogCleaner::read_keys(Cleaning& cleaning) {
     LogInstance& log = cleaning.log;
-    for (size_t i = log.state().segments().index_of(cleaning.plan.first_dirty); i < cleaning.held.size();
-         ++i) {
+    for (size_t i = log.state().segments().index_of(cleaning.plan.first_dirty);
+         i < cleaning.held.size(); ++i) {
         if (cleaning.held[i]->base() >= cleaning.plan.first_uncleanable || cleaning.full) break;
         const Offset upper = cleaning.held[i + 1]->base();
         CO_TRY(SegmentReader reader, co_await open_reader(cleaning, i, cleaning.seen));
@@ -330,7 +333,8 @@ Status LogCleaner::note_keys(Cleaning& cleaning, const BatchView& batch) {
 Task<Status> LogCleaner::rewrite(Cleaning& cleaning, SegmentGroup group) {
     LogInstance& log = cleaning.log;
     const Offset base = cleaning.held[group.first]->base();
-    auto fresh = std::make_shared<Segment>(home_.files(), log.state().identity().path, base, segment_limits(log.state().config()),
+    auto fresh = std::make_shared<Segment>(home_.files(), log.state().identity().path, base,
+                                           segment_limits(log.state().config()),
                                            home_.runtime().wall_time(), &home_.open_files());
     fresh->file().set_extension(std::string(kCleanedSuffix));
     cleaning.heads.emplace(base);
@@ -433,16 +437,17 @@ Task<Status> LogCleaner::swap_in(Cleaning& cleaning,
     for (size_t i = group.first; i < group.last; ++i) {
         CO_TRY(IndexPin pin, co_await log.indexes().ensure(cleaning.held[i]));
         pins.push_back(std::move(pin));
-        if (!log.state().segments().holds(*cleaning.held[i])) co_return std::unexpected(given_up(log));
+        if (!log.state().segments().holds(*cleaning.held[i]))
+            co_return std::unexpected(given_up(log));
         // An error is harmless here. In the middle of the swap it would take the directory offline.
         // The file is not held, because opening the next one may have to wait for its descriptor.
         CO_TRY_STATUS(co_await cleaning.held[i]->file().open(false));
     }
     CO_TRY_STATUS(co_await log.shape().take(1));
-    Status done = co_await log.files().lane().take();
+    Status done = co_await log.files().queue().take();
     if (done) {
         done = co_await put_in_place(cleaning, group, std::move(fresh));
-        log.files().lane().give_back();
+        log.files().queue().give_back();
     }
     log.shape().give_back(1);
     co_return done;
@@ -465,7 +470,8 @@ Task<> LogCleaner::write_sums(Cleaning& cleaning, Segment& fresh) {
     const Status written = co_await write_file(home_.files(), path, sums_bytes(sums));
     if (!written) co_return;
     cleaning.log.files().folder().names_changed();
-    if (sums.has_gaps) fresh.indexes().take_sums(std::make_shared<const SegmentSums>(std::move(sums)));
+    if (sums.has_gaps)
+        fresh.indexes().take_checksums(std::make_shared<const SegmentSums>(std::move(sums)));
 }
 
 Task<Status> LogCleaner::put_in_place(Cleaning& cleaning,
@@ -489,7 +495,7 @@ Task<Status> LogCleaner::put_in_place(Cleaning& cleaning,
     co_await write_sums(cleaning, *fresh);
     const std::optional<Offset> purged_end = cleaning.filter->take_purged_end();
     if (purged_end && log.observer() != nullptr) log.observer()->purged(*purged_end);
-    const Status replaced = co_await log.files().lane().replace_segments({first, last}, fresh);
+    const Status replaced = co_await log.files().queue().replace_segments({first, last}, fresh);
     if (!replaced) {
         // Its files are the log's now: whoever called must not remove them.
         home_.fail_with(replaced.error());

@@ -18,7 +18,8 @@ constexpr Duration kBlockedWarningInterval = std::chrono::hours(24);
 std::string describe(const LogInstance& log, const RetentionDecision& took) {
     std::string rules;
     if (took.by_size != 0) {
-        rules = fmt::format("{} by retention.bytes={}", took.by_size, log.state().config().retention_bytes);
+        rules = fmt::format("{} by retention.bytes={}", took.by_size,
+                            log.state().config().retention_bytes);
     }
     if (took.by_time != 0) {
         rules += fmt::format("{}{} by retention.ms={}", rules.empty() ? "" : ", ", took.by_time,
@@ -27,8 +28,8 @@ std::string describe(const LogInstance& log, const RetentionDecision& took) {
     return fmt::format(
         "{0}-{1}: deleted {3} segments of {4} bytes ({5}); the log start offset is "
         "now {2}",
-        log.state().identity().name.topic, log.state().identity().name.partition.value(), took.log_start.value(),
-        took.segments, took.bytes, rules);
+        log.state().identity().name.topic, log.state().identity().name.partition.value(),
+        took.log_start.value(), took.segments, took.bytes, rules);
 }
 
 }  // namespace
@@ -106,14 +107,16 @@ Task<Status> RetentionWorker::check(uint64_t instance, LogInstance& log) {
     seen.segments = facts;
     seen.log_start = log.state().ends().start();
     seen.log_end = log.state().ends().end();
-    seen.high_watermark = std::min(log.state().ends().high_watermark(), log.state().ends().durable());
+    seen.high_watermark =
+        std::min(log.state().ends().high_watermark(), log.state().ends().durable());
     seen.now = home_.runtime().wall_time();
     check_future_timestamps(instance, log, seen);
     const RetentionDecision decision = decide_retention(log.state().config(), seen);
     if (decision.segments == 0) co_return Status();
     // While a truncation makes the producers anew a roll would keep a snapshot of the old ones.
     if (decision.roll && log.shape().free() == 0) co_return Status();
-    if (decision.roll && log.state().segments().active().size() > 0) log.state().roll_to(log.state().ends().end());
+    if (decision.roll && log.state().segments().active().size() > 0)
+        log.state().roll_to(log.state().ends().end());
     if (decision.log_start > log.state().ends().start()) {
         CO_TRY_STATUS(log.state().delete_before(decision.log_start));
         if (home_.observer() != nullptr) home_.observer()->retention_took(describe(log, decision));

@@ -161,7 +161,8 @@ Task<Status> Scrubber::read(LogInstance& log, std::shared_ptr<Segment> segment) 
         }
         const bool goes_on = co_await pace(bytes.size());
         // Retention or a cleaning may have taken the segment. The walk itself notices a truncation.
-        if (!goes_on || log.state().is_deleted() || !log.state().segments().holds(*segment)) co_return Status();
+        if (!goes_on || log.state().is_deleted() || !log.state().segments().holds(*segment))
+            co_return Status();
     }
     // With a hole in it nothing can be summed, and the damage is known.
     if (walk.met_damage()) co_return Status();
@@ -184,7 +185,8 @@ Task<Status> Scrubber::compare(LogInstance& log,
                                bool indexes_right) {
     const uint64_t cuts = log.state().segments().cuts();
     CO_TRY(const auto before, co_await load_sums(log.state(), segment));
-    if (!log.state().segments().holds(*segment) || cuts != log.state().segments().cuts() || log.state().is_swapping())
+    if (!log.state().segments().holds(*segment) || cuts != log.state().segments().cuts() ||
+        log.state().is_swapping())
         co_return Status();
     const auto wrong = before ? std::ranges::mismatch(before->chunks, found.chunks).in1
                               : std::vector<HeadChunk>::const_iterator{};
@@ -195,7 +197,7 @@ Task<Status> Scrubber::compare(LogInstance& log,
                                   "checksums",
                                   segment->log_path(), position)});
         // From here on its readers look at the sums too.
-        segment->indexes().take_sums(std::make_shared<const SegmentSums>(*before));
+        segment->indexes().take_checksums(std::make_shared<const SegmentSums>(*before));
         co_return Status();
     }
     const bool as_before =

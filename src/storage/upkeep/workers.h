@@ -13,7 +13,8 @@ namespace ottla::storage {
 
 class UpkeepWorkers {
 public:
-    explicit UpkeepWorkers(LogHost& host) : runtime_(host.context().runtime()), retention_(host), cleaner_(host), scrubber_(host) {}
+    explicit UpkeepWorkers(LogHost& host)
+        : runtime_(host.context().runtime()), retention_(host), cleaner_(host), scrubber_(host) {}
 
     /// They run until the directory closes or fails.
     void start() {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records of `__consumer_offsets`: the versions that every Kafka 4 reads, and what is made of those that
 // other brokers left, served here or not.
-#include "features/groups/cluster_facts.h"
 #include "features/groups/group_records.h"
+#include "features/groups/cluster_facts.h"
 
 #include <gtest/gtest.h>
 

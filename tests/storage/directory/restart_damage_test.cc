@@ -27,7 +27,8 @@ TEST(Restart, EpochsAreThoseOfAPictureThatDoesNotFitTheFiles) {
     fill_index(bench, log);
     const std::string epochs = log.path() + "/" + std::string(kLeaderEpochFile);
     const std::string index =
-        log.path() + "/" + offset_file_name(log.instance().state().segments().back()->base(), ".index");
+        log.path() + "/" +
+        offset_file_name(log.instance().state().segments().back()->base(), ".index");
     ASSERT_GT(log.instance().state().segments().size(), 2U);
     bench.kill();
     const auto text = bench.bench.disk().contents(epochs);
@@ -413,7 +414,8 @@ TEST(Restart, IndexesThatAStartRebuiltMatchTheirChecksums) {
     bench.kill();
     bench.start();
     LogInstance& loaded = bench.find("t")->instance();
-    const auto renewed = bench.bench.run(load_sums(loaded.state(), loaded.state().segments().front()));
+    const auto renewed =
+        bench.bench.run(load_sums(loaded.state(), loaded.state().segments().front()));
     ASSERT_TRUE(renewed && *renewed);
     const std::string index = bench.path_of(offset_file_name(Offset{0}, kOffsetIndexSuffix));
     EXPECT_EQ((*renewed)->offsets, sum_of(as_bytes(bench.contents(index))));

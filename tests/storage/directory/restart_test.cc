@@ -47,12 +47,14 @@ Result<AppendResult> append_of_producer(StoreBench& bench, Log& log, int32_t seq
 /// All that a log knows, in words.
 std::string described(StoreBench& bench, Log& log) {
     const LogInstance& parts = log.instance();
-    std::string text = fmt::format(
-        "start {} end {} hw {} size {} stable {}\n", log.log_start().value(), log.log_end().value(),
-        parts.state().ends().high_watermark().value(), log.size_bytes(), log.last_stable_offset().value());
+    std::string text =
+        fmt::format("start {} end {} hw {} size {} stable {}\n", log.log_start().value(),
+                    log.log_end().value(), parts.state().ends().high_watermark().value(),
+                    log.size_bytes(), log.last_stable_offset().value());
     for (const auto& segment : parts.state().segments()) {
-        text += fmt::format("{}: {} bytes, first time {}\n", segment->base().value(),
-                            segment->size(), segment->extent().first_timestamp.value_or(kNoTimestamp).value());
+        text +=
+            fmt::format("{}: {} bytes, first time {}\n", segment->base().value(), segment->size(),
+                        segment->extent().first_timestamp.value_or(kNoTimestamp).value());
     }
     for (const std::string& value : bench.values(log)) text += value + "\n";
     return text;
@@ -239,7 +241,8 @@ TEST(Restart, WhatIsVouchedForOfAnIndexComesBackWithItsTail) {
     bench.clean_stop();
     bench.start();
     EXPECT_EQ(bench.values(*bench.find("t"), Offset{150}).size(), 150U);
-    EXPECT_EQ(bench.find("t")->instance().state().segments().back()->indexes().offsets().size(), before);
+    EXPECT_EQ(bench.find("t")->instance().state().segments().back()->indexes().offsets().size(),
+              before);
 }
 
 TEST(Restart, AfterACleanStopNoLogIsLookedAt) {

@@ -29,7 +29,9 @@ struct JournalMemory : testing::Test, StoreBench {
         }
         return last().group->chunk->capacity;
     }
-    [[nodiscard]] const TailBatch& last() const { return log->instance().state().flush().tail().back(); }
+    [[nodiscard]] const TailBatch& last() const {
+        return log->instance().state().flush().tail().back();
+    }
 
     Log* log = nullptr;
 };

@@ -218,7 +218,8 @@ Task<> need_indexes(DamageBench& bench, Log& log, size_t which, Waiter& waiter) 
 TEST(Damage, WhoWaitsForAnothersRebuildGoesOnInTheSameInstant) {
     DamageBench bench;
     Log& log = cold_log(bench);
-    const std::string name = offset_file_name(log.instance().state().segments()[1]->base(), ".index");
+    const std::string name =
+        offset_file_name(log.instance().state().segments()[1]->base(), ".index");
     ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(DamageBench::path_of(name))));
     DamageBench::forget(log);
     std::array<Waiter, 5> waiters;
@@ -235,7 +236,8 @@ TEST(Damage, WhoWaitsForAnothersRebuildGoesOnInTheSameInstant) {
 TEST(Damage, WhoWaitsForARebuildThatFailsIsTold) {
     DamageBench bench;
     Log& log = cold_log(bench);
-    const std::string name = offset_file_name(log.instance().state().segments()[1]->base(), ".index");
+    const std::string name =
+        offset_file_name(log.instance().state().segments()[1]->base(), ".index");
     ASSERT_TRUE(bench.bench.run(bench.ports().files.unlink(DamageBench::path_of(name))));
     DamageBench::forget(log);
     bench.bench.disk().faults.read_error = 1'000'000;

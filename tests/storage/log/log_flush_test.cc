@@ -189,7 +189,8 @@ TEST(LogFlush, NobodyReadsAPartlyWrittenBatchFromItsFile) {
     bench.start();
     // A leader's log was cleaned: offsets up to 1000 are nowhere.
     Log& log = *bench.find("topic");
-    ASSERT_TRUE(log.instance().state().flush().tail().empty()) << "what was there is in files alone";
+    ASSERT_TRUE(log.instance().state().flush().tail().empty())
+        << "what was there is in files alone";
     bench.append_at(log, Offset{1000}, std::string(90'000, 'z'));
     bench.wait_until_durable(log);
     bench.run_for(100ms);

@@ -75,7 +75,7 @@ protected:
         bench.run_for(10ms);
         bench.bench.run(take_lane());
     }
-    Task<Status> take_lane() { co_return co_await log->instance().files().lane().take(); }
+    Task<Status> take_lane() { co_return co_await log->instance().files().queue().take(); }
     Journal& journal() { return log->instance().directory().journal(); }
     bool append() {
         const auto done = bench.append(*log, std::string(9'000, 'j'));
@@ -98,7 +98,7 @@ TEST_F(FullJournal, At75PercentACheckpointIsWantedAndAppendsGoOn) {
     EXPECT_LT(percent(), 80U);
     ASSERT_TRUE(append());
     // Long before the interval, once the flusher may.
-    log->instance().files().lane().give_back();
+    log->instance().files().queue().give_back();
     bench.run_for(2s);
     EXPECT_EQ(log->synced_end(), log->log_end());
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(append()) << "and the journal begins behind it";
@@ -113,7 +113,7 @@ TEST_F(FullJournal, At100PercentAppendsWaitUntilACheckpointMadeRoom) {
     EXPECT_FALSE(bench.store->has_room(kDirectory));
     bench.run_for(1s);
     EXPECT_FALSE(bench.store->has_room(kDirectory)) << "nobody makes room yet";
-    log->instance().files().lane().give_back();
+    log->instance().files().queue().give_back();
     bench.bench.run(bench.store->wait_for_room(kDirectory));
     ASSERT_TRUE(append());
     bench.power_cut(kNothing);

@@ -112,7 +112,7 @@ std::vector<CatalogueEntry> ends_of(const std::vector<CatalogueEntry>& entries) 
         end.instance = entry.instance;
         end.group = entry.group;
         end.complete = entry.complete;
-        end.picture_lost = true;
+        end.snapshot_lost = true;
         ends.push_back(end);
     }
     return ends;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Indexes of closed segments: the bound of what stays in memory, what is never dropped, and readers of
 // logs that have far more segments than that.
-#include "storage/flush/catalogue_entry.h"
 #include "storage/segment/index_cache.h"
+#include "storage/flush/catalogue_entry.h"
 
 #include <gtest/gtest.h>
 
@@ -263,7 +263,8 @@ TEST(IndexCache, RetentionTakesSegmentsThatAreDroppedAndThatAreNot) {
     bench.run_for(std::chrono::seconds(1));
     ASSERT_FALSE(log.instance().state().segments().holds(*loaded));
     EXPECT_EQ(IndexBench::cache(log).bytes(), IndexBench::held(log, false));
-    EXPECT_TRUE(bench.bench.run(log.instance().indexes().ensure(loaded))) << "a reader was there first";
+    EXPECT_TRUE(bench.bench.run(log.instance().indexes().ensure(loaded)))
+        << "a reader was there first";
     const auto gone = bench.bench.run(log.instance().indexes().ensure(dropped));
     ASSERT_FALSE(gone);
     EXPECT_EQ(gone.error().code, ErrorCode::offset_out_of_range);

@@ -77,7 +77,7 @@ TEST(OpenFiles, WhatIsWrittenDuringASweepStaysDirtyAfterIt) {
     for (KeptFile* file : {&quiet, &busy, &late}) file->keep(bench.open());
     quiet.note_dirty();
     busy.note_dirty();
-    for (KeptFile* file : {&quiet, &busy, &late}) file->begin_sweep();
+    for (KeptFile* file : {&quiet, &busy, &late}) file->begin_syncfs();
     busy.note_dirty();
     late.note_dirty();
     EXPECT_TRUE(quiet.is_swept() && busy.is_swept());

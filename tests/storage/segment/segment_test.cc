@@ -103,7 +103,8 @@ TEST(Segment, RollsBySizeTimeAndOffsetRange) {
     EXPECT_FALSE(segment.active().must_roll(left, Offset{1}, WallTime{5100}, WallTime{0}));
     EXPECT_TRUE(segment.active().must_roll(left + 1, Offset{1}, WallTime{5100}, WallTime{0}));
     EXPECT_TRUE(segment.active().must_roll(1, Offset{1}, WallTime{5101}, WallTime{0}));
-    EXPECT_TRUE(segment.active().must_roll(1, Offset{int64_t{INT32_MAX} + 1}, WallTime{5000}, WallTime{0}));
+    EXPECT_TRUE(
+        segment.active().must_roll(1, Offset{int64_t{INT32_MAX} + 1}, WallTime{5000}, WallTime{0}));
 }
 
 TEST(Segment, AnEmptyOneIsNotFollowedByAnotherOfTheSameBase) {
@@ -111,7 +112,8 @@ TEST(Segment, AnEmptyOneIsNotFollowedByAnotherOfTheSameBase) {
     bench.limits.index_bytes = 4;  // Kafka's least: no index has room for an entry.
     Segment segment = bench.make();
     EXPECT_FALSE(segment.active().must_roll(100, Offset{0}, WallTime{0}, WallTime{0}));
-    EXPECT_TRUE(segment.active().must_roll(100, Offset{int64_t{INT32_MAX} + 1}, WallTime{0}, WallTime{0}))
+    EXPECT_TRUE(
+        segment.active().must_roll(100, Offset{int64_t{INT32_MAX} + 1}, WallTime{0}, WallTime{0}))
         << "a follower's log leaps: the next one begins elsewhere";
     ASSERT_TRUE(bench.bench.run(bench.append(segment, bench.batch(0, 100, 5000))));
     EXPECT_TRUE(segment.active().must_roll(100, Offset{1}, WallTime{5000}, WallTime{0}));

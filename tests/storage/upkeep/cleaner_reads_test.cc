@@ -53,8 +53,7 @@ TEST(LogCleaner, ACommittedReaderIsToldOfEveryAbortedTransactionWhoseRecordsItGe
         bench.ports().runtime.spawn(read_committed(log, answer));
         for (uint64_t i = 0; i < events && !answer; ++i) bench.bench.world.step();
         if (!answer) ++swapped_under_way;
-        ASSERT_TRUE(
-            bench.bench.run(directory_of(log).upkeep().cleaner().clean_dirtiest()));
+        ASSERT_TRUE(bench.bench.run(directory_of(log).upkeep().cleaner().clean_dirtiest()));
         ASSERT_GT(bench.swaps(log), 0U);
         bench.run_for(std::chrono::seconds(1));
         ASSERT_TRUE(answer && *answer);

@@ -226,9 +226,10 @@ TEST(Segments, ACompactedTopicRollsInTimeForItsCompactionLag) {
     bench.start();
     Log& log = bench.create("t");
     bench.add(log, 1, WallTime{1000});
-    EXPECT_FALSE(
-        log.instance().state().segments().active().active().must_roll(1, Offset{1}, WallTime{6000}, WallTime{0}));
-    EXPECT_TRUE(log.instance().state().segments().active().active().must_roll(1, Offset{1}, WallTime{6001}, WallTime{0}));
+    EXPECT_FALSE(log.instance().state().segments().active().active().must_roll(
+        1, Offset{1}, WallTime{6000}, WallTime{0}));
+    EXPECT_TRUE(log.instance().state().segments().active().active().must_roll(
+        1, Offset{1}, WallTime{6001}, WallTime{0}));
 }
 
 /// A follower takes batches from `offsets`, each of one record.

@@ -96,11 +96,10 @@ public:
         log.note_high_watermark(log.log_end());
         return log;
     }
-    void scrub(Log& log) {
-        bench.run(directory_of(log).upkeep().scrubber().look_at_all());
-    }
+    void scrub(Log& log) { bench.run(directory_of(log).upkeep().scrubber().look_at_all()); }
     std::string sums_of(Log& log, size_t segment) {
-        return path_of(offset_file_name(log.instance().state().segments()[segment]->base(), kSumsSuffix));
+        return path_of(
+            offset_file_name(log.instance().state().segments()[segment]->base(), kSumsSuffix));
     }
     Log& again() {
         clean_stop();
@@ -228,8 +227,8 @@ TEST(Scrubber, FindsADamagedBatchThatNobodyReads) {
     ASSERT_TRUE(bench.flip(log.instance().state().segments()[2]->log_path(), 80 * 8));
     bench.scrub(log);
     ASSERT_EQ(bench.found(Damage::Kind::batch), 1U);
-    EXPECT_TRUE(
-        bench.damages[0].what.starts_with(log.instance().state().segments()[2]->log_path() + " at byte 0: "))
+    EXPECT_TRUE(bench.damages[0].what.starts_with(log.instance().state().segments()[2]->log_path() +
+                                                  " at byte 0: "))
         << bench.damages[0].what;
     bench.scrub(log);
     EXPECT_EQ(bench.found(Damage::Kind::batch), 1U) << "told once";
@@ -243,8 +242,8 @@ TEST(Scrubber, FindsAWrongLeaderEpochByTheSums) {
     bench.scrub(bench.again());
     Log& log = bench.again();
     tamper_with_epochs(log).loading() = LeaderEpochs();  // Nothing else would tell.
-    ASSERT_TRUE(
-        bench.flip(log.instance().state().segments()[1]->log_path(), (batch_layout::kLeaderEpoch + 3) * 8));
+    ASSERT_TRUE(bench.flip(log.instance().state().segments()[1]->log_path(),
+                           (batch_layout::kLeaderEpoch + 3) * 8));
     bench.scrub(log);
     EXPECT_EQ(bench.found(Damage::Kind::batch), 1U);
 }
@@ -277,7 +276,8 @@ TEST(Scrubber, DoesNotTakeAFailedReadForAnEmptyIndex) {
         SumsBench bench;
         bench.sparse_log();
         Log& log = bench.again();
-        const std::string name = offset_file_name(log.instance().state().segments()[1]->base(), suffix);
+        const std::string name =
+            offset_file_name(log.instance().state().segments()[1]->base(), suffix);
         for (const bool has_sums : {false, true}) {
             bench.bench.disk().plan({.file_kind = FileOp::Kind::read, .path = name});
             bench.scrub(log);
@@ -296,7 +296,8 @@ TEST(Sums, ThatCannotBeReadDoNotOutliveTheirIndexes) {
     const std::string path = bench.sums_of(log, 1);
     ASSERT_FALSE(bench.contents(path).empty());
     bench.bench.disk().plan({.file_kind = FileOp::Kind::read, .path = path});
-    ASSERT_TRUE(bench.bench.run(renew_sums(log.instance().state(), log.instance().state().segments()[1])));
+    ASSERT_TRUE(
+        bench.bench.run(renew_sums(log.instance().state(), log.instance().state().segments()[1])));
     EXPECT_FALSE(bench.bench.disk().contents(path));
 }
 
@@ -336,7 +337,8 @@ TEST(Scrubber, FinishesASegmentWhileItsLogRolls) {
     bench.bench.runtime().spawn(scrubber.look_at_all());
     while (scrubber.bytes_read() == 0) bench.bench.world.step();
     const size_t segments = log.instance().state().segments().size();
-    while (log.instance().state().segments().size() == segments) ASSERT_TRUE(bench.append(log, "more"));
+    while (log.instance().state().segments().size() == segments)
+        ASSERT_TRUE(bench.append(log, "more"));
     ASSERT_TRUE(bench.contents(bench.sums_of(log, 0)).empty());
     bench.run_for(std::chrono::seconds(5));
     EXPECT_FALSE(bench.contents(bench.sums_of(log, 0)).empty());

@@ -69,7 +69,7 @@ Task<> LetGo::forget() {
 Task<> LetGo::answered() {
     is_answered_ = true;
     changed_.notify_all();
-    while (is_watching_) co_await changed_.wait();
+    while (is_watching_) (void)co_await changed_.wait();
 }
 
 }  // namespace ottla::server
