@@ -2,7 +2,7 @@
 # Four test binaries, not sixty: links are quick and few. Every folder of tests/ mirrors one of src/ and
 # adds its files to ottla_unit with ottla_tests(a_test.cc ...).
 ottla_precompiled(ottla_test_pch ${CMAKE_CURRENT_SOURCE_DIR}/test_pch.h)
-target_link_libraries(ottla_test_pch PUBLIC GTest::gtest)
+target_link_libraries(ottla_test_pch PRIVATE GTest::gtest)
 
 ottla_executable(ottla_unit unit_main.cc)
 target_include_directories(ottla_unit PRIVATE ${CMAKE_SOURCE_DIR})
@@ -10,8 +10,8 @@ target_precompile_headers(ottla_unit REUSE_FROM ottla_test_pch)
 target_link_libraries(ottla_unit PRIVATE GTest::gtest GTest::gmock)
 ottla_link_all(ottla_unit)
 
-# Unit tests are compiled more often than they run: the dev preset does not optimize them.
-set(OTTLA_TEST_FLAGS "" CACHE STRING "more compiler flags of the unit tests")
+# Unit tests are compiled more often than they run: their own files are not optimized.
+set(OTTLA_TEST_FLAGS "-O0 -Wp,-U_FORTIFY_SOURCE" CACHE STRING "More compiler flags of the unit tests")
 separate_arguments(test_flags UNIX_COMMAND "${OTTLA_TEST_FLAGS}")
 target_compile_options(ottla_test_pch PRIVATE ${test_flags})
 target_compile_options(ottla_unit PRIVATE ${test_flags})

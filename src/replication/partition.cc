@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "storage/log/producer_recovery.h"
 #include "storage/segment/producer_state.h"
+#include "storage/state/producer_batches.h"
 
 namespace ottla::replication {
 

@@ -8,7 +8,6 @@ ottla_module(storage
         segment/transaction_index.cc
     UNIT journal/direct_group.cc journal/disk_room.cc journal/journal.cc journal/journal_files.cc
         journal/journal_format.cc journal/journal_replay.cc disk/directory_context.cc disk/directory_space.cc
-       
     UNIT disk/offset_checkpoint.cc
         read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_ahead.cc read/segment_reader.cc
         state/file_effects.cc state/flush_state.cc state/local_log_view.cc state/log_journal.cc state/log_state.cc

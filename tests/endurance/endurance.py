@@ -153,10 +153,11 @@ def main():
     parser.add_argument("--topics", type=int, default=20_000)
     parser.add_argument("--seed", type=int, default=load.SEED)
     parser.add_argument("--logs", type=pathlib.Path, help="keep the nodes' logs here, even if the run passes")
+    parser.add_argument("--sanitized", action="store_true", help="more memory and longer timeouts, for a sanitizer")
     options = parser.parse_args()
     say(f"seed {options.seed}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    with LimitedCluster() as cluster:
+    with LimitedCluster(options.sanitized) as cluster:
         run, has_passed = Run(cluster, options), False
         try:
             run.run()

@@ -37,6 +37,13 @@ SETTINGS = {
     "metadata.log.segment.bytes": 8 << 20,
     "metadata.max.retention.bytes": 16 << 20,
 }
+# A sanitizer makes a node several times slower and larger.
+SANITIZED_SETTINGS = {
+    "ottla.memory.bytes": MEMORY_BYTES // 2,
+    "ottla.shard.timeout.ms": 60_000,
+    "broker.session.timeout.ms": 18_000,
+    "controller.quorum.fetch.timeout.ms": 20_000,
+}
 
 
 def wait_for(condition, what, seconds=180):
@@ -59,8 +66,10 @@ def metric(node, wanted):
 
 
 class LimitedCluster(LocalCluster):
-    def __init__(self):
+    def __init__(self, is_sanitized):
         super().__init__()
+        self.memory_bytes = MEMORY_BYTES * (6 if is_sanitized else 1)
+        settings = SETTINGS | (SANITIZED_SETTINGS if is_sanitized else {})
         self.away = None
         self.groups = contextlib.ExitStack()
         key = run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=node", "-keyout", "-")
@@ -71,8 +80,8 @@ class LimitedCluster(LocalCluster):
             ports = {"PLAINTEXT": node.port, "CONTROLLER": node.port + 1, "SSL": node.tls_port}
             listeners = ",".join(f"{name}://127.0.0.1:{port}" for name, port in ports.items())
             own = {"listeners": listeners, "log.dirs": ",".join(node.log_dirs)}
-            node.overrides += [f"{name}={value}" for name, value in (SETTINGS | own).items()]
-            group = Group(MEMORY_BYTES, f"endurance-{node.number}")
+            node.overrides += [f"{name}={value}" for name, value in (settings | own).items()]
+            group = Group(self.memory_bytes, f"endurance-{node.number}")
             self.groups.callback(group.remove)
             group.limit_tasks(THREADS)
             node.command = group.inside(["prlimit", f"--nofile={DESCRIPTORS}", *node.command()]).copy

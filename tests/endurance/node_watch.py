@@ -4,7 +4,7 @@
 import collections
 import re
 
-from limited_cluster import DESCRIPTORS, MEMORY_BYTES, metrics
+from limited_cluster import DESCRIPTORS, metrics
 
 FENCED = re.compile(r"broker (\d+) was fenced")
 NEVER_LOGGED = re.compile(r"corruption detected|CHECK failed|is offline|Too many open files|unclean leader election")
@@ -44,7 +44,8 @@ class NodeWatch:
             elif name == "ottla_event_loop_longest_step_seconds":
                 step = re.sub(r'shard="\d+"', 'shard="data"', labels)
                 self.longest_steps[step] = max(self.longest_steps[step], value)
-        for name, limit in {"process_resident_memory_bytes": MEMORY_BYTES, "process_open_fds": DESCRIPTORS}.items():
+        limits = {"process_resident_memory_bytes": self.cluster.memory_bytes, "process_open_fds": DESCRIPTORS}
+        for name, limit in limits.items():
             self.peaks[name] = max(self.peaks[name], values[name, ""])
             assert values[name, ""] < limit, f"node {node.number}: {name} is at its limit"
         epoch = None if self.cluster.away else values["ottla_quorum_epoch", ""]

@@ -1,6 +1,9 @@
 # Real clients against the real binary; Debian packages only (kcat, python3).
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
-foreach(name extreme_requests extreme_settings large_decisions unread_log
+if(OTTLA_HARDENING AND OTTLA_USER_FLAGS MATCHES " -O[^0]" AND NOT OTTLA_SANITIZE)
+    set(hardening hardening)
+endif()
+foreach(name ${hardening} extreme_requests extreme_settings large_decisions unread_log
         records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
         kafka_format long_absence
         command_input client_properties

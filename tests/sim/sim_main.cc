@@ -10,10 +10,13 @@
 //   ottla_sim --scenario points --seed 3 --fault-at 218
 //                                    one of the faults that scenario strikes with in turn
 //   ottla_sim --seeds 500 --bug acknowledge-before-durable --must-fail
-//                                    a planted bug: succeeds when some seed finds it
+//                                    a planted bug: succeeds when a seed has the violation of expected_violations.h,
+//                                    and holds without the bug
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <malloc.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdio>
 #include <ctime>
@@ -23,6 +26,8 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/sim/bugs.h"
+#include "tests/sim/expected_violations.h"
 #include "tests/sim/rare_branches.h"
 #include "tests/sim/scenario.h"
 
@@ -111,6 +116,16 @@ struct Totals {
     bool held = true;
 };
 
+/// Whether the planted bug, and nothing else, has caused `failure`.
+bool is_expected(const Scenario& scenario,
+                 const Arguments& arguments,
+                 uint64_t seed,
+                 std::string_view failure) {
+    const auto is_named = [failure](std::string_view text) { return failure.contains(text); };
+    return std::ranges::any_of(expected_violations(arguments.bug), is_named) &&
+           scenario.run({.seed = seed, .fault_at = arguments.fault_at}).failure.empty();
+}
+
 /// Every chosen scenario with one seed; `totals.held` ends with the first that did not hold.
 void run_seed(std::span<const Scenario* const> chosen,
               const Arguments& arguments,
@@ -129,6 +144,10 @@ void run_seed(std::span<const Scenario* const> chosen,
         for (const std::string_view name : outcome.rare_branches) ++totals.rare_branches[name];
         trace = trace * 31 + outcome.trace;
         if (outcome.failure.empty()) continue;
+        if (arguments.must_fail && !is_expected(*scenario, arguments, seed, outcome.failure)) {
+            fmt::print("seed {} does not count: {}\n", seed, outcome.failure);
+            return;
+        }
         fmt::print("{} {} seed {} after {} events, trace {:016x}\n  {}\n  replay: {}\n",
                    arguments.must_fail ? "found by" : "FAILED", scenario->name, seed,
                    outcome.events, outcome.trace, outcome.failure,
@@ -170,6 +189,18 @@ int run_seeds(std::span<const Scenario* const> chosen, const Arguments& argument
 }
 
 int run(const Arguments& arguments) {
+    if (!arguments.bug.empty() && !kHasPlantedBugs) {
+        fmt::print(stderr, "{}\n", kNoPlantedBugs);
+        return 2;
+    }
+    if (arguments.must_fail) {
+        const std::vector<std::string_view> expected = expected_violations(arguments.bug);
+        if (expected.empty()) {
+            fmt::print(stderr, "--must-fail needs a --bug of tests/sim/expected_violations.h\n");
+            return 2;
+        }
+        fmt::print("expecting a violation with \"{}\"\n", fmt::join(expected, "\" or \""));
+    }
     std::vector<const Scenario*> chosen;
     for (const Scenario& scenario : scenarios()) {
         const bool all = arguments.scenario.empty() && !scenario.only_by_name;

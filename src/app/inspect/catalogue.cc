@@ -38,7 +38,7 @@ constexpr std::array kLogColumns = {
     Column{"journal_group", 0, true},
     Column{"log_instance", 16, true},
     Column{"no_torn_end", 0, true},
-    Column{"snapshot_lost", 0, true},
+    Column{"picture_lost", 0, true},
     Column{"epochs_changed", 0, true},
     Column{"directory_id", 22, true},
 };

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The throughput of three nodes at 1, 4 and 20 times the load that saturates them: medians of five rounds. It needs root.
+Arguments go to unittest, such as `-k small`."""
+
+import pathlib
+import statistics
+import sys
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path[:0] = [str(ROOT / "tests/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/kafka")]
+
+import overload_test  # noqa: E402
+
+
+class Throughput(overload_test.Overload):
+    ROUNDS = 5
+
+    def report(self, rates: list[list[float]], _bystander: object) -> None:
+        medians = [statistics.median(rounds) for rounds in zip(*rates, strict=True)]
+        print()
+        for load, rate in zip(overload_test.LOADS, medians, strict=True):
+            print(f"{load:4}x {rate / 1e6:8.1f} MB/s {rate / max(medians):6.0%} of the peak", flush=True)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
