@@ -14,4 +14,4 @@ ottla_tests(log/log_move_crash_test.cc log/log_move_test.cc log/log_move_trouble
 ottla_tests(upkeep/cleaning_test.cc)
 ottla_tests(log/preallocate_test.cc log/trouble_test.cc log/direct_write_test.cc log/fetch_reads_test.cc
     log/flush_pacing_test.cc journal/commit_delay_test.cc journal/journal_memory_test.cc)
-ottla_tests(log/resource_limits_test.cc upkeep/scrub_during_swap_test.cc)
+ottla_tests(log/resource_limits_test.cc read/log_reader_test.cc upkeep/scrub_during_swap_test.cc)
