@@ -149,3 +149,12 @@ def generated(tree):
             yield command[0], 1, f"{' '.join(command)} failed: {done.stderr.decode(errors='replace')[-200:]}"
         elif tree.by_path[page].bytes != done.stdout:
             yield page, 1, f"outdated: {' '.join(command)} > {page}"
+
+
+@rule("adr-index")
+def adr_index(tree):
+    index = tree.by_path.get("docs/adr/README.md")
+    for page in tree.files if index else ():
+        name = page.path.removeprefix("docs/adr/")
+        if name != page.path and page is not index and f"]({name})" not in index.text:
+            yield page.path, 1, "docs/adr/README.md does not list it"

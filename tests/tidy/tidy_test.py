@@ -58,6 +58,7 @@ BAD = {
         {"src/storage/log.h": header("")},
         {"src/storage/segment/x.h": header('#include "storage/log/log.h"\n')},
     ],
+    "adr-index": [{"docs/adr/README.md": "# Decisions\n", "docs/adr/0001-x.md": "# X\n"}],
     "io-is-private": [{"tests/storage/x_test.cc": unit('#include "io/reactor.h"\n')}],
     "third-party": [
         {"src/server/x.h": header("#include <boost/asio.hpp>\n")},
