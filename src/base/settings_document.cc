@@ -37,9 +37,13 @@ std::string shown_bounds(const Setting& row) {
     return bounds;
 }
 
-std::string_view shown_restart(Update update) {
-    if (update == Update::read_only) return "yes";
-    return update == Update::per_broker ? "no, per broker" : "no";
+std::string_view shown_restart(const Setting& row) {
+    if (row.update == Update::read_only) return "yes";
+    // An open listener reloads its key store and trust store, and nothing else.
+    const bool is_security = row.name.starts_with("ssl.") || row.name.starts_with("sasl.");
+    const bool is_store = row.name.contains("store.") || row.name == "ssl.key.password";
+    if (is_security && !is_store) return "yes, except for a new listener";
+    return row.update == Update::per_broker ? "no, per broker" : "no";
 }
 
 /// Settings of topics, groups and subscriptions never need a restart.
@@ -54,7 +58,7 @@ void add_table(std::string_view heading,
     for (const Setting& row : rows) {
         const std::string_view no_effect = row.moot.empty() ? "not implemented" : "not needed";
         page += fmt::format("| `{}` | {} | {} | {} | {} | {} |\n", row.name, shown_default(row),
-                            shown_bounds(row), is_of_broker ? shown_restart(row.update) : "no",
+                            shown_bounds(row), is_of_broker ? shown_restart(row) : "no",
                             row.honoured() ? "" : no_effect, row.honoured() ? row.prose : row.moot);
     }
 }

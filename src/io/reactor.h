@@ -5,11 +5,12 @@
 // (runtime_loop.h). Only `wake` may be called from another thread.
 #pragma once
 
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 
 #include "ottla/op.h"
@@ -47,14 +48,18 @@ public:
     void sleep_until(TimePoint deadline);
     /// Runs the handlers that are ready, without blocking.
     void poll();
-    void wake();
+    void wake() const;
 
 private:
-    Reactor() = default;
+    explicit Reactor(int wake_descriptor);
+    void wait_for_wake();
 
     /// Only this thread uses the sockets, so they need no locks.
     asio::io_context context_{BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO};
-    asio::executor_work_guard<Executor> keeps_running_{context_.get_executor()};
+    /// An eventfd. asio::post would wake the thread while it still holds the lock that the thread needs.
+    const int wake_descriptor_;
+    asio::posix::basic_stream_descriptor<Executor> wakes_;
+    uint64_t wake_count_ = 0;
     asio::steady_timer::rebind_executor<Executor>::other timer_{context_};
     TimePoint timer_expiry_ = TimePoint::max();
     LinkList<Deferred> deferred_;

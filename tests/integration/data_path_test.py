@@ -123,21 +123,22 @@ class Signals(Case):
             wire.produce("t", SMALL)
             for status in pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/status"):
                 fields = dict(line.split(":\t", 1) for line in status.read_text().splitlines() if ":\t" in line)
-                self.assertTrue(int(fields["SigBlk"], 16) >> (signal.SIGTERM - 1) & 1, fields["Name"])
+                mask = "SigCgt" if int(fields["Pid"]) == broker.process.pid else "SigBlk"
+                self.assertTrue(int(fields[mask], 16) >> (signal.SIGTERM - 1) & 1, fields["Name"])
             broker.stop()
 
 
 class WithoutPreciseTimeouts(Broker):
-    """As on Linux before 5.11. With -D, the broker stays our child."""
+    """As in a sandbox without timer descriptors. With -D, the broker stays our child."""
 
     def command(self):
         self.trace = pathlib.Path(self.directory, "trace")
-        return ["strace", "-D", "-f", "-o", str(self.trace), "-e", "trace=epoll_pwait2",
-                "-e", "inject=epoll_pwait2:error=ENOSYS", *super().command()]
+        return ["strace", "-D", "-f", "-o", str(self.trace), "-e", "trace=timerfd_create",
+                "-e", "inject=timerfd_create:error=ENOSYS", *super().command()]
 
 
 class Timers(Case):
-    def test_a_fetch_times_out_where_epoll_pwait2_is_missing(self):
+    def test_a_fetch_times_out_where_timerfd_create_is_missing(self):
         if subprocess.run(["strace", "-D", "true"], capture_output=True, check=False).returncode != 0:
             self.skipTest("this process may not trace others")
         with WithoutPreciseTimeouts("ottla.shards=2") as broker:

@@ -3,7 +3,7 @@
 
 The `sh` blocks of the README and of the getting-started page run in one shell per page. If a `text` block follows one,
 its output must end with that text. A test broker on a free port stands in for `./dev run`. Other `./dev` commands that
-build are not run, but their verb must exist.
+build are not run, but their verb must exist. So must the file of `docker compose`, which the suite `docker` starts.
 """
 import os
 import pathlib
@@ -60,7 +60,8 @@ class Examples(unittest.TestCase):
         self.assertTrue(any(expected for _, expected in blocks), f"{path} has no example with output")
         with Broker() as broker:
             create_checkout(pathlib.Path(broker.directory), broker)
-            script = "".join(f"{commands}echo '{END_OF_BLOCK}'\n" for commands, _ in blocks)
+            script = f'docker() {{ [[ "$1 $2 $4" == "compose -f up" && -f {shlex.quote(str(ROOT))}/$3 ]]; }}\n'
+            script += "".join(f"{commands}echo '{END_OF_BLOCK}'\n" for commands, _ in blocks)
             done = subprocess.run(["bash", "-euxo", "pipefail", "-c", script.replace("localhost:9092", broker.address)],
                                   cwd=broker.directory, stdin=subprocess.DEVNULL, capture_output=True, text=True,
                                   timeout=120, check=False)

@@ -207,7 +207,7 @@ Task<Status> ConsumeLoop::read(Session session) {
                    runtime.now() - last_progress_ >= *options.idle_timeout) {
             break;
         } else if (consumers_.size() > 1) {
-            co_await runtime.sleep_for(
+            (void)co_await runtime.sleep_for(
                 std::min(kPollTimeout, kPausePerTopic * std::ssize(consumers_)));
         }
     }
