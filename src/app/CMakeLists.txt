@@ -15,30 +15,31 @@ ottla_module(app_libraries EXCEPTIONS COLD
     UNIT common/yaml.cc daemon/console_log.cc daemon/log_queue.cc
     LINK ${OTTLA_YAML} ${OTTLA_SPDLOG})
 ottla_module(app_commands PROTOCOL COLD
-    UNIT cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc cli/audit_command.cc
-        cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc
-        cli/completion.cc cli/config_changes.cc cli/config_check.cc cli/config_command.cc cli/date_time.cc
-        cli/copy_meter.cc cli/log_ranges.cc cli/partition_states.cc
-        cli/diagnosis.cc cli/doctor_checks.cc cli/doctor_command.cc cli/feature_command.cc cli/feature_levels.cc
-        cli/findings.cc cli/group_command.cc cli/group_view.cc cli/help.cc cli/inspect_command.cc cli/migrate_command.cc
-        cli/move_progress.cc cli/moving.cc cli/offset_reset.cc cli/profiles.cc cli/quorum_command.cc
-        cli/quota_command.cc cli/requests.cc cli/storage_command.cc cli/take_survey.cc cli/token_command.cc
-        cli/topic_command.cc cli/topic_moves.cc cli/topics.cc cli/txn_command.cc cli/user_command.cc common/arguments.cc
-        common/config_providers.cc common/configuration.cc common/core_dumps.cc common/environment.cc
-        common/error_text.cc common/java_web_options.cc common/mounted_secrets.cc common/setting_entries.cc
-        common/setting_warnings.cc daemon/backend_options.cc daemon/machine_name.cc daemon/node_configuration.cc
-        daemon/service_manager.cc daemon/start_command.cc inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc
-        inspect/file_source.cc inspect/indexes.cc inspect/journal.cc inspect/metadata.cc inspect/printers.cc
-        inspect/producer_snapshot.cc inspect/report.cc inspect/segment.cc inspect/source.cc inspect/sums.cc
-        inspect/text_files.cc kafka_tools/client_properties.cc kafka_tools/group_tables.cc
-        kafka_tools/internal_topic_choice.cc kafka_tools/kafka_acls.cc kafka_tools/kafka_configs.cc
+    UNIT cli/acl_changes.cc cli/acl_command.cc cli/acl_words.cc cli/apply_command.cc cli/apply_file.cc
+        cli/audit_command.cc cli/broker_command.cc cli/cli.cc cli/client_file.cc cli/cluster_command.cc
+        cli/completion.cc cli/config_changes.cc cli/config_check.cc cli/config_command.cc cli/copy_meter.cc
+        cli/date_time.cc cli/diagnosis.cc cli/doctor_checks.cc cli/doctor_command.cc cli/feature_command.cc
+        cli/feature_levels.cc cli/findings.cc cli/group_command.cc cli/group_view.cc cli/help.cc cli/inspect_command.cc
+        cli/log_ranges.cc cli/migrate_command.cc cli/move_progress.cc cli/moving.cc cli/offset_reset.cc
+        cli/partition_states.cc cli/profiles.cc cli/property_rules.cc cli/quorum_command.cc cli/quota_command.cc
+        cli/quota_words.cc cli/repeated_notices.cc cli/requests.cc cli/retention_change.cc cli/storage_command.cc
+        cli/take_survey.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topics.cc cli/txn_command.cc
+        cli/user_command.cc
+    UNIT kafka_tools/client_properties.cc kafka_tools/group_tables.cc kafka_tools/internal_topic_choice.cc
+        kafka_tools/kafka_acls.cc kafka_tools/kafka_client_metrics.cc kafka_tools/kafka_configs.cc
         kafka_tools/kafka_consumer_groups.cc kafka_tools/kafka_coordinator_tools.cc
         kafka_tools/kafka_delegation_tokens.cc kafka_tools/kafka_features.cc kafka_tools/kafka_metadata_quorum.cc
         kafka_tools/kafka_partition_tools.cc kafka_tools/kafka_probes.cc kafka_tools/kafka_reassign_partitions.cc
         kafka_tools/kafka_storage.cc kafka_tools/kafka_tools.cc kafka_tools/kafka_topics.cc
-        cli/acl_changes.cc cli/property_rules.cc cli/quota_words.cc cli/repeated_notices.cc cli/retention_change.cc
-        common/java_exception.cc kafka_tools/kafka_client_metrics.cc kafka_tools/offset_file.cc
-        kafka_tools/kafka_user_configs.cc kafka_tools/offset_csv.cc kafka_tools/partition_file.cc
+        kafka_tools/kafka_user_configs.cc kafka_tools/offset_csv.cc kafka_tools/offset_file.cc
+        kafka_tools/partition_file.cc
+    UNIT common/arguments.cc common/config_providers.cc common/configuration.cc common/core_dumps.cc
+        common/environment.cc common/error_text.cc common/java_exception.cc common/java_web_options.cc
+        common/mounted_secrets.cc common/setting_entries.cc common/setting_warnings.cc daemon/backend_options.cc
+        daemon/machine_name.cc daemon/node_configuration.cc daemon/service_manager.cc daemon/start_command.cc
+        inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
+        inspect/journal.cc inspect/metadata.cc inspect/printers.cc inspect/producer_snapshot.cc inspect/report.cc
+        inspect/segment.cc inspect/source.cc inspect/sums.cc inspect/text_files.cc
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)
 

@@ -21,6 +21,17 @@ constexpr Duration kLeaderRetryInterval = std::chrono::milliseconds(200);
 
 using OffsetRequests = std::map<Endpoint, protocol::ListOffsetsRequest>;
 
+std::map<TopicPartition, Offset> listed_offsets(const protocol::ListOffsetsResponse& response) {
+    std::map<TopicPartition, Offset> offsets;
+    for (const auto& topic : response.topics) {
+        for (const auto& one : topic.partitions) {
+            if (one.error_code != 0) continue;
+            offsets[{topic.name, PartitionIndex{one.partition_index}}] = Offset{one.offset};
+        }
+    }
+    return offsets;
+}
+
 Task<Status> read_ranges_at(client::Client& client,
                             Endpoint leader,
                             protocol::ListOffsetsRequest request,
@@ -28,6 +39,7 @@ Task<Status> read_ranges_at(client::Client& client,
                             LogRanges& ranges) {
     request.replica_id = kNoBroker.value();
     std::map<TopicPartition, Offset> starts;
+    std::map<TopicPartition, Offset> ends;
     for (const int64_t timestamp : {client::kLogStart, client::kLogEnd}) {
         for (auto& topic : request.topics) {
             for (auto& partition : topic.partitions) partition.timestamp = timestamp;
@@ -35,17 +47,10 @@ Task<Status> read_ranges_at(client::Client& client,
         const Instant until = std::min(deadline, client.runtime().now() + kLeaderTimeout);
         CO_TRY(client::Connection* const connection, co_await client.at(leader, until));
         CO_TRY(const auto response, co_await connection->call(request, until));
-        for (const auto& topic : response.topics) {
-            for (const auto& one : topic.partitions) {
-                const TopicPartition partition{topic.name, PartitionIndex{one.partition_index}};
-                if (one.error_code != 0) continue;
-                if (timestamp == client::kLogStart) {
-                    starts[partition] = Offset{one.offset};
-                } else if (starts.contains(partition)) {
-                    ranges[partition] = LogRange{starts[partition], Offset{one.offset}};
-                }
-            }
-        }
+        (timestamp == client::kLogStart ? starts : ends) = listed_offsets(response);
+    }
+    for (const auto& [partition, end] : ends) {
+        if (starts.contains(partition)) ranges[partition] = LogRange{starts[partition], end};
     }
     co_return Status();
 }
