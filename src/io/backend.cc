@@ -89,7 +89,7 @@ void Backend::World::start_workers() {
     // A decision, the replay of committed records and a snapshot can be under way together.
     constexpr size_t kMaxControlWorkers = 3;
     workers.emplace("ottla-worker", ThreadKind::bulk, 1, std::max(options.shards, 2U));
-    control_workers.emplace("ottla-ctl-work", ThreadKind::bulk, 1, kMaxControlWorkers);
+    control_workers.emplace("ottla-ctl-work", ThreadKind::prompt, 1, kMaxControlWorkers);
     for (uint32_t i = 0; i < shards.size(); ++i) {
         const bool is_control = i == options.shards;
         RuntimeLoop& loop = shards[i]->loop;

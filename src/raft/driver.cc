@@ -258,7 +258,7 @@ Task<Status> RaftDriver::perform(RaftOutput output, uint64_t promises) {
     if (output.truncate_to) CO_TRY_STATUS(co_await truncate(*output.truncate_to));
     if (output.install) CO_TRY_STATUS(co_await install(*std::move(output.install)));
     if (!output.append.empty()) CO_TRY_STATUS(co_await append(std::move(output.append)));
-    if (output.high_watermark) CO_TRY_STATUS(co_await apply(*output.high_watermark));
+    if (output.high_watermark) begin_applying(*output.high_watermark);
     co_return Status();
 }
 
@@ -291,6 +291,9 @@ Task<Status> RaftDriver::truncate(Offset end) {
 }
 
 Task<Status> RaftDriver::install(FetchedSnapshot snapshot) {
+    to_apply_.reset();
+    while (is_applying_) CO_TRY_STATUS(co_await progress_.wait());
+    if (failure_) co_return std::unexpected(*failure_);
     CO_TRY_STATUS(co_await snapshots_.take(1));
     CO_TRY_STATUS(co_await files_.take(kFileReaders));
     const Status begun = co_await log_->begin_again(snapshot.id, snapshot.bytes);
@@ -312,6 +315,27 @@ Task<Result<std::vector<Buffer>>> RaftDriver::read(Offset from, size_t max_bytes
     co_return batches;
 }
 
+void RaftDriver::begin_applying(Offset end) {
+    to_apply_ = end;
+    news_.notify_all();
+    if (std::exchange(is_applying_, true)) {
+        // A listener that falls behind reads from the disk, so that batches do not pile up here.
+        recent_.trim(end, kKeptBytes);
+    } else {
+        ports_.runtime.spawn(keep_applying(gate_.enter()));
+    }
+}
+
+Task<> RaftDriver::keep_applying(Gate::Pass inside) {
+    while (inside && to_apply_ && !failure_) {
+        const Offset end = *std::exchange(to_apply_, std::nullopt);
+        const Status applied = co_await apply(end);
+        if (!applied) fail_with(applied.error());
+    }
+    is_applying_ = false;
+    progress_.notify_all();
+}
+
 Task<Status> RaftDriver::apply(Offset end) {
     applying_from_ = applied_;
     while (applied_ < end) {
@@ -329,9 +353,7 @@ Task<Status> RaftDriver::apply(Offset end) {
             }
             if (batches.empty()) break;  // The rest of a batch is not committed yet.
         }
-        busy_since_ = kNever;  // A long replay is no sign of a stuck disk.
         CO_TRY_STATUS(co_await listener_.committed(batches));
-        busy_since_ = ports_.runtime.now();
         applied_ = BatchView{batches.back().span()}.offset_end();
     }
     if (applied_ > Offset{0}) founding_.committed();
@@ -339,7 +361,6 @@ Task<Status> RaftDriver::apply(Offset end) {
     recent_.trim(applied_, kKeptBytes);
     busy_since_ = kNever;
     co_await listener_.caught_up();
-    busy_since_ = ports_.runtime.now();
     applying_from_.reset();
     if (raft_.is_leader()) led_ = {applied_, raft_.epoch()};
     progress_.notify_all();

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // RaftDriver: performs what the core asks for, in its order - quorum-state, requests to others, append and sync, then
 // committed batches to the listener - and knows nothing about what records mean. Proposals made while
-// a sync is under way share the next one.
+// a sync is under way share the next one. The listener is called from a task of its own: while it replays, the node
+// goes on fetching, voting and appending.
 //
 //   open (load, recover) -> start -> propose ... -> close
 //
@@ -168,6 +169,8 @@ private:
     Task<Status> append(std::vector<Buffer> batches);
     Task<Status> truncate(Offset end);
     Task<Status> install(FetchedSnapshot snapshot);
+    void begin_applying(Offset end);
+    Task<> keep_applying(Gate::Pass inside);
     Task<Status> apply(Offset end);
     Task<Status> clean();
     Task<Result<std::vector<Buffer>>> read(Offset from, size_t max_bytes);
@@ -206,6 +209,9 @@ private:
     Instant next_conflict_line_;
     QuorumContact contact_;
     Offset applied_{0};
+    /// A high watermark that `apply` has not been called with yet. The log is written up to it.
+    std::optional<Offset> to_apply_;
+    bool is_applying_ = false;
     /// While `apply` runs: where it began. The listener has not published what follows.
     std::optional<Offset> applying_from_;
     /// How far it was applied while this node led that epoch.
