@@ -17,7 +17,7 @@ import sys
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tests/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/kafka")]
+sys.path[:0] = [str(ROOT / "tests/suites/cluster"), str(ROOT / "tests/integration"), str(ROOT / "tests/support/kafka")]
 
 import faults  # noqa: E402
 import mixed_test  # noqa: E402

@@ -14,7 +14,7 @@ import sys
 
 from groups import usage
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/kafka"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support/kafka"))
 from fixtures import Topic  # noqa: E402
 from harness import Broker  # noqa: E402
 from session import Session  # noqa: E402

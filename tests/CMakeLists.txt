@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# Four test binaries, not sixty: links are quick and few. Every folder of tests/ mirrors one of src/ and
+# Four test binaries, not sixty: links are quick and few. Every folder of unit/ mirrors one of src/ and
 # adds its files to ottla_unit with ottla_tests(a_test.cc ...).
-ottla_precompiled(ottla_test_pch ${CMAKE_CURRENT_SOURCE_DIR}/test_pch.h)
+ottla_precompiled(ottla_test_pch ${CMAKE_CURRENT_SOURCE_DIR}/unit/test_pch.h)
 target_link_libraries(ottla_test_pch PRIVATE GTest::gtest)
 
-ottla_executable(ottla_unit unit_main.cc)
+ottla_executable(ottla_unit unit/unit_main.cc)
 target_include_directories(ottla_unit PRIVATE ${CMAKE_SOURCE_DIR})
 target_precompile_headers(ottla_unit REUSE_FROM ottla_test_pch)
 target_link_libraries(ottla_unit PRIVATE GTest::gtest GTest::gmock)
@@ -21,10 +21,8 @@ function(ottla_tests)
     ottla_unit_sources(ottla_unit ${ARGN})
 endfunction()
 
-file(GLOB features RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS features/*)
-foreach(folder base protocol records storage raft metadata controller replication security audit client peers health
-        config shard coordinator server http ${features} broker node io app sim search golden scenarios fuzz tidy
-        integration released clients parsers arm64 bench)
+file(GLOB units RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS unit/* unit/features/*)
+foreach(folder ${units} sim sim/search fuzz tidy integration released suites/clients suites/parsers suites/arm64)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
         add_subdirectory(${folder})
     endif()

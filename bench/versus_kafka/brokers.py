@@ -10,7 +10,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-KAFKA = str(ROOT / "tests/kafka/kafka.sh")
+KAFKA = str(ROOT / "tests/support/kafka/kafka.sh")
 STOP_LIMIT_SECONDS = 60
 # As Apache Kafka's own start script runs a broker.
 KAFKA_JAVA = ["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
@@ -111,7 +111,7 @@ class Kafka(Broker):
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def command(self):
-        logging = [f"-Dlog4j2.configurationFile={ROOT}/tests/kafka/log4j2.properties", "-Dlog4j2.disable.jmx=true"]
+        logging = [f"-Dlog4j2.configurationFile={ROOT}/tests/support/kafka/log4j2.properties", "-Dlog4j2.disable.jmx=true"]
         return ["java", *KAFKA_JAVA, *logging, "-cp", f"{self.jars}/*", "kafka.Kafka",
                 f"{self.directory}/kafka.properties"]
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The .properties format, read as java.util.Properties.load reads it. There are two exceptions: a
 // byte order mark is stripped, and a file that is valid UTF-8 is read as UTF-8 instead of Latin-1.
-// tests/parsers compares the two readers on generated files.
+// tests/suites/parsers compares the two readers on generated files.
 //
 // Errors are invalid_config. They name the line and never a value, which may be a password. pure
 #pragma once

@@ -4,7 +4,7 @@
 
     generate.py --out DIR        headers, layout tables and the registry (unchanged files keep their time)
     generate.py --docs           prints docs/PROTOCOL.md
-    generate.py --seeds DIR      writes fuzz seeds made of tests/golden/*.hex
+    generate.py --seeds DIR      writes fuzz seeds made of tests/unit/golden/*.hex
     generate.py --check          reads the schemas and does nothing else
 """
 

@@ -199,7 +199,7 @@ private:
         bool is_near = false;
         /// 0 unless the controller has refused it since it was in sync; else its turn among the refused, from 1.
         uint32_t refusals = 0;
-        /// Ignores the fields that only measure its lag: tests/search has no clock.
+        /// Ignores the fields that only measure its lag: tests/sim/search has no clock.
         bool operator==(const Follower& other) const {
             return std::tie(epoch, end, log_start, is_silent, is_near, refusals) ==
                    std::tie(other.epoch, other.end, other.log_start, other.is_silent, other.is_near,

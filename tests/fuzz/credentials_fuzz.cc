@@ -15,7 +15,7 @@
 #include "security/principal_rules.h"
 #include "security/scram.h"
 #include "tests/fuzz/fuzzers.h"
-#include "tests/security/tokens.h"
+#include "tests/unit/security/tokens.h"
 
 #include "ottla/buffer.h"
 #include "ottla/check.h"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who may see and do what through the console's API. tests/console has the page in a browser.
+"""Who may see and do what through the console's API. tests/suites/console has the page in a browser.
 
 It covers features/console/console, features/console/calls and contracts/health_report.
 """

@@ -81,7 +81,7 @@ class Help(unittest.TestCase):
         self.assertEqual([(row["profile"], row["current"]) for row in listed], [("closed", False), ("plain", False)])
 
     def test_shells_complete_words_values_and_names(self):
-        """bash, and the other two if they are installed. tests/packages installs them."""
+        """bash, and the other two if they are installed. tests/suites/packages installs them."""
         run(sys.executable, str(ROOT / "packaging/help_files.py"), PROGRAM, str(self.folder))
         scripts = {"bash": "ottla.bash", "zsh": "_ottla", "fish": "ottla.fish"}
         with Broker("offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0") as broker:

@@ -12,7 +12,7 @@ import urllib.request
 from harness import OTTLA, Broker, cli, free_port
 from local_cluster import wait_until
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "kafka"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support/kafka"))
 from fixtures import Producer, Topic, batch
 from session import Session
 from share_fixtures import ACCEPT, REJECT, RELEASE, ShareGroup, ShareSession, acks, acquired, results

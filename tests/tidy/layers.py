@@ -60,15 +60,15 @@ THIRD_PARTY = {
     "curl/": ("src/io/http_fetch.cc",),
     "pcre2.h": ("src/security/java_regex.cc",),
     "unicase.h": ("src/security/java_regex.cc",),
-    "openssl/": ("src/io/", "src/base/base64.cc", "src/security/", "tests/io/certificate_name_test"),
+    "openssl/": ("src/io/", "src/base/base64.cc", "src/security/", "tests/unit/io/certificate_name_test"),
     "sasl/": ("src/io/gssapi_session",),
     "gssapi/": ("src/io/gssapi_session",),
     "spdlog/": ("src/app/daemon/log_queue",),
     "yaml-cpp/": ("src/app/common/yaml",),
-    "zstd": ("src/records/codec", "tests/records/"),
-    "lz4": ("src/records/codec", "tests/records/"),
-    "snappy": ("src/records/codec", "src/records/snappy_framing", "tests/records/"),
-    "zlib.h": ("src/records/codec", "tests/records/"),
+    "zstd": ("src/records/codec", "tests/unit/records/"),
+    "lz4": ("src/records/codec", "tests/unit/records/"),
+    "snappy": ("src/records/codec", "src/records/snappy_framing", "tests/unit/records/"),
+    "zlib.h": ("src/records/codec", "tests/unit/records/"),
     "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/common/config_providers"),
     "xxhash.h": ("src/features/groups/cluster_facts", "tests/sim/random.cc"),
     "gtest/": ("tests/",),
@@ -77,7 +77,7 @@ THIRD_PARTY = {
 }
 
 # System and standard headers that stand for a clock, a device, a thread or a lock: only the outer shell.
-_OUTER = ("src/io/", "src/app/", "tests/io/", "tests/app/", "tests/integration/", "tests/crash/", "bench/")
+_OUTER = ("src/io/", "src/app/", "tests/unit/io/", "tests/unit/app/", "tests/integration/", "tests/suites/crash/", "bench/")
 IMPURE = {
     name: _OUTER
     for name in (
@@ -146,11 +146,11 @@ def rooms(tree):
 def io_is_private(tree):
     """Whatever is tested or simulated must not depend on the real backend."""
     for source in tree.cpp("tests"):
-        if source.path.startswith(("tests/io/", "tests/app/", "tests/crash/", "tests/integration/")):
+        if source.path.startswith(("tests/unit/io/", "tests/unit/app/", "tests/suites/crash/", "tests/integration/")):
             continue
         for line, name, _ in source.includes:
             if name.startswith("io/"):
-                yield source.path, line, f"only tests/io, tests/app and tests/crash may include \"{name}\""
+                yield source.path, line, f"only tests/unit/io, tests/unit/app and tests/suites/crash may include \"{name}\""
 
 
 @rule("third-party")

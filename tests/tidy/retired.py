@@ -55,7 +55,7 @@ def retired_word(name, path):
     if name in RETIRED_NAMES:
         return name, RETIRED_NAMES[name]
     words = " ".join(re.findall(r"[A-Z]?[a-z]+", name)).lower()
-    local = RETIRED_IN_STORAGE if path.startswith(("src/storage/", "tests/storage/")) else {}
+    local = RETIRED_IN_STORAGE if path.startswith(("src/storage/", "tests/unit/storage/")) else {}
     for retired, standard in (RETIRED | RETIRED_PHRASES | local).items():
         if retired in words and any(f" {retired}{ending} " in f" {words} " for ending in _ENDINGS):
             return retired, standard

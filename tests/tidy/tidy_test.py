@@ -59,7 +59,7 @@ BAD = {
         {"src/storage/segment/x.h": header('#include "storage/log/log.h"\n')},
     ],
     "adr-index": [{"docs/adr/README.md": "# Decisions\n", "docs/adr/0001-x.md": "# X\n"}],
-    "io-is-private": [{"tests/storage/x_test.cc": unit('#include "io/reactor.h"\n')}],
+    "io-is-private": [{"tests/unit/storage/x_test.cc": unit('#include "io/reactor.h"\n')}],
     "third-party": [
         {"src/server/x.h": header("#include <boost/asio.hpp>\n")},
         {"src/server/x.h": header("#include <openssl/ssl.h>\n")},
@@ -127,7 +127,7 @@ BAD = {
     "lambda-coroutine": [
         {"src/raft/x.cc": unit("void f() { spawn([this]() -> Task<> { co_await g(); }); }\n")},
         {"src/raft/x.cc": unit("void f() { auto l = [&](int a) -> Task<int> { co_return a; }; }\n")},
-        {"tests/raft/x.cc": unit("void f() { spawn([x = 1] { return [x]() -> Task<> { co_return; }; }); }\n")},
+        {"tests/unit/raft/x.cc": unit("void f() { spawn([x = 1] { return [x]() -> Task<> { co_return; }; }); }\n")},
     ],
     "line-length": [
         {"src/raft/x.cc": unit("int x = " + "1 + " * 30 + "1;\n")},
@@ -152,7 +152,7 @@ BAD = {
         {"src/raft/x.cc": unit("")},
     ],
     "tested": [
-        {"src/raft/x.h": header(""), "tests/raft/y_test.cc": unit('#include "raft/y.h"\n')},
+        {"src/raft/x.h": header(""), "tests/unit/raft/y_test.cc": unit('#include "raft/y.h"\n')},
         {"src/raft/x.cc": unit("")},
     ],
     "link": [
@@ -168,12 +168,12 @@ BAD = {
 # Trees that no rule may complain about.
 GOOD = [
     {"src/storage/log/log.h": header('#include "records/batch.h"\n#include "ottla/file.h"\n'),
-     "tests/storage/log/log_test.cc": unit('#include "storage/log/log.h"\n'),
-     "tests/storage/CMakeLists.txt": "ottla_tests(log/log_test.cc)\n"},
+     "tests/unit/storage/log/log_test.cc": unit('#include "storage/log/log.h"\n'),
+     "tests/unit/storage/CMakeLists.txt": "ottla_tests(log/log_test.cc)\n"},
     {"src/raft/driver.h": header('#include "storage/log/log.h"\n'),
-     "tests/raft/driver_test.cc": unit(""), "tests/raft/CMakeLists.txt": "ottla_tests(driver_test.cc)\n"},
+     "tests/unit/raft/driver_test.cc": unit(""), "tests/unit/raft/CMakeLists.txt": "ottla_tests(driver_test.cc)\n"},
     {"include/ottla/x.h": header("// std::mutex in prose, \"rand()\" and using namespace std;\n", True)},
-    {"tests/raft/x_test.cc": unit(
+    {"tests/unit/raft/x_test.cc": unit(
         'const char* s = "std::mutex"; const char* raw = R"(rand() co_await // )"; int n = 1\'000;\n'
         "Task<> f(std::map<int, Node*> by_id) {\n"
         "    auto x = co_await g(a, b);\n    CO_TRY(auto y, co_await h(x));\n    co_await i({.a = 1, .b = x});\n"
@@ -181,19 +181,19 @@ GOOD = [
         "void l() { spawn([](int a) -> Task<> { co_await g(a); }(1)); }\n"
         "auto m = [&] { return list[0]; };\n"
         "for (auto& p : sorted_) { g(p); }\n"),
-     "tests/raft/CMakeLists.txt": "ottla_tests(x_test.cc)\n"},
-    {"tests/raft/x_test.cc": unit(
+     "tests/unit/raft/CMakeLists.txt": "ottla_tests(x_test.cc)\n"},
+    {"tests/unit/raft/x_test.cc": unit(
         "std::string_view name(int x) {\n    switch (x) {\n" + "        case 1: return \"a\";\n" * 90 + "    }\n}\n"
         "std::unordered_map<int, int> counts_;\nvoid f() {\n"
         "    // order-free: a sum.\n    for (auto& c : counts_) sum += c.second;\n}\n"),
-     "tests/raft/CMakeLists.txt": "ottla_tests(x_test.cc)\n"},
+     "tests/unit/raft/CMakeLists.txt": "ottla_tests(x_test.cc)\n"},
     {"include/ottla/x.h": header("struct NodeFacts;\nstruct X : Y { void stir() override; };\n"
                                  "inline Answer f(Turn step) { return ask(step, returned, a > kMost); }\n")},
     {"include/ottla/x.h": header("struct FetchBudget { Budget bytes; int one; bool is_content_type; };\n"
                                  "void describe_group(std::string claim, int outstanding_polls);\n")},
     {"src/storage/log/log.h": header("void reclaim(int reclaimed_bytes);\n"),
-     "tests/storage/log/log_test.cc": unit('#include "storage/log/log.h"\n'),
-     "tests/storage/CMakeLists.txt": "ottla_tests(log/log_test.cc)\n"},
+     "tests/unit/storage/log/log_test.cc": unit('#include "storage/log/log.h"\n'),
+     "tests/unit/storage/CMakeLists.txt": "ottla_tests(log/log_test.cc)\n"},
     {"docs/x.md": "# Two words: `code`\n[here](#two-words-code) [there](y.md) [web](https://example.org)\n"
                   "```\n[no](link.md)\n```\n", "docs/y.md": "text\n"},
 ]

@@ -5,7 +5,7 @@ import re
 
 from source import rule
 
-_SHELL = ("src/io/", "src/app/", "tests/io/", "tests/app/", "tests/crash/", "tests/integration/", "bench/")
+_SHELL = ("src/io/", "src/app/", "tests/unit/io/", "tests/unit/app/", "tests/suites/crash/", "tests/integration/", "bench/")
 _TEST = ("tests/",)
 _FIX = "FIX" + "ME"
 _TODO = "TO" + "DO"
@@ -29,9 +29,9 @@ BANNED = [
     (r"\bstd\s*::\s*atomic\w*\b",
      _SHELL + ("include/ottla/buffer.h", "include/ottla/metrics.h", "src/base/metrics"),
      "shards share nothing: no atomics outside src/io, buffer counts and metrics"),
-    (r"\bthread_local\b", ("include/ottla/activity.h", "src/io/", "tests/io/"),
+    (r"\bthread_local\b", ("include/ottla/activity.h", "src/io/", "tests/unit/io/"),
      "pass the object instead"),
-    (r"\b(secure_)?getenv\s*\(", _SHELL + ("tests/raft/",), "configuration is read in src/app and passed down"),
+    (r"\b(secure_)?getenv\s*\(", _SHELL + ("tests/unit/raft/",), "configuration is read in src/app and passed down"),
     (r"(?<![\w.>:])(?:::)?\s*\b(pread|pwrite|preadv2?|pwritev2?|fsync|fdatasync|ftruncate|fallocate|mmap|munmap|"
      r"epoll_\w+|socket|recvmsg|sendmsg|sendfile|syscall|ioctl|fcntl)\s*\(", _SHELL,
      "system calls belong to src/io, behind FileSystem and Transport"),

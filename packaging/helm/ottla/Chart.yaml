@@ -2,7 +2,7 @@ apiVersion: v2
 name: ottla
 description: A Kafka-compatible broker in one native binary
 type: application
-# Both are the version in CMakeLists.txt; tests/helm checks that.
+# Both are the version in CMakeLists.txt; tests/suites/helm checks that.
 version: 0.3.0
 appVersion: "0.3.0"
 keywords: [kafka, broker, streaming]

@@ -102,7 +102,7 @@ ignored by the server, as Kafka does, and an error for `ottla inspect message`.
 `ottla inspect message` prints a body's fields as Kafka's own JSON converters do: identifiers in URL-safe base64,
 bytes in base64, tagged fields only when they are not default. (Record payloads, which Kafka leaves out, are shown.)
 
-Proof: `tests/golden` holds what Kafka's released classes wrote for every version of every message here, filled, with
+Proof: `tests/unit/golden` holds what Kafka's released classes wrote for every version of every message here, filled, with
 nulls and with defaults; decoding and encoding must give the same bytes. A new Kafka means: change the `.msg` files,
-raise the version in `tests/golden/pom.xml`, run `tests/golden/capture.sh`, and let the tests disagree.
+raise the version in `tests/unit/golden/pom.xml`, run `tests/unit/golden/capture.sh`, and let the tests disagree.
 """

@@ -1,0 +1,78 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""abort_errors.py ottla|kafka: counts the errors of librdkafka producers that abort with undelivered records while
+three nodes restart one after another (docs/CLIENTS.md). It is a comparison, not a test. It needs root and $OTTLA.
+"""
+
+import collections
+import contextlib
+import pathlib
+import random
+import sys
+import threading
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parents[1] / name) for name in ("integration", "support/kafka")]
+sys.dont_write_bytecode = True
+
+import nodes  # noqa: E402
+from librdkafka import kafka  # noqa: E402
+
+nodes.enter_own_network()
+
+from mixed_test import KafkaNode, OttlaNode  # noqa: E402
+from wire import Wire  # noqa: E402
+
+PRODUCERS = 8
+PARTITIONS = 6
+PACE_SECONDS = 0.02
+
+
+def transact(bootstrap, name, stopping, counts):
+    chance, producer = random.Random(name), None
+    while not stopping.is_set():
+        try:
+            if producer is None:
+                producer = kafka.Producer({"bootstrap.servers": bootstrap, "transactional.id": name, "log_level": 0})
+                producer.init_transactions(60)
+            producer.begin_transaction()
+            for _ in range(chance.randint(1, 5)):
+                producer.produce("t", b"record", partition=chance.randrange(PARTITIONS))
+                time.sleep(PACE_SECONDS)
+            (producer.commit_transaction if chance.random() < 0.5 else producer.abort_transaction)(60)
+            counts["transactions"] += 1
+        except kafka.KafkaException as problem:
+            counts[str(problem.args[0])[:230]] += 1
+            producer = None
+
+
+def main():
+    stopping, counts = threading.Event(), collections.Counter()
+    with nodes.Cluster(({"ottla": OttlaNode, "kafka": KafkaNode}[sys.argv[1]],) * nodes.COUNT) as cluster:
+        cluster.create_topic("t", PARTITIONS)
+        cluster.wait_in_sync("t")
+        threads = [
+            threading.Thread(target=transact, args=(cluster.bootstrap, f"p{number}", stopping, counts))
+            for number in range(PRODUCERS)
+        ]
+        for thread in threads:
+            thread.start()
+        try:
+            for node in cluster.nodes:
+                goal = counts["transactions"] + 200
+                nodes.wait_for(lambda goal=goal: counts["transactions"] >= goal, "transactions end")
+                node.stop()
+                node.start()
+                cluster.wait_in_sync("t")
+                with contextlib.suppress(AssertionError):
+                    cluster.ask(Wire.elect_preferred_leaders)
+        finally:
+            stopping.set()
+            for thread in threads:
+                thread.join()
+    for what, count in counts.most_common():
+        print(count, what)
+
+
+main()

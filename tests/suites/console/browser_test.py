@@ -1,0 +1,527 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The console's pages in Chromium, against real nodes. Every test fails on an uncaught error, a violation of the
+Content-Security-Policy or a request to another origin."""
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import re
+import shutil
+import threading
+import time
+import unittest
+import urllib.parse
+
+from console_client import AUTHORIZER, Node, SecuredCluster
+from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
+from harness import cli
+from local_cluster import LocalCluster, ask, is_ready, wait_until
+from messages import Connection
+from playwright.sync_api import expect, sync_playwright
+from shop import MARKUP, ODD_NAME, ORDERS, Shop, now
+from wire import record, seal
+
+SCREENSHOTS = pathlib.Path(__file__).resolve().parents[3] / "build/console-screenshots"
+SIZES = {"desktop": {"width": 1440, "height": 900}, "phone": {"width": 375, "height": 812}}
+TIMEOUT_MS = int(os.environ.get("OTTLA_BROWSER_TIMEOUT_MS", 60_000))
+# Two names lead to this machine, and no other name resolves.
+FLAGS = ["--host-resolver-rules=MAP rebind.test 127.0.0.1, MAP other.test 127.0.0.1, "
+         "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+         "--disable-background-networking", "--no-proxy-server"]
+browser = None
+
+
+def setUpModule():  # noqa: N802
+    global browser
+    playwright = unittest.enterModuleContext(sync_playwright())
+    browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=FLAGS)
+    unittest.addModuleCleanup(browser.close)
+    expect.set_options(timeout=TIMEOUT_MS)
+    SCREENSHOTS.mkdir(parents=True, exist_ok=True)
+
+
+class BrowserTest(unittest.TestCase):
+    def open(self, node, route="", size="desktop", scheme="light", zone="UTC"):
+        context = browser.new_context(viewport=SIZES[size], color_scheme=scheme, timezone_id=zone)
+        context.set_default_timeout(TIMEOUT_MS)
+        self.page, self.origin = context.new_page(), f"http://127.0.0.1:{node.admin}"
+        faults = []
+        self.addCleanup(lambda: self.assertEqual(faults, []))
+        self.addCleanup(context.close)
+        self.page.on("pageerror", lambda error: faults.append(error.stack))
+        self.page.on("console", lambda message: re.search("Content.Security.Policy|Trusted", message.text)
+                     and faults.append(message.text))
+        self.page.on("request", lambda request: self.origin not in request.url and faults.append(request.url))
+        self.go(route)
+        return self.page
+
+    def go(self, *parts):
+        self.page.goto(f"{self.origin}/#/" + "/".join(urllib.parse.quote(part, safe="") for part in parts))
+
+    def see(self, *texts, within="body"):
+        for text in texts:
+            expect(self.page.locator(within)).to_contain_text(text, use_inner_text=True)
+
+    def row(self, text):
+        return self.page.locator("tbody tr", has_text=text)
+
+    def screenshot(self, name):
+        """Also checks that the page needs no sideways scrolling, and that no text has become markup."""
+        self.page.screenshot(path=SCREENSHOTS / f"{name}.png")
+        self.assertEqual(self.page.evaluate("""[...document.querySelectorAll("html, .scroll, dialog")]
+            .filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.innerText.slice(0, 80))"""), [], name)
+        self.assertEqual(self.page.evaluate('[window.injected, document.querySelector("b, img[src=x]")]'), [None, None])
+
+
+class GroupTypes(BrowserTest):
+    def test_share_groups_show_their_delivery_and_streams_groups_their_tasks(self):
+        node = self.enterContext(Node(*SETTINGS, "group.streams.num.standby.replicas=1"))
+        cli(node, "topic", "create", "orders")
+        cli(node, "produce", "orders", stdin=b"x\n" * 10)
+        call = caller(self.enterContext(contextlib.closing(Connection(node.port))))
+        topology = counting_topology("totals", "orders")
+        first = StreamsMember(call, "totals", topology).stable().commit("orders", 4)
+        second = StreamsMember(call, "totals", topology, MARKUP)
+        for member in (second, first) * 3:
+            member.beat()
+        self.open(node, "groups")
+        ShareMember(call, "jobs", "orders").work()
+        expect(self.row("jobs").locator("td")).to_contain_text(["jobs", "Stable", "share", "1", "8"])
+        expect(self.row("totals").locator("td")).to_contain_text(["totals", "Stable", "streams", "2", "6"])
+        self.go("groups", "jobs")
+        self.see("In flight", "Redeliveries")
+        expect(self.row("orders").first.locator("td")).to_have_text(
+            ["orders", "0", "1", "0", "10", "3", "1", "8", re.compile(".")])
+        for size, viewport in SIZES.items():
+            self.page.set_viewport_size(viewport)
+            for group, texts in (("jobs", ["In flight"]), ("totals", ["Topology", "1_0", "totals-repartition"])):
+                self.go("groups", group)
+                self.see(*texts)
+                self.screenshot(f"group-{group}-{size}")
+
+
+class Pages(BrowserTest):
+    @classmethod
+    def setUpClass(cls):
+        stack = cls.enterClassContext(contextlib.ExitStack())
+        cls.cluster = stack.enter_context(LocalCluster())
+        cls.node = cls.cluster.nodes[0]
+        cls.shop = Shop(cls.cluster, stack)
+        cls.shop.start_traffic()
+        cls.shop.start_consumer("analytics", "analytics-1", "clickstream", "payments")
+        cls.shop.start_consumer("warehouse", MARKUP, "inventory.updates", "shipments")
+
+    def test_every_page_at_both_widths_in_light_and_dark(self):
+        pages = [("overview", ["overview"], ["The cluster is healthy", "3 of 3", "Follower", "peak"]),
+                 ("broker", ["brokers", "2"], ["Online", "admin.listener", "peak"]),
+                 ("topics", ["topics"], ["inventory.updates"]),
+                 ("records", ["topics", "orders"], ["50 records", f"{ORDERS} records"]),
+                 ("hostile", ["topics", "hostile"], [MARKUP, "62 00 ff fe", "evil\\u202egnp.exe\\u001b[2J", "peak"]),
+                 ("partitions", ["topics", "orders", "partitions"], ["Broker 3"]),
+                 ("consumers", ["topics", "orders", "consumers"], ["billing"]),
+                 ("groups", ["groups"], ["billing", ODD_NAME, "Stable"]),
+                 ("group", ["groups", "warehouse"], [MARKUP, "member joined", "shipments: 0, 1, 2"]),
+                 ("odd-group", ["groups", ODD_NAME], [ODD_NAME, "hostile"]),
+                 ("transactions", ["transactions"], [MARKUP, "checkout-7", "Ongoing"]),
+                 ("settings", ["settings"], ["log.dirs"]),
+                 ("acls", ["acls"], ["no authorizer"])]
+        for size in SIZES:
+            for scheme in ("light", "dark"):
+                page = self.open(self.node, size=size, scheme=scheme)
+                for name, route, texts in pages:
+                    self.go(*route)
+                    self.see(*texts)
+                    self.screenshot(f"{name}-{size}-{scheme}")
+                red = int(re.findall(r"\d+", page.evaluate("getComputedStyle(document.body).backgroundColor"))[0])
+                self.assertEqual(red < 128, scheme == "dark")
+                self.go("topics", "orders")
+                page.locator("button.record").first.click()
+                self.see("trace-id", '"currency": "EUR"', within="dialog")
+                self.screenshot(f"record-{size}-{scheme}")
+                page.close()
+
+    def expect_orders(self, numbers):
+        expect(self.page.locator("button.record .value")).to_contain_text([f'"order": {90_000 + n},' for n in numbers])
+        expect(self.page.locator("button.record")).to_have_count(len(numbers))
+
+    def test_records_are_merged_by_time_and_searched_on_all_brokers(self):
+        page = self.open(self.node)
+        self.go("topics", "orders")
+        self.expect_orders(range(ORDERS - 1, ORDERS - 51, -1))
+        page.get_by_role("button", name="Load more").click()
+        self.expect_orders(range(ORDERS - 1, ORDERS - 101, -1))
+        page.get_by_label("Start").select_option("oldest")
+        self.expect_orders(range(50))
+        page.get_by_label("Partition").select_option("4")
+        page.get_by_label("Start").select_option("offset")
+        page.get_by_label("Offset").fill("97")
+        page.get_by_label("Offset").press("Enter")
+        self.expect_orders([586, 592, 598])
+        page.get_by_label("Partition").select_option("")
+        page.get_by_label("Start").select_option("time")
+        self.expect_orders(range(50))
+        page.get_by_label("Start").select_option("newest")
+        page.get_by_label("Search").fill('"ORDER": 9001')
+        page.get_by_label("Search").press("Enter")
+        self.expect_orders(range(19, 9, -1))
+        self.see(f"{ORDERS} searched")
+
+    def test_the_tail_shows_new_records(self):
+        page = self.open(self.node)
+        self.go("topics", "emails.outbox")
+        page.get_by_role("button", name="Live tail").click()
+        self.see("0 records · live")
+        for number in range(3):
+            self.shop.write("emails.outbox", number % 2, b"mail %d" % number)
+            self.see(f"mail {number}")
+        expect(page.locator("button.record .value")).to_have_text(["mail 2", "mail 1", "mail 0"])
+
+    def test_a_record_is_shown_whole_and_as_text(self):
+        page = self.open(self.node)
+        self.go("topics", "hostile")
+        page.locator("button.record", has_text="long").click()
+        self.see("12345678901234567890", "xEND", within="dialog")
+        page.keyboard.press("Escape")
+        page.locator("button.record", has_text="onerror").click()
+        expect(page.locator("dialog :is(pre, .mono dt, .mono dd)")).to_have_text([MARKUP] * 4)
+        self.screenshot("markup")
+        page.keyboard.press("Escape")
+        page.locator("button.record", has_text="62 00").click()
+        with page.expect_download() as download:
+            page.get_by_role("button", name="Download").last.click()
+        self.assertEqual(download.value.path().read_bytes(), b"b\0\xff\xfe")
+
+    def test_lag_in_records_and_seconds_and_rates(self):
+        self.open(self.node, "groups")
+        cells = self.row("billing").locator("td")
+        expect(cells.nth(5)).to_have_text("60")
+        expect(cells.nth(6)).to_have_text(re.compile(r"^([2-9]|\d\d) min \d+ s$"))
+        self.go("topics")
+        expect(self.row("clickstream").locator(".rate")).to_have_text([re.compile(r"KiB/s")] * 2)
+        expect(self.row("orders").locator("td").nth(3)).to_have_text(str(ORDERS))
+        expect(self.page.get_by_role("button", name="New topic")).to_have_count(0)
+
+    def test_a_group_of_the_consumer_protocol(self):
+        self.shop.coordinator("modern", 0).succeed("ConsumerGroupHeartbeat", 1, {
+            "group_id": "modern", "member_id": "m1", "rebalance_timeout_ms": 60_000,
+            "subscribed_topic_names": ["customers"], "topic_partitions": []})
+        self.open(self.node)
+        self.go("groups", "modern")
+        self.see("consumer protocol", "member joined", "m1")
+
+    def test_other_sites_get_nothing(self):
+        class Blank(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):  # noqa: N802
+                self.send_response(200)
+                self.send_header("Content-Type", "text/html")
+                self.end_headers()
+
+            def log_message(self, *_):
+                pass
+
+        site = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Blank)
+        threading.Thread(target=site.serve_forever).start()
+        self.addCleanup(site.server_close)
+        self.addCleanup(site.shutdown)
+        page = browser.new_page()
+        self.addCleanup(page.close)
+        post = """(url) => fetch(url, {method: "POST", body: "{}", headers: {"Content-Type": "application/json"}})
+            .then((response) => response.status, () => "blocked")"""
+        page.goto(f"http://other.test:{site.server_port}/")
+        self.assertEqual(page.evaluate(post, f"http://127.0.0.1:{self.node.admin}/api/calls/Topics"), "blocked")
+        # After a rebinding, the attacker's page has this origin.
+        page.goto(f"http://rebind.test:{self.node.admin}/health/live")
+        self.assertEqual(page.evaluate(post, "/api/calls/Topics"), 421)
+
+    @unittest.skipUnless(os.environ.get("OTTLA_README_SCREENSHOT"), "it takes 5 minutes, and writes docs/console.png")
+    def test_take_the_screenshot_of_the_readme(self):
+        time.sleep(305)
+        page = self.open(self.node)
+        self.see("The cluster is healthy", "Follower", "peak")
+        page.screenshot(path=SCREENSHOTS.parents[1] / "docs/console.png")
+
+
+class Failures(BrowserTest):
+    def test_the_overview_says_what_is_wrong_and_what_to_do(self):
+        cluster = self.enterContext(LocalCluster())
+        first, second, third = cluster.nodes
+        cli(cluster, "topic", "create", "replicated", "--partitions", "3")
+        cli(cluster, "topic", "create", "single", "--partitions", "3", "--replication-factor", "1",
+            "--config", "min.insync.replicas=1")
+        wait_until(lambda: all(map(is_ready, cluster.nodes)))
+        for partition in "012":
+            cli(cluster, "produce", "single", "--partition", partition, stdin=b"x\n" * 10)
+        cli(cluster, "group", "reset-offsets", "readers", "--topic", "single", "--to-earliest", "--execute")
+        page = self.open(first)
+        self.see("The cluster is healthy")
+        third.kill()
+        self.see("Broker 3 is down", "1 partition without a leader", "ottla broker drain 3", "under-replicated")
+        self.see("Voter 3 is lagging or down")
+        self.screenshot("one-down")
+        page.get_by_role("link", name="See the topics").first.click()
+        self.see("1 offline", "3 under-replicated")
+        self.go("topics", "replicated", "partitions")
+        self.see("3: out of sync")
+        self.go("groups")
+        self.see("1 partition offline", "≥ 20")
+        self.go("groups", "readers")
+        self.see("without 1 offline partition", "≥ 20")
+        self.screenshot("partial-lag")
+        second.kill()
+        self.go("overview")
+        self.see("There is no active controller", "Node 1 is not ready", "Broker 2")
+        self.screenshot("two-down")
+        first.kill()
+        self.see("does not respond")
+
+
+class Login(BrowserTest):
+    def test_a_user_logs_in_and_sees_and_changes_only_what_its_acls_allow(self):
+        node = self.enterContext(SecuredCluster(1, "ottla.console.writable=true")).nodes[0]
+        for topic in ("team.a", "described", "hidden"):
+            cli(node, "produce", topic, stdin=b"in-the-clear\n")
+        cli(node, "user", "set", "alice", stdin="wünderland\n".encode())
+        for rule in (["alice", "all", "topic:team.*"], ["alice", "describe", "topic:described", "cluster"],
+                     [MARKUP, "read", f"group:{MARKUP}"]):
+            cli(node, "acl", "allow", *rule)
+        page = self.open(node, "topics")
+        for password, result in (("wrong", "not valid"), ("wünderland", "team.a")):
+            page.get_by_label("User").fill("alice")
+            page.get_by_label("Password").fill(password)
+            page.get_by_role("button", name="Log in").click()
+            self.see(result)
+            self.screenshot("login" if password == "wrong" else "logged-in")
+        expect(page.locator("tbody a")).to_have_text(["described", "team.a"])
+        self.go("topics", "described")
+        self.see("Not allowed", "1 partition")
+        self.go("topics", "team.a")
+        self.see("in-the-clear")
+        self.go("acls")
+        self.see(f"User:{MARKUP}", "Allow All")
+        self.screenshot("acls")
+
+        self.go("topics")
+        page.get_by_role("button", name="New topic").click()
+        for name, result in (("foreign", "Your ACLs do not allow"), ("team.b", "There are no records here")):
+            page.get_by_label("Name").fill(name)
+            page.get_by_role("button", name="Create").click()
+            self.see(result)
+        self.go("topics", "team.b", "settings")
+        page.get_by_role("button", name="Edit retention.ms").click()
+        page.get_by_label("Value").fill("3600000")
+        self.screenshot("edit-setting")
+        page.get_by_role("button", name="Save").click()
+        self.see("3600000 1 h 0 min")
+        page.get_by_role("button", name="Delete topic").click()
+        page.get_by_label("Type its name").fill("team.b")
+        page.get_by_role("button", name="Delete", exact=True).click()
+        expect(page.locator("tbody a")).to_have_text(["described", "team.a"])
+        page.get_by_role("button", name="Log out").click()
+        self.see("Use the credentials of a Kafka user")
+
+
+class Work(BrowserTest):
+    @classmethod
+    def setUpClass(cls):
+        stack = cls.enterClassContext(contextlib.ExitStack())
+        cls.cluster = LocalCluster()
+        for node in cls.cluster.nodes:
+            node.overrides += ["ottla.console.writable=true", AUTHORIZER, "super.users=User:ANONYMOUS"]
+        cls.node = stack.enter_context(cls.cluster).nodes[0]
+        cls.shop = Shop(cls.cluster, stack)
+
+    def press(self, name):
+        dialog = self.page.locator("dialog")
+        (dialog if dialog.count() else self.page).get_by_role("button", name=name, exact=True).click()
+
+    def fill(self, values, button, *texts):
+        dialog = self.page.locator("dialog")
+        for label, value in values.items():
+            control = (dialog if dialog.count() else self.page).get_by_label(label, exact=True)
+            (control.select_option if control.evaluate("(one) => one.tagName") == "SELECT" else control.fill)(value)
+        self.press(button)
+        self.see(*texts)
+
+    def confirm(self, name):
+        self.press(name)
+        expect(self.page.locator("dialog")).to_have_count(0)
+
+    def screenshots(self, name):
+        for size in ("phone", "desktop"):
+            self.page.set_viewport_size(SIZES[size])
+            self.screenshot(f"{name}-{size}")
+
+    def test_a_record_is_produced_where_its_key_belongs(self):
+        page = self.open(self.node)
+        self.go("topics", "clickstream")
+        self.press("Produce record")
+        self.fill({"Key": "2147483648", "Key format": "int32"}, "Preview", "fits into 32 bits")
+        self.fill({"Key": "41", "Value": "{", "Value format": "json"}, "Preview", "The value is not JSON")
+        self.fill({"Value": json.dumps({"ü": MARKUP}), "Headers": "a=b=c\n\nd"}, "Preview", "Line 3 of the headers")
+        self.screenshots("produce")
+        self.fill({"Headers": "a=b=c"}, "Preview", "cannot be taken back")
+        self.screenshots("produce-preview")
+        self.assertEqual({row["log_end"] for row in ask(self.node, "topic", "describe", "clickstream")}, {0})
+        self.fill({}, "Produce", "offset 0", "int32", "b=c")
+        cli(self.node, "produce", "clickstream", "--key-separator", ":", stdin=b"\0\0\0):same\n\0\0\0+:other\n")
+        page.keyboard.press("Escape")
+        for search in ({"Search": "41"}, {"Search": "", "JSON filter": "key < 43"}):
+            self.fill(search, "Search", "2 records · 3 searched")
+            expect(page.locator("button.record .key")).to_have_text(["int3241"] * 2)
+            self.assertEqual(len(set(page.locator("button.record .partition").all_inner_texts())), 1)
+        self.fill({"Keys as": "hex"}, "Search", "00 00 00 29")
+
+    def test_searches_and_records_have_urls(self):
+        page = self.open(self.node, zone="Asia/Kolkata")
+        self.go("topics", "orders")
+        self.fill({"JSON filter": "order > 1 or total < 2"}, "Search", "Cannot read the filter")
+        conditions = "order >= 90010 and $.order < 90023 and currency = EUR and items[0].sku ~ 'sku-'"
+        self.fill({"Start": "time", "Partition": "4", "JSON filter": conditions}, "Search", "3 records", " +05:30")
+        self.screenshots("filter")
+        search = page.url
+        page.locator("button.record").first.click()
+        other = self.open(self.node, zone="America/St_Johns")
+        other.goto(page.url)
+        self.see('"order": 90010', "offset 1", re.compile(r"\.\d{3} -0[23]:30"), within="dialog")
+        other.keyboard.press("Escape")
+        self.see("3 records · 100 searched")
+        self.assertEqual(re.sub("time=[^&]*", "", other.url), re.sub("time=[^&]*", "", search))
+        self.fill({"JSON filter": "order = 90016"}, "Search", "1 record ·")
+        other.go_back()
+        self.see("3 records")
+        self.go("topics", "orders", "records", "4", "9999")
+        self.see("There is no record at this offset")
+
+    def test_aborted_and_open_records_are_marked_also_behind_an_open_transaction(self):
+        topic, ends = "fraud.alerts", {}
+        for name in ("pending", "dropped", "kept"):
+            producer = self.shop.begin_transaction(name, topic, [0])
+            records = seal(1, record(0, name.encode()), now(), (producer, 0, 0), codec=0x10)
+            self.shop.clients[self.shop.leaders[topic][0][0]].succeed("Produce", 7, {
+                "transactional_id": name, "acks": -1, "timeout_ms": 30000,
+                "topic_data": [{"name": topic, "partition_data": [{"index": 0, "records": records}]}]})
+            ends[name] = {"transactional_id": name, "producer_id": producer, "committed": name == "kept"}
+        page = self.open(self.node)
+        self.go("topics", topic)
+        self.press("Live tail")
+        values = page.locator("button.record .value")
+        expect(values).to_have_text(["Openkept", "Opendropped", "Openpending"])
+        for name in ("dropped", "kept"):
+            self.shop.coordinator(name, 1).succeed("EndTxn", 1, ends[name])
+        expect(values).to_have_text(["kept", "Aborteddropped", "Openpending"])
+        self.screenshots("marks")
+
+    def test_offsets_are_reset_to_a_time_as_it_is_shown(self):
+        def offsets():
+            return [row["offset"] for row in ask(self.node, "group", "describe", "billing")]
+
+        page = self.open(self.node, zone="Asia/Kolkata")
+        self.go("topics", "orders", "records", "2", "50")
+        shown = page.locator("dialog dd").first.inner_text()
+        expected = [51, 51, 50, 50, 50, 50]
+        self.go("groups", "billing")
+        self.see("High watermark")
+        self.press("Reset offsets")
+        self.fill({"Reset to": "time", "Time": "2026-02-30 10:00"}, "Preview", "is not a time like")
+        self.fill({"Time": shown}, "Preview", "read 238 records again, and skip 0")
+        self.screenshots("reset")
+        self.assertEqual(offsets(), [90] * 6)
+        self.confirm("Reset")
+        self.assertEqual(offsets(), expected)
+        self.press("Reset offsets")
+        self.fill({"Partitions": "0, 4-6", "Reset to": "shift", "Records": "1,000"}, "Preview", "no partition 6")
+        self.fill({"Partitions": "0, 4-5"}, "Preview", "outside the log in 3 partitions")
+        self.confirm("Reset")
+        self.assertEqual(offsets(), [100, 51, 50, 50, 100, 100])
+        plan = ask(self.node, "group", "reset-offsets", "billing", "--all-topics", "--to-datetime", shown)
+        self.assertEqual([row["new_offset"] for row in plan], expected)
+
+    def test_share_and_streams_groups_are_reset_once_they_are_empty(self):
+        node = self.enterContext(Node(*SETTINGS, "ottla.console.writable=true"))
+        cli(node, "produce", "orders", stdin=b"x\n" * 10)
+        call = caller(self.enterContext(contextlib.closing(Connection(node.port))))
+        share = ShareMember(call, "jobs", "orders")
+        share.work()
+        streams = StreamsMember(call, "totals", counting_topology("totals", "orders")).stable().commit("orders", 4)
+        for member in (share, streams):
+            self.open(node)
+            self.go("groups", member.group)
+            self.press("Reset offsets")
+            self.fill({"Reset to": "offset", "Offset": "7"}, "Preview", "Stop its consumers first")
+            member.leave()
+            self.press("Preview")
+            self.confirm("Reset")
+            expect(self.page.locator(".stat", has_text="Lag").locator(".value")).to_have_text("3")
+
+    def test_only_the_previewed_records_are_deleted(self):
+        for number in range(9):
+            self.shop.write("customers", number % 3, b"old")
+        self.open(self.node)
+        self.go("topics", "customers")
+        self.press("Delete records")
+        self.fill({"Offset": "4"}, "Preview", "ends at offset 3")
+        self.fill({"Delete": "end"}, "Preview", "9 records in 3 partitions will be lost")
+        self.screenshots("delete-records")
+        self.shop.write("customers", 1, b"late")
+        self.fill({}, "Delete", "The name does not match")
+        self.fill({"Type the topic's name to confirm": "customers"}, "Delete")
+        expect(self.page.locator("button.record .value")).to_have_text(["late"])
+
+    def test_acls_are_added_changed_and_deleted(self):
+        page = self.open(self.node, "acls")
+        cli(self.node, "acl", "allow", "bob", "read", "topic:pay")
+        self.press("New ACL")
+        self.fill({"Principal": "bob", "Resource name": "pay,hr"}, "Preview", "is not the name of one topic")
+        self.fill({"Resource name": "pay*"}, "Preview", "leave out the *")
+        self.fill({"Resource name": "pay", "Pattern": "Prefix", "Host": "app-1"}, "Preview", "must be an IP address")
+        self.screenshots("acl-form")
+        self.fill({"Host": "192.0.2.7"}, "Preview", 'Allow Read on every topic that starts with "pay" for User:bob')
+        self.confirm("Save")
+        self.row("Prefix").get_by_role("button", name="Edit").click()
+        self.fill({"Permission": "Deny"}, "Preview")
+        self.confirm("Save")
+        expect(self.row("Prefix")).to_contain_text(["Deny Read"])
+        self.screenshots("acls-writable")
+        self.row("Prefix").get_by_role("button", name="Delete").click()
+        self.confirm("Delete")
+        expect(page.locator("tbody .badge")).to_have_text(["Allow Read"])
+
+    def test_a_topic_is_created_with_settings(self):
+        self.open(self.node, "topics")
+        self.press("New topic")
+        settings = "Settings, one per line"
+        self.fill({"Name": "tuned", settings: "retention.ms=1\nretention.ms=2"}, "Create", "more than once")
+        self.fill({settings: "retention.ms=604,800,000"}, "Create")
+        self.fill({}, "Create with these settings", "That did not work")
+        self.press("Back")
+        self.fill({settings: " retention.ms = 86400000\r\n\ncleanup.policy=compact"}, "Create", "1 d 0 h")
+        self.screenshots("create-topic")
+        self.confirm("Create with these settings")
+        self.assertEqual(ask(self.node, "topic", "describe", "tuned")[0]["settings"],
+                         {"retention.ms": "86400000", "cleanup.policy": "compact"})
+
+
+class ManyTopics(BrowserTest):
+    def test_ten_thousand_topics_are_paged_filtered_and_sorted(self):
+        node = self.enterContext(Node())
+        with contextlib.closing(Connection(node.port, 600)) as client:
+            for first in range(0, 10_000, 2000):
+                topics = [{"name": f"topic-{number}", "num_partitions": 1, "replication_factor": 1}
+                          for number in range(first, first + 2000)]
+                client.succeed("CreateTopics", 4, {"topics": topics, "timeout_ms": 600_000})
+        cli(node, "produce", "topic-7777", stdin=b"x" * 5000 + b"\n")
+        for size in SIZES:
+            page = self.open(node, "topics", size)
+            self.see("10,000 topics", "1–50 of 10,000")
+            page.get_by_role("button", name="Next").click()
+            expect(page.locator("tbody a")).to_have_text([f"topic-{number}" for number in range(50, 100)])
+            page.get_by_role("button", name="Size").click()
+            expect(page.locator("tbody a").first).to_have_text("topic-7777")
+            self.screenshot(f"many-{size}")
+            page.get_by_label("Filter topics").fill("c-999")
+            expect(page.locator("tbody tr")).to_have_count(11)
+
+
+if __name__ == "__main__":
+    unittest.main()

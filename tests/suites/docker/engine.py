@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the Docker suites share: an engine of their own (engine.sh), the image, and containers.
+
+They need root and Debian's packages. $OTTLA is put into the image as it is, so that nothing is compiled here; with
+OTTLA_FROM_SOURCE=1 the image is built from the source alone. An engine that was running before stays; so does the
+suite's own with KEEP=1.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import uuid
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+os.environ["DOCKER_HOST"] = f"unix://{os.environ.setdefault('DOCKER_DIR', '/tmp/ottla-docker')}/docker.sock"
+PREFIX = "ottla-image-test"
+IMAGE = os.environ["OTTLA_IMAGE"] = f"{PREFIX}:latest"
+PACKAGES = ["docker.io", "docker-compose", "debootstrap", "iptables", "iproute2", "kcat", "openssl"]
+
+
+def run(*words, stdin="", check=True, timeout=180, cwd=None):
+    words = [str(word) for word in words]
+    done = subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=timeout, cwd=cwd)
+    if check and done.returncode != 0:
+        raise AssertionError(f"{' '.join(words)} exited with {done.returncode}:\n{done.stdout}{done.stderr}"[-6000:])
+    return done
+
+
+def ottla(*words, **options):
+    """The program on this machine, as a client."""
+    return run(os.environ["OTTLA"], *words, **options)
+
+
+def build_image(tag=IMAGE, *options):
+    if os.environ.get("OTTLA_FROM_SOURCE"):
+        run("docker", "build", "-q", "-t", tag, *options, "-f", ROOT / "docker/Dockerfile", ROOT, timeout=3600)
+        return
+    with tempfile.TemporaryDirectory() as context:
+        shutil.copytree(ROOT / "docker", f"{context}/docker")
+        shutil.copy(ROOT / "LICENSE", context)
+        run("strip", "-o", f"{context}/docker/ottla", os.environ["OTTLA"])
+        run("docker", "build", "-q", "-t", tag, *options, "-f", f"{context}/docker/Dockerfile", context, timeout=900)
+
+
+def inspect(name):
+    return json.loads(run("docker", "inspect", name).stdout)[0]
+
+
+def logs(name):
+    done = run("docker", "logs", name)
+    return done.stdout + done.stderr
+
+
+def warnings_in(log):
+    return re.findall(r"(?m)\dZ W (.*)$", log)
+
+
+def wait_until(condition, describe, timeout=90):
+    """Returns the first true value of `condition`."""
+    deadline = time.monotonic() + timeout
+    while not (value := condition()):
+        assert time.monotonic() < deadline, f"after {timeout} s: {describe()}"
+        time.sleep(0.05)
+    return value
+
+
+def wait_healthy(*names):
+    def is_healthy(name):
+        state = inspect(name)["State"]
+        assert state["Status"] != "exited", f"it exited with {state['ExitCode']}:\n{logs(name)}"
+        return state["Health"]["Status"] == "healthy"
+
+    wait_until(lambda: all(map(is_healthy, names)), lambda: "not healthy:\n" + "".join(map(logs, names)))
+
+
+def wait_ready(name):
+    """As test libraries wait. Returns the log."""
+
+    def ready_log():
+        is_running = inspect(name)["State"]["Running"]
+        text = logs(name)
+        assert is_running, f"it exited:\n{text}"
+        return "Kafka Server started" in text.rpartition("stopping")[2] and text
+
+    return wait_until(ready_log, lambda: logs(name))
+
+
+def variables(**values):
+    return [word for name, value in values.items() for word in ("-e", f"{name}={value}")]
+
+
+@contextlib.contextmanager
+def container(*words):
+    """Runs in the background, and is removed with its anonymous volumes."""
+    name = f"{PREFIX}-{uuid.uuid4().hex[:8]}"
+    try:
+        run("docker", "run", "-d", "--name", name, *words)
+        yield name
+    finally:
+        run("docker", "rm", "-f", "-v", name, check=False)
+
+
+def published(name, port=9092):
+    return run("docker", "port", name, port).stdout.split()[0]
+
+
+class Project:
+    """Compose files. One that works with Compose 1.29, which Debian has, works with newer versions."""
+
+    def __init__(self, name, *files):
+        self.name = f"{PREFIX}-{name}"
+        self.network = f"{self.name}_default"
+        self.command = ["docker-compose", "-p", self.name, *(word for file in files for word in ("-f", file))]
+
+    def __call__(self, *words, **options):
+        return run(*self.command, *words, **options)
+
+    def containers(self):
+        """By the name of their service."""
+        row = '{{.Label "com.docker.compose.service"}} {{.ID}}'
+        rows = run("docker", "ps", "-a", "-f", f"label=com.docker.compose.project={self.name}", "--format", row).stdout
+        return dict(line.split() for line in rows.splitlines())
+
+
+def main(*modules):
+    """Runs the tests of these modules, or those that the command line names. Returns the exit code."""
+    run(ROOT / "dev", "install", *PACKAGES, timeout=900)
+    was_running = run("docker", "info", check=False).returncode == 0
+    try:
+        run(HERE / "engine.sh", "up", timeout=900)
+        build_image()
+        arguments = [sys.argv[0], *(sys.argv[1:] or modules)]
+        result = unittest.main(module=None, argv=arguments, verbosity=2, exit=False).result
+        return 0 if result.wasSuccessful() and result.testsRun > 0 else 1
+    finally:
+        if not was_running and not os.environ.get("KEEP"):
+            run(HERE / "engine.sh", "down")

@@ -1,0 +1,70 @@
+# A bad night, minute by minute: which alerts of docs/monitoring/alerts.yaml it rings.
+rule_files:
+  - ../../../docs/monitoring/alerts.yaml
+evaluation_interval: 30s
+tests:
+  - name: a node dies, and its partitions find other leaders
+    interval: 30s
+    input_series:
+      - series: 'up{job="ottla", instance="a"}'
+        values: "1 1 0x40"
+      - series: 'ottla_cluster_offline_partitions{job="ottla", instance="b"}'
+        values: "0x42"
+      - series: 'ottla_cluster_under_replicated_partitions{job="ottla", instance="b"}'
+        values: "0 0 7x40"
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: OttlaNodeDown
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: OttlaNodeDown
+        exp_alerts:
+          - exp_labels: {job: ottla, instance: a, severity: page}
+            exp_annotations: {summary: "a is not responding to scrapes"}
+      - eval_time: 4m
+        alertname: OttlaPartitionsOffline
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: OttlaUnderReplicated
+        exp_alerts: []
+      - eval_time: 18m
+        alertname: OttlaUnderReplicated
+        exp_alerts:
+          - exp_labels: {job: ottla, severity: ticket}
+            exp_annotations: {summary: "7 partitions are under-replicated"}
+
+  - name: a group that stands still rings, one that catches up does not
+    interval: 1m
+    input_series:
+      - series: 'ottla_group_lag_seconds{job="ottla", instance="a", group="stuck", topic="t"}'
+        values: "0+60x60"
+      - series: 'ottla_group_lag_seconds{job="ottla", instance="a", group="busy", topic="t"}'
+        values: "6000-60x60"
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: OttlaGroupFallsBehind
+        exp_alerts:
+          - exp_labels: {job: ottla, instance: a, group: stuck, topic: t, severity: ticket}
+            exp_annotations: {summary: "Group stuck is 30m 0s behind in t, and its lag is growing"}
+
+  - name: a disk that fills up is told a day before, and at a tenth
+    interval: 5m
+    input_series:
+      - series: 'ottla_log_directory_free_bytes{job="ottla", instance="a", directory="/data"}'
+        values: "1000-5x200"
+      - series: 'ottla_log_directory_size_bytes{job="ottla", instance="a", directory="/data"}'
+        values: "1000x200"
+    alert_rule_test:
+      - eval_time: 3h
+        alertname: OttlaDiskFillsUp
+        exp_alerts:
+          - exp_labels: {job: ottla, instance: a, directory: /data, severity: ticket}
+            exp_annotations: {summary: "/data on a will be full within a day"}
+      - eval_time: 3h
+        alertname: OttlaDiskNearlyFull
+        exp_alerts: []
+      - eval_time: 16h
+        alertname: OttlaDiskNearlyFull
+        exp_alerts:
+          - exp_labels: {job: ottla, instance: a, directory: /data, severity: page}
+            exp_annotations: {summary: "/data on a has 4% left"}

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The program of the previous release: OTTLA_OLD, or built from the git history and kept in the user's cache."""
+
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+COMMIT = "78792b5"
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla")
+
+
+def build(program):
+    """Without optimization or debug information, which is the fastest to compile."""
+    git = ["git", "-c", "safe.directory=*", "-C", ROOT]
+    archive = subprocess.run([*git, "archive", COMMIT], stdout=subprocess.PIPE, check=False)
+    if archive.returncode != 0:
+        sys.exit(f"this clone lacks commit {COMMIT}: fetch the history, or set OTTLA_OLD to that release's program")
+    print(f"building {COMMIT} once, into {program}", flush=True)
+    with tempfile.TemporaryDirectory() as source:
+        subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
+        presets = pathlib.Path(source, "CMakePresets.json")
+        presets.write_text(presets.read_text().replace("-O2 -g1 -DNDEBUG", "-O0 -DNDEBUG"))
+        subprocess.run(
+            [f"{source}/dev", "build", "release", "ottla"], env=os.environ | {"CCACHE_DISABLE": "1"}, check=True
+        )
+        shutil.copy(f"{source}/build/release/ottla", f"{program}.new")
+    os.replace(f"{program}.new", program)
+
+
+def program():
+    if given := os.environ.get("OTTLA_OLD"):
+        return os.path.abspath(given)
+    cached = CACHE / f"ottla-{COMMIT}"
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with open(f"{cached}.lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not cached.exists():
+            build(cached)
+    return str(cached)

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+// Direct writes without staging, through io_uring and through threads; and sending from the page cache.
+#include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
+#include <thread>
+
+#include "io/block_alignment.h"
+#include "tests/sim/random.h"
+#include "tests/unit/io/tcp_pair.h"
+
+namespace ottla::io::test {
+
+namespace {
+
+/// Whole blocks in pieces of any size, of which every other lies at its position modulo the block size.
+Chain scattered_blocks(uint32_t seed) {
+    sim::Random random(seed);
+    Chain bytes;
+    const size_t total = kDirectAlignment * (1 + random.next() % 60);
+    while (bytes.size() < total) {
+        const size_t size = std::min<size_t>(total - bytes.size(), 1 + random.next() % 40'000);
+        const size_t offset =
+            (bytes.size() + (random.next() % 2 == 0 ? 0 : random.next())) % kDirectAlignment;
+        const BlockRef block = make_block(offset + size, kDirectAlignment);
+        std::ranges::copy(pattern(size, static_cast<uint32_t>(random.next())).span(),
+                          block->data() + offset);
+        bytes.append(Buffer{block, offset, size});
+    }
+    return bytes;
+}
+
+TEST(BlockAlignment, KeepsTheBytesAndAlignsEveryPiece) {
+    for (uint32_t seed = 1; seed <= 200; ++seed) {
+        const Chain bytes = scattered_blocks(seed);
+        const Chain aligned = align_to_blocks(bytes, bytes.size()).value_or(Chain());
+        ASSERT_EQ(aligned, bytes) << seed;
+        for (const Buffer& piece : aligned.pieces()) {
+            ASSERT_EQ(reinterpret_cast<uintptr_t>(piece.data()) % kDirectAlignment, 0U) << seed;
+            ASSERT_EQ(piece.size() % kDirectAlignment, 0U) << seed;
+        }
+    }
+}
+
+TEST(BlockAlignment, CopiesOnlyTheBlocksWherePlacedPiecesMeet) {
+    const BlockRef block = make_block(200'000, kDirectAlignment);
+    Chain bytes(Buffer{block, 0, 65'000});
+    bytes.append(Buffer{block, 65'000 + 2 * kDirectAlignment, 131'072 - 65'000});
+    EXPECT_TRUE(align_to_blocks(bytes, kDirectAlignment));
+    EXPECT_FALSE(align_to_blocks(bytes, kDirectAlignment - 1));
+}
+
+Task<Status> write_synced(File& file, uint64_t position, Chain bytes) {
+    const size_t size = bytes.size();
+    const FileOp::WriteMode mode{.then_sync = true, .staged = true, .syncs_only_itself = true};
+    CO_TRY(const size_t written, co_await file.write(position, std::move(bytes), mode));
+    EXPECT_EQ(written, size);
+    co_return Status();
+}
+
+/// More at once than the ring has entries.
+Task<int> writes_at_once(Ports ports, std::string path) {
+    const OpenOptions options{
+        .write = true, .create = true, .direct = true, .lane = IoLane::commit};
+    const auto file = (co_await ports.files.open(path, options)).value();
+    Chain all;
+    std::vector<Task<Status>> writes;
+    for (uint32_t seed = 1; seed <= 150; ++seed) {
+        const Chain bytes = scattered_blocks(seed);
+        writes.push_back(write_synced(*file, all.size(), bytes));
+        all.append(bytes);
+    }
+    auto writing = when_all(ports.runtime, std::move(writes));
+    const std::vector<Status> results = co_await std::move(writing);
+    for (const Status& written : results) EXPECT_TRUE(written);
+    const BlockRef into = make_block(all.size(), kDirectAlignment);
+    const size_t got = (co_await file->read(0, all.size(), into)).value();
+    EXPECT_TRUE(Chain(Buffer{into, 0, got}) == all);
+    co_return 0;
+}
+
+TEST(DirectIo, SyncedWritesArriveWithAndWithoutIoUring) {
+    for (const bool uses_io_uring : {true, false}) {
+        const TemporaryDirectory directory;
+        Backend backend({.files = {.uses_io_uring = uses_io_uring}});
+        EXPECT_EQ(backend.run(writes_at_once(backend.ports(ShardIndex{0}), directory.file("log"))),
+                  0);
+    }
+}
+
+Task<int> sends_from_file(Ports ports, std::string path) {
+    const Buffer content = pattern(3'000'000, 7);
+    auto file = (co_await ports.files.open(path, {.write = true, .create = true})).value();
+    const auto written = co_await file->write(0, content);
+    EXPECT_TRUE(written);
+    Pair pair = co_await connected(ports);
+    for (const size_t size : {size_t{70'000}, size_t{2'900'000}}) {
+        Chain sent(pattern(100, 1));
+        Chain expected = sent;
+        sent.append(file->map_cached(5001, size + 7).value().slice(7, size));
+        expected.append(content.slice(5008, size));
+        sent.append(pattern(50, 2));
+        expected.append(pattern(50, 2));
+        Status wrote = fail(ErrorCode::none);
+        ports.runtime.spawn(write_all(*pair.server, std::move(sent), wrote));
+        const auto received = co_await read_exactly(*pair.client, expected.size());
+        EXPECT_TRUE(received.value() == expected.flatten());
+        while (!wrote) co_await ports.runtime.yield();
+    }
+    const Buffer truncated = file->map_cached(0, 70'000).value();
+    const auto cut = co_await file->truncate(1000);
+    EXPECT_TRUE(cut);
+    file.reset();
+    const Status failed = co_await pair.server->write(truncated);
+    EXPECT_FALSE(failed);
+    co_return 0;
+}
+
+TEST(DirectIo, AMappedRangeIsSentFromThePageCacheAndATruncatedOneFailsTheWrite) {
+    const TemporaryDirectory directory("/var/tmp");
+    Process process;
+    process.run(sends_from_file(process.on(0), directory.file("log")));
+}
+
+/// The truncation goes through another descriptor, as after the file was closed and opened again.
+Task<int> overwrites_mapped(Ports ports, std::string path) {
+    const Buffer content = pattern(20'000, 7);
+    auto file = (co_await ports.files.open(path, {.write = true, .create = true})).value();
+    (void)co_await file->write(0, content);
+    Pair pair = co_await connected(ports);
+    const Buffer unsent = file->map_cached(0, content.size()).value();
+    const Status in_socket = co_await pair.server->write(unsent);
+    EXPECT_TRUE(in_socket);
+    file = (co_await ports.files.open(path, {.write = true})).value();
+    const auto cut = co_await file->truncate_mapped(5000);
+    EXPECT_TRUE(cut);
+    (void)co_await file->write(5000, pattern(30'000, 8));
+    const auto received = co_await read_exactly(*pair.client, content.size());
+    EXPECT_TRUE(received.value() == content);
+    const Status spliced = co_await pair.server->write(unsent);
+    EXPECT_FALSE(spliced);
+    const BlockRef kept = make_block(5000);
+    (void)co_await file->read(0, 5000, kept);
+    EXPECT_TRUE(Buffer(kept, 0, 5000) == content.slice(0, 5000));
+    co_return 0;
+}
+
+TEST(DirectIo, APeerNeverGetsWhatWasWrittenOverAMappedRange) {
+    const TemporaryDirectory directory("/var/tmp");
+    Process process;
+    process.run(overwrites_mapped(process.on(0), directory.file("log")));
+}
+
+struct ClosesOnShortage final : ShortageObserver {
+    void on_shortage() override { file.reset(); }
+    std::unique_ptr<File> file;
+};
+
+Task<int> exhausts_budgets(Ports ports, std::string path) {
+    const OpenOptions options{.write = true, .create = true};
+    ClosesOnShortage first;
+    ports.files.observe(first);
+    first.file = (co_await ports.files.open(path + "1", options)).value();
+    (void)co_await first.file->write(0, pattern(100, 1));
+    Buffer mapped = first.file->map_cached(0, 100).value();
+    const auto second = (co_await ports.files.open(path + "2", options)).value();
+    EXPECT_EQ(first.file, nullptr);
+    (void)co_await second->write(0, pattern(100, 1));
+    EXPECT_FALSE(second->map_cached(0, 100));
+    mapped = Buffer();
+    EXPECT_TRUE(second->map_cached(0, 100));
+    co_return 0;
+}
+
+TEST(DirectIo, FilesAndMappedFilesStayWithinTheirBudgetsOfDescriptors) {
+    const TemporaryDirectory directory("/var/tmp");
+    Backend backend({.files = {.max_open_files = 1, .max_mapped_files = 1}});
+    EXPECT_EQ(backend.run(exhausts_budgets(backend.ports(ShardIndex{0}), directory.file("f"))), 0);
+}
+
+Task<int> extends_without_fdatasync(Ports ports, std::string path) {
+    const OpenOptions options{
+        .write = true, .create = true, .direct = true, .lane = IoLane::commit};
+    const auto file = (co_await ports.files.open(path, options)).value();
+    const auto written =
+        co_await file->write(0, pattern(kDirectAlignment, 1),
+                             {.then_sync = true, .staged = true, .syncs_only_itself = true});
+    EXPECT_FALSE(written);
+    co_return 0;
+}
+
+TEST(DirectIo, ASyncedWriteThatExtendsItsFileDependsOnFdatasync) {
+    const TemporaryDirectory directory;
+    // The filter applies to this thread and those that it starts.
+    std::thread([&directory] {
+        std::array<sock_filter, 4> code = {{
+            BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+            BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fdatasync, 0, 1),
+            BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EIO),
+            BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+        }};
+        const sock_fprog program{code.size(), code.data()};
+        ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+        if (::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) GTEST_SKIP();
+        Process process;
+        process.run(extends_without_fdatasync(process.on(0), directory.file("log")));
+    }).join();
+}
+
+/// The bytes and the end of the stream arrive with one edge.
+Task<int> reads_to_the_end(Ports ports) {
+    Pair pair = co_await connected(ports);
+    const Status written = co_await pair.client->write(pattern(10, 1));
+    EXPECT_TRUE(written);
+    pair.client->close();
+    const auto bytes = co_await pair.server->read();
+    EXPECT_EQ(bytes.value().size(), 10U);
+    const auto end = co_await pair.server->read();
+    EXPECT_EQ(end.error().code, ErrorCode::end_of_stream);
+    co_return 0;
+}
+
+TEST(Reactor, TheEndOfAStreamIsSeenAfterAShortRead) {
+    Process process;
+    process.run(reads_to_the_end(process.on(0)));
+}
+
+}  // namespace
+
+}  // namespace ottla::io::test
