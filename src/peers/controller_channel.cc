@@ -196,15 +196,16 @@ Task<ControllerChannel::Attempt> ControllerChannel::ask_here(ControllerAsk ask) 
 Task<ControllerChannel::Attempt> ControllerChannel::ask_remote(Call& call,
                                                                ControllerAsk ask,
                                                                Instant deadline) {
-    auto reaching = peers_.reach({PeerRole::controller, call.controller}, deadline);
+    const Traffic traffic =
+        is_forwarded(ask.key) && !ask.asker.is_this_process ? Traffic::forwarded : Traffic::own;
+    auto reaching = peers_.reach({PeerRole::controller, call.controller}, deadline, traffic);
     const Result<client::Connection*> reached = co_await std::move(reaching);
     if (!reached) co_return Attempt{std::unexpected(reached.error()), true};
     if (call.is_abandoned) co_return Attempt{fail(ErrorCode::cancelled), false};
     call.is_sent = true;
     deadline = std::min(deadline, runtime_.now() + socket_timeout_);
     client::Connection& connection = **reached;
-    const bool is_own = ask.asker.is_this_process;
-    if (is_forwarded(ask.key) && !is_own) {
+    if (traffic == Traffic::forwarded) {
         co_return co_await forward(connection, std::move(ask), deadline);
     }
     co_return co_await ask_as_itself(connection, std::move(ask), deadline);

@@ -20,7 +20,7 @@ void Peers::learn(const metadata::MetadataImage& image,
     }
 }
 
-Task<Result<client::Connection*>> Peers::reach(PeerKey peer, Instant deadline) {
+Task<Result<client::Connection*>> Peers::reach(PeerKey peer, Instant deadline, Traffic traffic) {
     const auto found = known_.find(peer);
     if (found == known_.end()) {
         const bool is_broker = peer.role == PeerRole::broker;
@@ -28,7 +28,13 @@ Task<Result<client::Connection*>> Peers::reach(PeerKey peer, Instant deadline) {
                        fmt::format("{} {} has no known address",
                                    is_broker ? "broker" : "controller", peer.id.value()));
     }
-    co_return co_await connections_.to(found->second, deadline);
+    client::Connections& connections = traffic == Traffic::own ? connections_ : forwarding_;
+    co_return co_await connections.to(found->second, deadline);
+}
+
+Task<> Peers::close() {
+    co_await connections_.close();
+    co_await forwarding_.close();
 }
 
 }  // namespace ottla::peers

@@ -21,10 +21,14 @@ struct PeerKey {
     auto operator<=>(const PeerKey&) const = default;
 };
 
+/// Each has its own connection. Responses come in order and a timeout closes the connection, so a broker's own
+/// requests must not share one with those that it forwards for clients.
+enum class Traffic : uint8_t { own, forwarded };
+
 class Peers {
 public:
     Peers(Ports ports, client::ConnectionOptions options)
-        : connections_(ports, std::move(options)) {}
+        : connections_(ports, options), forwarding_(ports, std::move(options)) {}
 
     void learn(PeerKey peer, Endpoint endpoint) {
         CHECK(peer.id != kNoBroker, "a peer address needs a valid node id");
@@ -36,12 +40,15 @@ public:
                std::string_view controller_listener);
 
     /// broker_not_available for one that nobody told us of, else the errors of Connection::open.
-    Task<Result<client::Connection*>> reach(PeerKey peer, Instant deadline);
-    Task<> close() { return connections_.close(); }
+    Task<Result<client::Connection*>> reach(PeerKey peer,
+                                            Instant deadline,
+                                            Traffic traffic = Traffic::own);
+    Task<> close();
 
 private:
     std::map<PeerKey, Endpoint> known_;
     client::Connections connections_;
+    client::Connections forwarding_;
 };
 
 }  // namespace ottla::peers

@@ -31,7 +31,7 @@ const Endpoint kAddress{"machine", 9093};
 /// A controller on another node. It answers in turn what `script` says.
 class OtherController final : public ScriptedPeer {
 public:
-    enum class Turn : uint8_t { answer, not_controller, hang_up };
+    enum class Turn : uint8_t { answer, not_controller, hang_up, slow };
 
     OtherController(Ports ports, std::vector<Turn> script)
         : ScriptedPeer(ports, kAddress), script_(std::move(script)) {}
@@ -51,7 +51,9 @@ private:
         CHECK(turn_ < script_.size(), "nobody asks more often than the test expects");
         const Turn turn = script_[turn_++];
         if (turn == Turn::hang_up) return {};
-        const auto code = turn == Turn::answer ? ErrorCode::none : ErrorCode::not_controller;
+        if (turn == Turn::slow) delay_ = 8s;
+        const auto code =
+            turn == Turn::not_controller ? ErrorCode::not_controller : ErrorCode::none;
         if (header.request_api_key == 58) return open_envelope(id, body, code);
         if (header.request_api_key == 19) {
             protocol::CreateTopicsResponse made;
@@ -141,6 +143,23 @@ protected:
     Peers peers_{ports(), {}};
     ControllerChannel channel_{bench_.runtime(), kSelf, *this, peers_};
 };
+
+Task<> send_own_request(Runtime& runtime, ControllerChannel& channel, bool& has_response) {
+    (void)co_await runtime.sleep_for(1s);
+    Asker self;
+    self.is_this_process = true;
+    auto sending =
+        channel.ask(controller::make_ask(BrokerHeartbeatRequest{}, self), runtime.now() + 5s);
+    has_response = (co_await std::move(sending)).has_value();
+}
+
+TEST_F(ControllerChannelTest, ASlowForwardedRequestAndTheBrokersOwnDoNotFailEachOther) {
+    other_node({Turn::slow, Turn::answer});
+    bool has_response = false;
+    bench_.runtime().spawn(send_own_request(bench_.runtime(), channel_, has_response));
+    EXPECT_EQ(make_topic(), "made over there");
+    EXPECT_TRUE(has_response);
+}
 
 TEST_F(ControllerChannelTest, AsksTheControllerOfThisProcessDirectly) {
     active_ = kSelf;

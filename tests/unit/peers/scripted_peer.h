@@ -27,6 +27,8 @@ public:
     }
 
 protected:
+    /// How long the response that `answer` returns is held back.
+    Duration delay_{};
     using ApiVersion = protocol::ApiVersionsResponse::ApiVersion;
     [[nodiscard]] virtual std::vector<ApiVersion> versions() const = 0;
     /// A whole frame; nothing: it hangs up.
@@ -44,6 +46,8 @@ private:
                 const Chain said = answer_frame(frame);
                 hangs_up = said.empty();
                 if (hangs_up) break;
+                if (delay_ > Duration())
+                    (void)co_await ports_.runtime.sleep_for(std::exchange(delay_, {}));
                 (void)co_await stream->write(said);
             }
             if (hangs_up) break;
