@@ -359,7 +359,6 @@ Task<Status> RaftDriver::apply(Offset end) {
     if (applied_ > Offset{0}) founding_.committed();
     if (raft_.is_leader() && raft_.voters().is_only(raft_.self().id)) contact_.alone(applied_);
     recent_.trim(applied_, kKeptBytes);
-    busy_since_ = kNever;
     co_await listener_.caught_up();
     applying_from_.reset();
     if (raft_.is_leader()) led_ = {applied_, raft_.epoch()};

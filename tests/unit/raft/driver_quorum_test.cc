@@ -26,6 +26,7 @@ struct Member final : RaftListener {
         return {};
     }
     Task<Status> committed(std::span<const Buffer> batches) override {
+        if (resumed) CO_TRY_STATUS(co_await resumed->wait());
         for (const Buffer& batch : batches) {
             EXPECT_EQ(BatchView{batch.span()}.base_offset(), applied);
             applied = BatchView{batch.span()}.offset_end();
@@ -39,6 +40,8 @@ struct Member final : RaftListener {
     std::unique_ptr<RaftDriver> driver;
     Offset applied{0};
     int snapshots = 0;
+    /// If set, a replay waits for it.
+    Event* resumed = nullptr;
     Leadership leadership;
 };
 
@@ -137,7 +140,7 @@ protected:
     }
 
     void wait(Duration span) { bench_.run(sleep(bench_.runtime(), span)); }
-    static Task<> sleep(Runtime& runtime, Duration span) { co_await runtime.sleep_for(span); }
+    static Task<> sleep(Runtime& runtime, Duration span) { (void)co_await runtime.sleep_for(span); }
 
     /// Whoever leads and has committed its first record; waits for it.
     size_t leader() {
@@ -180,6 +183,25 @@ TEST_F(DriverQuorum, WhatIsCommittedIsAppliedByAll) {
         EXPECT_EQ(member.leadership.leader, key_of(first).id);
     }
     EXPECT_GT(members_[first].applied, Offset{10});
+}
+
+TEST_F(DriverQuorum, FollowersThatReplayForLongKeepTheirLeader) {
+    const size_t first = leader();
+    const LeaderEpoch epoch = members_[first].driver->raft().epoch();
+    Event resumed(bench_.runtime());
+    for (size_t i = 1; i < kMembers; ++i) members_[(first + i) % kMembers].resumed = &resumed;
+    for (int second = 0; second < 10; ++second) {
+        EXPECT_TRUE(commit(first));
+        wait(1s);
+    }
+    EXPECT_LT(members_[(first + 1) % kMembers].applied, members_[first].applied);
+    for (Member& member : members_) member.resumed = nullptr;
+    resumed.notify_all();
+    wait(100ms);
+    for (const Member& member : members_) {
+        EXPECT_EQ(member.applied, members_[first].applied);
+        EXPECT_EQ(member.driver->raft().epoch(), epoch);
+    }
 }
 
 TEST_F(DriverQuorum, AnotherOneLeadsWhenTheLeaderStopsAndItComesBackAsAFollower) {
