@@ -109,8 +109,8 @@ public:
         admin_port_ = std::make_unique<node::AdminPort>(services);
         shards_.front()->add_routes(admin_port_->router());
         certificates_ = std::make_unique<node::Certificates>(services, parts.key_renewal);
-        listeners_ =
-            std::make_unique<node::BrokerListeners>(services, *server_, *certificates_, node_->registration());
+        listeners_ = std::make_unique<node::BrokerListeners>(services, *server_, *certificates_,
+                                                             node_->registration());
         if (facts_.is_broker && !topics.empty())
             initial_topics_.emplace(services, std::move(topics));
     }

@@ -82,8 +82,8 @@ void RetentionWorker::check_future_timestamps(uint64_t instance,
     home_.observer()->retention_blocked(fmt::format(
         "{}-{}: the segment at offset {} has the timestamp {}, which is {} in the future. Until "
         "then, neither it nor later segments age for retention.ms and min.compaction.lag.ms",
-        log.state().identity().name.topic, log.state().identity().name.partition.value(), segment->base.value(),
-        timestamp,
+        log.state().identity().name.topic, log.state().identity().name.partition.value(),
+        segment->base.value(), timestamp,
         minutes < 2 * kMinutesPerDay ? fmt::format("{} min", minutes)
                                      : fmt::format("{} days", minutes / kMinutesPerDay)));
 }

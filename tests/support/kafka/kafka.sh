@@ -19,7 +19,7 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd -P)
-root=$(cd "$here/../.." && pwd -P)
+root=$(cd "$here/../../.." && pwd -P)
 cache=${KAFKA_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ottla/apache-kafka}${KAFKA_VERSION:+-$KAFKA_VERSION}
 logging=("-Dlog4j2.configurationFile=$here/log4j2.properties" -Dlog4j2.disable.jmx=true)
 

@@ -145,7 +145,7 @@ Task<Result<int16_t>> resign(QuorumBench& bench) {
 
 Task<bool> back_in_office(QuorumBench& bench) {
     while (!bench.driver->is_active())
-        co_await bench.ports().runtime.sleep_for(std::chrono::milliseconds(1));
+        (void)co_await bench.ports().runtime.sleep_for(std::chrono::milliseconds(1));
     co_return true;
 }
 

@@ -45,7 +45,7 @@ public:
                                                           .timestamp = runtime_.wall_time()},
                                                          marker.end));
     }
-    Task<> wait_for_room() override { co_await room_.wait(); }
+    Task<> wait_for_room() override { (void)co_await room_.wait(); }
     Task<Status> wait_committed(LeaderEpoch, Offset end, Instant deadline) override {
         auto wait = waiters_.wait(end);
         auto timed = with_deadline(runtime_, wait, deadline);

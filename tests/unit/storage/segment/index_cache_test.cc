@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Indexes of closed segments: the bound of what stays in memory, what is never dropped, and readers of
 // logs that have far more segments than that.
-#include "storage/flush/catalogue_entry.h"
 #include "storage/segment/index_cache.h"
+#include "storage/flush/catalogue_entry.h"
 
 #include <gtest/gtest.h>
 
