@@ -102,13 +102,13 @@ private:
             int64_t& end = ends_[partition] = base.value();
             for (const client::RecordToSend& record : records)
                 history_.produced({partition, end++}, *record.value);
-            co_await rest(600);
+            (void)co_await rest(600);
         }
         co_return Status();
     }
 
     Task<Status> check_finished() {
-        co_await rest(1000);
+        (void)co_await rest(1000);
         protocol::DescribeShareGroupOffsetsRequest request;
         request.groups.push_back({.group_id = kWorkers});
         request.groups[0].topics.reset();
@@ -206,7 +206,7 @@ private:
             CO_TRY_STATUS(co_await fetch());
             if (held_.empty()) continue;
             const uint64_t max_ms = random_.below(15) == 0 ? 4000 : 200;
-            co_await rest(max_ms);
+            (void)co_await rest(max_ms);
             if (random_.below(3) == 0) CO_TRY_STATUS(co_await acknowledge(/*closes=*/false));
         }
         co_return co_await acknowledge(/*closes=*/true);

@@ -98,7 +98,7 @@ TEST(WhenAny, TheFirstWinsAndTheOtherIsCancelled) {
 }
 
 Task<> take_and_log(Budget& budget, int64_t amount, std::string& log) {
-    co_await budget.take(amount);
+    (void)co_await budget.take(amount);
     log += std::to_string(amount) + " ";
 }
 

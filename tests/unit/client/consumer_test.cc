@@ -20,7 +20,7 @@ protected:
             std::make_unique<Client>(laptop_.ports(0), std::vector<Endpoint>{{"server", 9092}});
     }
     void TearDown() override {
-        run(close());
+        (void)run(close());
         stop();
     }
     Task<Status> close() {

@@ -27,7 +27,7 @@ protected:
         groups_ = std::make_unique<Groups>(*client_);
     }
     void TearDown() override {
-        run(closing(*client_));
+        (void)run(closing(*client_));
         stop();
     }
     Instant soon() { return laptop_.runtime(0).now() + 10s; }
@@ -40,12 +40,12 @@ protected:
             EXPECT_TRUE(result) << result.error().detail;
         }
     }
-    void leave(GroupMember& member) { run(leaving(member)); }
+    void leave(GroupMember& member) { (void)run(leaving(member)); }
     static Task<Status> leaving(GroupMember& member) {
         co_await member.leave();
         co_return Status();
     }
-    void pass(Duration span) { run(sleeping(laptop_.runtime(0), span)); }
+    void pass(Duration span) { (void)run(sleeping(laptop_.runtime(0), span)); }
     static Task<Status> closing(Client& client) {
         co_await client.close();
         co_return Status();
@@ -109,7 +109,7 @@ TEST_F(GroupsTest, TwoMembersShareATopicAndWhoIsLeftGetsAllOfIt) {
     }
     EXPECT_EQ(one.partitions().size(), 2u);
     leave(other);
-    run(closing(other_client));
+    (void)run(closing(other_client));
     pass(4s);
     EXPECT_TRUE(run(one.keep_up()).value());
     EXPECT_EQ(one.partitions().size(), 4u);

@@ -309,7 +309,7 @@ TEST(ControllerDriver, ASnapshotInTheMiddleIsPublishedAsWhatItChanges) {
     snapshot.records = metadata::records_of(meanwhile.after());
     const raft::SnapshotId id{before.end + 1000, before.epoch};
     ASSERT_TRUE(bench.driver->load_snapshot(id, snapshot));
-    bench.driver->caught_up();
+    bench.bench.run(bench.driver->caught_up());
 
     EXPECT_EQ(bench.image().end, id.end);
     EXPECT_EQ(*bench.image().topic("kept"), *before.topic("kept"));

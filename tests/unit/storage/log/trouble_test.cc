@@ -73,7 +73,7 @@ protected:
         bench.start();
         log = &bench.create("t");
         bench.run_for(10ms);
-        bench.bench.run(take_lane());
+        (void)bench.bench.run(take_lane());
     }
     Task<Status> take_lane() { co_return co_await log->instance().files().queue().take(); }
     Journal& journal() { return log->instance().directory().journal(); }
@@ -180,7 +180,7 @@ protected:
         bench.settings.flush_delay = 1ms;
         bench.start();
         for (int i = 0; i < kLogs; ++i) bench.create("t", i);
-        bench.bench.run(bench.store->checkpoint());
+        (void)bench.bench.run(bench.store->checkpoint());
         for (int i = 0; i < kLogs; ++i) {
             EXPECT_TRUE(bench.append(*bench.find("t", i), fmt::format("value {}", i)));
         }

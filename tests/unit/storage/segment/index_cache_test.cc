@@ -242,7 +242,7 @@ TEST(IndexCache, APictureSaysTheSameOfASegmentWhoseIndexesAreDropped) {
     const CatalogueEntry after = catalogue_entry(log.instance().state());
     EXPECT_EQ(after.segments, before.segments);
     EXPECT_TRUE(after.whole);
-    bench.append(log, "one more");
+    (void)bench.append(log, "one more");
     bench.wait_until_durable(log);
     bench.kill();
     bench.start();
