@@ -472,6 +472,8 @@ class Work(BrowserTest):
         page = self.open(self.node, "acls")
         cli(self.node, "acl", "allow", "bob", "read", "topic:pay")
         self.press("New ACL")
+        self.fill({"Principal": "bob*", "Resource name": "pay"}, "Preview", "must be one user")
+        self.fill({"Principal": "CN=a, OU=b"}, "Preview", "without spaces")
         self.fill({"Principal": "bob", "Resource name": "pay,hr"}, "Preview", "is not the name of one topic")
         self.fill({"Resource name": "pay*"}, "Preview", "leave out the *")
         self.fill({"Resource name": "pay", "Pattern": "Prefix", "Host": "app-1"}, "Preview", "must be an IP address")

@@ -51,12 +51,16 @@ function sentence({ permissionType, principal, operation, resourceType, resource
  * @param {Message} acl
  */
 function validate({ principal, resourceType, resourceName, patternType, host }) {
-  if (!/^User:\S/.test(principal) || /,\s*User:/.test(principal) || /^User:[^=]*,[^=]*$/.test(principal))
+  const isList = (/** @type {string} */ name) => name !== "*" && !name.includes("=") && /[,;*]/.test(name);
+  if (!/^User:\S/.test(principal) || /[,; ]User:/.test(principal) || isList(principal.slice("User:".length)))
     throw new InputError("The principal must be one user, like User:alice, or User:* for all.");
+  if (principal.includes("=") && /^User:\/|[,=] | [,=]/.test(principal.replace(/\\./g, "_")))
+    throw new InputError("Write the subject of a certificate like CN=a,OU=b, without spaces between its parts.");
   const isWildcard = resourceName === "*" && patternType === LITERAL;
   if (!isWildcard && resourceName.endsWith("*"))
     throw new InputError('For a prefix, choose the pattern "Prefix" and leave out the *.');
-  if (resourceName === "" || (!isWildcard && resourceType === TOPIC && !/^[\w.-]{1,249}$/.test(resourceName)))
+  const isInvalidTopic = !isWildcard && resourceType === TOPIC && !/^[\w.-]{1,249}$/.test(resourceName);
+  if (resourceName === "" || isList(resourceName) || isInvalidTopic)
     throw new InputError(`"${resourceName}" is not the name of one ${RESOURCES[resourceType].toLowerCase()}.`);
   const address = host.replace(/\/\d+$/, "");
   const isIpv4 = /^((25[0-5]|(2[0-4]|1\d|[1-9])?\d)\.){4}$/.test(`${address}.`);

@@ -65,8 +65,11 @@ export async function loadReports() {
   const local = new NodeReport(await call("Node"));
   /** @type {Promise<Broker>[]} */
   const loading = local.brokers.map(async (broker) => {
+    if (broker.id === local.id) return { ...broker, report: local };
+    // One broker that hangs must not keep the others off the page.
+    const timeout = new Promise((_, reject) => setTimeout(reject, 3000, new Error("No response within 3 s.")));
     try {
-      return { ...broker, report: broker.id === local.id ? local : new NodeReport(await call("Node", {}, broker.id)) };
+      return { ...broker, report: new NodeReport(await Promise.race([call("Node", {}, broker.id), timeout])) };
     } catch (error) {
       return { ...broker, failure: /** @type {Error} */ (error).message };
     }

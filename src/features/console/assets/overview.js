@@ -105,8 +105,11 @@ export function overviewPage(page) {
     quorumSection,
   );
 
-  let hasController = false;
-  const refreshQuorum = page.poll(async () => quorum.update(hasController ? await loadQuorum().catch(() => []) : []));
+  /** @type {boolean | undefined} */
+  let hasController;
+  const refreshQuorum = page.poll(async () => {
+    if (hasController !== undefined) quorum.update(hasController ? await loadQuorum().catch(() => []) : []);
+  });
   page.poll(async () => {
     const [verdict, { local, brokers: all }] = await Promise.all([call("Health"), loadReports()]).catch((error) => {
       show(health); // The last verdict may no longer be true.
