@@ -93,6 +93,16 @@ class Quorum(Agreement):
             cli(cluster, "quorum", "remove-voter", "3", "--force")
             self.agree(others)
 
+    def test_doctor_does_not_blame_the_broker_after_one_that_hangs(self):
+        with LocalCluster() as cluster:
+            last = cluster.join()
+            wait_until(lambda: is_ready(last))
+            for node in cluster.nodes[1:3]:
+                node.process.send_signal(signal.SIGSTOP)
+            report = cli(cluster.nodes[0], "doctor", "--timeout-ms", "1000", check=False).stdout.decode()
+            self.assertRegex(report, "problem +advertised +broker 3")
+            self.assertRegex(report, "ok +advertised +broker 4")
+
     def test_a_broker_without_a_vote_stays_unready_while_the_quorum_is_lost(self):
         for how, leader_survives in ((signal.SIGKILL, False), (signal.SIGSTOP, False), (signal.SIGKILL, True)):
             with self.subTest(how=how, leader_survives=leader_survives), LocalCluster() as cluster:

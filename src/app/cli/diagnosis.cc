@@ -116,10 +116,12 @@ Task<Result<protocol::MetadataResponse>> try_bootstrap(Target target) {
     co_return response;
 }
 
-std::optional<WallTime> certificate_expiry(const Target& target) {
+Task<std::optional<WallTime>> certificate_expiry(Target target) {
     const auto pem = io::probe_certificate(target.endpoint,
                                            std::chrono::ceil<std::chrono::seconds>(target.timeout));
-    return pem ? security::valid_until(*pem) : std::nullopt;
+    // The probe blocks. The event loop must read the clock again, or the next deadline would be over already.
+    (void)co_await target.ports.runtime.sleep_for(std::chrono::milliseconds(1));
+    co_return pem ? security::valid_until(*pem) : std::nullopt;
 }
 
 Task<Finding> diagnose(Target target, Error failure) {
@@ -150,7 +152,7 @@ Task<Finding> diagnose(Target target, Error failure) {
                           "is a broker, but failed to serve this client: " + error_text(failure),
                           "see the broker's log, and `ottla cluster health` at another broker");
     }
-    const auto expiry = certificate_expiry(target);
+    const auto expiry = co_await certificate_expiry(target);
     if (expiry && has_tls) co_return explain_tls(target, failure, *expiry);
     if (expiry) {
         co_return problem(

@@ -23,6 +23,6 @@ Task<Result<protocol::MetadataResponse>> try_bootstrap(Target target);
 /// `failure` is the error of try_bootstrap.
 Task<Finding> diagnose(Target target, Error failure);
 /// When the certificate at the target expires; nothing if it does not speak TLS.
-std::optional<WallTime> certificate_expiry(const Target& target);
+Task<std::optional<WallTime>> certificate_expiry(Target target);
 
 }  // namespace ottla::app

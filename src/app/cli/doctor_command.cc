@@ -61,10 +61,10 @@ private:
         findings_.push_back({state, std::move(check), std::move(detail), std::move(fix)});
     }
 
-    void check_certificate(const Target& target) {
-        if (!target.options.tls || !certificates_seen_.insert(target.endpoint).second) return;
-        const auto expiry = certificate_expiry(target);
-        if (!expiry) return;
+    Task<> check_certificate(Target target) {
+        if (!target.options.tls || !certificates_seen_.insert(target.endpoint).second) co_return;
+        const auto expiry = co_await certificate_expiry(target);
+        if (!expiry) co_return;
         findings_.push_back(
             judge_certificate(to_string(target.endpoint),
                               expiry->value() - target.ports.runtime.wall_time().value()));
@@ -90,7 +90,7 @@ private:
             co_return;
         }
         add(State::ok, "connection", fmt::format("{} serves cluster {}", to_string(endpoint), id));
-        check_certificate(target);
+        co_await check_certificate(target);
         if (!entry_) entry_ = endpoint;
     }
 
@@ -204,7 +204,7 @@ private:
                 advertising_fix(broker));
             co_return false;
         }
-        check_certificate(target);
+        co_await check_certificate(target);
         co_return true;
     }
 
