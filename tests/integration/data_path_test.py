@@ -97,10 +97,16 @@ class SystemCalls(Case):
         print({name: round(count / self.RECORDS, 1) for name, count in counts.items() if count > self.RECORDS / 10})
         return {name: count / self.RECORDS for name, count in counts.items()}
 
+    def assert_calls(self, calls):
+        """Asio registers each wait, polls once more before it sleeps, and reads an eventfd until it is empty."""
+        of_asio = sum(count for name, count in calls.items() if re.fullmatch("epoll_.*|timerfd_settime|read", name))
+        self.assertLessEqual(of_asio, 14, calls)
+        self.assertLessEqual(calls["total"] - of_asio, 10 if "io_uring_enter" in calls else 14.5, calls)
+
     def test_a_record_from_producer_to_consumer(self):
         with Watched() as broker:
             calls = self.calls_per_record(broker)
-        self.assertLessEqual(calls["total"], 12 if "io_uring_enter" in calls else 17, calls)
+        self.assert_calls(calls)
 
     def test_a_shard_without_records_is_woken_once_for_each_fetch(self):
         with Broker("ottla.shards=4") as broker:
@@ -112,7 +118,7 @@ class SystemCalls(Case):
         with Watched("ottla.io.uring.enable=false") as broker:
             calls = self.calls_per_record(broker)
         self.assertNotIn("io_uring_enter", calls)
-        self.assertLessEqual(calls["total"], 17, calls)
+        self.assert_calls(calls)
 
 
 class Signals(Case):
