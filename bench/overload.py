@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The throughput of three nodes at 1, 4 and 20 times the load that saturates them: medians of five rounds. It needs root.
-Arguments go to unittest, such as `-k small`."""
+"""The throughput of three nodes at 1, 4 and 20 times the load that saturates them: medians of five rounds. It needs
+root. Arguments go to unittest, such as `-k small`."""
 
 import pathlib
 import statistics

@@ -56,6 +56,23 @@ class Apply(unittest.TestCase):
         self.assertEqual(self.apply("topics: {orders: {configs: {preallocate: null}}}"), [("alter", "topic")])
         self.assertEqual(list(self.rows("topic", "describe", "orders")[0]["settings"]), ["min.cleanable.dirty.ratio"])
 
+    def test_a_denial_that_would_not_work_stops_the_whole_file(self):
+        for denial, why in {
+            "principal: bob, host: 10.0.0.0/8": "CIDR range",
+            "principal: 'CN=a, OU=b'": "RFC2253",
+            "principal: 'CN = a'": "RFC2253",
+            "principal: /OU=b/CN=a": "RFC2253",
+        }.items():
+            rule = "operations: read, resources: 'topic:t'"
+            text = f"topics: {{t: {{}}}}\nacls:\n- {{{denial}, effect: deny, {rule}}}\n- {{principal: bob, {rule}}}"
+            for words in ([], ["--dry-run"]):
+                done = cli(self.broker, "apply", "-", *words, stdin=text.encode(), check=False)
+                self.assertRegex(done.stderr.decode(), f"line 3.*{why}")
+                self.assertNotEqual(done.returncode, 0)
+        self.assertEqual(self.state(), ([], [], []))
+        self.assertNotIn(b"warning", cli(self.broker, "acl", "deny", r"CN=a b,O=c\, Inc.", "read", "topic:t").stderr)
+        self.assertIn(b"matches no certificate", cli(self.broker, "acl", "deny", "cn=a,ou=b", "read", "topic:t").stderr)
+
     def test_a_plan_says_what_it_deletes(self):
         cli(self.broker, "config", "alter", "brokers", "--set", "log.retention.ms=7200000")
         self.apply(

@@ -83,11 +83,12 @@ class Commands(unittest.TestCase):
             self.assertEqual(done.stderr, b"ottla: topic t has no partition 9: it has 3, numbered from 0\n")
             self.assertEqual(done.returncode, 2)
 
-    def test_a_deletion_that_stops_at_a_wrong_name_tells_what_is_gone(self):
+    def test_a_deletion_with_a_wrong_name_deletes_nothing(self):
         with Broker() as broker:
             cli(broker, "topic", "create", "t")
             done = cli(broker, "topic", "delete", "t", "nope", check=False)
-            self.assertEqual((done.returncode, done.stdout.split()), (1, [b"DELETED", b"t"]))
+            self.assertEqual((done.returncode, done.stdout.split()), (1, []))
+            cli(broker, "topic", "describe", "t")
             self.assertIn(b"topic nope: UNKNOWN_TOPIC_OR_PARTITION", done.stderr)
 
     def test_storage_close_finishes_an_unclean_stop(self):

@@ -76,6 +76,12 @@ class Properties(CommandCase):
             self.assertEqual(re.findall(r"warning: FILE: line (\d)", errors), ["6", "7"])
             self.assertNotIn("SECRET", errors)
 
+    def test_a_file_that_is_shared_with_other_libraries_only_warns(self):
+        text = "sasl.mechanism=PLAIN\nsasl.mechanisms=PLAIN\ncompression.codec=lz4\nretry=3\n"
+        text += "interceptor.classes=io.confluent.monitoring.clients.interceptor.MonitoringProducerInterceptor\n"
+        errors = self.do(f"{PRODUCER} --command-config FILE", file=text).stderr
+        self.assertEqual(re.findall(r"warning: FILE: line (\d)", errors), ["2", "3", "4", "5"])
+
 
 class Manual(unittest.TestCase):
     def test_it_lists_every_client_property(self):

@@ -2,7 +2,8 @@
 """The commands that explain a failure or predict one.
 
 It covers app/doctor_command, app/diagnosis, app/findings, app/requests, app/config_check and io/certificate_probe.
-It also covers app/migrate_command, app/feature_levels and app/error_text. tests/suites/kafka-tools examines Apache Kafka.
+It also covers app/migrate_command, app/feature_levels and app/error_text. tests/suites/kafka-tools examines Apache
+Kafka.
 """
 
 import contextlib

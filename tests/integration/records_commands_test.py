@@ -154,9 +154,9 @@ class Records(unittest.TestCase):
     def test_bad_json_lines_are_named(self):
         self.create()
         bad = b'{\n{"id": 1}\n{"value": 1, "timestamp": "1"}\n{"value": "", "partition": 4}\n'
-        bad += b'{"value_base64": "*"}\n\n{"value": "ok"}\n'
+        bad += b'{"value_base64": "*"}\n{"value": "edited", "value_base64": "/w=="}\n\n{"value": "ok"}\n'
         done = self.produce(bad, "--input", "json", check=False)
-        self.assertRegex(done.stderr.decode(), "".join(f"ottla: line {n}: .*\n" for n in range(1, 6)) + ".*5 of 6")
+        self.assertRegex(done.stderr.decode(), "".join(f"ottla: line {n}: .*\n" for n in range(1, 7)) + ".*6 of 7")
         self.assertEqual((done.returncode, self.kcat("%s")), (1, b"ok"))
 
     def test_describe_has_typed_fields(self):

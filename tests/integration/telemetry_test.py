@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Client telemetry (KIP-714) on the wire and in /metrics. tests/suites/monitoring has real clients and Prometheus' parser.
+"""Client telemetry (KIP-714) on the wire and in /metrics. tests/suites/monitoring has real clients and Prometheus'
+parser.
 
 It covers features/telemetry/telemetry, features/telemetry/subscriptions and features/observability/client_series.
 """

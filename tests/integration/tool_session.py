@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """One session with Kafka's tools on a cluster of three, as a transcript without what differs from run to run.
 
-tool_session.txt is the transcript of Apache Kafka's own tools. tests/suites/kafka-tools checks that, or writes it anew, and
-kafka_tools_test.py holds Ottla's tools against it without Java.
+tool_session.txt is the transcript of Apache Kafka's own tools. tests/suites/kafka-tools checks that, or writes it
+anew, and kafka_tools_test.py holds Ottla's tools against it without Java.
 """
 
 import base64

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "app/cli/acl_changes.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "app/cli/acl_words.h"
+#include "app/cli/feature_levels.h"
 #include "app/cli/requests.h"
+#include "app/common/output.h"
 #include "client/access.h"
 #include "protocol/describe_cluster.h"
 #include "security/authorizer.h"
@@ -25,7 +30,12 @@ std::vector<std::vector<security::Acl>> acl_batches(std::vector<security::Acl> a
     std::vector<std::vector<security::Acl>> batches;
     for (security::Acl& acl : acls) {
         const size_t max_size = kAclsPerRequest * (is_of_cluster(acl) ? 2 : 1);
-        if (batches.empty() || batches.back().size() >= max_size) batches.emplace_back();
+        // A controller accepts or refuses each ACL of a request by itself.
+        const bool has_other_effect = !batches.empty() &&
+                                      batches.back().back().effect != acl.effect &&
+                                      !is_of_cluster(batches.back().back());
+        if (batches.empty() || batches.back().size() >= max_size || has_other_effect)
+            batches.emplace_back();
         batches.back().push_back(std::move(acl));
     }
     return batches;
@@ -44,7 +54,27 @@ Task<Status> check_may_change_acls(Session session) {
                    "changing ACLs requires the operation alter on the cluster");
 }
 
+Task<Status> check_supports_range(Session session, std::string host) {
+    constexpr int16_t kFirstVersionWithRanges = 32;
+    CO_TRY(ClusterFeatures cluster, co_await describe_features(session));
+    if (cluster.features["metadata.version"].finalized >= kFirstVersionWithRanges)
+        co_return Status();
+    co_return fail(ErrorCode::unsupported_version,
+                   fmt::format("{}: ACLs with a CIDR range require metadata.version {}", host,
+                               kFirstVersionWithRanges));
+}
+
 Task<Status> create_acls(Session session, std::vector<security::Acl> acls) {
+    const auto range = std::ranges::find_if(acls, security::is_range, &security::Acl::host);
+    if (range != acls.end()) CO_TRY_STATUS(co_await check_supports_range(session, range->host));
+    const auto lower =
+        std::ranges::find_if(acls, has_lower_case_subject, &security::Acl::principal);
+    if (lower != acls.end()) {
+        notice(
+            fmt::format("warning: {} matches no certificate unless ssl.principal.mapping.rules "
+                        "lowers the case: a subject is written like CN=a,OU=b",
+                        lower->principal));
+    }
     client::Acls admin(session.client);
     for (auto& batch : acl_batches(std::move(acls), security::Effect::deny)) {
         CO_TRY_STATUS(co_await admin.create(std::move(batch), session.deadline()));

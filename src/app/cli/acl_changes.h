@@ -13,6 +13,8 @@ namespace ottla::app {
 
 /// CreateAcls has no dry run, so this looks at the client's authorized operations.
 Task<Status> check_may_change_acls(Session session);
+/// Whether the cluster takes ACLs with a CIDR range. `host` is one, for the error.
+Task<Status> check_supports_range(Session session, std::string host);
 Task<Status> create_acls(Session session, std::vector<security::Acl> acls);
 Task<Status> delete_acls(Session session, std::vector<security::Acl> acls);
 /// Returns the ACLs that were deleted.

@@ -21,6 +21,17 @@ std::unexpected<Error> bad_acl(std::string why) {
     return fail(ErrorCode::invalid_argument, std::move(why));
 }
 
+/// As keytool and openssl print one: "CN=a, OU=b", "CN = a" or "/OU=b/CN=a".
+bool is_printed_subject(std::string_view name) {
+    if (!name.contains('=')) return false;
+    for (size_t at = 0; at < name.size(); ++at) {
+        const std::string_view pair = name.substr(at, 2);
+        if (pair == ", " || pair == " ," || pair == "= " || pair == " =") return true;
+        if (name[at] == '\\') ++at;
+    }
+    return name.starts_with('/');
+}
+
 }  // namespace
 
 Result<security::Acl> parse_resource(std::string_view text) {
@@ -119,6 +130,12 @@ Status check_resource_name(const security::Acl& rule) {
 Status check_single_names(const security::Acl& rule) {
     const std::string_view user =
         std::string_view(rule.principal).substr(rule.principal.find(':') + 1);
+    if (is_printed_subject(user)) {
+        return bad_acl(
+            fmt::format("{} matches no certificate: write a subject like CN=a,OU=b, as `openssl "
+                        "x509 -noout -subject -nameopt RFC2253` prints it",
+                        ottla::quoted(user)));
+    }
     for (const std::string_view name : {user, std::string_view(rule.name)}) {
         // The subject of a certificate can have commas and stars.
         const bool is_several = !name.contains('=') && name != security::kEverything &&
@@ -133,6 +150,11 @@ Status check_single_names(const security::Acl& rule) {
                         ottla::quoted(name)));
     }
     return {};
+}
+
+bool has_lower_case_subject(std::string_view principal) {
+    return principal.starts_with("User:cn=") || principal.contains(",cn=") ||
+           principal.contains(",ou=") || principal.contains(",o=");
 }
 
 Result<std::vector<security::Acl>> make_acls(security::Acl shared,

@@ -24,8 +24,10 @@ std::string principal_named(std::string_view text);
 Status check_can_match(const security::Acl& rule);
 /// The part of that which is about the resource.
 Status check_resource_name(const security::Acl& rule);
-/// invalid_argument for a name that is possible, but looks like a list or a pattern.
+/// invalid_argument for a name that is possible, but looks like a list, a pattern or a misspelled subject.
 Status check_single_names(const security::Acl& rule);
+/// "User:cn=a,ou=b"
+bool has_lower_case_subject(std::string_view principal);
 /// `shared`, which has a principal, host and effect, for each operation on `resource`, with all checks.
 Result<std::vector<security::Acl>> make_acls(security::Acl shared,
                                              const std::vector<security::Operation>& operations,

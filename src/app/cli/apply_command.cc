@@ -335,6 +335,15 @@ private:
         }
         // ACLs come last, because they may take rights from this very user.
         if (new_acls_.empty() && old_acls_.empty()) co_return Status();
+        if (validate_only && desired.first_range) {
+            const Status supported =
+                co_await check_supports_range(session, desired.first_range->second);
+            if (!supported) {
+                co_return fail(supported.error().code,
+                               fmt::format("line {}: {}", desired.first_range->first,
+                                           supported.error().detail));
+            }
+        }
         if (validate_only && is_dry_run) co_return Status();
         if (validate_only) co_return co_await check_may_change_acls(session);
         CO_TRY_STATUS(co_await create_acls(session, std::move(new_acls_)));

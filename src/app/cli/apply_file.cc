@@ -150,6 +150,8 @@ Status read_acl(const YamlNode& node, DesiredState& state) {
     acl.host = security::kEverything;
     if (fields["host"] != nullptr) {
         TRY(acl.host, scalar_of(*fields["host"]));
+        if (!state.first_range && security::is_range(acl.host))
+            state.first_range.emplace(fields["host"]->line, acl.host);
     }
     const std::string effect = fields["effect"] == nullptr ? "allow" : fields["effect"]->text;
     if (effect != "allow" && effect != "deny")

@@ -26,6 +26,8 @@ struct DesiredState {
 
     std::map<std::string, DesiredTopic> topics;
     std::set<security::Acl> acls;
+    /// The line and the host of the first ACL with a CIDR range, which not every cluster supports.
+    std::optional<std::pair<int, std::string>> first_range;
     /// A null value removes the quota.
     std::map<Entity, std::map<std::string, std::optional<double>>> quotas;
 };

@@ -128,7 +128,7 @@ Result<KeyValues> read_checked_properties(const std::optional<std::string>& file
         if (!value && (is_client_setting(key) || is_obeyed(user, key)))
             return bad_client_file(where, key + "=" + value.error().detail);
         checked.emplace_back(key, value.value_or(written));
-        const auto warning = check_property(user, key, checked.back().second, is_in_file);
+        const auto warning = check_property(user, key, checked.back().second, is_in_file, values);
         if (!warning) return fail(warning.error().code, where + ": " + warning.error().detail);
         if (!warning->empty()) warnings.add("warning: " + where, *warning);
     }

@@ -62,6 +62,7 @@ constexpr Rule kClientRules[] = {
     {"batch.size", kNumber, kPerfProducer},
     {"buffer.memory", kNumber, kPerfProducer},
     {"compression.type", "none, gzip, snappy, lz4, zstd", kProducers, kOttlaProduce, 0, "none"},
+    {"compression.codec", kAnyText, 0, kProducers | kOttlaProduce},  // librdkafka's
     {"delivery.timeout.ms", kNumber, kProducers, kOttlaProduce},
     {"enable.idempotence", kBoolean, kProducers, kOttlaProduce, 0, "true"},
     {"linger.ms", kNumber, kPerfProducer},
@@ -178,9 +179,11 @@ Result<std::string> apply_rule(const Rule& rule, PropertyUser user, std::string_
         return bad_property(fmt::format("{}={}: must be one of {}", rule.key, value, rule.values));
     }
     if (value.empty() || is_among(value, rule.neutral)) return "";
-    if ((rule.refuse & user) != 0)
+    const bool only_monitors =
+        value.starts_with("io.confluent.monitoring.") && !value.contains(',');
+    if ((rule.refuse & user) != 0 && !only_monitors)
         return bad_property(fmt::format("{}={} is not supported by this command", rule.key, value));
-    if ((rule.warn & user) == 0) return "";
+    if (((rule.warn | rule.refuse) & user) == 0) return "";
     return fmt::format("{}={} is ignored by this command{}{}", rule.key, value,
                        rule.neutral.empty() ? "" : ", which uses ",
                        rule.neutral.substr(0, rule.neutral.find(',')));
@@ -200,7 +203,8 @@ bool is_checked_elsewhere(std::string_view key, bool is_in_file) {
 Result<std::string> check_unknown(std::span<const Rule> rules,
                                   PropertyUser user,
                                   std::string_view key,
-                                  bool is_in_file) {
+                                  bool is_in_file,
+                                  const KeyValues& all) {
     // A line that has lost its key may be a part of a password or of a private key.
     const bool may_be_secret = is_in_file && !key.contains('.');
     std::vector<std::string> obeyed;
@@ -211,7 +215,11 @@ Result<std::string> check_unknown(std::span<const Rule> rules,
     std::ranges::replace_if(plain, [](char c) { return c == '_' || c == '-'; }, '.');
     const std::string meant =
         std::ranges::count(obeyed, plain) > 0 ? plain : nearest_word(plain, obeyed);
-    if (!meant.empty())
+    // An application's own word, or another library's name for a property that the file sets too.
+    const bool is_foreign =
+        is_in_file && (find_property(all, meant) != nullptr ||
+                       (!plain.contains('.') && meant.starts_with(plain + '.')));
+    if (!meant.empty() && !is_foreign)
         return bad_property(fmt::format("unknown property {} (did you mean {}?)", key, meant));
     if (!is_in_file) return bad_property(fmt::format("unknown property {}", key));
     return may_be_secret ? "an unknown property is ignored"
@@ -224,7 +232,8 @@ Result<std::string> check_unknown(std::span<const Rule> rules,
 Result<std::string> check_property(PropertyUser user,
                                    std::string_view key,
                                    std::string_view value,
-                                   bool is_in_file) {
+                                   bool is_in_file,
+                                   const KeyValues& all) {
     using property_rules::Rule;
     std::span<const Rule> own = property_rules::kClientRules;
     std::span<const Rule> other = property_rules::kFormatRules;
@@ -242,7 +251,7 @@ Result<std::string> check_property(PropertyUser user,
         return is_ignored ? fmt::format("{} has no effect in this version", key) : "";
     }
     if (std::ranges::count(other, key, &Rule::key) == 0)
-        return property_rules::check_unknown(own, user, key, is_in_file);
+        return property_rules::check_unknown(own, user, key, is_in_file, all);
     std::string why =
         fmt::format("{} has no effect here; give it with {}", key,
                     is_format ? "--command-property" : "--formatter-property or --reader-property");

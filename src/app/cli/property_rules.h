@@ -24,11 +24,12 @@ inline constexpr PropertyUser kMessageReader = 128U;
 inline constexpr PropertyUser kMessageFormatter = 256U;
 
 /// invalid_argument if `user` refuses it; otherwise a warning, or nothing. An unknown key is refused,
-/// except in a file if it resembles no known one: applications keep their own settings there too.
+/// except in a file if it resembles no known one that `all` lacks: applications keep their own settings there too.
 Result<std::string> check_property(PropertyUser user,
                                    std::string_view key,
                                    std::string_view value,
-                                   bool is_in_file);
+                                   bool is_in_file,
+                                   const KeyValues& all = {});
 
 bool is_obeyed(PropertyUser user, std::string_view client_key);
 

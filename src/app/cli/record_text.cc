@@ -40,13 +40,25 @@ std::string headers_json(const std::vector<client::Header>& headers) {
 
 Bytes nullable_text(const JsonView& json) { return json.is_null() ? Bytes() : json.text(); }
 
+std::string ascii_part(std::string text) {
+    std::erase_if(text, [](unsigned char c) { return c >= 0x80; });
+    return text;
+}
+
 Result<Bytes> read_bytes(JsonView::Fields& fields,
                          std::string_view name,
                          std::string_view encoded_name) {
     const JsonView encoded = fields[encoded_name];
     if (encoded.is_null()) return nullable_text(fields[name]);
-    if (Bytes bytes = from_any_base64(encoded.text()); bytes && encoded.is_string()) return bytes;
-    return encoded.error(fmt::format("\"{}\" is not base64", encoded_name));
+    Bytes bytes = from_any_base64(encoded.text());
+    if (!bytes || !encoded.is_string())
+        return encoded.error(fmt::format("\"{}\" is not base64", encoded_name));
+    // A dump has both fields. Its text replaces what is not UTF-8, so only the ASCII parts can be compared.
+    const Bytes text = nullable_text(fields[name]);
+    if (text && !text->empty() && ascii_part(*text) != ascii_part(*bytes))
+        return encoded.error(
+            fmt::format(R"("{}" and "{}" differ; remove one)", name, encoded_name));
+    return bytes;
 }
 
 Status read_headers(const JsonView& json, InputRecord& record) {

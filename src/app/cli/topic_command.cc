@@ -46,10 +46,16 @@ public:
     bool is_confirmed = false;
 
     Task<Status> run(Session session) override {
+        if (names.size() > 1) {
+            const auto found = co_await ask_metadata(session, names);
+            if (!found && found.error().code != ErrorCode::leader_not_available)
+                co_return fail(found.error().code,
+                               error_text(found.error()) + "; nothing was deleted");
+        }
         const DeletedTopics deleted = co_await delete_topics(session, names, is_confirmed);
         Rows rows{.columns = {"deleted"}, .rows = {}};
         for (const std::string& name : deleted.names) rows.rows.push_back({name});
-        // What is gone is told, also when another name was wrong.
+        // What is gone is told, also when another topic was refused.
         if (deleted.status || !rows.rows.empty()) print(render(rows, session.format));
         co_return deleted.status;
     }

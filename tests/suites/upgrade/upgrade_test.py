@@ -2,7 +2,8 @@
 """Three nodes go from the previous release to this build and back, one at a time and with clean stops.
 
 Java and librdkafka clients with default settings work throughout: idempotent producers, transactional producers and a
-consumer group (tests/suites/cluster/chaos.py). No record may be lost, duplicated or reordered, and no client may see an error.
+consumer group (tests/suites/cluster/chaos.py). No record may be lost, duplicated or reordered, and no client may see
+an error.
 """
 
 import contextlib
