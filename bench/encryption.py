@@ -27,7 +27,7 @@ sys.path += [str(ROOT / "tests/integration"), str(ROOT / "bench/versus_kafka")]
 sys.dont_write_bytecode = True
 import brokers  # noqa: E402  (needs the path above)
 import wire  # noqa: E402
-from builds import machine_busy  # noqa: E402
+from machine import busy_seconds  # noqa: E402
 
 RECORDS, IN_FLIGHT, BATCHES_PER_FETCH = 512, 4, 2
 FS_IOC_ADD_ENCRYPTION_KEY, FS_IOC_SET_ENCRYPTION_POLICY = 0xC0506617, 0x800C6613
@@ -206,7 +206,7 @@ def evict(directory):
 
 def at_rest(folder, asked):
     def cpu():
-        return machine_busy() - time.process_time()
+        return busy_seconds() - time.process_time()
 
     def write_through():
         load.write()
