@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <poll.h>
 
 #include <array>
 #include <cerrno>
@@ -315,6 +316,15 @@ TlsOutcome TlsSession::outcome_of(int result) {
 }
 
 TlsOutcome TlsSession::shake_hands() {
+    // Clients that gave up while they waited must not cost a signature each, or the queue never shrinks.
+    if (SSL_is_server(session_) == 1 && SSL_get_state(session_) == TLS_ST_BEFORE) {
+        constexpr unsigned char kHandshakeRecord = 22;
+        pollfd closed{.fd = SSL_get_fd(session_), .events = POLLRDHUP, .revents = 0};
+        unsigned char first = 0;
+        if (::poll(&closed, 1, 0) == 1 && ::recv(closed.fd, &first, 1, MSG_PEEK) == 1 &&
+            first == kHandshakeRecord)
+            return {.end = TlsOutcome::End::ended};
+    }
     ERR_clear_error();
     errno = 0;
     const int result = SSL_do_handshake(session_);

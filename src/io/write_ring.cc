@@ -16,7 +16,7 @@ std::unique_ptr<WriteRing> WriteRing::create(Reactor& reactor) {
     if (::io_uring_queue_init(kEntries, &queues, kFlags) != 0) return nullptr;
     std::unique_ptr<WriteRing> ring(new WriteRing(reactor, queues));
     AsioError error;
-    ring->descriptor_.assign(queues.ring_fd, error);
+    (void)ring->descriptor_.assign(queues.ring_fd, error);
     // A sandbox may allow creating a ring, and forbid using it.
     if (error || ::io_uring_get_events(&ring->ring_) < 0) return nullptr;
     ring->watch();
