@@ -23,7 +23,13 @@ Node::Node(broker::NodeFacts& facts,
       frontend_(frontend),
       lifecycle_(frontend.services().ports, frontend.services().log),
       partitions_(facts, control_, lifecycle_.log()),
-      storage_(lifecycle_, facts, control_, [this](const Uuid& id) { membership_.lost(id); }),
+      storage_(lifecycle_,
+               facts,
+               control_,
+               [this](const Uuid& id) {
+                   partitions_.avoid_directory(id);
+                   membership_.lost(id);
+               }),
       quorum_(lifecycle_, facts, std::move(setup), frontend.services().metrics),
       membership_(
           lifecycle_.ports(),

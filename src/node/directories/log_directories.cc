@@ -79,7 +79,8 @@ Task<Status> LogDirectories::open_all(std::vector<std::string> paths,
 }
 
 Status LogDirectories::note_offline(storage::ServedDirectory directory, const Error& why) {
-    const bool is_of_disk = why.code == ErrorCode::io_error || why.code == ErrorCode::no_space;
+    const bool is_of_disk = why.code == ErrorCode::io_error || why.code == ErrorCode::no_space ||
+                            why.code == ErrorCode::corrupt;
     const bool has_metadata = directory.path == paths_of(facts_.settings).front();
     const bool is_last = offline_.size() + 1 >= data_paths_of(facts_.settings).size();
     if (!is_of_disk || has_metadata || is_last) return std::unexpected(why);

@@ -304,7 +304,8 @@ std::string PartitionManager::choose_directory(const metadata::MetadataImage& im
     const auto burden = [&](const storage::ServedDirectory& directory) {
         const bool cordoned = self != nullptr && self->is_cordoned(directory.directory_id);
         const bool has_failed =
-            self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0;
+            avoided_.contains(directory.directory_id) ||
+            (self != nullptr && std::ranges::count(self->log_dirs, directory.directory_id) == 0);
         return std::tuple{has_failed, is_only_for_metadata(facts_.settings, directory.path),
                           cordoned, logs_in_directory_[directory.path]};
     };

@@ -64,6 +64,8 @@ public:
     }
     /// It is hosted, and the metadata names none of the directories that are served.
     [[nodiscard]] bool is_unplaced(const broker::PartitionKey& key) const;
+    /// It has just failed. The metadata says so only later, and on a single node never.
+    void avoid_directory(const Uuid& id) { avoided_.insert(id); }
     /// After load: deletes the logs of `former_topics` that are gone, and of partitions that other brokers serve now.
     void finish_deletions(const std::set<Uuid>& former_topics);
     /// Nothing in the image knows them: call after the first apply that is up to date.
@@ -140,6 +142,7 @@ private:
     std::vector<storage::ServedDirectory> directories_;
     /// Those that failed at startup; not among `directories_`.
     std::vector<storage::ServedDirectory> failed_;
+    std::set<Uuid> avoided_;
     std::map<std::string, size_t> logs_in_directory_;
     /// Those of this broker, with the directory of each.
     std::map<broker::PartitionKey, std::string> hosted_;

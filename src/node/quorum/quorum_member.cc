@@ -95,6 +95,7 @@ Task<> QuorumMember::start_quorum() {
 /// The nodes that may be missing while this one has no leader. Empty if it is alone.
 std::string QuorumMember::missing_controllers() const {
     std::vector<std::string> names;
+    names.reserve(setup_.others.size());
     for (const Endpoint& one : setup_.others) names.push_back(to_string(one));
     if (names.empty()) return {};
     const bool joins = setup_.beginning == raft::Beginning::joins;

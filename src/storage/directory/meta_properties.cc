@@ -11,6 +11,8 @@
 namespace ottla::storage {
 
 Result<MetaProperties> parse_meta_properties(std::string_view text) {
+    if (!text.empty() && text.find_first_not_of('\0') == std::string_view::npos)
+        return fail(ErrorCode::corrupt, "meta.properties has only zero bytes");
     const auto found = parse_properties(text);
     if (!found) return fail(ErrorCode::corrupt, "meta.properties: " + found.error().detail);
     const auto value = [&found](std::string_view key) { return trimmed_property(*found, key); };
