@@ -54,6 +54,7 @@ MemoryPlan plan_memory(int64_t asked, uint64_t allowed, uint32_t shards) {
     plan.cleaner_map_bytes = std::clamp(share / 2, kLeastMap, kMostMap);
     plan.index_cache_bytes = std::clamp(share / 8, kLeastIndexes, kMostIndexes);
     plan.producer_state_bytes = std::max(share / 2, kMebibyte);
+    plan.coordinator_state_bytes = unknown ? UINT64_MAX : std::max(2 * share, 4 * kMebibyte);
     plan.decompressed_bytes = std::clamp(share, kLeastDecompressed, kMostDecompressed);
     const uint64_t received = unknown ? kMostReceived : budget / kReceivePart;
     plan.receive_bytes = std::clamp(received, kLeastReceived, kMostReceived);

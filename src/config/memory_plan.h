@@ -35,6 +35,8 @@ struct MemoryPlan {
     size_t cleaner_map_bytes = 0;
     size_t index_cache_bytes = 0;
     size_t producer_state_bytes = 0;
+    /// For groups, and as much for transactional ids. Beside the budget.
+    size_t coordinator_state_bytes = 0;
     /// What the records of one compressed batch may grow to while they are checked.
     size_t decompressed_bytes = 0;
     /// At most, for one read of a connection; and the block that first parts of frames land in.

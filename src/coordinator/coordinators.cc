@@ -8,6 +8,7 @@
 #include "ottla/check.h"
 #include "ottla/log.h"
 #include "records/codec.h"
+#include "shard/limit_log.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
 
@@ -25,7 +26,23 @@ Coordinators::One::One(const Services& services,
       resigned(services.ports.runtime) {}
 
 Coordinators::Coordinators(const Services& services, std::string_view topic)
-    : Feature(services), services_(services), name_(topic), retiring_(services.ports.runtime) {}
+    : Feature(services),
+      services_(services),
+      name_(topic),
+      budget_(
+          services.node.memory.coordinator_state_bytes,
+          [this] { return memory_bytes(); },
+          [this] {
+              services_.limits.reached(Limit::coordinator_state,
+                                       services_.node.memory.coordinator_state_bytes);
+          }),
+      retiring_(services.ports.runtime) {}
+
+size_t Coordinators::memory_bytes() const {
+    size_t bytes = 0;
+    for (const auto& [key, one] : led_) bytes += one->machine->memory_bytes();
+    return bytes;
+}
 
 void Coordinators::on_metadata(const metadata::MetadataImage& image) {
     const metadata::TopicPtr topic = image.topic(name_);
@@ -74,7 +91,9 @@ void Coordinators::start(PartitionKey key, LeaderEpoch epoch) {
         terms.codec = static_cast<Codec>(id);
     }
     terms.faults = services_.node.faults;
+    terms.pacer = &pacer_;
     auto one = std::make_unique<One>(services_, key, make_machine(), std::move(terms));
+    one->machine->set_budget(budget_);
     one->state.start();
     started(*one);
     const bool is_first = led_.emplace(key, std::move(one)).second;

@@ -78,9 +78,12 @@ private:
     void start(PartitionKey key, LeaderEpoch epoch);
     void let_go(std::unique_ptr<One> one);
     Task<> retire(One* one);
+    [[nodiscard]] size_t memory_bytes() const;
 
     const Services& services_;
     const std::string name_;
+    coordinator::StateBudget budget_;
+    coordinator::Pacer pacer_;
     metadata::TopicPtr topic_;
     std::map<PartitionKey, std::unique_ptr<One>> led_;
     /// Resigned, with somebody still inside.

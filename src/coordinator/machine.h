@@ -12,7 +12,8 @@
 // itself until it hears `written`: nobody has seen anything that a refusal would have to take back.
 //
 // Invariants: a machine never waits, never fails and never touches the log; decisions depend on its
-// state, the input and the two clocks only. Records of types that it does not know are left alone: a
+// state, the input, its budget and the two clocks only.
+// Records of types that it does not know are left alone: a
 // tombstone is written only for what the machine itself understands. Its shell is replicated_machine.h.
 // pure
 #pragma once
@@ -23,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/state_budget.h"
 #include "ottla/buffer.h"
 #include "ottla/check.h"
 #include "ottla/result.h"
@@ -172,6 +174,19 @@ public:
     /// kNever when nothing is due.
     [[nodiscard]] virtual Instant next_deadline() const = 0;
     virtual void expire(Turn turn) = 0;
+
+    /// Of its state, if it asks `admits`.
+    [[nodiscard]] virtual size_t memory_bytes() const { return 0; }
+    void set_budget(StateBudget& budget) { budget_ = &budget; }
+
+protected:
+    /// Whether the state may grow. If not, the response is coordinator_not_available, which clients retry.
+    [[nodiscard]] bool admits(size_t bytes, StateBudget::Growth growth, Instant now) const {
+        return budget_ == nullptr || bytes == 0 || budget_->admit(bytes, growth, now);
+    }
+
+private:
+    StateBudget* budget_ = nullptr;
 };
 
 }  // namespace ottla::coordinator

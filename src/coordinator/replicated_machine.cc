@@ -96,14 +96,25 @@ Task<Result<Answer>> ReplicatedMachine::serve(Ticket ticket, Input& input) {
     co_return co_await answered;
 }
 
+Task<> ReplicatedMachine::pause() {
+    while (must_pause()) (void)co_await runtime_.sleep_until(terms_.pacer->resume_at());
+}
+
+void ReplicatedMachine::charge_since(Instant began) {
+    if (terms_.pacer != nullptr) terms_.pacer->charge(runtime_.now(), began, precise_now(runtime_));
+}
+
 Task<bool> ReplicatedMachine::take_input(Ticket ticket, Input& input) {
     const Gate::Pass inside = gate_.enter();
     if (!inside) co_return false;
     (void)co_await turn_.take(1);
+    if (must_pause()) co_await pause();
     const bool serves = phase_ == Phase::serving;
     if (serves) {
         Effects effects;
+        const Instant began = precise_now(runtime_);
         input.run(ticket, {moment(), effects});
+        charge_since(began);
         auto performing = perform(std::move(effects));
         co_await std::move(performing);
     }
@@ -119,11 +130,14 @@ Task<> ReplicatedMachine::perform(Effects effects) {
         TimeSlice slice(runtime_);
         for (Write& write : effects.writes) {
             if (slice.is_over()) co_await slice.yield();
+            const Instant began = precise_now(runtime_);
             auto appending = append(std::move(write), more);
             co_await std::move(appending);
+            charge_since(began);
         }
         if (more.notes.empty() && more.replies.empty() && more.writes.empty()) break;
         effects = std::move(more);
+        if (must_pause()) co_await pause();
     }
     if (machine_.next_deadline() < armed_) rearm_.notify_all();
 }
@@ -358,9 +372,12 @@ Task<> ReplicatedMachine::deadline_loop() {
             continue;
         }
         (void)co_await turn_.take(1);
+        if (must_pause()) co_await pause();
         if (phase_ == Phase::serving) {
             Effects effects;
+            const Instant began = precise_now(runtime_);
             machine_.expire({moment(), effects});
+            charge_since(began);
             auto performing = perform(std::move(effects));
             co_await std::move(performing);
         }

@@ -25,6 +25,7 @@
 #include <string>
 
 #include "coordinator/machine.h"
+#include "coordinator/pacer.h"
 #include "coordinator/state_log.h"
 #include "ottla/log.h"
 #include "ottla/runtime.h"
@@ -42,6 +43,8 @@ struct MachineTerms {
     Duration commit_timeout = std::chrono::seconds(5);
     TestFaults faults;
     Codec codec = Codec::none;
+    /// Shared with the other machines of the shard. May be null.
+    Pacer* pacer = nullptr;
 };
 
 class ReplicatedMachine final : public OpOwner {
@@ -135,6 +138,13 @@ private:
     Task<bool> take_input(Ticket ticket, Input& input);
     [[nodiscard]] Status check_serving() const;
     [[nodiscard]] Moment moment() const { return {runtime_.now(), runtime_.wall_time()}; }
+
+    [[nodiscard]] bool must_pause() const {
+        return terms_.pacer != nullptr && phase_ == Phase::serving &&
+               runtime_.now() < terms_.pacer->resume_at();
+    }
+    Task<> pause();
+    void charge_since(Instant began);
 
     Task<> run();
     Task<Status> load();

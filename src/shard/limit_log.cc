@@ -86,6 +86,9 @@ constexpr std::array<Row, kLimits> kRows = {{
     {producer_state, "producer_state", warning,
      "the state of idempotent producers has reached {} bytes, so the longest idle ones are "
      "dropped; a retry by one of them could be stored twice (ottla.memory.bytes)"},
+    {coordinator_state, "coordinator_state", warning,
+     "the groups or the transactional ids of this shard are near {} bytes, so new ones get "
+     "COORDINATOR_NOT_AVAILABLE; delete unused groups, or raise ottla.memory.bytes"},
     {connections_per_ip, "connections_per_ip", warning,
      "an address has {} connections, so its new ones are closed (max.connections.per.ip)"},
     {connection_rate, "connection_rate", warning,

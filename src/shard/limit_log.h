@@ -38,6 +38,7 @@ enum class Limit : uint8_t {
     open_files,
     file_resources,
     producer_state,
+    coordinator_state,
     connections_per_ip,
     connection_rate,
     connection_rate_per_ip,

@@ -4,7 +4,7 @@ ottla_module(groups_offsets SERVER
 ottla_module(groups SERVER COLD
     UNIT classic/classic_group.cc consumer/assignors.cc consumer/client_blobs.cc consumer/consumer_change.cc
         consumer/consumer_group.cc consumer/consumer_records.cc consumer/reconciliation.cc migration.cc
-        cluster_facts.cc rebalance_causes.cc
+        cluster_facts.cc group_memory.cc rebalance_causes.cc
     UNIT heartbeat_rules.cc share/share_group.cc share/simple_assignor.cc streams/sticky_assignor.cc
         streams/streams_group.cc streams/task_reconciliation.cc streams/topology.cc
     UNIT classic/classic_groups.cc classic/classic_groups_join.cc classic/classic_groups_members.cc

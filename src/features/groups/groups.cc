@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "features/groups/groups.h"
+#include "features/groups/group_memory.h"
 
 #include "coordinator/leadership_check.h"
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
 #include "features/groups/group_records.h"
+#include "features/groups/heartbeat_requests.h"
 #include "features/groups/offsets/group_offsets.h"
 #include "features/groups/share/share_groups.h"
 #include "features/groups/streams/streams_groups.h"
@@ -54,10 +56,43 @@ Groups::~Groups() = default;
 
 void Groups::configure(const GroupSettings& settings) { settings_ = settings; }
 
+size_t Groups::memory_bytes() const {
+    size_t bytes = offsets_.memory_bytes();
+    const auto add = [&bytes](const auto& groups) {
+        for (const auto& [id, group] : groups)
+            bytes += map_entry_bytes<decltype(group)>(id) + group_bytes(group);
+    };
+    add(classic_.all());
+    add(consumers_.all());
+    add(share().all());
+    add(streams().all());
+    return bytes;
+}
+
+Status Groups::admit(const std::string& group, size_t bytes, Instant now) const {
+    using enum StateBudget::Growth;
+    if (bytes == 0 || admits(bytes, exists(group) ? other : new_group, now)) return {};
+    return fail(ErrorCode::coordinator_not_available,
+                "The coordinator has no memory for more groups or members (ottla.memory.bytes).");
+}
+
+template <class Response, class Request>
+bool Groups::admit_member(Ticket ticket, const Request& request, Turn step) const {
+    if (request.member_epoch != 0) return true;
+    const Status admitted = admit(request.group_id, member_bytes(request), step.moment.now);
+    if (admitted) return true;
+    Response response;
+    response.error_code = wire_code(admitted.error().code);
+    response.error_message = admitted.error().detail;
+    step.effects.reply(ticket, std::move(response));
+    return false;
+}
+
 void Groups::heartbeat(Ticket ticket,
                        const Asker& caller,
                        const protocol::ShareGroupHeartbeatRequest& request,
                        Turn step) {
+    if (!admit_member<ShareHeartbeatResult>(ticket, request, step)) return;
     share().heartbeat(ticket, caller, request, step);
 }
 
@@ -65,6 +100,7 @@ void Groups::heartbeat(Ticket ticket,
                        const Asker& caller,
                        const protocol::StreamsGroupHeartbeatRequest& request,
                        Turn step) {
+    if (!admit_member<StreamsHeartbeatResult>(ticket, request, step)) return;
     streams().heartbeat(ticket, caller, request, step);
 }
 

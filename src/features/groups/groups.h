@@ -161,6 +161,7 @@ public:
     void written(uint64_t id, const Status& outcome, Turn turn) override;
     [[nodiscard]] Instant next_deadline() const override;
     void expire(Turn turn) override;
+    [[nodiscard]] size_t memory_bytes() const override;
 
     [[nodiscard]] const ClassicGroup* find(const std::string& group) const;
     struct RebalanceCount {
@@ -199,6 +200,10 @@ private:
                     Write& write) const;
     template <class Response>
     void finish(Ticket ticket, Response response, Write write, Turn turn) const;
+    template <class Request>
+    [[nodiscard]] ErrorCode check_growth(const Request& request, Instant now) const;
+    struct DeletedTopics;
+    void remove_offsets_of(std::unique_ptr<DeletedTopics> deleted, Turn step) const;
     void clean_up(Turn turn);
     void remove_offsets(const std::string& group, std::vector<StateRecord>& tombstones) const;
 
@@ -207,6 +212,10 @@ private:
     /// The type that contains the group; the classic one if none does.
     [[nodiscard]] GroupType& type_of(const std::string& group) const;
     [[nodiscard]] bool exists(const std::string& group) const;
+    [[nodiscard]] Status admit(const std::string& group, size_t bytes, Instant now) const;
+    /// False if the heartbeat of a joining member was refused for the budget.
+    template <class Response, class Request>
+    bool admit_member(Ticket ticket, const Request& request, Turn step) const;
     void forget_deleted_share_topics(Turn step) const;
 
     ClusterFacts& cluster_;

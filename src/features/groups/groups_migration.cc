@@ -5,6 +5,7 @@
 
 #include "features/groups/classic/classic_groups.h"
 #include "features/groups/consumer/consumer_groups.h"
+#include "features/groups/group_memory.h"
 #include "features/groups/group_records.h"
 #include "features/groups/group_requests.h"
 #include "features/groups/groups.h"
@@ -44,6 +45,9 @@ void Groups::heartbeat_consumer(Ticket ticket,
                                 const protocol::ConsumerGroupHeartbeatRequest& request,
                                 Turn turn) {
     const std::string& id = request.group_id;
+    const Status admitted =
+        admit(id, request.member_epoch == 0 ? member_bytes(request) : 0, turn.moment.now);
+    if (!admitted) return turn.effects.reply(ticket, error_answer(admitted.error()));
     const ClassicGroup* classic = find(id);
     std::vector<StateRecord> first;
     if (classic != nullptr && request.member_epoch == 0) {
@@ -63,6 +67,11 @@ void Groups::join(Ticket ticket,
                   const Asker& who,
                   const protocol::JoinGroupRequest& request,
                   Turn turn) {
+    const ClassicGroup* const classic = find(request.group_id);
+    const bool is_member = classic != nullptr && classic->members().contains(request.member_id);
+    const Status admitted =
+        admit(request.group_id, is_member ? 0 : member_bytes(request), turn.moment.now);
+    if (!admitted) return turn.effects.reply(ticket, error_answer(request, admitted.error().code));
     const GroupType& type = type_of(request.group_id);
     if (&type == &classic_) return classic_.join(ticket, who, request, turn);
     // A share group has no committed offsets that a classic group could take over.

@@ -133,6 +133,7 @@ public:
     [[nodiscard]] bool is_pending(const std::string& member) const {
         return pending_.contains(member);
     }
+    [[nodiscard]] const std::set<std::string>& pending() const { return pending_; }
     [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
 
     // Who was told about the generation and has not asked for its assignment yet.

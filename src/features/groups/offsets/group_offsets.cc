@@ -39,8 +39,20 @@ void GroupOffsets::keep(const std::string& group,
     }
     OfGroup& kept = last_group_->second;
     kept.changed = std::max(kept.changed, seen_from);
-    const auto [at, is_new] = kept.topics[topic].insert_or_assign(partition, std::move(offset));
+    const auto [at, is_new] = kept.topics[topic].try_emplace(partition);
     if (is_new) ++size_;
+    metadata_bytes_ = metadata_bytes_ + offset.metadata.size() - at->second.metadata.size();
+    at->second = std::move(offset);
+}
+
+size_t GroupOffsets::memory_bytes() const {
+    size_t bytes = size_ * kOffsetBytes + metadata_bytes_;
+    for (const auto& [group, kept] : groups_) {
+        bytes += map_entry_bytes<OfGroup>(group);
+        for (const auto& [topic, partitions] : kept.topics)
+            bytes += map_entry_bytes<ByPartition>(topic);
+    }
+    return bytes;
 }
 
 void GroupOffsets::put(const RecordPlace& place,
@@ -57,6 +69,8 @@ void GroupOffsets::put(const RecordPlace& place,
 }
 
 void GroupOffsets::remove(const RecordPlace& place, const protocol::OffsetCommitKey& key) {
+    if (const CommittedOffset* old = find(key.group, key.topic, key.partition))
+        metadata_bytes_ -= old->metadata.size();
     if (const auto found = groups_.find(key.group); found != groups_.end()) {
         if (erase(found->second.topics, key.topic, key.partition)) {
             --size_;

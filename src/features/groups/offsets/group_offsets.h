@@ -83,6 +83,10 @@ public:
     /// Groups that have a committed offset of one of these topics.
     [[nodiscard]] std::set<std::string> readers_of(const std::set<std::string>& topics) const;
     [[nodiscard]] size_t size() const { return size_; }
+    /// Of one offset without its metadata.
+    static constexpr size_t kOffsetBytes = kMapNodeBytes + sizeof(ByPartition::value_type);
+    /// Of the committed offsets.
+    [[nodiscard]] size_t memory_bytes() const;
 
 private:
     struct OfGroup {
@@ -108,6 +112,7 @@ private:
     /// Behind the last record that left a group without offsets.
     Offset emptied_{0};
     size_t size_ = 0;
+    size_t metadata_bytes_ = 0;
 };
 
 }  // namespace ottla::coordinator

@@ -73,6 +73,28 @@ bool Groups::fits(const std::optional<std::string>& metadata) const {
     return !metadata || utf16_length(*metadata) <= settings_.offset_metadata_max_bytes;
 }
 
+/// A commit that only replaces offsets is never refused for the budget.
+template <class Request>
+ErrorCode Groups::check_growth(const Request& request, Instant now) const {
+    if (const ErrorCode code = check_size(request); code != ErrorCode::none) return code;
+    const GroupOffsets::ByTopic no_topics;
+    const GroupOffsets::ByTopic* const stored = offsets_.of(request.group_id);
+    const GroupOffsets::ByTopic& topics = stored == nullptr ? no_topics : *stored;
+    size_t bytes = 0;
+    for (const auto& topic : request.topics) {
+        const auto known = topics.find(topic.name);
+        for (const auto& one : topic.partitions) {
+            if (known != topics.end() && known->second.contains(one.partition_index)) continue;
+            bytes += GroupOffsets::kOffsetBytes +
+                     (one.committed_metadata ? one.committed_metadata->size() : 0);
+        }
+    }
+    if (bytes > 0 && stored == nullptr)
+        bytes += 3 * map_entry_bytes<GroupOffsets::ByTopic>(request.group_id);
+    const Status admitted = admit(request.group_id, bytes, now);
+    return admitted ? ErrorCode::none : admitted.error().code;
+}
+
 /// Each partition's answer and, if it may be committed, its record.
 template <class Response, class Request>
 Response Groups::record(const Request& request,
@@ -126,7 +148,8 @@ void Groups::commit(Ticket ticket,
     const Committer who{request.group_id, request.member_id, request.group_instance_id,
                         request.generation_id_or_member_epoch};
     const CommitRule rule = commit_rule(who, version);
-    const ErrorCode code = rule.error == ErrorCode::none ? check_size(request) : rule.error;
+    const ErrorCode code =
+        rule.error == ErrorCode::none ? check_growth(request, turn.moment.now) : rule.error;
     if (code != ErrorCode::none) {
         turn.effects.reply(ticket, error_answer(request, code));
         return;
@@ -151,7 +174,8 @@ void Groups::commit_in_transaction(Ticket ticket,
     const Committer who{request.group_id, request.member_id, request.group_instance_id,
                         request.generation_id_or_member_epoch};
     const CommitRule rule = transaction_rule(who, version);
-    const ErrorCode code = rule.error == ErrorCode::none ? check_size(request) : rule.error;
+    const ErrorCode code =
+        rule.error == ErrorCode::none ? check_growth(request, turn.moment.now) : rule.error;
     if (code != ErrorCode::none) {
         turn.effects.reply(ticket, error_answer(request, code));
         return;
@@ -258,10 +282,23 @@ void Groups::remove_offsets(const std::string& group, std::vector<StateRecord>& 
     }
 }
 
+struct Groups::DeletedTopics {
+    std::set<std::string> names;
+    /// Those that still have offsets of them.
+    std::set<std::string> groups;
+};
+
 void Groups::topics_deleted(const std::set<std::string>& topics, Turn turn) {
     forget_deleted_share_topics(turn);
+    remove_offsets_of(std::make_unique<DeletedTopics>(topics, offsets_.readers_of(topics)), turn);
+}
+
+/// In a chain of small writes, with no other input in between.
+void Groups::remove_offsets_of(std::unique_ptr<DeletedTopics> deleted, Turn step) const {
+    const std::set<std::string>& topics = deleted->names;
     Write write{.atomic = false};
-    for (const std::string& group : offsets_.readers_of(topics)) {
+    while (!deleted->groups.empty() && write.records.size() < PeriodicWalk::kSlice) {
+        const std::string group = deleted->groups.extract(deleted->groups.begin()).value();
         std::set<std::pair<std::string, int32_t>> gone = offsets_.open_partitions(group);
         if (const GroupOffsets::ByTopic* read = offsets_.of(group)) {
             for (const auto& [topic, partitions] : *read) {
@@ -274,7 +311,13 @@ void Groups::topics_deleted(const std::set<std::string>& topics, Turn turn) {
             write.records.push_back(offset_tombstone(group, topic, partition));
         }
     }
-    if (!write.records.empty()) turn.effects.writes.push_back(std::move(write));
+    if (!deleted->groups.empty()) {
+        write.next =
+            follow_up([this, rest = std::move(deleted)](const Status& appended, Turn next) mutable {
+                if (appended) remove_offsets_of(std::move(rest), next);
+            });
+    }
+    if (!write.records.empty()) step.effects.writes.push_back(std::move(write));
 }
 
 /// Writes tombstones for the expired offsets of each group that it visits, and for the group with its last one.

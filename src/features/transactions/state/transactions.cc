@@ -32,7 +32,18 @@ const Transaction* Transactions::find(const std::string& id) const {
     return found == nullptr ? nullptr : &found->transaction;
 }
 
+size_t Transactions::memory_bytes() const {
+    size_t bytes = 0;
+    for (const auto& [id, entry] : known_) bytes += map_entry_bytes<Entry>(id);
+    return bytes;
+}
+
 void Transactions::answer(Ticket ticket, const InitAsk& ask, Duration patience, Turn turn) {
+    const size_t growth = known_.contains(ask.id) ? 0 : map_entry_bytes<Entry>(ask.id);
+    if (!admits(growth, StateBudget::Growth::other, turn.moment.now)) {
+        return turn.effects.reply(ticket,
+                                  TransactionAnswer{.error = ErrorCode::coordinator_not_available});
+    }
     act(ticket, ask.id, decide(known(ask.id), ask, settings_.version, turn.moment.wall), patience,
         turn);
 }

@@ -78,6 +78,7 @@ public:
         return std::min(deadlines_.next(), cleanup_.due());
     }
     void expire(Turn turn) override;
+    [[nodiscard]] size_t memory_bytes() const override;
 
     [[nodiscard]] const Transaction* find(const std::string& id) const;
     [[nodiscard]] size_t size() const { return known_.size(); }

@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Large groups, abandoned handshakes and a bad second disk leave the rest of a node working."""
+import contextlib
+import pathlib
+import shutil
+import signal
+import socket
+import ssl
+import tempfile
+import unittest
+
+from harness import Broker, run
+from local_cluster import wait_until
+from many import Limited
+from messages import Codec, Connection, error_codes
+from wire import batch
+
+COORDINATOR_NOT_AVAILABLE = 15
+KAFKA_STORAGE_ERROR = 56
+
+
+class Case(unittest.TestCase):
+    def connect(self, broker):
+        return self.enterContext(contextlib.closing(Connection(broker.port, timeout=120)))
+
+
+class CoordinatorMemory(Case):
+    def setUp(self):
+        self.broker = self.enterContext(Limited(
+            4096, "ottla.shards=1", f"ottla.memory.bytes={32 << 20}", "offsets.topic.num.partitions=1",
+            "transaction.state.log.num.partitions=1", "group.initial.rebalance.delay.ms=0"))
+        self.broker.start()
+        self.client = self.connect(self.broker)
+        self.client.create_topic("t", 1000)
+        self.client.succeed("FindCoordinator", 1, {"key": "g"})
+        self.client.succeed("OffsetFetch", 2, {"group_id": "g", "topics": None})
+
+    def fill(self, api, version, fields):
+        """Numbers the name `XXXX` until a request is refused. Returns what sends one, and gives its errors."""
+        body = Codec(api + "Request", version).encode(fields)
+
+        def send(number):
+            return set(error_codes(self.client.call(api, version, body.replace(b"XXXX", b"%04d" % number)))) - {0}
+
+        before = self.broker.memory("VmRSS")
+        refused = next((number for number in range(700) if send(number)), 700)
+        self.assertEqual(send(refused), {COORDINATOR_NOT_AVAILABLE})
+        self.assertGreater(refused, 10)
+        self.assertLess(self.broker.memory("VmRSS") - before, 48)
+        self.broker.wait_for_log("limit coordinator_state reached")
+        return send
+
+    def test_old_groups_commit_at_the_limit_and_a_deleted_topic_frees_its_offsets(self):
+        partitions = [{"partition_index": index, "committed_offset": 1} for index in range(1000)]
+        commit = self.fill("OffsetCommit", 2, {"group_id": "XXXX", "topics": [{"name": "t", "partitions": partitions}]})
+        self.assertEqual(commit(0), set())
+        self.client.delete_topic("t")
+        self.client.create_topic("t", 1000)
+        wait_until(lambda: not commit(1000))
+        self.assertFalse(any(map(commit, range(1001, 1050))))
+
+    def test_classic_members(self):
+        self.fill("JoinGroup", 0, {"group_id": "XXXX", "session_timeout_ms": 300_000, "protocol_type": "other",
+                                   "protocols": [{"name": "p", "metadata": b"x" * 200_000}]})
+
+    def test_members_of_the_consumer_protocol(self):
+        self.fill("ConsumerGroupHeartbeat", 1, {
+            "group_id": "XXXX", "member_id": "m", "rebalance_timeout_ms": 1000, "topic_partitions": [],
+            "subscribed_topic_names": [f"{number:0200}" for number in range(500)]})
+
+    def test_transactional_ids(self):
+        self.client.succeed("FindCoordinator", 1, {"key": "x", "key_type": 1})
+        self.client.succeed("InitProducerId", 0, {"transactional_id": "x", "transaction_timeout_ms": 1000})
+        init = self.fill("InitProducerId", 0, {"transactional_id": "XXXX" * 8000, "transaction_timeout_ms": 1000})
+        self.assertEqual(init(0), set())
+
+
+class SecondDisk(Case):
+    def setUp(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.second = root / "b"
+        self.broker = self.enterContext(Broker(f"log.dirs={root}/a,{self.second}", "ottla.shards=1"))
+        self.client = self.connect(self.broker)
+        self.client.create_topic("t", 2)
+        for _ in range(20):
+            self.assertEqual(self.produce("t", 2), [0, 0])
+
+    def produce(self, topic, partitions):
+        return sorted(self.client.produce(topic, batch([b"x"]), partition=index)[0] for index in range(partitions))
+
+    def restart_with_zeros(self, pattern, position):
+        self.broker.kill()
+        for path in self.second.glob(pattern):
+            with path.open("r+b") as file:
+                file.seek(position)
+                file.write(bytes(4096))
+        self.broker.start()
+        self.client = self.connect(self.broker)
+        self.assertEqual([code == 0 for code in self.produce("t", 2)], [True, False])
+
+    def test_a_corrupt_journal(self):
+        self.restart_with_zeros(".ottla-journal*", 3 * 4096)
+        self.broker.wait_for_log("is corrupt or missing")
+
+    def test_corrupt_meta_properties(self):
+        self.restart_with_zeros("meta.properties", 0)
+        self.broker.wait_for_log("only zero bytes")
+
+    def test_new_partitions_avoid_it_once_it_has_failed(self):
+        shutil.move(self.second, self.second.with_name("gone"))
+        self.client.create_topic("u", 2)
+        wait_until(lambda: KAFKA_STORAGE_ERROR in self.produce("u", 2))
+        self.broker.wait_for_log("is offline")
+        self.client.create_topic("v", 8)
+        self.assertEqual(self.produce("v", 8), [0] * 8)
+
+
+class Handshakes(Case):
+    def test_a_client_that_has_given_up_gets_none(self):
+        pem = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "node.pem")
+        request = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=node", "-keyout", "-"]
+        pem.write_bytes(run(*request).stdout)
+        broker = Broker("security.inter.broker.protocol=SSL", "ssl.keystore.type=PEM", f"ssl.keystore.location={pem}")
+        broker.overrides.append(f"listeners=SSL://127.0.0.1:{broker.port}")
+        outgoing = ssl.MemoryBIO()
+        with contextlib.suppress(ssl.SSLWantReadError):
+            ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname="node").do_handshake()
+        hello = outgoing.read()
+        with broker:
+            gone, waiting = self.connect(broker).socket, self.connect(broker).socket
+            broker.process.send_signal(signal.SIGSTOP)
+            tasks = pathlib.Path(f"/proc/{broker.process.pid}/task")
+            wait_until(lambda: all("T (stopped)" in status.read_text() for status in tasks.glob("*/status")))
+            gone.sendall(hello)
+            gone.shutdown(socket.SHUT_WR)
+            waiting.sendall(hello)
+            broker.process.send_signal(signal.SIGCONT)
+            self.assertEqual(waiting.recv(1), hello[:1])
+            with contextlib.suppress(ConnectionResetError):
+                self.assertEqual(gone.recv(1), b"")
+
+
+if __name__ == "__main__":
+    unittest.main()
