@@ -12,7 +12,7 @@ bool StateBudget::admit(size_t bytes, Growth growth, Instant now) {
         next_measurement_ = now + std::chrono::seconds(1 + measured_ / kBytesPerSecond);
     }
     if (measured_ + bytes > (growth == Growth::new_group ? limit_ / 4 * 3 : limit_)) {
-        on_refusal_();
+        on_reject_();
         return false;
     }
     admitted_ += bytes;

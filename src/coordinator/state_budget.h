@@ -29,16 +29,18 @@ public:
     /// New groups stop at three quarters of the limit, so that the members of existing ones can still restart.
     enum class Growth : uint8_t { new_group, other };
 
-    StateBudget(size_t limit, std::function<size_t()> measure, std::function<void()> on_refusal)
-        : limit_(limit), measure_(std::move(measure)), on_refusal_(std::move(on_refusal)) {}
+    StateBudget(size_t limit,
+                std::move_only_function<size_t()> measure,
+                std::move_only_function<void()> on_reject)
+        : limit_(limit), measure_(std::move(measure)), on_reject_(std::move(on_reject)) {}
 
     /// `bytes`: about what the request adds.
     [[nodiscard]] bool admit(size_t bytes, Growth growth, Instant now);
 
 private:
     const size_t limit_;
-    const std::function<size_t()> measure_;
-    const std::function<void()> on_refusal_;
+    std::move_only_function<size_t()> measure_;
+    std::move_only_function<void()> on_reject_;
     size_t measured_ = 0;
     size_t admitted_ = 0;
     Instant next_measurement_;

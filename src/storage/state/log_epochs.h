@@ -50,7 +50,7 @@ public:
         table_.doubt_below(start + 1);
     }
     /// `epoch` leads here and has no record yet: only memory knows, until the next append or truncation,
-    /// whoever leads then (log_role.cc).
+    /// whoever leads then.
     void begin(LeaderEpoch epoch) {
         if (epoch > latest()) begun_ = epoch;
     }

@@ -23,15 +23,15 @@ TEST(Pacer, OnlyMuchWorkInOneIterationOfTheLoopCausesAPause) {
 TEST(StateBudget, NewGroupsAreRefusedFirstAndFreedMemoryIsNoticed) {
     using enum StateBudget::Growth;
     size_t used = 0;
-    int refusals = 0;
-    StateBudget budget(1600, [&used] { return used; }, [&refusals] { ++refusals; });
+    int rejected = 0;
+    StateBudget budget(1600, [&used] { return used; }, [&rejected] { ++rejected; });
     for (int i = 0; i < 1000; ++i)
         ASSERT_TRUE(budget.admit(10, new_group, Instant{1s})) << "nothing was kept";
     while (budget.admit(10, new_group, Instant{1s})) used += 10;
     EXPECT_TRUE(used >= 1200 && used <= 1310) << used;
     while (budget.admit(10, other, Instant{1s})) used += 10;
     EXPECT_TRUE(used >= 1600 && used <= 1710) << used;
-    EXPECT_EQ(refusals, 2);
+    EXPECT_EQ(rejected, 2);
     used = 0;
     EXPECT_TRUE(budget.admit(10, new_group, Instant{2s}));
 }
