@@ -39,6 +39,8 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
 else()
     # Without it, below -O2, the stack grows whenever one coroutine resumes another.
     target_compile_options(ottla_flags INTERFACE -foptimize-sibling-calls)
+    # GCC takes the files of a unity build for headers, and warns of every coroutine that holds a lambda.
+    target_compile_options(ottla_flags INTERFACE -Wno-subobject-linkage)
 endif()
 
 option(OTTLA_INLINE_LESS "Inline only what is tiny: for builds that are compiled more than they run" OFF)

@@ -131,7 +131,7 @@ int run(std::vector<std::string> words) {
         return 0;
     }
     if (name == "version" || name == "--version") return print_version();
-    if (!name.empty()) print_error(fmt::format("ottla: unknown command {}\n", quoted(name)));
+    if (!name.empty()) print_error(fmt::format("ottla: unknown command {}\n", in_quotes(name)));
     std::vector<std::string> names{"help", "version"};
     for (const Verb& verb : kVerbs) names.emplace_back(verb.name);
     const std::string nearest = nearest_word(name, names);

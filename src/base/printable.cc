@@ -83,7 +83,7 @@ size_t utf8_length(std::string_view text) {
     return overlong || surrogate || too_large ? 0 : length;
 }
 
-std::string quoted(std::string_view text, size_t most) {
+std::string in_quotes(std::string_view text, size_t most) {
     std::string out = "\"";
     const size_t rest = append_seen(out, text, most, true);
     out += '"';

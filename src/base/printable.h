@@ -4,8 +4,8 @@
 // characters, bytes that are not UTF-8 and invisible or text-turning characters are shown as \n or \x1b,
 // and what is too long is cut with its length said.
 //
-//   quoted     one value, where it is put into a line: its quotes say where it ends
-//   printable  a whole line, where it is written: whatever was put in without `quoted`
+//   in_quotes  one value, where it is put into a line: its quotes say where it ends
+//   printable  a whole line, where it is written: whatever was put in without `in_quotes`
 // pure
 #pragma once
 
@@ -22,8 +22,8 @@ inline constexpr size_t kMostOfLine = 8192;
 /// there is none.
 size_t utf8_length(std::string_view text);
 
-std::string quoted(std::string_view text, size_t most = kMostOfValue);
-/// Text from `quoted` stays as it is.
+std::string in_quotes(std::string_view text, size_t most = kMostOfValue);
+/// Text from `in_quotes` stays as it is.
 std::string printable(std::string_view line, size_t most = kMostOfLine);
 
 }  // namespace ottla

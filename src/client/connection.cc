@@ -180,8 +180,9 @@ Task<> Connection::renew_loop(std::string host, Duration lifetime) {
 void Connection::warn_of_login(const Error& why) const {
     if (options_.sasl.log == nullptr) return;
     options_.sasl.log->write(
-        LogLevel::warning, fmt::format("authentication to {} with {} failed: {}", to_string(peer()),
-                                       options_.sasl.mechanism, quoted(why.detail, kMostOfReason)));
+        LogLevel::warning,
+        fmt::format("authentication to {} with {} failed: {}", to_string(peer()),
+                    options_.sasl.mechanism, in_quotes(why.detail, kMostOfReason)));
 }
 
 Result<int16_t> Connection::version_of(ApiKey key, int16_t at_most) const {

@@ -17,6 +17,10 @@
 #include "security/plain.h"
 #include "security/principal_rules.h"
 
+namespace ottla {
+class TlsProfile;
+}
+
 namespace ottla::broker {
 
 /// Of OAUTHBEARER.
@@ -56,7 +60,8 @@ struct ListenerProtection {
     metadata::SecurityProtocol protocol = metadata::SecurityProtocol::plaintext;
     SaslRules sasl;
     security::PrincipalRules principals;
-    TlsProfilePtr tls;  ///< null until the key stores are read, and without TLS
+    /// Null until the key stores are read, and without TLS.
+    std::shared_ptr<const TlsProfile> tls;
 
     [[nodiscard]] bool has_tls() const {
         return protocol == metadata::SecurityProtocol::ssl ||

@@ -25,7 +25,7 @@ struct ListenerConfig {
 
 /// What this node shows to others when it connects.
 struct PeerIdentity {
-    TlsProfilePtr tls;  ///< null: plaintext
+    std::shared_ptr<const TlsProfile> tls;  ///< null: plaintext
     security::SaslIdentity sasl;
 };
 

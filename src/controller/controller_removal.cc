@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "ottla/result.h"
+
 namespace ottla::controller {
 
 Decision<protocol::UnregisterControllerResponse> unregister_controller(

@@ -262,7 +262,7 @@ Status ControllerDriver::add_first_users(std::vector<protocol::MetadataRecord>& 
         if (options_.raft.log == nullptr) continue;
         options_.raft.log->write(
             LogLevel::info,
-            fmt::format("creating SCRAM user {} of ottla.first.users", quoted(user.name)));
+            fmt::format("creating SCRAM user {} of ottla.first.users", in_quotes(user.name)));
     }
     return {};
 }

@@ -61,12 +61,12 @@ Result<MetadataRecords> new_partitions(const metadata::MetadataImage& image,
     const metadata::TopicPtr topic = image.topic(wanted.name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,
-                    fmt::format("Topic {} does not exist.", quoted(wanted.name)));
+                    fmt::format("Topic {} does not exist.", in_quotes(wanted.name)));
     }
     if (topic->partitions.size() == 0) {
         return fail(ErrorCode::unknown_server_error,
                     fmt::format("Topic {} has no partition to take the replication factor from.",
-                                quoted(wanted.name)));
+                                in_quotes(wanted.name)));
     }
     TRY(const int32_t additional, additional_partitions(*topic, wanted, max_records));
     const auto first = static_cast<int32_t>(topic->partitions.size());

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/ip_address.h"
+#include "ottla/result.h"
 
 namespace ottla::controller {
 namespace {

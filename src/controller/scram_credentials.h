@@ -11,6 +11,7 @@
 
 #include "controller/decision.h"
 #include "metadata/image.h"
+#include "ottla/result.h"
 #include "protocol/alter_user_scram_credentials.h"
 
 namespace ottla::controller {

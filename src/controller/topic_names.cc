@@ -37,7 +37,7 @@ Status check_topic_characters(std::string_view name) {
         return fail(ErrorCode::invalid_topic_exception,
                     fmt::format("Topic name is invalid: {} contains characters other than ASCII "
                                 "letters, digits, '.', '_' and '-'",
-                                quoted(name)));
+                                in_quotes(name)));
     }
     return {};
 }

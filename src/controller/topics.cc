@@ -281,11 +281,11 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
             set_error(result, {one.name ? ErrorCode::unknown_topic_or_partition
                                         : ErrorCode::unknown_topic_id,
                                fmt::format("Topic {} does not exist.",
-                                           quoted(one.name.value_or(to_string(one.topic_id))))});
+                                           in_quotes(one.name.value_or(to_string(one.topic_id))))});
         } else if (count > 1) {
             set_error(result, {ErrorCode::invalid_request,
                                fmt::format("Topic {} appears more than once in the request.",
-                                           quoted(topic->name))});
+                                           in_quotes(topic->name))});
         } else {
             result.name = topic->name;
             result.topic_id = topic->id;

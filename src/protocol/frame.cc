@@ -36,7 +36,7 @@ std::string looks_like(std::span<const std::byte, 4> prefix) {
     const auto is_typed = [](char c) { return (c >= ' ' && c <= '~') || (c >= '\t' && c <= '\r'); };
     if (!std::ranges::all_of(text, is_typed)) return {};
     return fmt::format("this looks like text, not the Kafka protocol: it begins with {}",
-                       quoted(text));
+                       in_quotes(text));
 }
 
 int32_t length_of(const std::byte* prefix) { return Reader{std::span(prefix, 4)}.int32(); }

@@ -180,7 +180,7 @@ Result<JaasFile> parse_file(Scanner scanner) {
     }
 }
 
-std::string in_quotes(std::string_view text) {
+std::string jaas_string(std::string_view text) {
     std::string quoted = "\"";
     for (const char c : text) {
         const bool is_special = c == '"' || c == '\\' || c == '\n' || c == '\r';
@@ -214,11 +214,11 @@ Result<JaasFile> parse_jaas_file(std::string_view text) {
 std::string jaas_file_text(const JaasFile& file) {
     std::string text;
     for (const auto& [context, modules] : file) {
-        text += fmt::format("{} {{\n", in_quotes(context));
+        text += fmt::format("{} {{\n", jaas_string(context));
         for (const JaasModule& module : modules) {
-            text += in_quotes(module.name) + " required";
+            text += jaas_string(module.name) + " required";
             for (const auto& [key, value] : module.options) {
-                text += fmt::format(" {}={}", in_quotes(key), in_quotes(value));
+                text += fmt::format(" {}={}", jaas_string(key), jaas_string(value));
             }
             text += ";\n";
         }

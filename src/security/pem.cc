@@ -90,7 +90,7 @@ Result<std::vector<PemBlock>> pem_blocks(std::string_view text, std::string_view
         if (!block.label.ends_with(kind)) continue;
         const auto damaged = [&](std::string_view why) {
             return fail(ErrorCode::invalid_config,
-                        fmt::format("PEM block {} (number {}) {}", quoted(block.label),
+                        fmt::format("PEM block {} (number {}) {}", in_quotes(block.label),
                                     blocks.size() + 1, why));
         };
         std::string_view body = rest.substr(0, rest.find(kEnd));

@@ -200,8 +200,9 @@ std::unexpected<Error> Authentication::conceal(const Error& why) const {
     }
     constexpr size_t kMostOfReason = 500;
     if (why.code != ErrorCode::sasl_authentication_failed) return std::unexpected(why);
-    services_.log.write(LogLevel::warning, fmt::format("{} authentication was rejected: {}",
-                                                       chosen_, quoted(why.detail, kMostOfReason)));
+    services_.log.write(LogLevel::warning,
+                        fmt::format("{} authentication was rejected: {}", chosen_,
+                                    in_quotes(why.detail, kMostOfReason)));
     return security::wrong_credentials(chosen_);
 }
 

@@ -41,6 +41,24 @@ public:
     }
     [[nodiscard]] std::map<ShardIndex, Group>& groups() { return groups_; }
 
+    /// `answers`: one list for each group, in the order of groups().
+    template <class Answer>
+    [[nodiscard]] std::vector<std::pair<Place, Answer>> with_places(
+        std::vector<std::vector<Answer>> answers) const {
+        size_t count = 0;
+        for (const auto& list : answers) count += list.size();
+        std::vector<std::pair<Place, Answer>> placed;
+        placed.reserve(count);
+        size_t which = 0;
+        for (const auto& [owner, group] : groups_) {
+            for (size_t i = 0; i < group.places.size(); ++i) {
+                placed.emplace_back(group.places[i], std::move(answers[which][i]));
+            }
+            ++which;
+        }
+        return placed;
+    }
+
 private:
     std::map<ShardIndex, Group> groups_;
     size_t expected_ = 0;
@@ -54,13 +72,12 @@ Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
                                                 Work call) {
     std::vector<Task<std::vector<Answer>>> calls;
     calls.reserve(asked.groups().size());
-    size_t count = 0;
-    for (auto& [owner, group] : asked.groups()) {
-        count += group.items.size();
-        auto work = [call, items = std::move(group.items)](Service& there) mutable {
+    // GCC 14 crashes on a structured binding in a coroutine template.
+    for (auto& entry : asked.groups()) {
+        auto work = [call, items = std::move(entry.second.items)](Service& there) mutable {
             return call(there, std::move(items));
         };
-        calls.push_back(context.on(owner, local, std::move(work)));
+        calls.push_back(context.on(entry.first, local, std::move(work)));
     }
     std::vector<std::vector<Answer>> answers;
     if (calls.size() == 1) {
@@ -69,16 +86,7 @@ Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
         auto all = when_all(context.runtime(), std::move(calls));
         answers = co_await std::move(all);
     }
-    std::vector<std::pair<Place, Answer>> placed;
-    placed.reserve(count);
-    size_t which = 0;
-    for (auto& [owner, group] : asked.groups()) {
-        for (size_t i = 0; i < group.places.size(); ++i) {
-            placed.emplace_back(group.places[i], std::move(answers[which][i]));
-        }
-        ++which;
-    }
-    co_return placed;
+    co_return asked.with_places(std::move(answers));
 }
 
 /// The same on the feature that serves the request.

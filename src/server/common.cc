@@ -20,15 +20,15 @@ bool is_valid_topic_name(std::string_view name) {
 std::string client_of(const Context& context) {
     const Session& session = context.session;
     const std::string user =
-        session.principal == "ANONYMOUS" ? "" : " as " + quoted(session.identity);
-    return fmt::format("{} ({}){}", to_string(session.peer), quoted(context.client_id()), user);
+        session.principal == "ANONYMOUS" ? "" : " as " + in_quotes(session.identity);
+    return fmt::format("{} ({}){}", to_string(session.peer), in_quotes(context.client_id()), user);
 }
 
 std::string topic_text(const Context& context, std::string_view name, const Uuid& id) {
-    if (id.is_zero()) return quoted(name);
+    if (id.is_zero()) return in_quotes(name);
     const metadata::TopicPtr known = context.image().topic(id);
     if (name.empty() && !known) return fmt::format("with the unknown id {}", to_string(id));
-    return fmt::format("{} (id {})", quoted(name.empty() ? known->name : name), to_string(id));
+    return fmt::format("{} (id {})", in_quotes(name.empty() ? known->name : name), to_string(id));
 }
 
 metadata::TopicPtr find_topic(const Context& context, const std::string& name, const Uuid& id) {

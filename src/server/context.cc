@@ -39,8 +39,8 @@ bool Context::may(security::Operation operation,
         log(LogLevel::warning,
             fmt::format("denied a {} request of {} from {} on listener {}: a node needs "
                         "CLUSTER_ACTION on the cluster; {}",
-                        protocol::find_api(header.request_api_key)->name, quoted(session.identity),
-                        session.peer.host, session.listener, remedy));
+                        protocol::find_api(header.request_api_key)->name,
+                        in_quotes(session.identity), session.peer.host, session.listener, remedy));
     }
     return allowed;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/request_order.h"
 
+#include "protocol/wire.h"
 #include "server/api_table.h"
 
 namespace ottla::server {

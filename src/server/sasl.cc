@@ -64,10 +64,10 @@ std::string closing_reason(const Context& context, const Error& why) {
     const Authentication& authentication = *context.session.authentication;
     const std::string& user = authentication.claimed_user();
     return fmt::format("authentication failed{}{}{} on listener {}: {}",
-                       user.empty() ? "" : " for user " + quoted(user),
+                       user.empty() ? "" : " for user " + in_quotes(user),
                        authentication.mechanism().empty() ? "" : " with ",
                        authentication.mechanism(), context.session.listener,
-                       quoted(why.detail, 3 * kMostOfValue));
+                       in_quotes(why.detail, 3 * kMostOfValue));
 }
 
 }  // namespace

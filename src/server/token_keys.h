@@ -9,6 +9,7 @@
 #include <string>
 
 #include "config/listener_protection.h"
+#include "ottla/sync.h"
 #include "shard/services.h"
 
 namespace ottla::server {

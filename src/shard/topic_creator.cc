@@ -70,12 +70,12 @@ Task<> TopicCreator::run(std::string topic, std::string cause) {
         if (code == ErrorCode::none) {
             log_.write(LogLevel::info, fmt::format("created topic {} with {} partition(s) and "
                                                    "replication factor {} automatically, {}",
-                                                   quoted(topic), result.num_partitions,
+                                                   in_quotes(topic), result.num_partitions,
                                                    result.replication_factor, cause));
         }
         if (code == ErrorCode::none || code == ErrorCode::topic_already_exists) continue;
         log_.write(LogLevel::warning,
-                   fmt::format("topic {} was not created automatically: {} ({})", quoted(topic),
+                   fmt::format("topic {} was not created automatically: {} ({})", in_quotes(topic),
                                result.error_message.value_or("no reason given"), name_of(code)));
     }
 }

@@ -134,7 +134,7 @@ Status check_single_names(const security::Acl& rule) {
         return bad_acl(
             fmt::format("{} matches no certificate: write a subject like CN=a,OU=b, as `openssl "
                         "x509 -noout -subject -nameopt RFC2253` prints it",
-                        ottla::quoted(user)));
+                        ottla::in_quotes(user)));
     }
     for (const std::string_view name : {user, std::string_view(rule.name)}) {
         // The subject of a certificate can have commas and stars.
@@ -147,7 +147,7 @@ Status check_single_names(const security::Acl& rule) {
         return bad_acl(
             fmt::format("{} is one name, not a list or a pattern; give each name separately, "
                         "without spaces around it",
-                        ottla::quoted(name)));
+                        ottla::in_quotes(name)));
     }
     return {};
 }

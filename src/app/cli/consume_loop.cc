@@ -301,7 +301,7 @@ Task<Status> ConsumeLoop::commit() {
         notice(
             fmt::format("group {} rebalanced without this consumer, so its last offsets were not "
                         "committed: the last records printed will be consumed again",
-                        quoted(options.group)));
+                        in_quotes(options.group)));
     }
     co_return Status();
 }

@@ -183,13 +183,14 @@ public:
     std::vector<client::ConfigChange> configs;
 
     Task<Status> run(Session session) override {
+        const std::vector<std::string> names{name};
         // Settings first: they can be set again, partitions cannot be taken away.
         if (!configs.empty()) {
             if (partitions)
-                CO_TRY_STATUS(co_await add_partitions(session, {name}, *partitions, {}, true));
+                CO_TRY_STATUS(co_await add_partitions(session, names, *partitions, {}, true));
             CO_TRY_STATUS(co_await change_configs(session, client::ConfigOf::topic, name, configs));
         }
-        if (partitions) CO_TRY_STATUS(co_await add_partitions(session, {name}, *partitions));
+        if (partitions) CO_TRY_STATUS(co_await add_partitions(session, names, *partitions));
         co_return Status{};
     }
 };

@@ -94,7 +94,7 @@ Result<JsonView::Fields> JsonView::fields(std::span<const std::string_view> know
         const auto field = std::ranges::find(known, name);
         if (field == known.end()) {
             return key->error(fmt::format(
-                "unknown field {}{}; the fields are {}", ottla::quoted(name),
+                "unknown field {}{}; the fields are {}", ottla::in_quotes(name),
                 suggestion(name, {known.begin(), known.end()}), fmt::join(known, ", ")));
         }
         const auto [entry, is_new] = found.emplace(*field, key->next_item().value_or(JsonView()));

@@ -150,7 +150,7 @@ Result<std::vector<OffsetRow>> parse_offset_csv(std::string_view text,
         if (!index || !offset)
             return reader.error(fmt::format("has the {} {}, which must be plain digits",
                                             index ? "offset" : "partition",
-                                            ottla::quoted(fields[index ? 3 : 2])));
+                                            ottla::in_quotes(fields[index ? 3 : 2])));
         if (rows.size() == kMaxOffsetRows)
             return reader.error(fmt::format("is beyond the limit of {} rows", kMaxOffsetRows));
         OffsetRow row{

@@ -184,8 +184,8 @@ void log_change(const AdminContext& context, const Resource& resource, int16_t c
                   : fmt::format("not altered ({})", name_of(static_cast<ErrorCode>(code)));
     context.log(LogLevel::info,
                 fmt::format("configs of {} {} {} by {}: {}", kind_of(resource.resource_type),
-                            quoted(resource.resource_name), outcome, client_of(context),
-                            quoted(fmt::format("{}", fmt::join(names, ", ")))));
+                            in_quotes(resource.resource_name), outcome, client_of(context),
+                            in_quotes(fmt::format("{}", fmt::join(names, ", ")))));
 }
 
 template <class Request>

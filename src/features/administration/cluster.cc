@@ -208,7 +208,7 @@ Task<protocol::UpdateFeaturesResponse> handle_update_features(
     }
     const std::string outcome = response.error_code == 0 ? "finalized" : "not finalized";
     context.log(LogLevel::info, fmt::format("feature levels {}, requested by {}: {}", outcome,
-                                            client_of(context), quoted(wanted)));
+                                            client_of(context), in_quotes(wanted)));
     co_return response;
 }
 

@@ -157,13 +157,14 @@ void describe_topic(const Context& context,
                     TopicDefaults& defaults,
                     ResourceAnswer& answer) {
     if (!is_valid_topic_name(resource.resource_name)) {
-        refuse_resource(answer, ErrorCode::invalid_topic_exception,
-                        fmt::format("Topic name {} is invalid.", quoted(resource.resource_name)));
+        refuse_resource(
+            answer, ErrorCode::invalid_topic_exception,
+            fmt::format("Topic name {} is invalid.", in_quotes(resource.resource_name)));
         return;
     }
     if (!context.image().topic(resource.resource_name)) {
         refuse_resource(answer, ErrorCode::unknown_topic_or_partition,
-                        fmt::format("Topic {} does not exist.", quoted(resource.resource_name)));
+                        fmt::format("Topic {} does not exist.", in_quotes(resource.resource_name)));
         return;
     }
     const auto& overrides =

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "ottla/result.h"
+
 namespace ottla::server {
 
 namespace {

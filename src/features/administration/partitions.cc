@@ -32,7 +32,7 @@ Task<CreatePartitionsResponse> handle_create_partitions(Context context,
         if (result.error_code == 0) continue;
         context.log(LogLevel::info, fmt::format("CreatePartitions for topic {} from {} failed: {} "
                                                 "{}",
-                                                quoted(result.name), client_of(context),
+                                                in_quotes(result.name), client_of(context),
                                                 name_of(static_cast<ErrorCode>(result.error_code)),
                                                 result.error_message.value_or("")));
     }

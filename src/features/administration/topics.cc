@@ -65,7 +65,7 @@ void log_creation(const Context& context, const CreatedTopic& result) {
                                  : fmt::format(" with {} partition(s) and replication factor {}",
                                                topic->partitions.size(), first->replicas.size());
     context.log(LogLevel::info, fmt::format("created topic {}{}, requested by {}",
-                                            quoted(result.name), size, client_of(context)));
+                                            in_quotes(result.name), size, client_of(context)));
 }
 
 /// Trap 23: what a new topic is like is told to who may see its settings.

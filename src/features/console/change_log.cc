@@ -61,7 +61,7 @@ void record_change(const Caller& caller,
         queue->record(change, caller.runtime().wall_time());
     caller.services().log.write(
         LogLevel::info, fmt::format("console: {} by {} from {} {}{}: {}", call,
-                                    ottla::quoted(change.actor.principal), change.actor.host,
+                                    ottla::in_quotes(change.actor.principal), change.actor.host,
                                     error.empty() ? "is done" : "failed with ", error,
                                     printable(change.request, kMaxLoggedRequestBytes)));
 }

@@ -97,7 +97,7 @@ std::optional<http::Response> Console::check_request(const http::Request& reques
             421, fmt::format(
                      "The console is not served under the host name {}, to prevent DNS rebinding. "
                      "If that name is yours, add it to ottla.console.hosts.\n",
-                     quoted(http::host_name(request)))));
+                     in_quotes(http::host_name(request)))));
     }
     const std::string https = services_.node.settings.text(setting::kOttlaHttpsListener);
     if (https.empty() || request.peer.has_tls) return std::nullopt;

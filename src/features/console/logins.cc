@@ -8,6 +8,7 @@
 #include "base/settings/admin.h"
 #include "base/tls_profile.h"
 #include "config/node_facts.h"
+#include "ottla/log.h"
 #include "protocol/metadata_records.h"
 #include "server/authentication.h"
 #include "server/request_counters.h"
@@ -141,7 +142,7 @@ void Logins::record(const http::Request& request,
     services_.log.write(
         allowed ? LogLevel::info : LogLevel::warning,
         fmt::format("console authentication {} for user {} from {}",
-                    allowed ? "succeeded" : "failed", quoted(user), request.peer.address));
+                    allowed ? "succeeded" : "failed", in_quotes(user), request.peer.address));
 }
 
 Task<Result<std::string>> Logins::log_in(const http::Request& request) {

@@ -166,7 +166,7 @@ Result<std::optional<std::string>> LogDirectories::wanted_cluster_id() const {
     return fail(ErrorCode::invalid_config,
                 fmt::format("cluster.id={} (CLUSTER_ID): must be printable text of at most {} "
                             "bytes; generate one with `ottla cluster new-id`",
-                            quoted(*id), kMaxBytes));
+                            in_quotes(*id), kMaxBytes));
 }
 
 Task<Status> LogDirectories::format(raft::Beginning beginning,

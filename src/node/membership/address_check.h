@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "ottla/log.h"
+#include "ottla/ports.h"
 #include "ottla/runtime.h"
 #include "ottla/sync.h"
 #include "ottla/transport.h"

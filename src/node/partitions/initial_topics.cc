@@ -28,7 +28,7 @@ std::optional<Number> count_in(std::string_view field) {
 
 Result<InitialTopic> parse_initial_topic(std::string_view entry) {
     const auto invalid = [entry](std::string_view why) {
-        return fail(ErrorCode::invalid_config, fmt::format("{}: {}", quoted(entry), why));
+        return fail(ErrorCode::invalid_config, fmt::format("{}: {}", in_quotes(entry), why));
     };
     constexpr size_t kFields = 4;
     std::vector<std::string_view> fields;

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "metadata/image.h"
+#include "ottla/result.h"
 
 namespace ottla::node {
 

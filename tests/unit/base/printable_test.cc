@@ -33,15 +33,15 @@ TEST(Printable, TextIsNotTurnedAroundAndNothingIsHidden) {
 }
 
 TEST(Printable, QuotesSayWhereAValueEnds) {
-    EXPECT_EQ(quoted("orders"), "\"orders\"");
-    EXPECT_EQ(quoted(""), "\"\"");
-    EXPECT_EQ(quoted("a\") refused: \\"), "\"a\\\") refused: \\\\\"");
-    EXPECT_EQ(printable(quoted("a\n\"b")), quoted("a\n\"b"));
+    EXPECT_EQ(in_quotes("orders"), "\"orders\"");
+    EXPECT_EQ(in_quotes(""), "\"\"");
+    EXPECT_EQ(in_quotes("a\") refused: \\"), "\"a\\\") refused: \\\\\"");
+    EXPECT_EQ(printable(in_quotes("a\n\"b")), in_quotes("a\n\"b"));
 }
 
 TEST(Printable, WhatIsTooLongIsCutBetweenCharactersWithItsLengthSaid) {
-    EXPECT_EQ(quoted(std::string(32'000, 'x'), 3), "\"xxx\"... (32000 bytes)");
-    EXPECT_EQ(quoted("ab\xc3\xa9", 3), "\"ab\"... (4 bytes)");
+    EXPECT_EQ(in_quotes(std::string(32'000, 'x'), 3), "\"xxx\"... (32000 bytes)");
+    EXPECT_EQ(in_quotes("ab\xc3\xa9", 3), "\"ab\"... (4 bytes)");
     EXPECT_EQ(printable("abcd", 4), "abcd");
     EXPECT_LT(printable(std::string(1'000'000, '\n')).size(), 2 * kMostOfLine + 100);
 }

@@ -92,7 +92,7 @@ Task<> InternalTopicCreator::send(std::string group,
     if (attempts_[group].failure != failure) {
         services_.log.write(LogLevel::warning,
                             fmt::format("streams group {} is waiting for its internal topics: {}",
-                                        quoted(group), failure));
+                                        in_quotes(group), failure));
     }
     attempts_[group] = {services_.ports.runtime.now() + kCreateBackoff, failure};
 }

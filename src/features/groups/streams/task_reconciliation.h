@@ -11,6 +11,7 @@
 #include <string>
 
 #include "features/groups/streams/streams_group.h"
+#include "ottla/test_faults.h"
 
 namespace ottla::coordinator {
 

@@ -231,7 +231,7 @@ void SharePartition::warn(std::string_view what) {
     next_warning_ = runtime_.now() + kWarningInterval;
     services_.shard.log.write(
         LogLevel::warning,
-        fmt::format("share group {} in {}-{}: {}", ottla::quoted(key_.group),
+        fmt::format("share group {} in {}-{}: {}", ottla::in_quotes(key_.group),
                     partition->log_name().topic, key_.partition.index.value(), what));
 }
 

@@ -140,7 +140,7 @@ Task<> SharePartition::write_dead_letters() {
         const Result<size_t> written =
             co_await services_.dead_letters.write(key_, options_, records);
         if (!window_) break;
-        const std::string topic = ottla::quoted(options_.dead_letter_topic);
+        const std::string topic = ottla::in_quotes(options_.dead_letter_topic);
         if (written) {
             records.resize(*written);
             counters_.dead_letters += std::ssize(records);

@@ -80,7 +80,7 @@ Task<InitProducerIdResponse> handle_init_producer_id(TransactionContext context,
         context.log(
             LogLevel::info,
             fmt::format("InitProducerId from {} (transactional id {}, timeout {} ms) failed: {}",
-                        client_of(context), quoted(request.transactional_id.value_or("")),
+                        client_of(context), in_quotes(request.transactional_id.value_or("")),
                         request.transaction_timeout_ms, name_of(refused)));
         response.error_code = to_wire(refused);
         co_return response;

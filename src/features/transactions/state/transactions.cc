@@ -178,7 +178,7 @@ void Transactions::abort_overdue(const std::string& id, Turn turn) {
     turn.effects.notes.push_back(fmt::format(
         "aborting the transaction of {} (producer {}, epoch {}): it was open for longer than its "
         "transaction.timeout.ms of {} ms",
-        quoted(id), open->producer.id.value(), open->producer.epoch.value(), open->timeout_ms));
+        in_quotes(id), open->producer.id.value(), open->producer.epoch.value(), open->timeout_ms));
     Decision decision;
     decision.next = abort_by_coordinator(*open, settings_.version, turn.moment.wall);
     write(id, std::move(decision), std::nullopt, turn);
