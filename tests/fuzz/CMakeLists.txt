@@ -36,13 +36,11 @@ ottla_fuzzer(otlp)
 ottla_fuzzer(json_request base protocol)
 
 # What users give to commands.
-ottla_fuzzer(command_input base security)
+ottla_fuzzer(command_input)
 if(OTTLA_FUZZ)
-    set(parsers cli/acl_words.cc cli/apply_file.cc cli/date_time.cc cli/record_text.cc common/spelling.cc common/yaml.cc
-        kafka_tools/partition_file.cc)
-    list(TRANSFORM parsers PREPEND ${CMAKE_SOURCE_DIR}/src/app/)
-    target_sources(fuzz_command_input PRIVATE ${parsers})
-    target_link_libraries(fuzz_command_input PRIVATE $<TARGET_PROPERTY:ottla_app_libraries,INTERFACE_LINK_LIBRARIES>)
+    foreach(target fuzz_command_input fuzz_image)
+        target_link_libraries(${target} PRIVATE ottla_app ottla_app_commands ottla_app_libraries)
+    endforeach()
 endif()
 
 ottla_tests(corpus_test.cc)
