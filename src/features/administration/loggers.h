@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "ottla/log.h"
+#include "ottla/result.h"
 #include "protocol/incremental_alter_configs.h"
 
 namespace ottla::server {

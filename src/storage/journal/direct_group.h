@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "ottla/result.h"
 #include "ottla/task.h"
 #include "storage/journal/journal_memory.h"
 
