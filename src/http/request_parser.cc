@@ -136,6 +136,8 @@ std::expected<std::optional<Request>, Response> RequestParser::next() {
     }
     std::string_view rest = received_;
     while (!current_->is_done() && !rest.empty()) {
+        // Beast 1.81 asserts that it is not shown the last chunk twice with less than "0\r\n\r\n".
+        if (current_->chunked() && rest.starts_with('0') && rest.size() < 5) break;
         beast::error_code error;
         const size_t used = current_->consume(rest, error);
         rest.remove_prefix(used);
