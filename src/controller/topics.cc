@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "base/settings/requests.h"
+#include "base/uuid.h"
 #include "controller/controller.h"
 #include "controller/placement.h"
 #include "controller/topic_names.h"

@@ -4,6 +4,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <fmt/format.h>
+
 #include "io/posix_error.h"
 #include "io/shard_ports.h"
 #include "ottla/sync.h"

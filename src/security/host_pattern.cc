@@ -2,6 +2,7 @@
 #include "security/host_pattern.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "base/numbers.h"
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/cli/acl_words.h"
 #include "app/cli/cli.h"
 #include "app/cli/usage.h"
 #include "app/inspect/report.h"

@@ -5,6 +5,7 @@
 // the newest use behind something that is none, or that does not name the group before it.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 
 #include "app/inspect/printers.h"

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <fmt/format.h>
+
 #include "base/settings/requests.h"
 #include "config/topic_config.h"
 #include "controller/placement.h"

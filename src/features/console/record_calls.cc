@@ -4,6 +4,8 @@
 #include "base/json_writer.h"
 #include "features/console/calls.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/base64.h"

@@ -7,6 +7,7 @@
 
 #include "base/settings/logs.h"
 #include "base/uuid.h"
+#include "config/node_facts.h"
 #include "metadata/directory_ids.h"
 #include "node/partitions/lost_replicas.h"
 #include "node/partitions/partition_manager.h"

@@ -9,6 +9,7 @@
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
 #include "base/uuid.h"
+#include "config/node_facts.h"
 #include "config/topic_config.h"
 #include "metadata/directory_ids.h"
 #include "node/partitions/overridden_settings.h"
