@@ -39,6 +39,7 @@ namespace ottla {
 
 class ExternalAuth;  // base/external_auth.h
 class KeyRenewal;    // base/tls_profile.h
+class ObjectStore;
 
 struct BrokerParts {
     Settings settings;
@@ -59,6 +60,8 @@ struct BrokerParts {
     Witness* witness = nullptr;
     /// Kerberos and saslauthd; null: settings that need them are refused. It outlives the broker.
     ExternalAuth* external_auth = nullptr;
+    /// The remote tier: one for each data shard, or none if tiered storage is off. They outlive the broker.
+    std::vector<ObjectStore*> object_stores{};
 };
 
 class Broker {

@@ -93,6 +93,18 @@ struct TestFaults {
     OTTLA_FAULT assign_unreleased_task = false;
     /// A streams group gives a member a task that another member of its process still holds.
     OTTLA_FAULT ignore_task_process = false;
+    /// A share partition delivers a delayed record before its time.
+    OTTLA_FAULT deliver_before_due = false;
+    /// A share partition delivers a record while an earlier one of its key is not finished.
+    OTTLA_FAULT ignore_key_order = false;
+    /// A replica deletes a local segment whose copy to the remote store has started, but not finished.
+    OTTLA_FAULT drop_before_copy_finished = false;
+    /// An upload that timed out counts as finished.
+    OTTLA_FAULT trust_timed_out_upload = false;
+    /// Batches from the remote store are served without a check.
+    OTTLA_FAULT serve_unchecked_object = false;
+    /// A read_committed fetch looks for aborted transactions only in the remote segment that it reads.
+    OTTLA_FAULT ignore_later_remote_aborts = false;
     /// A follower fetches from its log end, which acknowledges records that it has not synced.
     OTTLA_FAULT fetch_before_sync = false;
     /// A leader does not compare the epoch of a follower's last record with its own.
@@ -125,6 +137,8 @@ struct TestFaults {
     OTTLA_FAULT vote_before_durable = false;
     /// The controller elects any live replica, in sync or not.
     OTTLA_FAULT elect_outside_isr = false;
+    /// The balancer replaces the replicas of a fenced broker without waiting for its return.
+    OTTLA_FAULT repair_without_delay = false;
     /// A broker that registers again keeps what it led, in the same leader epochs.
     OTTLA_FAULT restart_keeps_leader_epochs = false;
 };

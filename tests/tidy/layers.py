@@ -4,7 +4,7 @@
 from source import module_of, rule
 
 _CORES = {"base", "protocol", "records", "storage", "raft", "metadata", "controller", "replication", "security",
-          "client", "peers", "audit", "health"}
+          "client", "peers", "audit", "health", "remote"}
 
 # module -> modules it may include besides itself and include/. A new module needs a row here.
 ALLOWED = {
@@ -22,6 +22,7 @@ ALLOWED = {
     "controller": {"base", "protocol", "records", "metadata", "security", "audit"},
     "peers": {"base", "protocol", "records", "metadata", "controller", "client"},
     "replication": {"base", "protocol", "records", "metadata", "storage"},
+    "remote": {"base", "protocol", "records", "storage", "metadata", "security", "client"},
     "config": _CORES,
     "shard": _CORES | {"config"},
     "coordinator": {"base", "protocol", "records", "metadata", "replication", "storage", "config", "shard"},
@@ -95,7 +96,7 @@ _IMPURE_FOLDERS = ("sys/", "netinet/", "arpa/", "linux/")
 # Tests may look at the real disk (golden files, temporary folders).
 _TEST_ONLY_ALLOWED = {"filesystem", "fstream", "iostream"}
 
-PORTS = {"ottla/runtime.h", "ottla/file.h", "ottla/transport.h", "ottla/ports.h"}
+PORTS = {"ottla/runtime.h", "ottla/file.h", "ottla/transport.h", "ottla/object_store.h", "ottla/ports.h"}
 
 
 @rule("layer")

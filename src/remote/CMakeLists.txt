@@ -1,0 +1,3 @@
+ottla_module(remote PROTOCOL
+    UNIT format/metadata_events.cc
+)
