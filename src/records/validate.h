@@ -52,6 +52,8 @@ struct ProduceRules {
     std::optional<Compression> compression;
     /// Ours: what one batch may grow to in memory. Kafka has no bound; ADR 0030.
     size_t max_decompressed_bytes = 128UZ * 1024 * 1024;
+    /// With ottla.delivery.headers.enable: the lower of ottla.delivery.max.delay.ms and retention.ms.
+    std::optional<int64_t> max_delivery_delay_ms;
 };
 
 /// A record of a refused batch, for the RecordErrors of Produce v8+ (KIP-467).

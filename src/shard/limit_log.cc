@@ -72,6 +72,12 @@ constexpr std::array<Row, kLimits> kRows = {{
     {share_record_locks, "share_record_locks", info,
      "a share group is {} records ahead of its oldest unacknowledged one, so its consumers wait "
      "(share.partition.max.record.locks)"},
+    {share_unfinished_records, "share_unfinished_records", warning,
+     "a share group has {} unfinished records in a partition, so later ones are delivered late "
+     "(ottla.share.max.unfinished.records)"},
+    {share_waiting_memory, "share_waiting_memory", warning,
+     "waiting records fill this shard's {} bytes, so share groups look only 100 records ahead "
+     "(ottla.share.waiting.bytes)"},
     {client_quota, "client_quota", info,
      "a client has exceeded its quota and is throttled"},
     {max_connections, "max_connections", warning,

@@ -33,6 +33,8 @@ enum class Limit : uint8_t {
     share_session_partitions,
     share_partitions,
     share_record_locks,
+    share_unfinished_records,
+    share_waiting_memory,
     client_quota,
     max_connections,
     open_files,

@@ -17,6 +17,16 @@ request
   ottla_round_trip_ms      int32 tag 20001
   ottla_reconnect_ms       int32 tag 20002  # how long it needs to replace a lost connection
   ottla_session_timeout_ms int32 tag 20003  # broker.session.timeout.ms, if that is set on the broker
+  ottla_usage              OttlaUsage tag 20004  # for the balancer, now and then
+    disks         [OttlaDisk]
+      id          uuid
+      total_bytes int64
+      free_bytes  int64
+    replicas      [OttlaReplicaSize]  # the largest ones, and those that are moving
+      topic_id  uuid
+      partition int32
+      bytes     int64
+    average_bytes int64  # of the other replicas
 
 response
   throttle_time_ms int32

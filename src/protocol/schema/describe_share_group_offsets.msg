@@ -26,7 +26,10 @@ response
         lag             int64 = -1 v1+
         error_code      int16
         error_message   string?
-        ottla_in_flight    int64 = -1 tag 20000  # both only with ottla_delivery
+        ottla_in_flight    int64 = -1 tag 20000  # all only with ottla_delivery
         ottla_redeliveries int64 = -1 tag 20001
+        ottla_waiting_retry int64 = -1 tag 20002
+        ottla_waiting_delay int64 = -1 tag 20003
+        ottla_waiting_key   int64 = -1 tag 20004
     error_code    int16
     error_message string?
