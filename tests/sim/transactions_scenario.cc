@@ -28,6 +28,9 @@ void strike_once(ClusterWorld& cluster) {
     broker.start();
 }
 
+/// Of one seed. A fault after each of n events costs n * n, and a slow network makes n ten times larger.
+constexpr uint64_t kMaxEventsPerSeed = 5'000'000;
+
 /// Nothing: the chain has ended before that event.
 std::optional<ScenarioOutcome> run_with_fault_at(const ScenarioOptions& options, uint64_t event) {
     ClusterOptions small{.seed = options.seed, .transactions = 3, .verbose = options.verbose};
@@ -51,7 +54,7 @@ std::optional<ScenarioOutcome> run_with_fault_at(const ScenarioOptions& options,
 
 ScenarioOutcome run_transaction_points_scenario(const ScenarioOptions& options) {
     ScenarioOutcome all;
-    for (uint64_t event = std::max<uint64_t>(options.fault_at, 1);; ++event) {
+    for (uint64_t event = std::max<uint64_t>(options.fault_at, 1);;) {
         const std::optional<ScenarioOutcome> one = run_with_fault_at(options, event);
         if (!one) return all;
         all.trace = mix(all.trace ^ one->trace);
@@ -60,6 +63,7 @@ ScenarioOutcome run_transaction_points_scenario(const ScenarioOptions& options) 
         if (!one->failure.empty())
             all.failure = fmt::format("--fault-at {}: {}", event, one->failure);
         if (options.fault_at != 0 || !all.failure.empty()) return all;
+        event += 1 + one->events * one->events / kMaxEventsPerSeed;
     }
 }
 
