@@ -38,6 +38,9 @@ struct ProcessUsage {
     uint64_t virtual_bytes = 0;
     uint64_t open_descriptors = 0;
     uint64_t max_descriptors = 0;
+    uint64_t threads = 0;
+    uint64_t max_threads = 0;
+    uint64_t refused_threads = 0;
 };
 
 class ProcessStats {

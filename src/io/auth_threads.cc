@@ -25,6 +25,11 @@ Task<Result<T>> AuthThreads::Pool::run(IoHome& home,
     std::call_once(started_, [this] {
         queue_.emplace(fmt::format("ottla-{}", service_), ThreadKind::bulk, threads_);
     });
+    if (!queue_->ensure_thread()) {
+        co_return fail(
+            ErrorCode::broker_not_available,
+            fmt::format("{}: the limit on tasks allows no thread (pids.max, ulimit -u)", service_));
+    }
     if (++in_flight_ > kMostInFlight) {
         --in_flight_;
         co_return fail(ErrorCode::broker_not_available,

@@ -88,8 +88,10 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
 void Backend::World::start_workers() {
     // A decision, the replay of committed records and a snapshot can be under way together.
     constexpr size_t kMaxControlWorkers = 3;
-    workers.emplace("ottla-worker", ThreadKind::bulk, 1, std::max(options.shards, 2U));
-    control_workers.emplace("ottla-ctl-work", ThreadKind::prompt, 1, kMaxControlWorkers);
+    workers.emplace("ottla-worker", ThreadKind::bulk, 1, std::max(options.shards, 2U), nullptr,
+                    ThreadPriority::essential);
+    control_workers.emplace("ottla-ctl-work", ThreadKind::prompt, 1, kMaxControlWorkers, nullptr,
+                            ThreadPriority::essential);
     for (uint32_t i = 0; i < shards.size(); ++i) {
         const bool is_control = i == options.shards;
         RuntimeLoop& loop = shards[i]->loop;

@@ -41,24 +41,37 @@ void IoHome::run(Runtime&) {
     }
 }
 
-IoQueue::IoQueue(
-    std::string name, ThreadKind kind, size_t threads, size_t max_threads, IoQueue* fallback)
+IoQueue::IoQueue(std::string name,
+                 ThreadKind kind,
+                 size_t threads,
+                 size_t max_threads,
+                 IoQueue* fallback,
+                 ThreadPriority first)
     : name_(std::move(name)),
       kind_(kind),
       max_threads_(std::max(threads, max_threads)),
-      fallback_(fallback) {
+      fallback_(fallback),
+      first_priority_(first) {
     for (size_t i = 0; i < threads; ++i) add_thread();
 }
 
 void IoQueue::add_thread() {
     const auto now = std::chrono::steady_clock::now();
     if (now < next_attempt_) return;
-    Result<Thread> thread = Thread::start(name_, kind_, [this] { work(); });
+    Result<Thread> thread = Thread::start(
+        name_, kind_, [this] { work(); },
+        threads_.empty() ? first_priority_ : ThreadPriority::extra);
     if (thread) {
         threads_.push_back(*std::move(thread));
     } else {
         next_attempt_ = now + std::chrono::seconds(1);
     }
+}
+
+bool IoQueue::ensure_thread() {
+    const std::lock_guard lock(mutex_);
+    if (threads_.empty()) add_thread();
+    return !threads_.empty();
 }
 
 IoQueue::~IoQueue() {
@@ -124,8 +137,8 @@ IoQueue& IoThreads::journal(ShardIndex shard) {
     const std::lock_guard lock(mutex_);
     auto& queue = journals_[shard];
     if (!queue) {
-        queue =
-            std::make_unique<IoQueue>("ottla-journal", ThreadKind::prompt, 0, kMaxThreads, &bulk_);
+        queue = std::make_unique<IoQueue>("ottla-journal", ThreadKind::prompt, 0, kMaxThreads,
+                                          &bulk_, ThreadPriority::essential);
     }
     return *queue;
 }

@@ -86,8 +86,11 @@ public:
             ThreadKind kind,
             size_t threads,
             size_t max_threads = 0,
-            IoQueue* fallback = nullptr);
+            IoQueue* fallback = nullptr,
+            ThreadPriority first = ThreadPriority::service);
     ~IoQueue();
+    /// Starts the first thread if there is none. For jobs that must not run on a shard.
+    [[nodiscard]] bool ensure_thread();
     /// The queue owns the job until it comes home.
     void push(std::unique_ptr<IoJob> job);
     /// Takes a job back that no thread has taken; null if one has.
@@ -101,7 +104,8 @@ private:
     const ThreadKind kind_;
     const size_t max_threads_;
     IoQueue* const fallback_;
-    /// No thread is requested before then, because the kernel has refused one.
+    const ThreadPriority first_priority_;
+    /// No thread is requested before then, because one was refused.
     std::chrono::steady_clock::time_point next_attempt_;
     size_t unfinished_ = 0;  // jobs
     std::mutex mutex_;
@@ -114,10 +118,11 @@ private:
 class IoThreads {
 public:
     IoThreads()
-        : bulk_("ottla-bulk", ThreadKind::bulk, 0, 2),
+        : bulk_("ottla-bulk", ThreadKind::bulk, 0, 2, nullptr, ThreadPriority::essential),
           reads_("ottla-reads", ThreadKind::bulk, 0, 2, &bulk_),
           sends_("ottla-sends", ThreadKind::bulk, 0, 2),
-          metadata_("ottla-metadata", ThreadKind::prompt, 0, 1, &bulk_) {}
+          metadata_("ottla-metadata", ThreadKind::prompt, 0, 1, &bulk_, ThreadPriority::essential) {
+    }
     IoQueue& bulk() { return bulk_; }
     IoQueue& reads() { return reads_; }
     IoQueue& sends() { return sends_; }

@@ -120,8 +120,9 @@ void NameThreads::start(const std::string& name) {
     state_->queued.push_back(name);
     if (std::exchange(state_->has_idle_thread, false)) return state_->woken.notify_one();
     if (state_->threads == kMaxThreads) return;
-    auto thread =
-        Thread::start("ottla-names", ThreadKind::prompt, [state = state_] { state->work(); });
+    auto thread = Thread::start(
+        "ottla-names", ThreadKind::prompt, [state = state_] { state->work(); },
+        state_->threads == 0 ? ThreadPriority::essential : ThreadPriority::extra);
     if (thread) {
         ++state_->threads;
         thread->detach();

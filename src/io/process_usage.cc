@@ -9,6 +9,8 @@
 #include <ctime>
 #include <fstream>
 
+#include "io/thread_budget.h"
+
 namespace ottla::io {
 
 namespace {
@@ -31,7 +33,11 @@ uint64_t count_open_descriptors() {
 }  // namespace
 
 ProcessUsage read_process_usage() {
-    ProcessUsage usage{.open_descriptors = count_open_descriptors()};
+    const ThreadBudget::Usage budget = ThreadBudget::of_process().usage();
+    ProcessUsage usage{.open_descriptors = count_open_descriptors(),
+                       .threads = budget.threads,
+                       .max_threads = budget.max_threads,
+                       .refused_threads = budget.refused};
     timespec cpu{};
     if (::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &cpu) == 0) {
         usage.cpu = std::chrono::seconds(cpu.tv_sec) + std::chrono::nanoseconds(cpu.tv_nsec);

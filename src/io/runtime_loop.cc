@@ -71,15 +71,7 @@ WallTime RuntimeLoop::wall_time() const {
     return WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count()};
 }
 
-uint64_t RuntimeLoop::random() {
-    if (seed_) return spread(*seed_);
-    if (entropy_left_ == 0) {
-        const int failed = ::getentropy(entropy_.data(), sizeof(entropy_));
-        CHECK(failed == 0, "the kernel has a random generator");
-        entropy_left_ = entropy_.size();
-    }
-    return entropy_[--entropy_left_];
-}
+uint64_t RuntimeLoop::random() { return seed_ ? spread(*seed_) : entropy_.next(); }
 
 void RuntimeLoop::ready(Op& op) {
     op.mark_ready();

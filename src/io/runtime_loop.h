@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/process_stats.h"
+#include "io/entropy.h"
 #include "io/mailbox.h"
 #include "io/step_monitor.h"
 #include "io/timer_wheel.h"
@@ -96,8 +97,7 @@ private:
     LoopStats stats_;
     bool has_stepped_ = false;
     std::optional<uint64_t> seed_;
-    std::array<uint64_t, 32> entropy_{};
-    size_t entropy_left_ = 0;
+    Entropy entropy_;
     const std::unique_ptr<Reactor> reactor_;
     Mailbox mailbox_;
     LinkList<Message> own_messages_;

@@ -119,8 +119,13 @@ void ListenQueue::cancel(Op& op) noexcept {
 }
 
 void ListenQueue::deliver(int descriptor) {
-    auto session = tls_ ? std::make_unique<TlsSession>(tls_, descriptor, "") : nullptr;
+    auto session = tls_ ? TlsSession::make(tls_, descriptor, "").value_or(nullptr) : nullptr;
+    const bool lacks_session = tls_ && !session;
     auto stream = make_tcp_stream(network_, descriptor, std::move(session), load_);
+    if (lacks_session) {
+        expected_.fetch_sub(1);
+        return;  // The connection closes, and the client tries again.
+    }
     if (closed_) return;
     if (pending_ == nullptr) {
         streams_.push_back(std::move(stream));

@@ -133,7 +133,7 @@ Task<Dialer::Connected> TcpTransport::connect_address(Endpoint endpoint,
     const int descriptor = socket.native_handle();
     std::unique_ptr<TlsSession> session;
     if (context) {
-        session = std::make_unique<TlsSession>(context, descriptor, endpoint.host, tls->checks_host);
+        CO_TRY(session, TlsSession::make(context, descriptor, endpoint.host, tls->checks_host));
         CO_TRY_STATUS(co_await shake_hands(*session, socket, deadline));
     }
     socket.release();

@@ -20,6 +20,7 @@ struct ThreadStart {
     std::string name;
     ThreadKind kind;
     std::function<void()> body;
+    ThreadPriority priority;
 };
 
 void* run_thread(void* argument) {
@@ -28,13 +29,25 @@ void* run_thread(void* argument) {
     schedule_as(start->kind);
     clear_vector_registers();
     start->body();
+    ThreadBudget::of_process().release(start->priority);
     return nullptr;
 }
 
 }  // namespace
 
-Result<Thread> Thread::start(const std::string& name, ThreadKind kind, std::function<void()> body) {
-    auto* const start = new ThreadStart{name.substr(0, kMaxThreadName), kind, std::move(body)};
+Result<Thread> Thread::start(const std::string& name,
+                             ThreadKind kind,
+                             std::function<void()> body,
+                             ThreadPriority priority) {
+    if (!ThreadBudget::of_process().acquire(priority)) {
+        return fail(
+            ErrorCode::would_block,
+            fmt::format(
+                "cannot start thread {}: the limit on tasks is reached (pids.max, ulimit -u)",
+                name));
+    }
+    auto* const start =
+        new ThreadStart{name.substr(0, kMaxThreadName), kind, std::move(body), priority};
     sigset_t all;
     sigset_t before;
     ::sigfillset(&all);
@@ -44,6 +57,7 @@ Result<Thread> Thread::start(const std::string& name, ThreadKind kind, std::func
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
     if (error == 0) return Thread(handle);
     delete start;
+    ThreadBudget::of_process().release(priority);
     return fail(ErrorCode::would_block, fmt::format("cannot start thread {}: {}", name,
                                                     std::generic_category().message(error)));
 }
@@ -57,7 +71,7 @@ void Thread::detach() {
 }
 
 Thread start_thread(const std::string& name, ThreadKind kind, std::function<void()> body) {
-    Result<Thread> thread = Thread::start(name, kind, std::move(body));
+    Result<Thread> thread = Thread::start(name, kind, std::move(body), ThreadPriority::essential);
     if (thread) return *std::move(thread);
     exit_at_startup(
         thread.error().detail +

@@ -11,16 +11,18 @@
 #include <utility>
 
 #include "io/scheduling.h"
+#include "io/thread_budget.h"
 #include "ottla/result.h"
 
 namespace ottla::io {
 
 class Thread {
 public:
-    /// would_block if the kernel refuses another thread.
+    /// would_block if the budget or the kernel refuses another thread.
     static Result<Thread> start(const std::string& name,
                                 ThreadKind kind,
-                                std::function<void()> body);
+                                std::function<void()> body,
+                                ThreadPriority priority = ThreadPriority::service);
 
     Thread() = default;
     Thread(Thread&& other) noexcept : handle_(std::exchange(other.handle_, std::nullopt)) {}

@@ -243,9 +243,7 @@ Status TlsContext::renew(const TlsProfile& profile) {
 
 SSL* TlsContext::new_session() const {
     const std::lock_guard lock(mutex_);
-    SSL* const session = SSL_new(current_);
-    CHECK(session != nullptr, "OpenSSL can make a session");
-    return session;
+    return SSL_new(current_);
 }
 
 Result<TlsContextPtr> TlsContexts::of(const TlsProfilePtr& profile, TlsSide side) {
@@ -269,24 +267,31 @@ Status TlsContexts::renew(const TlsProfilePtr& profile, const TlsProfile& now) {
     return {};
 }
 
-TlsSession::TlsSession(const TlsContextPtr& context,
-                       int descriptor,
-                       const std::string& host,
-                       bool checks_host)
-    : session_(context->new_session()) {
-    SSL_set_fd(session_, descriptor);
+Result<std::unique_ptr<TlsSession>> TlsSession::make(const TlsContextPtr& context,
+                                                     int descriptor,
+                                                     const std::string& host,
+                                                     bool checks_host) {
+    std::unique_ptr<TlsSession> made(new TlsSession(context->new_session()));
+    SSL* const session = made->session_;
+    const auto refused = [] {
+        return fail(ErrorCode::network_exception, "TLS: cannot create a session: " + reason());
+    };
+    if (session == nullptr || SSL_set_fd(session, descriptor) != 1) return refused();
     if (context->side() == TlsSide::server) {
-        SSL_set_accept_state(session_);
-        return;
+        SSL_set_accept_state(session);
+        return made;
     }
-    SSL_set_connect_state(session_);
-    if (host.empty()) return;
+    SSL_set_connect_state(session);
+    if (host.empty()) return made;
     if (parse_ip_address(host)) {
-        if (checks_host) X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session_), host.c_str());
+        if (checks_host &&
+            X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), host.c_str()) != 1)
+            return refused();
     } else {
-        if (checks_host) SSL_set1_host(session_, host.c_str());
-        SSL_set_tlsext_host_name(session_, host.c_str());
+        if (checks_host && SSL_set1_host(session, host.c_str()) != 1) return refused();
+        SSL_set_tlsext_host_name(session, host.c_str());
     }
+    return made;
 }
 
 TlsOutcome TlsSession::outcome_of(int result) {

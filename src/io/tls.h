@@ -35,7 +35,7 @@ public:
 
     /// For sessions to come; those that there are go on as they are. After an error nothing has changed.
     Status renew(const TlsProfile& profile);
-    /// Of the profile that counts now.
+    /// Of the profile that counts now. Null if OpenSSL fails.
     [[nodiscard]] SSL* new_session() const;
     [[nodiscard]] TlsSide side() const { return side_; }
 
@@ -75,8 +75,10 @@ struct TlsOutcome {
 class TlsSession {
 public:
     /// `host`: what a client connects to. A name is sent as SNI, also if the certificate need not have it.
-    TlsSession(const TlsContextPtr& context, int descriptor, const std::string& host,
-               bool checks_host = true);
+    static Result<std::unique_ptr<TlsSession>> make(const TlsContextPtr& context,
+                                                    int descriptor,
+                                                    const std::string& host,
+                                                    bool checks_host = true);
     ~TlsSession() { SSL_free(session_); }
     TlsSession(const TlsSession&) = delete;
     TlsSession& operator=(const TlsSession&) = delete;
@@ -98,6 +100,7 @@ public:
     [[nodiscard]] std::string peer_name() const;
 
 private:
+    explicit TlsSession(SSL* session) : session_(session) {}
     TlsOutcome outcome_of(int result);
 
     SSL* session_;

@@ -44,12 +44,14 @@ public:
           text_(text),
           data_(pcre2_match_data_create_from_pattern(&code, nullptr), pcre2_match_data_free),
           context_(pcre2_match_context_create(nullptr), pcre2_match_context_free) {
-        CHECK(data_ && context_, "there is memory for a match");
+        if (!context_) return;
         pcre2_set_match_limit(context_.get(), kMaxSteps);
         pcre2_set_heap_limit(context_.get(), kMaxHeapKib);
     }
 
     Result<bool> find(size_t from, uint32_t options = 0) {
+        if (!data_ || !context_)
+            return fail(ErrorCode::invalid_argument, message_of(PCRE2_ERROR_NOMEMORY));
         const int outcome = pcre2_match(&code_, utf8_of(text_), text_.size(), from, options,
                                         data_.get(), context_.get());
         if (outcome > 0 || outcome == PCRE2_ERROR_NOMATCH) return outcome > 0;

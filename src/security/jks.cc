@@ -8,6 +8,7 @@
 
 #include "ottla/check.h"
 #include "security/crypto.h"
+#include "security/hash_support.h"
 #include "security/openssl_handles.h"
 
 namespace ottla::security {
@@ -84,6 +85,7 @@ bool is_jks(std::string_view bytes) {
 
 Result<StoreEntries> parse_jks(std::string_view bytes, std::string_view password) {
     if (!is_jks(bytes) || bytes.size() < kMagic.size() + kDigest) return bad_jks("not a JKS store");
+    TRY_STATUS(check_hash_support("SHA1"));
     const std::string_view content = bytes.substr(0, bytes.size() - kDigest);
     const std::string expected = sha1(wide(password) + "Mighty Aphrodite" + std::string(content));
     const bool is_whole = equal_in_constant_time(expected, bytes.substr(content.size()));
@@ -140,6 +142,7 @@ std::optional<std::string> unseal_jceks_key(std::string_view sealed,
     constexpr int64_t kMaxIterations = 5'000'000;  // Java's
     if (salt.size() != 2 * kHalf || iterations < 1 || iterations > kMaxIterations) return std::nullopt;
     if (salt.starts_with(salt.substr(kHalf))) std::reverse(salt.begin(), salt.begin() + kHalf);
+    if (!check_hash_support("MD5")) return std::nullopt;
     std::string secret;  // the key, then the IV
     for (std::string half : {salt.substr(0, kHalf), salt.substr(kHalf)}) {
         for (int64_t i = 0; i < iterations; ++i)

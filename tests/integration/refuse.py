@@ -10,7 +10,7 @@ import sys
 # The numbers on x86-64 and on arm64.
 CALLS = {"cachestat": (451, 451), "fallocate": (285, 47), "io_uring_enter": (426, 426), "io_uring_setup": (425, 425),
          "mincore": (27, 232), "preadv2": (327, 286), "sendfile": (40, 71), "statfs": (137, 43), "statx": (332, 291),
-         "sync": (162, 81), "sync_file_range": (277, 84), "syncfs": (306, 267)}
+         "sync": (162, 81), "sync_file_range": (277, 84), "syncfs": (306, 267), "getrandom": (318, 278)}
 LOAD, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
 FAIL, ALLOW = 0x50000, 0x7FFF0000
 PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER = 22, 38, 2

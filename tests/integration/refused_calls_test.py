@@ -9,7 +9,7 @@ import time
 import unittest
 
 from harness import OTTLA, Broker, run
-from many import produce
+from many import Limited, produce
 from mounts_test import InNamespace
 from wire import Wire, batch
 
@@ -79,7 +79,7 @@ class RefusedCalls(unittest.TestCase):
     def test_optional_system_calls_may_be_missing_or_forbidden(self):
         for error, calls in [("ENOSYS", "fallocate,io_uring_setup"), ("EINVAL", "sendfile"), ("ENOSYS", "syncfs"),
                              ("EPERM", "syncfs,sync,sync_file_range"), ("EPERM", "preadv2,statfs,statx"),
-                             ("EPERM", "io_uring_enter,fallocate,sendfile")]:
+                             ("EPERM", "io_uring_enter,fallocate,sendfile"), ("ENOSYS", "getrandom")]:
             with self.subTest(calls):
                 self.expect_service(Refused(error, calls))
 
@@ -104,6 +104,36 @@ class RefusedCalls(unittest.TestCase):
         for threads in (7, 8, 11):
             with self.subTest(threads):
                 self.expect_service(FewThreads(threads))
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can run the broker as another user")
+    def test_optional_threads_leave_the_reserve_to_commits(self):
+        with FewThreads(12) as broker:
+            write(broker, 20)
+            broker.restart("stop")
+            self.read(broker, 20)
+            with connect(broker) as client:
+                produce(client, "t", range(PARTITIONS), SMALL)
+            names = [path.read_text().strip() for path in pathlib.Path(f"/proc/{broker.process.pid}").glob("task/*/comm")]
+            self.assertEqual([names.count(f"ottla-{pool}") for pool in ("journal", "metadata", "bulk", "reads", "sends")],
+                             [2, 1, 1, 0, 0])
+
+    def test_a_limit_on_open_files_works_or_is_refused(self):
+        for files in (8, 20, 95):
+            with Limited(files, "ottla.shards=2") as broker:
+                done = run(*broker.command(), check=False, timeout=20)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(f"open files is {files}, but this node needs at least 96", done.stderr.decode())
+        lowest = Limited(96, "ottla.shards=2")
+        lowest.start()
+        self.expect_service(lowest)
+
+    def test_an_openssl_without_hashes_is_refused(self):
+        with Limited(4096) as broker:
+            config = pathlib.Path(broker.directory, "openssl.cnf")
+            config.write_text("openssl_conf=a\n[a]\nalg_section=b\n[b]\ndefault_properties=provider=none\n")
+            done = run("env", f"OPENSSL_CONF={config}", *broker.command(), check=False, timeout=20)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(b"OpenSSL does not provide SHA2-256", done.stderr)
 
     def test_a_disk_with_sectors_of_16_kib(self):
         self.expect_service(InNamespace(

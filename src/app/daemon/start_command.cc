@@ -23,12 +23,15 @@
 #include "base/settings/process.h"
 #include "base/settings/quorum.h"
 #include "base/version.h"
+#include "config/descriptors.h"
 #include "config/memory_plan.h"
 #include "config/tls_settings.h"
 #include "io/backend.h"
 #include "io/cpu_limit.h"
 #include "io/memory_limit.h"
+#include "io/thread_budget.h"
 #include "ottla/broker.h"
+#include "security/hash_support.h"
 
 namespace ottla::app {
 
@@ -60,6 +63,23 @@ Status limit_open_files(Settings& settings) {
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0 && getrlimit(RLIMIT_NOFILE, &limit) != 0) return {};
     const auto most = std::min<rlim_t>(limit.rlim_cur, INT32_MAX);
     return settings.set("ottla.open.files", std::to_string(most), Settings::Source::command_line);
+}
+
+/// Refuses a host on which the node would hang or end later.
+Status check_host(const Settings& settings, uint32_t shards) {
+    // Listeners, the metadata log and a few connections; an event loop; a journal and a few segments.
+    const auto directories = static_cast<int64_t>(broker::log_directory_count(settings));
+    const int64_t needed = 64 + (4 + 12 * directories) * shards;
+    const int64_t allowed = settings.number(setting::kOttlaOpenFiles);
+    if (allowed > 0 && allowed < needed) {
+        return fail(
+            ErrorCode::invalid_config,
+            fmt::format("the limit on open files is {}, but this node needs at least {}; raise it "
+                        "(ulimit -n, LimitNOFILE, ottla.open.files) or lower ottla.shards",
+                        allowed, needed));
+    }
+    TRY_STATUS(security::check_hash_support("SHA2-256"));
+    return security::check_hash_support("SHA2-512");
 }
 
 /// Once, and only where the node starts: one that is refused says why, and nothing else.
@@ -155,6 +175,10 @@ int start_command(Arguments arguments) {
     const Status limited = limit_open_files(configured->settings);
     if (!limited) return fail_start(limited.error(), configured->settings, *log);
     const uint32_t shards = shard_count(configured->settings);
+    const Status usable = check_host(configured->settings, shards);
+    if (!usable) return fail_start(usable.error(), configured->settings, *log);
+    io::ThreadBudget::of_process().set_limit(io::startable_threads(),
+                                             io::essential_threads(shards));
     io::BackendOptions options{.shards = shards, .is_broker = true};
     const uint64_t allowed = io::memory_limit();
     const int64_t asked = configured->settings.number(setting::kOttlaMemoryBytes);

@@ -135,6 +135,12 @@ void add_process(const ProcessUsage& usage, WallTime started, Exposition& out) {
               static_cast<double>(usage.open_descriptors));
     out.gauge("process_max_fds", "Limit of open file descriptors.",
               static_cast<double>(usage.max_descriptors));
+    out.gauge("ottla_threads", "Threads besides the main one and the log writer.",
+              static_cast<double>(usage.threads));
+    out.gauge("ottla_threads_limit", "Limit of these threads.",
+              static_cast<double>(usage.max_threads));
+    out.counter("ottla_threads_refused_total", "Optional threads that the limit did not allow.",
+                static_cast<double>(usage.refused_threads));
     out.gauge("process_start_time_seconds", "Start time of the process, in Unix seconds.",
               static_cast<double>(started.value()) / 1000);
 }
