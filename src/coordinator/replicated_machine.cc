@@ -5,6 +5,7 @@
 
 #include "base/time_slice.h"
 #include "coordinator/state_records.h"
+#include "coordinator/worker_steps.h"
 
 namespace ottla::coordinator {
 
@@ -123,6 +124,8 @@ Task<bool> ReplicatedMachine::take_input(Ticket ticket, Input& input) {
 }
 
 Task<> ReplicatedMachine::perform(Effects effects) {
+    WorkerSteps* const worker = WorkerSteps::active_in(machine_);
+    if (worker != nullptr) co_await worker->decide({moment(), effects});
     while (true) {
         for (const std::string& note : effects.notes) log(LogLevel::info, note);
         for (Reply& reply : effects.replies) release(std::move(reply));
@@ -139,6 +142,7 @@ Task<> ReplicatedMachine::perform(Effects effects) {
         effects = std::move(more);
         if (must_pause()) co_await pause();
     }
+    if (worker != nullptr) worker->finish();
     if (machine_.next_deadline() < armed_) rearm_.notify_all();
 }
 
@@ -172,7 +176,14 @@ Task<> ReplicatedMachine::append(Write write, Effects& more) {
         if (write.next) write.next->run(std::unexpected(end.error()), {moment(), more});
         co_return;
     }
-    if (write.next) write.next->run(Status(), {moment(), more});
+    if (write.next) {
+        auto follow = [&, now = moment()] { write.next->run(Status(), {now, more}); };
+        if (WorkerSteps* const worker = WorkerSteps::active_in(machine_)) {
+            co_await worker->run(follow);
+        } else {
+            follow();
+        }
+    }
     if (terms_.faults.tell_before_committed) {
         for (Reply& reply : write.replies) answer(reply.ticket, std::move(reply.answer));
         if (write.id != 0) machine_.written(write.id, Status(), {moment(), more});
@@ -223,10 +234,17 @@ Task<Result<Offset>> ReplicatedMachine::append_batch(const Write& write,
         base = log_.append(terms_.epoch, batch);
     }
     if (!base || write.id != 0) co_return base;
-    for (size_t i = 0; i < records.size(); ++i) {
-        const RecordPlace place{*base + static_cast<int64_t>(i), write.transaction, now};
-        const Status replayed = machine_.replay(place, records[i]);
-        CHECK(replayed.has_value(), "a machine reads what it wrote");
+    auto replay = [&] {
+        for (size_t i = 0; i < records.size(); ++i) {
+            const RecordPlace place{*base + static_cast<int64_t>(i), write.transaction, now};
+            const Status replayed = machine_.replay(place, records[i]);
+            CHECK(replayed.has_value(), "a machine reads what it wrote");
+        }
+    };
+    if (WorkerSteps* const worker = WorkerSteps::active_in(machine_)) {
+        co_await worker->run(replay);
+    } else {
+        replay();
     }
     co_return base;
 }

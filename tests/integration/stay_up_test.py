@@ -2,6 +2,7 @@
 """Large groups, abandoned handshakes and a bad second disk leave the rest of a node working."""
 import contextlib
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -9,7 +10,7 @@ import ssl
 import tempfile
 import unittest
 
-from harness import Broker, run
+from harness import OTTLA, Broker, cli, run
 from local_cluster import wait_until
 from many import Limited
 from messages import Codec, Connection, error_codes
@@ -75,6 +76,45 @@ class CoordinatorMemory(Case):
         self.assertEqual(init(0), set())
 
 
+class ManyTopics(Case):
+    def test_a_large_group_is_assigned_on_a_worker_and_gets_only_authorized_topics(self):
+        broker = self.enterContext(Broker(
+            "ottla.shards=1", "offsets.topic.num.partitions=1", "group.consumer.assignment.interval.ms=0",
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "allow.everyone.if.no.acl.found=true"))
+        client = self.connect(broker)
+        topics = [{"name": f"t{number}", "num_partitions": 1, "replication_factor": 1} for number in range(600)]
+        client.succeed("CreateTopics", 5, {"topics": topics, "timeout_ms": 60_000})
+        client.succeed("CreateAcls", 1, {"creations": [{
+            "resource_type": 2, "resource_name": "t7", "resource_pattern_type": 3, "principal": "User:other", "host": "*",
+            "operation": 2, "permission_type": 3}]})
+        client.succeed("FindCoordinator", 1, {"key": "g"})
+
+        def worker_runs():
+            tasks = pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/status")
+            return sum(int(count) for text in map(pathlib.Path.read_text, tasks) if "ottla-worker" in text
+                       for count in re.findall(r"ctxt_switches:\s+(\d+)", text))
+
+        join = {"subscribed_topic_regex": "t.*", "rebalance_timeout_ms": 60_000, "topic_partitions": []}
+
+        def heartbeat(member, **fields):
+            return client.succeed("ConsumerGroupHeartbeat", 1, {"group_id": "g", "member_id": member} | fields)
+
+        first = heartbeat("a", **join)
+        self.assertEqual(len(first["assignment"]["topic_partitions"]), 599)
+        before = worker_runs()
+        second = heartbeat("b", **join)
+        wait_until(lambda: worker_runs() > before, 10)
+        kept = heartbeat("a", member_epoch=first["member_epoch"])["assignment"]["topic_partitions"]
+        self.assertIn(len(kept), (299, 300))
+        heartbeat("a", member_epoch=-1)
+        self.assertEqual(len(heartbeat("b", member_epoch=second["member_epoch"])["assignment"]["topic_partitions"]), 599)
+        names = [topic["name"] for topic in topics[100:]]
+        client.succeed("ShareGroupHeartbeat", 1, {"group_id": "s", "member_id": "m", "subscribed_topic_names": names})
+        self.assertIn(b"Stable", cli(broker, "group", "list").stdout)
+        broker.stop()
+
+
 class SecondDisk(Case):
     def setUp(self):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -116,16 +156,42 @@ class SecondDisk(Case):
 
 
 class Handshakes(Case):
-    def test_a_client_that_has_given_up_gets_none(self):
+    def setUp(self):
         pem = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "node.pem")
         request = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=node", "-keyout", "-"]
         pem.write_bytes(run(*request).stdout)
         broker = Broker("security.inter.broker.protocol=SSL", "ssl.keystore.type=PEM", f"ssl.keystore.location={pem}")
         broker.overrides.append(f"listeners=SSL://127.0.0.1:{broker.port}")
+        self.broker = broker
         outgoing = ssl.MemoryBIO()
         with contextlib.suppress(ssl.SSLWantReadError):
             ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname="node").do_handshake()
-        hello = outgoing.read()
+        self.hello = outgoing.read()
+
+    def test_a_session_that_openssl_refuses_costs_one_connection(self):
+        compiler = shutil.which("cc") or shutil.which("clang-19")
+        if not compiler or b"libssl" not in (linked := run("ldd", OTTLA, check=False).stdout) or b"asan" in linked:
+            self.skipTest("it needs a C compiler, and a binary that links OpenSSL dynamically")
+        library, marker = (pathlib.Path(self.broker.directory, name) for name in ("refuse.so", "refuse"))
+        run(compiler, "-shared", "-fPIC", "-D_GNU_SOURCE", "-xc", "-", "-o", str(library), stdin=b"""
+            #include <dlfcn.h>
+            #include <unistd.h>
+            void* SSL_new(void* context) {
+                return access("refuse", F_OK) == 0 ? 0 : ((void* (*)(void*))dlsym(RTLD_NEXT, "SSL_new"))(context);
+            }""")
+        self.broker.command = ["env", f"LD_PRELOAD={library}", *self.broker.command()].copy
+        with self.broker:
+            marker.touch()
+            for _ in range(100):
+                self.assertEqual(self.connect(self.broker).socket.recv(1), b"")
+            marker.unlink()
+            served = self.connect(self.broker).socket
+            served.sendall(self.hello)
+            self.assertEqual(served.recv(1), self.hello[:1])
+            self.broker.stop()
+
+    def test_a_client_that_has_given_up_gets_none(self):
+        broker, hello = self.broker, self.hello
         with broker:
             gone, waiting = self.connect(broker).socket, self.connect(broker).socket
             broker.process.send_signal(signal.SIGSTOP)

@@ -15,7 +15,7 @@ namespace ottla::coordinator {
 namespace {
 
 /// Clients choose expressions: when more names than these are kept for them, all are matched anew.
-constexpr size_t kMaxMatched = 100'000;
+constexpr size_t kMaxMatched = 2'000;
 
 /// Outdated hashes are recognised when they are used. Pruning only frees their memory.
 constexpr uint64_t kVersionsPerPruning = 256;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // ClusterFacts: what consumer groups need of the cluster's metadata - which topics there are, which of them an
-// expression matches, and what was configured for a group by its name. One serves all coordinators of
-// a shard; `see` takes every image that the shard shows, and whatever was computed of topics is kept
+// expression matches, and what was configured for a group by its name. Each coordinator has its
+// own; `see` takes every image that the shard shows, and whatever was computed of topics is kept
 // until they change.
 // pure
 #pragma once
@@ -38,6 +38,7 @@ protected:
 class ClusterFacts {
 public:
     void see(const metadata::MetadataImage& image);
+    [[nodiscard]] const metadata::MetadataImage& image() const { return image_; }
 
     /// Grows with every change of any topic or access rule: who remembers it knows whether to look again.
     [[nodiscard]] uint64_t topics_version() const { return topics_version_; }

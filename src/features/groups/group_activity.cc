@@ -25,9 +25,10 @@ GroupMembership membership_of(const coordinator::StreamsGroup& group) {
 Task<GroupActivity> GroupCoordinators::activity() const {
     GroupActivity result;
     ShareStateDriver::PartitionsByGroup initialized;
-    for (const auto& [key, loaded] : all()) {
-        if (!loaded->state.is_serving()) continue;
-        const auto& groups = static_cast<const coordinator::Groups&>(*loaded->machine);
+    for (const PartitionKey& key : led()) {
+        const coordinator::Groups* const found = co_await readable(key);
+        if (found == nullptr) continue;
+        const coordinator::Groups& groups = *found;
         for (const auto& [id, group] : groups.streams().all())
             result.memberships.push_back(membership_of(group));
         for (const auto& [id, group] : groups.share().all()) {

@@ -5,7 +5,6 @@
 #include "base/settings/groups.h"
 #include "base/settings/share_groups.h"
 #include "config/internal_topic_names.h"
-#include "features/groups/cluster_facts.h"
 #include "features/groups/feature.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/handlers/apis.h"
@@ -101,17 +100,6 @@ coordinator::GroupSettings group_settings(const Settings& settings) {
             .streams = streams_settings(settings)};
 }
 
-/// What the machines of this shard have in common.
-struct GroupCoordinators::Shared final : coordinator::TopicAccess {
-    explicit Shared(const MetadataView& view) : metadata(view) {}
-    [[nodiscard]] bool may_describe(const coordinator::Asker& who,
-                                    std::string_view topic) const override;
-
-    const MetadataView& metadata;
-    coordinator::GroupSettings settings;
-    coordinator::ClusterFacts cluster;
-};
-
 GroupCoordinators::GroupCoordinators(const Services& services,
                                      server::Frontend& frontend,
                                      TransactionAdmission& transactions,
@@ -122,12 +110,11 @@ GroupCoordinators::GroupCoordinators(const Services& services,
       metadata_(services.metadata),
       partitions_(services.partitions),
       transactions_(transactions),
-      shared_(std::make_unique<Shared>(services.metadata)),
+      settings_(std::make_unique<coordinator::GroupSettings>()),
       share_reporter_(share_reporter),
       share_state_(std::make_unique<ShareStateDriver>(*this, frontend, share_state)),
       internal_topics_(std::make_unique<InternalTopicCreator>(services)) {
     on_settings(node_.settings);
-    if (metadata_.access().authorizer() != nullptr) shared_->cluster.authorize_by(*shared_);
     transactions.route_markers(kGroupTopic, *this);
     frontend.add_apis(*this, server::group_apis());
     frontend.add_apis(*this, server::heartbeat_group_apis());
@@ -142,30 +129,21 @@ Task<> GroupCoordinators::stop() {
     co_await Coordinators::stop();
 }
 
-const coordinator::GroupSettings& GroupCoordinators::settings() const { return shared_->settings; }
-
-bool GroupCoordinators::Shared::may_describe(const coordinator::Asker& who,
-                                             std::string_view topic) const {
-    const std::string_view host = std::string_view(who.host).substr(1);  // Behind its slash.
-    return metadata.access().allow({who.principal, host}, security::Operation::describe,
-                                   security::ResourceType::topic, topic);
-}
+const coordinator::GroupSettings& GroupCoordinators::settings() const { return *settings_; }
 
 void GroupCoordinators::on_settings(const Settings& settings) {
-    shared_->settings = group_settings(settings);
-    shared_->settings.faults = node_.faults;
-    for (const auto& [key, one] : all()) {
-        static_cast<coordinator::Groups&>(*one->machine).configure(shared_->settings);
-    }
+    *settings_ = group_settings(settings);
+    settings_->faults = node_.faults;
+    for (const auto& [key, one] : all()) hosted(*one).catch_up();
 }
 
 void GroupCoordinators::on_metadata(const metadata::MetadataImage& image) {
-    shared_->cluster.see(image);
+    for (const auto& [key, one] : all()) hosted(*one).catch_up();
     Coordinators::on_metadata(image);
 }
 
 std::unique_ptr<coordinator::Machine> GroupCoordinators::make_machine() {
-    return std::make_unique<coordinator::Groups>(shared_->settings, shared_->cluster);
+    return std::make_unique<coordinator::HostedGroups>(runtime(), metadata_, *settings_);
 }
 
 int64_t GroupCoordinators::codec_id() const {
@@ -203,13 +181,27 @@ Task<Status> GroupCoordinators::end_transaction(PartitionKey key, TransactionMar
     co_return Status();
 }
 
+coordinator::HostedGroups& GroupCoordinators::hosted(const One& one) {
+    return static_cast<coordinator::HostedGroups&>(*one.machine);
+}
+
+Task<const coordinator::Groups*> GroupCoordinators::readable(PartitionKey key) const {
+    while (true) {
+        const auto one = all().find(key);
+        if (one == all().end() || !one->second->state.is_serving()) co_return nullptr;
+        coordinator::HostedGroups& groups = hosted(*one->second);
+        if (!groups.is_on_worker()) co_return &groups;
+        (void)co_await groups.returned().wait();
+    }
+}
+
 Task<> GroupCoordinators::report(std::vector<GroupPosition>& positions,
                                  std::vector<GroupRebalances>& rebalances) const {
     for (const PartitionKey& key : led()) {
         for (std::optional<std::string> next = ""; next;) {
-            const auto one = all().find(key);
-            if (one == all().end() || !one->second->state.is_serving()) break;
-            const auto& groups = static_cast<const coordinator::Groups&>(*one->second->machine);
+            const coordinator::Groups* const found = co_await readable(key);
+            if (found == nullptr) break;
+            const coordinator::Groups& groups = *found;
             if (next->empty()) {
                 for (auto& [group, cause, count] : groups.rebalance_counts())
                     rebalances.push_back({std::move(group), cause, count});

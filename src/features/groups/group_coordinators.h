@@ -9,7 +9,7 @@
 #include "contracts/group_report.h"
 #include "contracts/transaction_entry.h"
 #include "coordinator/coordinators.h"
-#include "features/groups/groups.h"
+#include "features/groups/hosted_groups.h"
 #include "ottla/settings.h"
 
 namespace ottla::server {
@@ -66,14 +66,16 @@ private:
     Task<Status> end_transaction(PartitionKey key, TransactionMarker marker) override;
     std::unique_ptr<coordinator::Machine> make_machine() override;
     [[nodiscard]] int64_t codec_id() const override;
+    static coordinator::HostedGroups& hosted(const One& one);
+    /// Valid until the next suspension. Null unless the partition is loaded here.
+    [[nodiscard]] Task<const coordinator::Groups*> readable(PartitionKey key) const;
     static Task<> drop_topics(One& one, std::set<std::string> names);
 
     const NodeFacts& node_;
     const MetadataView& metadata_;
     const PartitionTable& partitions_;
     TransactionAdmission& transactions_;
-    struct Shared;
-    std::unique_ptr<Shared> shared_;
+    std::unique_ptr<coordinator::GroupSettings> settings_;
     const ShareReporter& share_reporter_;
     std::unique_ptr<ShareStateDriver> share_state_;
     std::unique_ptr<InternalTopicCreator> internal_topics_;

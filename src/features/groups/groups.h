@@ -68,9 +68,9 @@ struct OffsetsAsked {
     int32_t member_epoch = -1;
 };
 
-class Groups final : public Machine {
+class Groups : public Machine {
 public:
-    /// The facts are those of the shard, and outlive this.
+    /// The facts outlive this.
     Groups(GroupSettings settings, ClusterFacts& cluster);
     ~Groups() override;
     Groups(const Groups&) = delete;
@@ -175,6 +175,10 @@ public:
     [[nodiscard]] const ConsumerGroup* find_consumer(std::string_view group) const;
     [[nodiscard]] size_t size() const;
 
+protected:
+    [[nodiscard]] virtual Status admit(const std::string& group, size_t bytes, Instant now) const;
+    [[nodiscard]] const ConsumerGroups& consumers() const { return consumers_; }
+
 private:
     // groups_migration.cc
     /// The group is empty, and a consumer or streams group: it goes, and the member joins after all.
@@ -212,7 +216,6 @@ private:
     /// The type that contains the group; the classic one if none does.
     [[nodiscard]] GroupType& type_of(const std::string& group) const;
     [[nodiscard]] bool exists(const std::string& group) const;
-    [[nodiscard]] Status admit(const std::string& group, size_t bytes, Instant now) const;
     /// False if the heartbeat of a joining member was refused for the budget.
     template <class Response, class Request>
     bool admit_member(Ticket ticket, const Request& request, Turn step) const;

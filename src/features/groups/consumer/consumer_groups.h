@@ -99,6 +99,10 @@ public:
                      Instant now,
                      Duration interval,
                      GroupVisitor& visitor) const override;
+    /// Most heartbeats say and change nothing.
+    [[nodiscard]] bool only_lives(const protocol::ConsumerGroupHeartbeatRequest& request,
+                                  const Asker& who,
+                                  const ConsumerGroup& group) const;
 
 private:
     enum class Due : uint8_t { session, stall, revocation, join, sync };
@@ -109,10 +113,6 @@ private:
         auto operator<=>(const DueKey&) const = default;
     };
 
-    /// Most heartbeats say and change nothing.
-    [[nodiscard]] bool only_lives(const HeartbeatRequest& request,
-                                  const Asker& who,
-                                  const ConsumerGroup& group) const;
     Result<HeartbeatResponse> advance(const Asker& who,
                                       const HeartbeatRequest& request,
                                       const ConsumerGroup& group,

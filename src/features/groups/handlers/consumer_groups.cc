@@ -94,9 +94,9 @@ Task<ConsumerGroupHeartbeatResponse> handle_consumer_group_heartbeat(
     const Status valid =
         coordinator::refusal(context.feature().settings(), context.version(), request);
     if (!valid) co_return coordinator::error_answer(valid.error());
-    auto decide = [who = joining_client(context), request](Groups& groups, Ticket ticket,
-                                                           Turn turn) {
-        groups.heartbeat_consumer(ticket, who, request, turn);
+    auto decide = [who = joining_client(context), request](coordinator::HostedGroups& groups,
+                                                           Ticket ticket, Turn turn) {
+        groups.on_heartbeat(ticket, who, request, turn);
     };
     auto asking = ask_group<ConsumerGroupHeartbeatResponse>(context, request.group_id, decide);
     auto response = co_await std::move(asking);

@@ -48,8 +48,9 @@ Task<Result<coordinator::Answer>> call_coordinator(GroupContext context,
 /// `decide(Groups&, Ticket, Turn)` at the coordinator of `group`.
 template <class Response, class Decide>
 Task<Result<Response>> ask_group(GroupContext context, std::string group, Decide decide) {
-    return broker::response_as<Response>(call_coordinator(
-        context, std::move(group), broker::machine_call<coordinator::Groups>(std::move(decide))));
+    return broker::response_as<Response>(
+        call_coordinator(context, std::move(group),
+                         broker::machine_call<coordinator::HostedGroups>(std::move(decide))));
 }
 
 }  // namespace ottla::server

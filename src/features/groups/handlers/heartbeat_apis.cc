@@ -79,8 +79,8 @@ Task<Result<Outcome>> heartbeat(GroupContext context, Request request) {
     CO_TRY_STATUS(check_heartbeat(context, request));
     std::string group = request.group_id;
     auto decide = [caller = joining_client(context), held = std::move(request)](
-                      Groups& groups, Ticket ticket, Turn step) {
-        groups.heartbeat(ticket, caller, held, step);
+                      coordinator::HostedGroups& groups, Ticket ticket, Turn step) {
+        groups.on_heartbeat(ticket, caller, held, step);
     };
     co_return co_await ask_group<Outcome>(context, std::move(group), std::move(decide));
 }
