@@ -140,8 +140,12 @@ Task<Result<ShareOffsets>> read_share_offsets(Connection& connection,
         for (const auto& one : topic.partitions) {
             CO_TRY_STATUS(check_group(group, one.error_code, one.error_message));
             offsets[{topic.topic_name, PartitionIndex{one.partition_index}}] = {
-                one.start_offset, one.leader_epoch, one.lag, one.ottla_in_flight,
-                one.ottla_redeliveries};
+                one.start_offset,
+                one.leader_epoch,
+                one.lag,
+                one.ottla_in_flight,
+                one.ottla_redeliveries,
+                {one.ottla_waiting_retry, one.ottla_waiting_delay, one.ottla_waiting_key}};
         }
     }
     co_return offsets;
@@ -187,6 +191,7 @@ Task<Result<ShareOffsets>> share_offsets(Client& client, std::string group, Inst
             if (known == offsets.end() || live.in_flight < 0) continue;
             known->second.in_flight = live.in_flight;
             known->second.redeliveries = live.redeliveries;
+            known->second.waiting = live.waiting;
         }
     }
     co_return offsets;

@@ -3,6 +3,7 @@
 // groups in groups.h. Errors name the group.
 #pragma once
 
+#include <array>
 #include <map>
 #include <optional>
 #include <string>
@@ -27,6 +28,8 @@ struct ShareProgress {
     int64_t lag = -1;
     int64_t in_flight = -1;
     int64_t redeliveries = -1;
+    /// Of a queue: the records that wait for their back-off, their delivery time and their key.
+    std::array<int64_t, 3> waiting{-1, -1, -1};
 };
 using ShareOffsets = std::map<TopicPartition, ShareProgress>;
 

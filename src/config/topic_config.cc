@@ -93,6 +93,14 @@ replication::PartitionConfig partition_config(const Settings& settings,
             : TimestampType::create_time;
     config.rules.timestamp_before_max_ms = number(topic_setting::kMessageTimestampBeforeMaxMs);
     config.rules.timestamp_after_max_ms = number(topic_setting::kMessageTimestampAfterMaxMs);
+    if (topic_flag(settings, overrides, topic_setting::kOttlaDeliveryHeadersEnable)) {
+        const int64_t retention = number(topic_setting::kRetentionMs);
+        const bool deletes =
+            retention >= 0 &&
+            topic_text(settings, overrides, topic_setting::kCleanupPolicy).contains("delete");
+        config.rules.max_delivery_delay_ms = std::min(
+            number(topic_setting::kOttlaDeliveryMaxDelayMs), deletes ? retention : INT64_MAX);
+    }
     config.rules.compression = compression(settings, overrides);
     config.min_in_sync = static_cast<int32_t>(number(topic_setting::kMinInsyncReplicas));
     return config;

@@ -64,6 +64,13 @@ struct ShareDelivery {
     int64_t rejected = 0;
     int64_t expired_locks = 0;
     int64_t dead_letters = 0;
+    int64_t expired = 0;
+    /// Unfinished records of a queue that left the log.
+    int64_t deleted = 0;
+    /// Records that wait for their back-off, their delivery time or their key. -1 unless a queue is loaded.
+    int64_t waiting_retry = -1;
+    int64_t waiting_delay = -1;
+    int64_t waiting_key = -1;
 };
 
 class ShareReporter {

@@ -13,6 +13,7 @@
 #include "controller/controller.h"
 #include "controller/feature_updates.h"
 #include "controller/isr_changes.h"
+#include "metadata/extensions.h"
 
 namespace ottla::controller {
 namespace {
@@ -173,7 +174,14 @@ Status Controller::check_registration(const BrokerRegistrationRequest& request,
                                     name, level));
         }
     }
-    return {};
+    if (std::ranges::count(request.features, metadata::kOttlaVersion,
+                           &BrokerRegistrationRequest::Feature::name) > 0)
+        return {};
+    const std::string setting = metadata::find_extension_setting(image_);
+    if (setting.empty()) return {};
+    return fail(
+        ErrorCode::unsupported_version,
+        fmt::format("broker {} does not support {}: unset it first", request.broker_id, setting));
 }
 
 Decision<BrokerRegistrationResponse> Controller::register_broker(

@@ -13,6 +13,7 @@
 #include "base/resource_settings.h"
 #include "controller/topic_names.h"
 #include "metadata/effective_settings.h"
+#include "metadata/extensions.h"
 #include "metadata/features.h"
 #include "security/java_regex.h"
 
@@ -102,6 +103,10 @@ public:
         for (const Change& change : wanted_.changes) TRY_STATUS(apply(change));
         if (wanted_.replaces) remove_others();
         TRY_STATUS(check_values());
+        for (const auto& [name, value] : written_) {
+            if (value && resource_.type != metadata::ResourceType::broker)
+                TRY_STATUS(metadata::check_extension_setting(image_, name));
+        }
         MetadataRecords records;
         for (const auto& [name, value] : written_) {
             records.emplace_back(protocol::ConfigRecord{static_cast<int8_t>(resource_.type),

@@ -11,6 +11,7 @@
 #include "controller/controller.h"
 #include "controller/placement.h"
 #include "controller/topic_names.h"
+#include "metadata/extensions.h"
 #include "ottla/check.h"
 
 namespace ottla::controller {
@@ -139,6 +140,7 @@ Result<Controller::Records> Controller::new_topic_records(const NewTopic& topic,
                         fmt::format("Topic config '{}' is specified more than once", config.name));
         }
         TRY_STATUS(check_topic_setting(config.name, *config.value));
+        TRY_STATUS(metadata::check_extension_setting(image_, config.name));
         records.emplace_back(
             protocol::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::topic), topic.name,
                                    config.name, config.value});

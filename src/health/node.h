@@ -65,6 +65,9 @@ struct NodeState {
     std::string listener_failure;
 
     // Readiness does not depend on the rest.
+    /// A controller that does not know Ottla's own settings, and one of them that is set.
+    BrokerId foreign_controller = kNoBroker;
+    std::string extension_setting;
     std::vector<Disk> disks;
     std::vector<Certificate> certificates;
     int64_t corrupt_files = 0;

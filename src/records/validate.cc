@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "records/delivery_headers.h"
 #include "records/records.h"
 
 namespace ottla {
@@ -116,7 +117,7 @@ public:
             refuse(index, fmt::format("the record has {} bytes, more than "
                                       "max.decompressed.message.bytes ({})",
                                       record.size, rules_.max_record_bytes));
-        } else {
+        } else if (!rules_.max_delivery_delay_ms || check_delivery_times(record, index)) {
             check_timestamp(record, index);
         }
         if (record.timestamp > max_timestamp_) {
@@ -140,6 +141,25 @@ public:
     }
 
 private:
+    bool check_delivery_times(const Record& record, int32_t index) {
+        const DeliveryTimes times = delivery_times(record.headers);
+        const int64_t delay = times.deliver_at.value() - now_.value();
+        if (!times.malformed.empty()) {
+            refuse(index, fmt::format("header {} must be milliseconds since 1970 in ASCII digits",
+                                      times.malformed));
+        } else if (delay > *rules_.max_delivery_delay_ms) {
+            refuse(index, fmt::format("header {} is {} ms ahead, but ottla.delivery.max.delay.ms "
+                                      "and retention.ms allow {} ms",
+                                      kDeliverAtHeader, delay, *rules_.max_delivery_delay_ms));
+        } else if (times.deliver_at >= times.expires_at) {
+            refuse(index,
+                   fmt::format("header {} must be after {}", kExpiresAtHeader, kDeliverAtHeader));
+        } else {
+            return true;
+        }
+        return false;
+    }
+
     void check_timestamp(const Record& record, int32_t index) {
         if (rules_.timestamp_type == TimestampType::create_time &&
             record.timestamp != kNoTimestamp) {

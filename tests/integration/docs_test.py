@@ -78,6 +78,9 @@ class Examples(unittest.TestCase):
     def test_the_getting_started_commands_work(self):
         self.run_page("docs/GETTING_STARTED.md")
 
+    def test_the_queue_example_works(self):
+        self.run_page("docs/QUEUES.md")
+
 
 class Reference(unittest.TestCase):
     def test_every_metric_is_documented_and_no_other(self):

@@ -51,6 +51,10 @@ foreach(scenario quorum quorum-expiry quorum-groups quorum-share quorum-streams 
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
+foreach(scenario quorum-queue)
+    add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 15 --quiet)
+    set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
+endforeach()
 add_test(NAME sim_overload COMMAND ottla_sim --scenario overload --seeds 30 --quiet)
 set_tests_properties(sim_overload PROPERTIES LABELS sim TIMEOUT 1500)
 # `./dev test seeds` runs new ones; this proves that it tells every kind of failure.
@@ -79,6 +83,7 @@ ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclea
     elect-outside-isr restart-keeps-leader-epochs)
 ottla_finds_bugs(quorum-share confirm-share-ack-early skip-share-state-holes release-other-members
     ignore-delivery-limit drop-dead-letter tell-before-committed)
+ottla_finds_bugs(quorum-queue deliver-before-due ignore-key-order)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     replay-recycled-block trust-bytes-in-cache late-flush-undoes-truncation
     count-unwritten-rest keep-part-over-truncation

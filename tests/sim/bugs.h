@@ -50,14 +50,17 @@ inline constexpr std::array kExpiryBugs = {
 };
 inline constexpr std::array kExpiryBugNames = {kExpiryBugs[0].name};
 
-/// Of share partitions: the quorum-share scenario finds them.
+/// Of share partitions: the scenarios quorum-share and quorum-queue find them.
 inline constexpr std::array kShareBugs = {
     PlantedBug{"confirm-share-ack-early", OTTLA_BUG_FLAG(confirm_share_ack_early)},
     PlantedBug{"skip-share-state-holes", OTTLA_BUG_FLAG(skip_share_state_holes)},
     PlantedBug{"release-other-members", OTTLA_BUG_FLAG(release_other_members)},
     PlantedBug{"ignore-delivery-limit", OTTLA_BUG_FLAG(ignore_delivery_limit)},
     PlantedBug{"drop-dead-letter", OTTLA_BUG_FLAG(drop_dead_letter)},
+    PlantedBug{"deliver-before-due", OTTLA_BUG_FLAG(deliver_before_due)},
+    PlantedBug{"ignore-key-order", OTTLA_BUG_FLAG(ignore_key_order)},
 };
+inline constexpr std::array kQueueBugNames = {kShareBugs[5].name, kShareBugs[6].name};
 inline constexpr std::array kShareBugNames = {kShareBugs[0].name, kShareBugs[1].name,
                                               kShareBugs[2].name, kShareBugs[3].name,
                                               kShareBugs[4].name, kGroupBugs[0].name};

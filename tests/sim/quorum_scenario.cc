@@ -7,6 +7,7 @@
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_scenario.h"
 #include "tests/sim/network_mood.h"
+#include "tests/sim/queue_history.h"
 #include "tests/sim/workload.h"
 #include "tests/sim/workload_chain.h"
 #include "tests/sim/workload_expiry.h"
@@ -158,6 +159,21 @@ void crash_and_read(ClusterWorld& cluster) {
     }
 }
 
+ScenarioOutcome run_share_group(const ScenarioOptions& options, QueueHistory* queue) {
+    ShareHistory history;
+    history.queue = queue;
+    ClusterOptions cluster_options = options_of(options);
+    add_share_settings(cluster_options);
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    cluster.start_brokers();
+    start_share_group(cluster, history);
+    work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (compacts_fast(options)) compare_replicas(cluster);
+    return outcome_of(cluster, faults);
+}
+
 }  // namespace
 
 ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options) {
@@ -172,6 +188,15 @@ ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options) {
         work_without_a_node(cluster, faults);
     if (cluster.failure().empty()) crash_and_read(cluster);
     return outcome_of(cluster, faults);
+}
+
+ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options) {
+    return run_share_group(options, nullptr);
+}
+
+ScenarioOutcome run_quorum_queue_scenario(const ScenarioOptions& options) {
+    QueueHistory queue;
+    return run_share_group(options, &queue);
 }
 
 ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options) {
@@ -233,20 +258,6 @@ ScenarioOutcome run_quorum_expiry_scenario(const ScenarioOptions& options) {
     work_under_faults(cluster, faults);
     if (cluster.failure().empty()) wait_for_calm(cluster);
     compare_replicas(cluster);
-    return outcome_of(cluster, faults);
-}
-
-ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options) {
-    ShareHistory history;
-    ClusterOptions cluster_options = options_of(options);
-    add_share_settings(cluster_options);
-    ClusterWorld cluster(cluster_options);
-    ClusterFaults faults(cluster);
-    cluster.start_brokers();
-    start_share_group(cluster, history);
-    work_under_faults(cluster, faults);
-    if (cluster.failure().empty()) wait_for_calm(cluster);
-    if (compacts_fast(options)) compare_replicas(cluster);
     return outcome_of(cluster, faults);
 }
 

@@ -19,6 +19,8 @@
 
 namespace ottla::sim {
 
+class QueueHistory;
+
 class ShareHistory {
 public:
     static constexpr int16_t kDeliveryLimit = 3;
@@ -43,6 +45,8 @@ public:
     std::string dead_letter(RecordId id, const std::string& value);
     [[nodiscard]] std::string check_end() const;
 
+    /// If set, the group uses back-off, order by key and delivery headers.
+    QueueHistory* queue = nullptr;
     /// The workload has ended.
     bool is_done = false;
 

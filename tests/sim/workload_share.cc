@@ -11,6 +11,7 @@
 #include "protocol/share_acknowledge.h"
 #include "protocol/share_fetch.h"
 #include "protocol/share_group_heartbeat.h"
+#include "tests/sim/queue_history.h"
 #include "tests/sim/workload_client.h"
 
 namespace ottla::sim {
@@ -73,15 +74,24 @@ private:
 
     /// The queue comes last, so a broker that has it knows the rest.
     Task<Status> prepare() {
-        const std::vector<client::ConfigChange> configs = {
+        std::vector<client::ConfigChange> configs = {
             {"share.auto.offset.reset", "earliest"},
             {"errors.deadletterqueue.topic.name", kLetters},
             {"errors.deadletterqueue.copy.record.enable", "true"}};
+        if (history_.queue != nullptr) {
+            configs.push_back({"ottla.share.ordering", "key"});
+            configs.push_back(
+                {"ottla.share.retry.backoff.ms", std::to_string(QueueHistory::kBackoff.count())});
+            configs.push_back({"ottla.share.max.unfinished.records",
+                               world_.options.seed % 2 == 0 ? "100" : "1000"});
+        }
         for (const char* name : {kLetters, kQueue}) {
             protocol::CreateTopicsRequest request;
             request.timeout_ms = 1000;
             request.topics.push_back({name, kQueuePartitions, world_.replicas(), {}, {}});
             request.topics[0].configs.push_back({"errors.deadletterqueue.group.enable", "true"});
+            if (history_.queue != nullptr)
+                request.topics[0].configs.push_back({"ottla.delivery.headers.enable", "true"});
             CO_TRY(const auto made, co_await ask(std::move(request), soon()));
             CO_TRY_STATUS(check_created(made.topics.at(0).error_code));
             CO_TRY_STATUS(co_await client::alter_configs(client_, client::ConfigOf::group, kWorkers,
@@ -90,13 +100,25 @@ private:
         co_return Status();
     }
 
+    void draw_key_and_times(client::RecordToSend& record) {
+        if (random_.below(5) != 0) record.key = std::to_string(random_.below(40));
+        int64_t time = runtime_.wall_time().value();
+        for (const std::string_view name : {kDeliverAtHeader, kExpiresAtHeader}) {
+            if (random_.below(6) != 0) continue;
+            time += static_cast<int64_t>(random_.between(1, 5000));
+            record.headers.push_back({std::string(name), std::to_string(time)});
+        }
+    }
+
     Task<Status> fill() {
         for (; batches_ < kQueueBatches && goes_on(); ++batches_) {
             const auto partition = static_cast<int32_t>(random_.below(kQueuePartitions));
             const uint64_t max_records = random_.below(20) == 0 ? 150 : 10;
             std::vector<client::RecordToSend> records(random_.between(1, max_records));
-            for (client::RecordToSend& record : records)
+            for (client::RecordToSend& record : records) {
                 record.value = std::to_string(random_.next());
+                if (history_.queue != nullptr) draw_key_and_times(record);
+            }
             const Instant until = runtime_.now() + std::chrono::seconds(20);
             CO_TRY(const Offset base, co_await producer_.append(kQueue, partition, records, until));
             int64_t& end = ends_[partition] = base.value();
@@ -246,6 +268,8 @@ private:
         request.is_renew_ack = renews;
         request.topics.push_back({topic_id_, {{partition_, {}}}});
         finishing_.clear();
+        releasing_.clear();
+        sent_ = world_.world.now();
         overtaken_.reset();
         for (const int64_t offset : std::exchange(held_, {})) {
             const AckType type = draw_type(renews);
@@ -255,6 +279,7 @@ private:
             if (history_.let_go({partition_, offset}, number_, accepts)) overtaken_ = offset;
             if (is_lost) continue;
             if (accepts || type == AckType::reject) finishing_.push_back(offset);
+            if (type == AckType::release && history_.queue != nullptr) releasing_.push_back(offset);
             request.topics[0].partitions[0].acknowledgement_batches.push_back(
                 {offset, offset, {std::to_underlying(type)}});
         }
@@ -266,6 +291,8 @@ private:
         if (error == 0) {
             for (const int64_t offset : finishing_)
                 history_.confirmed({partition_, offset}, world_.world.now());
+            for (const int64_t offset : releasing_)
+                history_.queue->released({partition_, offset}, broker_, sent_);
         }
         if (overtaken_) {
             CO_TRY(const int32_t epoch, co_await read_leader_epoch());
@@ -281,6 +308,29 @@ private:
         co_return check(error);
     }
 
+    [[nodiscard]] const WallClock& leader_clock() const {
+        return world_.nodes.at(static_cast<size_t>(broker_.value() - 1))->machine.clock();
+    }
+
+    void check_queued(const BatchView& batch,
+                      int64_t offset,
+                      const ShareHistory::Delivery& delivery,
+                      int64_t clock_steps) {
+        std::string violation = "is acquired, but not in its batch";
+        RecordIterator records(batch, codecs_.records_of(batch, INT32_MAX).value());
+        for (Record record; records.next(record);) {
+            if (batch.base_offset() + record.offset_delta != Offset{offset}) continue;
+            violation = history_.queue->delivered({partition_, offset}, record, delivery);
+            const WallClock& clock = leader_clock();
+            if (violation.empty() && clock.stepped_milliseconds == clock_steps)
+                violation = QueueHistory::check_times(record, clock.at(delivery.sent),
+                                                      clock.at(delivery.received));
+        }
+        if (!violation.empty())
+            report(
+                fmt::format("queue: offset {} of partition {} {}", offset, partition_, violation));
+    }
+
     Task<Status> fetch() {
         auto request = make_request<protocol::ShareFetchRequest>(/*renews=*/false);
         request.max_wait_ms = 400;
@@ -288,7 +338,7 @@ private:
         request.max_bytes = static_cast<int32_t>(random_.between(1, 5000));
         request.max_records = request.batch_size = static_cast<int32_t>(random_.between(1, 40));
         request.share_acquire_mode = static_cast<int8_t>(random_.below(2));
-        const Duration sent = world_.world.now();
+        const int64_t clock_steps = leader_clock().stepped_milliseconds;
         CO_TRY(const auto response, co_await call(std::move(request)));
         CO_TRY_STATUS(check(response.error_code));
         const auto& result = response.responses.at(0).partitions.at(0);
@@ -304,8 +354,11 @@ private:
                     has_batch = cursor.next() == BatchStep::batch;
                 if (!has_batch || cursor.batch().base_offset() > Offset{offset})
                     report("share group: a response lacks an acquired record");
-                report(history_.delivered({partition_, offset},
-                                          {number_, broker_, count, sent, world_.world.now()}));
+                const ShareHistory::Delivery delivery{number_, broker_, count, sent_,
+                                                      world_.world.now()};
+                report(history_.delivered({partition_, offset}, delivery));
+                if (has_batch && history_.queue != nullptr)
+                    check_queued(cursor.batch(), offset, delivery, clock_steps);
                 held_.insert(offset);
             }
         }
@@ -337,6 +390,9 @@ private:
     /// Of the request in flight: what it accepts or rejects, and a record that another member got too.
     std::vector<int64_t> finishing_;
     std::optional<int64_t> overtaken_;
+    std::vector<int64_t> releasing_;
+    Duration sent_{};
+    Codecs codecs_;
 };
 
 }  // namespace

@@ -15,6 +15,8 @@ namespace ottla::app {
 /// missing. invalid_argument otherwise.
 Result<WallTime> parse_date_time(std::string_view text);
 
+/// Milliseconds, from a span such as 500ms, 30s, 15m, 2h, 7d or PT15M.
+std::optional<int64_t> parse_span_ms(std::string_view text);
 
 /// Milliseconds since 1970, from that number, a date, a date and time, "now", or a span before `now`
 /// such as 15m or PT15M. The error names `option`.

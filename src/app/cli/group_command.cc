@@ -5,6 +5,7 @@
 #include "app/cli/cli.h"
 #include "app/cli/findings.h"
 #include "app/cli/group_view.h"
+#include "app/cli/redrive.h"
 #include "app/cli/requests.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
@@ -82,6 +83,7 @@ public:
                               "lag_seconds", "client", "host", "member"},
                   .rows = {}};
         bool has_share_group = false;
+        bool has_queue = false;
         Status described;
         for (const std::string& name : names) {
             auto found =
@@ -109,9 +111,15 @@ public:
                 if (!row.share || row.share->in_flight < 0) continue;
                 rows.rows.back().emplace_back(row.share->in_flight);
                 rows.rows.back().emplace_back(row.share->redeliveries);
+                if (row.share->waiting.front() < 0) continue;
+                has_queue = true;
+                for (const int64_t count : row.share->waiting) rows.rows.back().emplace_back(count);
             }
         }
         if (has_share_group) rows.columns.insert(rows.columns.end(), {"in_flight", "redeliveries"});
+        if (has_queue)
+            rows.columns.insert(rows.columns.end(),
+                                {"waiting_retry", "waiting_delay", "waiting_key"});
         for (auto& row : rows.rows) row.resize(rows.columns.size(), std::monostate{});
         if (!rows.rows.empty()) print(render(rows, session.format));
         co_return described;
@@ -239,6 +247,7 @@ Result<std::unique_ptr<Command>> read_group_command(Arguments& arguments) {
     const std::string verb = arguments.word().value_or("");
     if (verb == "list") return std::make_unique<List>();
     if (verb == "reset-offsets") return read_reset(arguments);
+    if (verb == "redrive") return read_redrive(arguments);
     if (verb == "describe") {
         auto describe = std::make_unique<Describe>();
         TRY(describe->names, take_names(arguments, verb));

@@ -31,9 +31,12 @@ Examples:
 )"},
     {"group", R"(
   describe        the members, offsets and lag of each partition; for a share group also the
-                  records in flight and the redeliveries
+                  records in flight, the redeliveries and the waiting records
   members         the partitions of each member, or its tasks in a streams group
   rebalances      the causes of the last rebalances
+  redrive         counts the new dead letters of a share group; --execute appends them to their
+                  partitions again, where every group reads them
+  --from TOPIC    default: the group's dead-letter topic
   reset-offsets   prints the new offsets; --execute sets them, while the group has no members
 
 Examples:
@@ -57,6 +60,8 @@ Examples:
   --partition N          default: the JSON line's, else by the hash of the key, else in turn
   --repartition          ignore the partitions of JSON lines
   --compression CODEC    default: none
+  --deliver-at WHEN      for share groups: a span from now (15m) or a time (2026-01-31T12:00:00)
+  --expires-at WHEN      from then on, share groups give the record up
   A rejected record is reported with its line. The others are stored, and the exit code is 1.
 
 Examples:

@@ -52,6 +52,7 @@ inline constexpr std::string_view kBrokerUsage =
 inline constexpr std::string_view kGroupUsage =
     "usage: ottla group list | describe GROUP... | rebalances GROUP... | delete GROUP...\n"
     "       ottla group members GROUP...\n"
+    "       ottla group redrive GROUP [--from TOPIC] [--execute]\n"
     "       ottla group reset-offsets GROUP --all-topics | --topic TOPIC[:0,1,2]...\n"
     "             --to-earliest | --to-latest | --to-current | --to-offset N | --shift-by N |\n"
     "             --to-datetime TIME | --by-duration SPAN  [--execute]\n"
@@ -70,7 +71,8 @@ inline constexpr std::string_view kAuditUsage =
 inline constexpr std::string_view kProduceUsage =
     "usage: ottla produce TOPIC [--file PATH]... [--input lines|json|whole] [--key KEY]\n"
     "             [--key-separator TEXT] [--header KEY=VALUE]... [--partition N | --repartition]\n"
-    "             [--compression none|gzip|snappy|lz4|zstd]";
+    "             [--compression none|gzip|snappy|lz4|zstd] [--deliver-at WHEN] [--expires-at "
+    "WHEN]";
 inline constexpr std::string_view kConsumeUsage =
     "usage: ottla consume TOPIC... [--group GROUP | --partition N[,N]...]\n"
     "             [--from-beginning | --offset OFFSET | --since TIME] [--until TIME] [--to-end]\n"

@@ -33,6 +33,22 @@ constexpr GroupSetting kGroups[] = {
     {{group_setting::kErrorsDeadletterqueueTopicName, string, "", "", setting::kDynamic,
       "The topic for records that this share group rejects or fails to process."},
      {}},
+    {{group_setting::kOttlaShareMaxUnfinishedRecords, int32, "10000", "100..20000",
+      setting::kDynamic,
+      "With back-off, order by key or delivery headers: how many unfinished records of a partition "
+      "this group tracks. Later records wait until one is finished."},
+     {}},
+    {{group_setting::kOttlaShareOrdering, string, "none", "none|key", setting::kDynamic,
+      "With key, a record is delivered only when all earlier ones of its key in the partition are "
+      "finished."},
+     {}},
+    {{group_setting::kOttlaShareRetryBackoffMaxMs, int32, "300000", "1..43200000",
+      setting::kDynamic, "The longest back-off between two deliveries of a record, before jitter."},
+     {}},
+    {{group_setting::kOttlaShareRetryBackoffMs, int32, "0", "0..43200000", setting::kDynamic,
+      "How long a record waits after its first failed delivery. It doubles with each further one, "
+      "plus up to 20 % jitter. 0 delivers it again at once."},
+     {}},
     {{group_setting::kShareAssignmentIntervalMs, int32, "1000", "0..", setting::kDynamic,
       "The minimum interval between two target assignments of this group."},
      "group.share.assignment.interval.ms",

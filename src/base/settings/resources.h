@@ -13,6 +13,11 @@ inline constexpr GroupNumberKey kConsumerSessionTimeoutMs{"consumer.session.time
 inline constexpr GroupFlagKey kErrorsDeadletterqueueCopyRecordEnable{
     "errors.deadletterqueue.copy.record.enable"};
 inline constexpr GroupTextKey kErrorsDeadletterqueueTopicName{"errors.deadletterqueue.topic.name"};
+inline constexpr GroupNumberKey kOttlaShareMaxUnfinishedRecords{
+    "ottla.share.max.unfinished.records"};
+inline constexpr GroupTextKey kOttlaShareOrdering{"ottla.share.ordering"};
+inline constexpr GroupNumberKey kOttlaShareRetryBackoffMaxMs{"ottla.share.retry.backoff.max.ms"};
+inline constexpr GroupNumberKey kOttlaShareRetryBackoffMs{"ottla.share.retry.backoff.ms"};
 inline constexpr GroupNumberKey kShareAssignmentIntervalMs{"share.assignment.interval.ms"};
 inline constexpr GroupTextKey kShareAutoOffsetReset{"share.auto.offset.reset"};
 inline constexpr GroupNumberKey kShareDeliveryCountLimit{"share.delivery.count.limit"};

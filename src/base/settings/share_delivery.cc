@@ -42,6 +42,9 @@ constexpr Setting kShareDeliveryRows[] = {
     {kOttlaShareStatePruneIntervalMs, int32, "300000", "100..", kStatic,
      "How often a share coordinator deletes the records of __share_group_state that newer "
      "snapshots have replaced."},
+    {kOttlaShareWaitingBytes, int64, "67108864", "0..", kStatic,
+     "The memory for the times and keys of unfinished records in queues. When it is full, a group "
+     "tracks only 100 records of a partition."},
     {"share.coordinator.append.linger.ms",
      int32,
      "-1",

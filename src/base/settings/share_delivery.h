@@ -15,6 +15,7 @@ inline constexpr NumberKey kGroupShareMaxShareSessions{"group.share.max.share.se
 inline constexpr NumberKey kOttlaShareDrainTimeoutMs{"ottla.share.drain.timeout.ms"};
 inline constexpr NumberKey kOttlaShareMaxPartitionsPerShard{"ottla.share.max.partitions.per.shard"};
 inline constexpr NumberKey kOttlaShareStatePruneIntervalMs{"ottla.share.state.prune.interval.ms"};
+inline constexpr NumberKey kOttlaShareWaitingBytes{"ottla.share.waiting.bytes"};
 inline constexpr NumberKey kShareCoordinatorSnapshotUpdateRecordsPerSnapshot{
     "share.coordinator.snapshot.update.records.per.snapshot"};
 inline constexpr NumberKey kShareCoordinatorStateTopicMinIsr{

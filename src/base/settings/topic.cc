@@ -71,6 +71,10 @@ constexpr Setting kRows[] = {
      "The minimum age of a record before it can be compacted."},
     {topic_setting::kMinInsyncReplicas, int32, "1", "1..", kDynamic,
      "The minimum number of in-sync replicas for a write with acks=all to succeed."},
+    {topic_setting::kOttlaDeliveryHeadersEnable, boolean, "false", "", kDynamic,
+     "Whether share groups obey the record headers ottla-deliver-at and ottla-expires-at."},
+    {topic_setting::kOttlaDeliveryMaxDelayMs, int64, "86400000", "0..", kDynamic,
+     "How far in the future the header ottla-deliver-at may be."},
     {topic_setting::kPreallocate, boolean, "false", "", kDynamic,
      "Whether a new segment allocates segment.bytes on disk with its first record, provided that "
      "is at most half of the free space. Unused space is released when the segment rolls."},

@@ -31,6 +31,8 @@ inline constexpr TopicTextKey kMessageTimestampType{"message.timestamp.type"};
 inline constexpr TopicTextKey kMinCleanableDirtyRatio{"min.cleanable.dirty.ratio"};
 inline constexpr TopicNumberKey kMinCompactionLagMs{"min.compaction.lag.ms"};
 inline constexpr TopicNumberKey kMinInsyncReplicas{"min.insync.replicas"};
+inline constexpr TopicFlagKey kOttlaDeliveryHeadersEnable{"ottla.delivery.headers.enable"};
+inline constexpr TopicNumberKey kOttlaDeliveryMaxDelayMs{"ottla.delivery.max.delay.ms"};
 inline constexpr TopicFlagKey kPreallocate{"preallocate"};
 inline constexpr TopicFlagKey kRemoteStorageEnable{"remote.storage.enable"};
 inline constexpr TopicNumberKey kRetentionBytes{"retention.bytes"};

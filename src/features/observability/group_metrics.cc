@@ -15,6 +15,8 @@ struct DeliveryMetric {
     std::string_view name;
     std::string_view help;
     int64_t ShareDelivery::* value;
+    /// Rows of one metric differ in this label.
+    std::string_view cause{};
 };
 
 constexpr DeliveryMetric kDeliveryMetrics[] = {
@@ -32,6 +34,14 @@ constexpr DeliveryMetric kDeliveryMetrics[] = {
      &ShareDelivery::expired_locks},
     {"ottla_share_dead_letters_total", "Records written to a dead-letter topic.",
      &ShareDelivery::dead_letters},
+    {"ottla_share_expired_records_total", "Records given up at their ottla-expires-at.",
+     &ShareDelivery::expired},
+    {"ottla_share_deleted_records_total", "Unfinished records of a queue that left the log.",
+     &ShareDelivery::deleted},
+    {"ottla_share_waiting_records", "Records of a queue that wait, by cause.",
+     &ShareDelivery::waiting_retry, "retry"},
+    {{}, {}, &ShareDelivery::waiting_delay, "delay"},
+    {{}, {}, &ShareDelivery::waiting_key, "key"},
 };
 
 void write_memberships(const std::vector<GroupActivity>& shards, SeriesWriter& out) {
@@ -68,12 +78,14 @@ Task<std::vector<broker::GroupPosition>> write_group_metrics(ShardMonitor& monit
     server::Slices slices;
     // By partition, because a sum would fall when one partition moves to another leader.
     for (const DeliveryMetric& metric : kDeliveryMetrics) {
-        out.begin(metric.name, metric.help);
+        if (!metric.name.empty()) out.begin(metric.name, metric.help);
+        const std::string cause = metric.cause.empty() ? "" : "," + label("cause", metric.cause);
         for (const GroupActivity& shard : shards) {
             for (const ShareDelivery& one : shard.deliveries) {
                 if (slices.is_over()) co_await monitor.runtime().yield();
+                if (one.*metric.value < 0) continue;
                 out.line(label("group", one.group) + "," + label("topic", one.topic) + "," +
-                             label("partition", std::to_string(one.partition.value())),
+                             label("partition", std::to_string(one.partition.value())) + cause,
                          static_cast<uint64_t>(one.*metric.value));
             }
         }

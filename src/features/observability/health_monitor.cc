@@ -7,6 +7,7 @@
 #include "base/settings/topic.h"
 #include "base/time_slice.h"
 #include "config/node_facts.h"
+#include "metadata/extensions.h"
 #include "ottla/metrics.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
@@ -103,6 +104,10 @@ Task<std::vector<health::Disk>> HealthMonitor::disks() {
 Task<health::NodeState> HealthMonitor::node_state() {
     health::NodeState node = co_await readiness();
     node.disks = co_await disks();
+    const metadata::MetadataImage& image = services_.metadata.image();
+    node.foreign_controller = metadata::first_without_extensions(image.controllers);
+    if (node.foreign_controller != kNoBroker)
+        node.extension_setting = metadata::find_extension_setting(image);
     for (uint32_t index = 0; index < services_.router.count(); ++index)
         add_storage_faults(shards_.instance_on(ShardIndex{index}).metrics(), node);
     co_return node;

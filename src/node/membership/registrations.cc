@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/settings/process.h"
+#include "metadata/extensions.h"
 #include "metadata/features.h"
 #include "node/directories/log_directories.h"
 
@@ -25,6 +26,7 @@ void add_feature_ranges(Request& request, const metadata::MetadataImage& image) 
         const int16_t most = std::max(metadata::find_feature(name)->serves, image.feature(name));
         request.features.push_back({name, range.min, most});
     }
+    request.features.push_back({std::string(metadata::kOttlaVersion), 0, 1});
 }
 
 }  // namespace

@@ -82,6 +82,8 @@ class Group:
         self.name, self.command = name, [*command_of(name), cluster.bootstrap, topic, name]
         self.handled, self.confirmed, self.problems = set(), {}, []
         self.unconfirmed = collections.deque()
+        # By value and delivery count: when it first arrived.
+        self.arrivals = collections.defaultdict(dict)
         self.start()
 
     def start(self):
@@ -104,6 +106,7 @@ class Group:
             now = time.monotonic()
             if kind == "got":
                 value, count = map(int, words)
+                self.arrivals[value].setdefault(count, time.time())
                 if not 1 <= count <= DELIVERY_LIMIT or now > self.confirmed.get(value, now) + PREFETCH_SECONDS:
                     self.problems.append(f"{value} came again, with the delivery count {count}")
                 if value % 10 != 7 or count > 1:

@@ -41,7 +41,7 @@ def cluster(s):
         s.ask(f"all, limit {limit}", "DescribeTopicPartitions", {"response_partition_limit": limit})
     s.explore("ElectLeaders", {"topic_partitions": [{"topic": topic.name, "partitions": [0]}]})
     s.explore("AlterPartitionReassignments", {"topics": [{"name": topic.name, "partitions": [{"replicas": [1]}]}]})
-    s.explore("ListPartitionReassignments", topic.indexes())
+    s.explore("ListPartitionReassignments", topic.indexes(), ["ottla_balancer"])
     s.explore("AlterReplicaLogDirs",
               {"dirs": [{"path": s.broker.data, "topics": [{"name": topic.name, "partitions": [0]}]}]})
     s.explore("UnregisterBroker", {"broker_id": 7})

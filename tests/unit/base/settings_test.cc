@@ -23,7 +23,8 @@ TEST(SettingTables, AreSortedWithoutDoublesAndEveryDefaultFitsItsOwnBounds) {
     };
     check(broker_settings());
     check(topic_settings());
-    EXPECT_EQ(topic_settings().size(), 37U) << "Kafka 4.4 has 37 topic settings";
+    const auto is_kafkas = [](const Setting& row) { return !row.name.starts_with("ottla."); };
+    EXPECT_EQ(std::ranges::count_if(topic_settings(), is_kafkas), 37) << "Kafka 4.4 has 37 topic settings";
 }
 
 TEST(SettingTables, EverySynonymNamesRowsThatExist) {

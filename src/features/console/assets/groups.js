@@ -123,10 +123,14 @@ function positionTable(isShare) {
       "Topic",
       ({ topic, partition }) => `${topic} ${partition}`,
       "name",
-      ({ topic, isOffline, deleted = 0 }) => [
+      ({ topic, isOffline, share, deleted = 0 }) => [
         link(topic, "topics", topic),
         isOffline && badge("bad", "Offline"),
         deleted > 0 && badge("warn", `${count(deleted)} deleted unread`),
+        ...["in back-off", "delayed", "behind their key"].map((cause, index) => {
+          const waiting = share?.waiting[index] ?? 0;
+          return waiting > 0 && badge("info", `${count(waiting)} ${cause}`);
+        }),
       ],
     ),
     numbers("Partition", ({ partition }) => partition),

@@ -7,7 +7,7 @@ import { ApiError, call, chunks, groupBy, keyOf } from "./api.js";
 /** @typedef {import("./api.js").Message} Message */
 /** @typedef {import("./api.js").TopicPartition} TopicPartition */
 /** @typedef {{id: string, clientId: string, host: string, assigned: TopicPartition[], process?: string, tasks?: Message}} Member */
-/** @typedef {{lag?: number, inFlight?: number, redeliveries?: number, consumers: number}} ShareProgress */
+/** @typedef {{lag?: number, inFlight?: number, redeliveries?: number, waiting: (number | undefined)[], consumers: number}} ShareProgress */
 /** @typedef {TopicPartition & {committed?: number, end?: number, deleted?: number, isOffline?: boolean, lag?: number, seconds?: number, owner?: Member, share?: ShareProgress}} Position */
 /**
  * @typedef {object} Group
@@ -163,6 +163,7 @@ async function addShareOffsets(cluster, node, groups) {
         lag: known(lag),
         inFlight: known(ottlaInFlight),
         redeliveries: known(ottlaRedeliveries),
+        waiting: [live.ottlaWaitingRetry, live.ottlaWaitingDelay, live.ottlaWaitingKey].map(known),
         consumers: consumers.get(keyOf(row))?.length ?? 0,
       };
       return { topic, partition, committed: known(startOffset), share };

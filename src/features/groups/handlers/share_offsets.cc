@@ -149,7 +149,10 @@ GroupStartOffsets describe_delivery(const Context& context,
                                                   .start_offset = one.start_offset.value(),
                                                   .lag = one.lag,
                                                   .ottla_in_flight = one.in_flight,
-                                                  .ottla_redeliveries = one.redeliveries});
+                                                  .ottla_redeliveries = one.redeliveries,
+                                                  .ottla_waiting_retry = one.waiting_retry,
+                                                  .ottla_waiting_delay = one.waiting_delay,
+                                                  .ottla_waiting_key = one.waiting_key});
     }
     return group;
 }

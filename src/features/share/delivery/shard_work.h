@@ -6,8 +6,8 @@
 
 #include <vector>
 
-#include "features/share/state/delivery_window.h"
 #include "features/share/state/session_table.h"
+#include "features/share/state/window.h"
 #include "ottla/buffer.h"
 
 namespace ottla::share {

@@ -17,6 +17,8 @@ namespace {
 /// Less than the session timeout, after which the group may be empty although a connection is open.
 constexpr Duration kIdleTimeout = std::chrono::seconds(30);
 constexpr Duration kReadBufferTimeout = std::chrono::milliseconds(500);
+/// A queue without members writes this often, to learn that its group was deleted.
+constexpr Duration kProbeInterval = std::chrono::minutes(10);
 constexpr Duration kWarningInterval = std::chrono::minutes(1);
 
 }  // namespace
@@ -30,6 +32,7 @@ SharePartition::SharePartition(DeliveryServices& services,
       key_(std::move(key)),
       leader_epoch_(leader_epoch),
       counters_(counters),
+      logged_deletions_(counters.deleted),
       last_used_(runtime_.now()),
       stored_(runtime_),
       reading_(runtime_, 1),
@@ -57,6 +60,7 @@ void SharePartition::spawn(Task<> task) {
 void SharePartition::close(Error why) {
     if (closed_by_) return;
     closed_by_ = std::move(why);
+    queue_ = nullptr;
     window_.reset();
     members_.clear();
     watch_.unlink();
@@ -80,14 +84,8 @@ bool SharePartition::refresh() {
     }
     const broker::MetadataView& metadata = services_.shard.metadata;
     if (std::exchange(options_image_end_, metadata.image().end) != metadata.image().end) {
-        GroupOptions options = group_options(metadata.settings(), metadata.image(), key_.group);
-        if (options != options_) {
-            options_ = std::move(options);
-            watch_.unlink();
-            drop_read_buffer();
-            if (window_) window_->configure(options_.delivery);
-            check_at(runtime_.now());
-        }
+        set_options(group_options(metadata.settings(), metadata.image(), key_.group,
+                                  partition->log_name().topic));
     }
     const replication::FetchAsk params{.from = partition->log().log_start(),
                                        .committed = options_.reads_committed};
@@ -101,10 +99,27 @@ bool SharePartition::refresh() {
         empty_from_ = Offset{INT64_MAX};
     if (!window_) return false;
     const uint64_t before = window_->version();
-    window_->expire_locks(runtime_.now());
+    window_->advance(runtime_.now(), queue_ != nullptr ? runtime_.wall_time() : kNoTimestamp);
     window_->set_log_start(view.log_start);
     if (window_->version() != before) react();
-    return window_.has_value();
+    start_indexing();
+    return window_ != nullptr;
+}
+
+void SharePartition::set_options(GroupOptions options) {
+    if (options == options_) return;
+    const auto kind_of = [](const GroupOptions& one) {
+        const DeliveryOptions& delivery = one.delivery;
+        return std::tuple(delivery.is_queue(), delivery.orders_by_key, delivery.obeys_headers,
+                          delivery.is_queue() && one.reads_committed);
+    };
+    if (window_ && !reload_by_ && kind_of(options) != kind_of(options_))
+        reload_by_ = runtime_.now() + options_.delivery.lock_duration;
+    options_ = std::move(options);
+    watch_.unlink();
+    drop_read_buffer();
+    if (window_) window_->configure(options_.delivery);
+    check_at(runtime_.now());
 }
 
 bool SharePartition::is_busy() const {
@@ -113,21 +128,35 @@ bool SharePartition::is_busy() const {
 
 void SharePartition::react() {
     if (!window_) return;
+    const Instant now = runtime_.now();
+    if (reload_by_ && now >= *reload_by_) {
+        for (const auto& [id, member] : members_) window_->release_all(member.holder);
+    }
+    const bool has_retries = queue_ != nullptr && queue_->has_retries();
+    if (has_retries && !is_writing_ && now >= confirmed_at_ + kProbeInterval) window_->touch();
+    if (std::exchange(logged_deletions_, counters_.deleted) != counters_.deleted) {
+        warn(fmt::format(
+            "retention, DeleteRecords or compaction has removed {} unfinished records so far",
+            counters_.deleted));
+    }
     start_ = window_->start();
     finished_end_ = start_ + window_->complete_count();
     if (window_->version() > stored_version_ && !std::exchange(is_writing_, true))
         spawn(write_changes());
     if (window_->has_archiving() && !std::exchange(is_writing_dead_letters_, true))
         spawn(write_dead_letters());
-    const Instant now = runtime_.now();
     const bool has_waiters = !parked_.empty() || !parked_for_bytes_.empty();
     const bool is_idle = now >= last_used_ + kIdleTimeout;
-    if (!is_busy() && (attached_ == 0 || (is_idle && !has_waiters)))
+    const bool is_unused =
+        !is_busy() && !has_retries && (attached_ == 0 || (is_idle && !has_waiters));
+    if (is_unused || (reload_by_ && !is_writing_ && window_->in_flight() == 0))
         return close(Error(ErrorCode::none));
 
     if (now >= last_used_ + kReadBufferTimeout) drop_read_buffer();
     check_at((is_idle ? now : last_used_) + (read_ahead_ ? kReadBufferTimeout : kIdleTimeout));
-    check_at(window_->next_lock_end());
+    check_at(window_->next_deadline());
+    if (reload_by_ && now < *reload_by_) check_at(*reload_by_);
+    start_indexing();
     wake_next();
 }
 
@@ -172,6 +201,7 @@ void SharePartition::attach(const SessionMember& member) {
     ++attached_;
     // If the group was empty and its offsets were reset meanwhile, this write is fenced.
     if (window_) window_->touch();
+    if (queue_ != nullptr && attached_ == 1) rejoin_version_ = version();
     react();
 }
 
@@ -222,7 +252,13 @@ void SharePartition::report(std::vector<broker::ShareDelivery>& deliveries) cons
                           .released = counters_.released,
                           .rejected = counters_.rejected,
                           .expired_locks = counters_.expired_locks,
-                          .dead_letters = counters_.dead_letters});
+                          .dead_letters = counters_.dead_letters,
+                          .expired = counters_.expired,
+                          .deleted = counters_.deleted});
+    if (queue_ == nullptr) return;
+    deliveries.back().waiting_retry = queue_->count(QueueWindow::Place::retry);
+    deliveries.back().waiting_delay = queue_->count(QueueWindow::Place::delay);
+    deliveries.back().waiting_key = queue_->count(QueueWindow::Place::key);
 }
 
 void SharePartition::warn(std::string_view what) {

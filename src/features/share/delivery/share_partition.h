@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // SharePartition: one share group in one partition that this shard leads. It is the shell of a
-// DeliveryWindow: it loads and stores the state, reads the log, runs the lock timer, writes dead
+// Window: it loads and stores the state, reads the log, runs the lock timer, writes dead
 // letters and wakes parked fetches.
 //
 //   loading -> active -> closed     a closed one is replaced when the group fetches again
@@ -10,13 +10,15 @@
 //    Changes gather behind it. A refusal closes the share partition;
 //  - all writes name the epochs of the load, so they fail once another leader has loaded the state;
 //  - it closes when no member uses it and everything is stored, because nobody tells a leader that the
-//    offsets of an empty group were reset.
+//    offsets of an empty group were reset. Only a queue with records to retry stays, because a load would
+//    start their back-off again.
 #pragma once
 
 #include <map>
 #include <memory>
 
 #include "contracts/share_state.h"
+#include "features/share/queue/queue_window.h"
 #include "features/share/state/group_options.h"
 #include "features/share/state/log_piece.h"
 #include "features/share/state/session_table.h"
@@ -38,6 +40,7 @@ struct DeliveryServices {
     Counter& dropped_dead_letters;
     /// How many more share partitions may keep records that were read ahead.
     size_t free_read_buffers = 0;
+    std::shared_ptr<QueueMemory> queue_memory = std::make_shared<QueueMemory>();
     /// The broker is about to stop, so no record is acquired any more.
     bool is_draining = false;
 };
@@ -80,8 +83,9 @@ public:
     Status acknowledge(const SessionMember& member, std::span<const AckRange> ranges);
     /// For `wait_stored`: covers all changes so far.
     [[nodiscard]] uint64_t version() const { return window_ ? window_->version() : 0; }
-    /// For `wait_stored`: proves that no other leader had taken over at `since`.
-    uint64_t confirm_leadership(Instant since);
+    /// For `wait_stored`, before acquired records are sent: proves that no other leader had taken over at
+    /// `since`, if given. With order by key, the proof is always recent.
+    uint64_t confirm_leadership(std::optional<Instant> since);
     Task<Status> wait_stored(uint64_t version, Instant deadline);
 
     /// Whether a fetch would find records. It is as current as the last `refresh`.
@@ -119,6 +123,13 @@ private:
     Task<> write_changes();
     Task<> write_dead_letters();
     Task<> run_timer();
+    void set_options(GroupOptions options);
+    [[nodiscard]] bool wants_records() const;
+    void start_indexing();
+    /// Shows the log to the queue, piece by piece.
+    Task<> index_records();
+    Status index_piece(const LogPiece& piece);
+    void count_limits();
     /// Closes it after an error of the coordinator.
     void fail_with(const Error& error);
     void warn(std::string_view what);
@@ -144,7 +155,14 @@ private:
     Offset options_image_end_ = kNoOffset;
     DeliveryCounters counters_;
     /// Present while it is active.
-    std::optional<DeliveryWindow> window_;
+    std::unique_ptr<Window> window_;
+    /// The same object, if it is a queue.
+    QueueWindow* queue_ = nullptr;
+    bool is_indexing_ = false;
+    /// The settings need another window. Nothing is acquired, and it closes when the records in flight are
+    /// acknowledged, or by this time.
+    std::optional<Instant> reload_by_;
+    int64_t logged_deletions_;
     std::optional<Error> closed_by_;
     /// For reports, also after it has closed: the start offset, and that plus the finished records.
     Offset start_ = kNoOffset;
@@ -157,6 +175,8 @@ private:
     Instant next_warning_;
 
     uint64_t stored_version_ = 0;
+    /// Its write shows that the offsets were not reset while a queue had no members.
+    uint64_t rejoin_version_ = 0;
     /// When the last successful call to the coordinator began.
     Instant confirmed_at_;
     bool is_writing_ = false;

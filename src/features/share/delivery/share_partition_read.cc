@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // How fetches wait for the records of a share partition, and acquire them.
+#include <fmt/format.h>
+
+#include "config/node_facts.h"
 #include "features/share/delivery/share_partition.h"
+#include "features/share/queue/queue_batches.h"
 #include "shard/limit_log.h"
 
 namespace ottla::share {
@@ -13,11 +17,14 @@ constexpr size_t kReadAheadBytes = 1024UZ * 1024;
 constexpr Duration kHandoverTimeout = std::chrono::milliseconds(5);
 /// Of one call of `acquire`, which may find nothing but aborted records.
 constexpr int kMaxReads = 64;
+/// Of the log, decoded for a queue in one step.
+constexpr size_t kIndexBytes = 128UZ * 1024;
+constexpr Duration kIndexRetryDelay = std::chrono::seconds(1);
 
 }  // namespace
 
 Offset SharePartition::next_readable(Offset from) const {
-    if (!window_ || services_.is_draining) return kNoOffset;
+    if (!window_ || services_.is_draining || reload_by_) return kNoOffset;
     const Offset next = window_->next_available(from);
     return next < std::min(readable_end_, empty_from_) ? next : kNoOffset;
 }
@@ -32,10 +39,24 @@ size_t SharePartition::available_bytes() const {
 void SharePartition::park(ParkedFetch& fetch, bool has_min_bytes) {
     if (fetch.is_linked()) return;
     (has_min_bytes ? parked_for_bytes_ : parked_).push_back(fetch);
-    if (window_ && window_->end() < readable_end_ &&
-        window_->next_available(window_->end()) == kNoOffset) {
-        services_.shard.limits.reached(broker::Limit::share_record_locks,
-                                       static_cast<uint64_t>(options_.delivery.max_locks));
+    if (window_) count_limits();
+}
+
+void SharePartition::count_limits() {
+    broker::LimitLog& limits = services_.shard.limits;
+    const DeliveryOptions& options = options_.delivery;
+    const bool lacks_locks = queue_ != nullptr
+                                 ? queue_->in_flight() >= options.max_locks
+                                 : window_->next_available(window_->end()) == kNoOffset;
+    if (lacks_locks && window_->end() < readable_end_)
+        limits.reached(broker::Limit::share_record_locks, static_cast<uint64_t>(options.max_locks));
+    if (queue_ == nullptr || queue_->index_end() >= readable_end_ ||
+        queue_->count(QueueWindow::Place::ready) > 0)
+        return;
+    if (queue_->is_full()) {
+        limits.reached(broker::Limit::share_unfinished_records, options.max_unfinished);
+    } else if (queue_->lacks_memory()) {
+        limits.reached(broker::Limit::share_waiting_memory, services_.queue_memory->max_bytes);
     }
 }
 
@@ -87,6 +108,46 @@ Task<Result<LogPiece>> SharePartition::read(Offset from, size_t max_bytes) {
     co_return piece;
 }
 
+bool SharePartition::wants_records() const {
+    return queue_ != nullptr && !reload_by_ && attached_ > 0 && queue_->wants_records() &&
+           queue_->index_end() < std::min(readable_end_, empty_from_);
+}
+
+void SharePartition::start_indexing() {
+    if (wants_records() && !std::exchange(is_indexing_, true)) spawn(index_records());
+}
+
+Task<> SharePartition::index_records() {
+    while (refresh() && wants_records()) {
+        const Result<LogPiece> piece = co_await read(queue_->index_end(), kIndexBytes);
+        if (queue_ == nullptr || reload_by_) break;
+        const Status indexed = piece ? index_piece(*piece) : std::unexpected(piece.error());
+        if (!indexed) {
+            warn(fmt::format("failed to read offset {}, retrying: {} ({})",
+                             queue_->index_end().value(), indexed.error().detail,
+                             name_of(indexed.error().code)));
+        }
+        react();
+        const Duration delay = indexed ? kHandoverTimeout : kIndexRetryDelay;
+        if (!indexed || piece->batches_from(Offset{0}).empty())
+            co_await pause_until(runtime_.now() + delay);
+        co_await runtime_.yield();
+    }
+    is_indexing_ = false;
+}
+
+Status SharePartition::index_piece(const LogPiece& piece) {
+    for (const LogBatch& batch : piece.batches_from(queue_->index_end())) {
+        if (!queue_->has_capacity()) break;
+        if (!batch.is_deliverable) queue_->skip_to(batch.end);
+        if (batch.end <= queue_->index_end()) continue;
+        const Buffer bytes = piece.bytes_of(batch);
+        TRY_STATUS(index_batch(*queue_, BatchView(bytes.span()), services_.shard.codecs,
+                               services_.shard.node.memory.decompressed_bytes));
+    }
+    return {};
+}
+
 void SharePartition::take_from(const LogPiece& piece,
                                FetchBudget& budget,
                                Acquisition& taken,
@@ -94,6 +155,14 @@ void SharePartition::take_from(const LogPiece& piece,
     if (taken.ranges.empty()) taken.lock_end = runtime_.now() + options_.delivery.lock_duration;
     const std::span<const LogBatch> batches = piece.batches_from(taken.cursor);
     const std::vector<size_t> needed = window_->acquire(batches, budget, taken);
+    if (queue_ != nullptr) {
+        for (const size_t index : needed) {
+            records.append(filter_batch(piece.bytes_of(batches[index]), taken.ranges,
+                                        services_.shard.codecs,
+                                        services_.shard.node.memory.decompressed_bytes));
+        }
+        return;
+    }
     for (size_t first = 0, end = 1; first < needed.size(); first = end++) {
         while (end < needed.size() && needed[end] == needed[end - 1] + 1) ++end;
         piece.append_to(records, batches.subspan(needed[first], end - first));
@@ -112,6 +181,7 @@ Task<Status> SharePartition::acquire(const SessionMember& member,
         const Offset next = next_readable(taken.cursor);
         if (next == kNoOffset) break;
         taken.holder = members_.at(member.id).holder;
+        taken.members = attached_;
         taken.cursor = next;
         const LogPiece& nearest = read_ahead_ && read_ahead_->covers(next) ? *read_ahead_ : *piece;
         if (nearest.covers(next)) {
@@ -122,13 +192,14 @@ Task<Status> SharePartition::acquire(const SessionMember& member,
             co_await runtime_.yield();
             break;
         }
-        const bool reads_ahead = next == window_->end() && hold_read_buffer();
+        const bool reads_ahead = next >= window_->end() && hold_read_buffer();
         const size_t estimate =
             std::min(static_cast<size_t>(budget.records) * bytes_per_record_, budget.bytes);
         const size_t max_bytes =
             reads_ahead ? kReadAheadBytes : std::min(estimate, kReadAheadBytes);
         piece = co_await read(next, max_bytes);
         if (piece && reads_ahead && read_ahead_) read_ahead_ = std::exchange(*piece, {});
+        if (queue_ != nullptr && reads > 1) co_await runtime_.yield();  // Filtering decompresses.
     }
     if (read_ahead_ && !read_ahead_->covers(window_->end())) drop_read_buffer();
     reading_.give_back(1);

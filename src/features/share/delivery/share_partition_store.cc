@@ -7,6 +7,7 @@
 #include "features/share/coordinator/state_client.h"
 #include "features/share/delivery/dead_letters.h"
 #include "features/share/delivery/share_partition.h"
+#include "features/share/state/delivery_window.h"
 #include "shard/metadata_view.h"
 
 namespace ottla::share {
@@ -16,6 +17,8 @@ namespace {
 constexpr Duration kCoordinatorTimeout = std::chrono::seconds(5);
 constexpr Duration kRetryDelay = std::chrono::milliseconds(50);
 constexpr Duration kMaxDeadLetterDelay = std::chrono::seconds(2);
+/// Less than it takes to replace a leader that is cut off.
+constexpr Duration kOrderedLease = std::chrono::milliseconds(200);
 constexpr size_t kMaxDeadLettersPerBatch = 1000;
 
 }  // namespace
@@ -58,7 +61,15 @@ Task<> SharePartition::load() {
     if (!stored) fail_with(stored.error());
     refresh();
     if (closed_by_) co_return;
-    window_.emplace(*stored, options_.delivery, counters_, services_.shard.node.faults);
+    const TestFaults& faults = services_.shard.node.faults;
+    if (options_.delivery.is_queue()) {
+        auto queue = std::make_unique<QueueWindow>(*stored, options_.delivery, counters_, faults,
+                                                   services_.queue_memory);
+        queue_ = queue.get();
+        window_ = std::move(queue);
+    } else {
+        window_ = std::make_unique<DeliveryWindow>(*stored, options_.delivery, counters_, faults);
+    }
     if (refresh()) react();
 }
 
@@ -97,6 +108,9 @@ Task<> SharePartition::write_changes() {
         if (written) {
             stored_version_ = version;
             stored_.notify_all();
+            if (queue_ == nullptr) continue;
+            queue_->set_stored(version);
+            react();
         } else {
             fail_with(written.error());
         }
@@ -106,10 +120,15 @@ Task<> SharePartition::write_changes() {
     react();
 }
 
-uint64_t SharePartition::confirm_leadership(Instant since) {
+uint64_t SharePartition::confirm_leadership(std::optional<Instant> since) {
+    const bool is_ordered = options_.delivery.orders_by_key;
+    if (is_ordered) since = std::max(since.value_or(Instant()), runtime_.now() + -kOrderedLease);
+    if (!since) return rejoin_version_;
     const replication::Partition* const partition = led_partition();
     if (partition == nullptr || !window_) return UINT64_MAX;
-    if (confirmed_at_ >= since || partition->leadership().replicas.size() == 1) return 0;
+    if (confirmed_at_ >= *since || partition->leadership().replicas.size() == 1)
+        return std::max(rejoin_version_,
+                        is_ordered && queue_ != nullptr ? queue_->skip_version() : 0);
     window_->touch();
     react();
     return version();

@@ -56,7 +56,11 @@ SharePartitions::SharePartitions(const broker::Services& services, StateClient& 
       count_(services.metrics.gauge(
           "ottla_share_partitions",
           "Pairs of a share group and a partition that this node has in memory.")),
-      stopping_(runtime()) {}
+      stopping_(runtime()) {
+    services_.queue_memory->max_bytes =
+        static_cast<size_t>(services.node.settings.number(setting::kOttlaShareWaitingBytes)) /
+        router().count();
+}
 
 Result<replication::Partition*> SharePartitions::find_led(const PartitionKey& key) const {
     replication::Partition* const partition = services_.shard.partitions.find(key);
@@ -159,9 +163,10 @@ Task<Status> SharePartitions::acquire(ShardWork& work, FetchBudget& budget) {
         one.taken = {};
         one.fetched = co_await partition->acquire(*work.member, budget, one.taken, one.records);
         if (!one.fetched) work.is_complete = true;
-        if (!one.taken.ranges.empty() && one.taken.ranges.front().first < one.arrival_end) {
-            writes.push_back({partition, partition->confirm_leadership(*work.arrived), &one});
-        }
+        if (one.taken.ranges.empty()) continue;
+        const bool is_old = one.taken.ranges.front().first < one.arrival_end;
+        writes.push_back(
+            {partition, partition->confirm_leadership(is_old ? work.arrived : std::nullopt), &one});
     }
     const Instant deadline = runtime().now() + kConfirmTimeout;
     for (const PendingWrite& write : writes) {
@@ -170,7 +175,7 @@ Task<Status> SharePartitions::acquire(ShardWork& work, FetchBudget& budget) {
             runtime().now() + (write.work->taken.lock_end - runtime().now()) / 2;
         const Status confirmed =
             co_await write.partition->wait_stored(write.version, std::min(deadline, half_lock));
-        if (confirmed) continue;
+        if (confirmed && runtime().wall_time() < write.work->taken.expires_at) continue;
         write.partition->cancel(std::exchange(write.work->taken, {}));
         write.work->records = Chain();
         check_usable(*write.partition, work, *write.work);

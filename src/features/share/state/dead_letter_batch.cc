@@ -21,9 +21,9 @@ bool add_letter(BatchBuilder& builder,
     const std::string partition = std::to_string(params.partition.value());
     const std::string offset = std::to_string(dead.offset.value());
     const std::string deliveries = std::to_string(dead.deliveries);
-    const std::string_view cause = dead.was_rejected
-                                       ? "Offset rejected by client."
-                                       : "Offset delivery count exceeded the threshold.";
+    std::string_view cause = dead.was_rejected ? "Offset rejected by client."
+                                               : "Offset delivery count exceeded the threshold.";
+    if (dead.has_expired) cause = "expired";
     const RecordHeader headers[] = {
         {"__dlq.errors.topic", as_bytes(params.topic)},
         {"__dlq.errors.partition", as_bytes(partition)},

@@ -3,7 +3,7 @@
 // pure
 #pragma once
 
-#include "features/share/state/delivery_window.h"
+#include "features/share/state/window.h"
 #include "ottla/buffer.h"
 #include "records/codec.h"
 

@@ -9,14 +9,6 @@
 
 namespace ottla::share {
 
-namespace {
-
-bool is_finished(RecordState state) {
-    return state == RecordState::acknowledged || state == RecordState::archived;
-}
-
-}  // namespace
-
 DeliveryWindow::DeliveryWindow(const StoredState& stored,
                                const DeliveryOptions& options,
                                DeliveryCounters& counters,
@@ -73,7 +65,7 @@ void DeliveryWindow::extend(Offset end, const Delivery& delivery) {
 void DeliveryWindow::change(Delivery& delivery, RecordState state) {
     CHECK(!is_finished(delivery.state), "a finished record stays finished");
     delivery = {.state = state, .count = delivery.count, .is_dirty = true};
-    ++version_;
+    touch();
 }
 
 void DeliveryWindow::give_up(Delivery& delivery, bool was_rejected) {
@@ -157,13 +149,6 @@ std::vector<size_t> DeliveryWindow::acquire(std::span<const LogBatch> batches,
     return needed;
 }
 
-int64_t DeliveryWindow::suspect_limit(int16_t deliveries, int64_t batch_records) const {
-    const int threshold = std::max(2, (options_.delivery_limit + 1) / 2);
-    if (deliveries < threshold) return 0;
-    if (deliveries >= options_.delivery_limit - 1) return 1;
-    return std::max<int64_t>(1, batch_records >> (deliveries - threshold + 1));
-}
-
 void DeliveryWindow::take(const LogBatch& batch,
                           Offset first,
                           FetchBudget& budget,
@@ -182,7 +167,8 @@ void DeliveryWindow::take(const LogBatch& batch,
     if (budget.is_exact) end = std::min(end, first + budget.records);
 
     // A record that crashes its consumer must not use up the attempts of its neighbours.
-    if (const int64_t limit = suspect_limit(delivery.count, batch.end - batch.first); limit != 0) {
+    if (const int64_t limit = suspect_limit(options_, delivery.count, batch.end - batch.first);
+        limit != 0) {
         taken.is_done = true;
         if (budget.has_taken) return;
         budget.is_spent = true;
@@ -231,17 +217,12 @@ Status DeliveryWindow::check_held(Holder holder, const AckRange& range) const {
         return fail(runs_.empty() ? ErrorCode::invalid_record_state : ErrorCode::invalid_request,
                     fmt::format("offset {} was not acquired", range.end.value() - 1));
     }
-    if (range.type == AckType::renew && !options_.may_renew) {
-        return fail(ErrorCode::invalid_record_state,
-                    "share.renew.acknowledge.enable is false for this group");
-    }
+    TRY_STATUS(check_renewal(options_, range));
     for (auto at = runs_.upper_bound(range.first);
          at != runs_.end() && at->second.first < range.end; ++at) {
         const auto& [first, delivery] = at->second;
         if (delivery.state == RecordState::acquired && delivery.holder == holder) continue;
-        return fail(ErrorCode::invalid_record_state,
-                    fmt::format("this member does not hold offset {}; its lock may have expired",
-                                std::max(first, range.first).value()));
+        return not_held(std::max(first, range.first));
     }
     return {};
 }
@@ -282,7 +263,7 @@ void DeliveryWindow::release_all(Holder holder) {
     settle();
 }
 
-void DeliveryWindow::expire_locks(Instant now) {
+void DeliveryWindow::advance(Instant now, WallTime /*wall*/) {
     if (now < totals_.next_lock_end) return;
     for (auto& [end, run] : runs_) {
         if (run.delivery.state != RecordState::acquired || now < run.delivery.lock_end) continue;

@@ -1,21 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// DeliveryWindow: which records of one partition a share group has in flight, and who holds them.
+// DeliveryWindow: the Window of a group without queue settings. Its work is per run of offsets, never per record.
 //
 //   finished | start ... runs of offsets in the same state ... end | never delivered
 //
-//   available -> acquired       a fetch: the delivery count rises and a lock starts
-//   acquired  -> acknowledged   accept
-//   acquired  -> available      release, the end of the lock or of the share session
-//   acquired  -> archived       reject, or a release at the delivery limit. With a dead-letter topic
-//                               the record is archiving until its dead letter is written
-//
-// A change takes effect at once and is never rolled back. `take_changes` gives what has to be stored,
-// and the shell responds to an acknowledgement when `version()` as of then is stored. Acquisition
-// is not stored.
-//
-// Invariants: the runs cover [start, end) exactly, and the first is unfinished; an offset has at most
-// one holder; a finished record stays finished; no record is acquired beyond the delivery limit; what
-// is stored for an offset only rises in the order of stored_state.h.
+// Invariant: the runs cover [start, end) exactly, and the first is unfinished.
 // pure
 #pragma once
 
@@ -23,82 +11,12 @@
 #include <span>
 #include <vector>
 
-#include "features/share/state/acknowledgements.h"
-#include "features/share/state/stored_state.h"
+#include "features/share/state/window.h"
 #include "ottla/test_faults.h"
 
 namespace ottla::share {
 
-/// A member, within one window.
-using Holder = Id<struct HolderTag, uint64_t>;
-
-struct DeliveryOptions {
-    Duration lock_duration = std::chrono::seconds(30);
-    int16_t delivery_limit = 5;
-    /// No new batch is started this far from the start offset.
-    int64_t max_locks = 2000;
-    bool may_renew = true;
-    bool has_dead_letters = false;
-    bool operator==(const DeliveryOptions&) const = default;
-};
-
-struct LogBatch {
-    Offset first;
-    Offset end;
-    size_t bytes = 0;
-    /// False for transaction markers, aborted records, and batches that compaction emptied.
-    bool is_deliverable = true;
-};
-
-/// What one ShareFetch may still take, over all of its partitions.
-struct FetchBudget {
-    int64_t records = 0;
-    size_t bytes = 0;
-    /// The first batch may be larger than `bytes`.
-    bool may_exceed = true;
-    /// KIP-1206: `records` is not rounded up to the end of a batch.
-    bool is_exact = false;
-    /// An acquired range ends at the first batch boundary after so many records.
-    int64_t range_size = INT64_MAX;
-    bool has_taken = false;
-    bool is_spent = false;
-};
-
-struct AcquiredRange {
-    Offset first;
-    Offset end;
-    int16_t deliveries = 0;
-};
-
-/// What one ShareFetch has taken from one partition.
-struct Acquisition {
-    Holder holder;
-    Instant lock_end;
-    std::vector<AcquiredRange> ranges;
-    /// It continues here, so that its ranges ascend.
-    Offset cursor{0};
-    /// The end of the last batch that the response has.
-    Offset batches_end{0};
-    bool is_done = false;
-};
-
-struct DeliveryCounters {
-    int64_t redeliveries = 0;
-    int64_t accepted = 0;
-    int64_t released = 0;
-    int64_t rejected = 0;
-    int64_t expired_locks = 0;
-    int64_t dead_letters = 0;
-};
-
-struct DeadRecord {
-    Offset offset;
-    int16_t deliveries = 0;
-    /// Otherwise it reached the delivery limit.
-    bool was_rejected = false;
-};
-
-class DeliveryWindow {
+class DeliveryWindow final : public Window {
 public:
     /// A larger batch is acquired in parts. This bounds the runs, and so the stored state.
     static constexpr int64_t kMaxWidth = 20'000;
@@ -108,41 +26,26 @@ public:
                    const DeliveryOptions& options,
                    DeliveryCounters& counters,
                    const TestFaults& faults);
-    void configure(const DeliveryOptions& options);
 
-    /// The first offset at or above `from` that may be acquired if the log has it, or kNoOffset.
-    [[nodiscard]] Offset next_available(Offset from) const;
-    /// `batches` are consecutive in the log, and none is missing between `taken.cursor` and them.
-    /// Returns the indexes of those that the response needs.
+    void configure(const DeliveryOptions& options) override;
+    [[nodiscard]] Offset next_available(Offset from) const override;
     std::vector<size_t> acquire(std::span<const LogBatch> batches,
                                 FetchBudget& budget,
-                                Acquisition& taken);
-    /// The records were not sent, so the delivery does not count.
-    void cancel(const Acquisition& taken);
-    /// Applies all of them or none. Errors: invalid_record_state, invalid_request.
-    Status acknowledge(Holder holder, std::span<const AckRange> ranges, Instant now);
-    void release_all(Holder holder);
-    void expire_locks(Instant now);
-    /// Available records below it are gone. Acquired ones can still be acknowledged.
-    void set_log_start(Offset log_start);
-
-    /// The first records that wait for their dead letters.
-    [[nodiscard]] std::vector<DeadRecord> archiving(size_t max_records) const;
-    void finish_archiving(std::span<const DeadRecord> records);
-
-    /// Rises with every change that has to be stored.
-    [[nodiscard]] uint64_t version() const { return version_; }
-    /// Asks for a write although nothing has changed.
-    void touch() { ++version_; }
-    /// The start offset, and the ranges that have changed since the last call. Without epochs.
-    StoredState take_changes();
-
-    [[nodiscard]] Offset start() const { return start_; }
-    [[nodiscard]] Offset end() const { return end_; }
-    [[nodiscard]] Instant next_lock_end() const { return totals_.next_lock_end; }
-    [[nodiscard]] int64_t in_flight() const { return totals_.acquired; }
-    [[nodiscard]] int64_t complete_count() const { return totals_.finished; }
-    [[nodiscard]] bool has_archiving() const { return totals_.has_archiving; }
+                                Acquisition& taken) override;
+    void cancel(const Acquisition& taken) override;
+    Status acknowledge(Holder holder, std::span<const AckRange> ranges, Instant now) override;
+    void release_all(Holder holder) override;
+    void advance(Instant now, WallTime wall) override;
+    void set_log_start(Offset log_start) override;
+    [[nodiscard]] std::vector<DeadRecord> archiving(size_t max_records) const override;
+    void finish_archiving(std::span<const DeadRecord> records) override;
+    StoredState take_changes() override;
+    [[nodiscard]] Offset start() const override { return start_; }
+    [[nodiscard]] Offset end() const override { return end_; }
+    [[nodiscard]] Instant next_deadline() const override { return totals_.next_lock_end; }
+    [[nodiscard]] int64_t in_flight() const override { return totals_.acquired; }
+    [[nodiscard]] int64_t complete_count() const override { return totals_.finished; }
+    [[nodiscard]] bool has_archiving() const override { return totals_.has_archiving; }
 
 private:
     struct Delivery {
@@ -182,8 +85,6 @@ private:
     void archive_available(Offset first, Offset end);
     /// Acquires one run of `batch` from `first` on, or ends the acquisition.
     void take(const LogBatch& batch, Offset first, FetchBudget& budget, Acquisition& taken);
-    /// How many records of a batch that failed so often are delivered together; 0 for no limit.
-    [[nodiscard]] int64_t suspect_limit(int16_t deliveries, int64_t batch_records) const;
     [[nodiscard]] Status check_held(Holder holder, const AckRange& range) const;
     void advance_start();
     /// Ends every change: joins equal runs and recomputes the totals.
@@ -196,7 +97,6 @@ private:
     Offset end_;
     Runs runs_;
     Totals totals_;
-    uint64_t version_ = 0;
 };
 
 }  // namespace ottla::share

@@ -4,6 +4,7 @@
 #include "base/iso_duration.h"
 #include "base/resource_settings.h"
 #include "base/settings/resources.h"
+#include "base/settings/topic.h"
 
 namespace ottla::share {
 
@@ -36,7 +37,8 @@ std::chrono::milliseconds lock_duration(const Settings& settings,
 
 GroupOptions group_options(const Settings& settings,
                            const metadata::MetadataImage& image,
-                           std::string_view group) {
+                           std::string_view group,
+                           std::string_view topic) {
     const metadata::ConfigValues& own = image.config(metadata::ResourceType::group, group);
     GroupOptions options;
     options.reads_committed =
@@ -52,7 +54,16 @@ GroupOptions group_options(const Settings& settings,
             group_number(settings, own, group_setting::kShareDeliveryCountLimit)),
         .max_locks = group_number(settings, own, group_setting::kSharePartitionMaxRecordLocks),
         .may_renew = group_flag(own, group_setting::kShareRenewAcknowledgeEnable),
-        .has_dead_letters = !options.dead_letter_topic.empty()};
+        .has_dead_letters = !options.dead_letter_topic.empty(),
+        .backoff = std::chrono::milliseconds(
+            group_number(settings, own, group_setting::kOttlaShareRetryBackoffMs)),
+        .max_backoff = std::chrono::milliseconds(
+            group_number(settings, own, group_setting::kOttlaShareRetryBackoffMaxMs)),
+        .orders_by_key = group_text(own, group_setting::kOttlaShareOrdering) == "key",
+        .obeys_headers = topic_flag(settings, image.config(metadata::ResourceType::topic, topic),
+                                    topic_setting::kOttlaDeliveryHeadersEnable),
+        .max_unfinished = static_cast<size_t>(
+            group_number(settings, own, group_setting::kOttlaShareMaxUnfinishedRecords))};
     return options;
 }
 

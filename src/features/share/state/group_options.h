@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "features/share/state/delivery_window.h"
+#include "features/share/state/window.h"
 #include "metadata/image.h"
 #include "ottla/settings.h"
 
@@ -25,7 +25,8 @@ struct GroupOptions {
 
 GroupOptions group_options(const Settings& settings,
                            const metadata::MetadataImage& image,
-                           std::string_view group);
+                           std::string_view group,
+                           std::string_view topic);
 std::chrono::milliseconds lock_duration(const Settings& settings,
                                         const metadata::MetadataImage& image,
                                         std::string_view group);

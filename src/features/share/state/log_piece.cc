@@ -62,4 +62,10 @@ void LogPiece::append_to(Chain& out, std::span<const LogBatch> batches) const {
     walk(positions_[static_cast<size_t>(batches.data() - batches_.data())], bytes, &out);
 }
 
+Buffer LogPiece::bytes_of(const LogBatch& batch) const {
+    Chain bytes;
+    append_to(bytes, {&batch, 1});
+    return bytes.flatten();
+}
+
 }  // namespace ottla::share

@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "features/share/state/delivery_window.h"
+#include "features/share/state/window.h"
 #include "ottla/buffer.h"
 #include "storage/segment/transaction_index.h"
 
@@ -27,6 +27,8 @@ public:
     [[nodiscard]] std::span<const LogBatch> batches_from(Offset offset) const;
     /// Appends the bytes of consecutive batches of this piece.
     void append_to(Chain& out, std::span<const LogBatch> batches) const;
+    /// The bytes of one of them.
+    [[nodiscard]] Buffer bytes_of(const LogBatch& batch) const;
 
 private:
     struct Position {

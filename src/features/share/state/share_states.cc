@@ -53,8 +53,7 @@ void apply_update(StoredState& state, const StoredState& update) {
     if (update.leader_epoch != kNoLeaderEpoch) state.leader_epoch = update.leader_epoch;
     state.start = std::max(state.start, update.start);
     state.complete_count = update.complete_count;
-    state.ranges.insert(state.ranges.end(), update.ranges.begin(), update.ranges.end());
-    state.ranges = combine_ranges(state.ranges, state.start);
+    merge_ranges(state.ranges, update.ranges, state.start);
 }
 
 Status check_request(const StateRequest& request,
@@ -153,7 +152,11 @@ Result<StateRecord> ShareStates::record_change(const ShareKey& key,
     }
     change.ranges = combine_ranges(change.ranges, change.start);
 
-    const bool may_overflow = 2 * (stored.ranges.size() + change.ranges.size()) > kMaxRanges;
+    // A change can split two ranges, and fill the holes between those that it overlaps.
+    size_t max_ranges = stored.ranges.size();
+    for (const StateRange& range : change.ranges)
+        max_ranges += 2 + ranges_near(stored.ranges, range.first, range.end).size();
+    const bool may_overflow = max_ranges > kMaxRanges;
     if (entry.updates < updates_per_snapshot_ && !may_overflow) {
         ShareUpdateValue value;
         copy_state(change, value);
@@ -187,6 +190,7 @@ Status ShareStates::replay(const coordinator::RecordPlace& place, const StateRec
                  .snapshot_epoch = snapshot.value.snapshot_epoch,
                  .created = WallTime{snapshot.value.create_timestamp},
                  .snapshot_offset = place.offset};
+        entry.state.ranges = combine_ranges(entry.state.ranges, entry.state.start);
     } else if (type == ShareUpdateKey::kRecordType && record.value) {
         TRY(const ShareKey key, decode_key<ShareUpdateKey>(record.key));
         TRY(const auto update, protocol::decode_record_value<ShareUpdateValue>(*record.value));

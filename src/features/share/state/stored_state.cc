@@ -16,6 +16,15 @@ std::string coordinator_key(const ShareKey& key) {
 }
 
 std::vector<StateRange> combine_ranges(const std::vector<StateRange>& ranges, Offset start) {
+    const auto is_in_order = [end = std::max(start, Offset{0})](const StateRange& range) mutable {
+        return std::exchange(end, range.end) <= range.first && range.first < range.end;
+    };
+    std::vector<StateRange> combined;
+    if (std::ranges::all_of(ranges, is_in_order)) {
+        for (const StateRange& range : ranges) append_range(combined, range);
+        return combined;
+    }
+
     using Rank = std::pair<int16_t, RecordState>;
     struct Edge {
         Offset at;
@@ -31,17 +40,12 @@ std::vector<StateRange> combine_ranges(const std::vector<StateRange>& ranges, Of
     }
     std::ranges::sort(edges, {}, &Edge::at);
 
-    std::vector<StateRange> combined;
     std::map<Rank, int> open;
     Offset from;
     for (const Edge& edge : edges) {
         if (!open.empty() && from < edge.at) {
             const auto [deliveries, state] = open.rbegin()->first;
-            const bool extends = !combined.empty() && combined.back().end == from &&
-                                 combined.back().state == state &&
-                                 combined.back().deliveries == deliveries;
-            if (!extends) combined.push_back({from, from, state, deliveries});
-            combined.back().end = edge.at;
+            append_range(combined, {from, edge.at, state, deliveries});
         }
         from = edge.at;
         int& count = open[edge.rank];
@@ -49,6 +53,45 @@ std::vector<StateRange> combine_ranges(const std::vector<StateRange>& ranges, Of
         if (count == 0) open.erase(edge.rank);
     }
     return combined;
+}
+
+void append_range(std::vector<StateRange>& ranges, const StateRange& range) {
+    const bool extends = !ranges.empty() && ranges.back().end == range.first &&
+                         ranges.back().state == range.state &&
+                         ranges.back().deliveries == range.deliveries;
+    if (!extends) ranges.push_back(range);
+    ranges.back().end = range.end;
+}
+
+std::span<const StateRange> ranges_near(std::span<const StateRange> combined,
+                                        Offset first,
+                                        Offset end) {
+    return {std::ranges::lower_bound(combined, first, {}, &StateRange::end),
+            std::ranges::upper_bound(combined, end, {}, &StateRange::first)};
+}
+
+void merge_ranges(std::vector<StateRange>& combined,
+                  const std::vector<StateRange>& changes,
+                  Offset start) {
+    combined.erase(combined.begin(),
+                   std::ranges::upper_bound(combined, start, {}, &StateRange::end));
+    if (!combined.empty()) combined.front().first = std::max(combined.front().first, start);
+    const std::vector<StateRange> sorted = combine_ranges(changes, start);
+    if (sorted.empty()) return;
+    const auto affected = ranges_near(combined, sorted.front().first, sorted.back().end);
+    auto next = affected.begin();
+    std::vector<StateRange> merged;
+    for (const StateRange& change : sorted) {
+        const auto until = std::ranges::upper_bound(affected, change.end, {}, &StateRange::first);
+        merged.insert(merged.end(), std::exchange(next, until), until);
+        std::vector<StateRange> near{change};
+        for (; !merged.empty() && merged.back().end >= change.first; merged.pop_back())
+            near.push_back(merged.back());
+        for (const StateRange& range : combine_ranges(near, start)) append_range(merged, range);
+    }
+    const auto first = combined.begin() + (affected.data() - combined.data());
+    combined.insert(combined.erase(first, first + std::ssize(affected)), merged.begin(),
+                    merged.end());
 }
 
 }  // namespace ottla::share

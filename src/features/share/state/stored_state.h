@@ -8,6 +8,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,16 @@ struct StoredState {
 
 /// The same content as sorted, disjoint and maximal ranges at or above `start`.
 std::vector<StateRange> combine_ranges(const std::vector<StateRange>& ranges, Offset start);
+/// Appends a range that begins at or after the end of the last one, and joins equal neighbours.
+void append_range(std::vector<StateRange>& ranges, const StateRange& range);
+/// Those of the `combined` ranges that overlap or touch [first, end).
+std::span<const StateRange> ranges_near(std::span<const StateRange> combined,
+                                        Offset first,
+                                        Offset end);
+/// Like combine_ranges of both, but it does not sort what is `combined` already.
+void merge_ranges(std::vector<StateRange>& combined,
+                  const std::vector<StateRange>& changes,
+                  Offset start);
 
 enum class StateOperation : uint8_t { initialize, read, write, remove, read_summary };
 

@@ -49,7 +49,7 @@ protected:
     }
     void pass(int seconds) {
         now = now + std::chrono::seconds(seconds);
-        window->expire_locks(now);
+        window->advance(now, kNoTimestamp);
     }
 
     std::vector<LogBatch> log;

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Which nodes know Ottla's own topic and group settings and its balancer. They register the feature ottla.version.
+// It is never finalized, because a Kafka node fails on a finalized feature that it does not know.
+// pure
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "metadata/image.h"
+#include "ottla/result.h"
+
+namespace ottla::metadata {
+
+inline constexpr std::string_view kOttlaVersion = "ottla.version";
+
+/// The first of the registered brokers or controllers without that feature, or kNoBroker.
+template <class Nodes>
+BrokerId first_without_extensions(const Nodes& nodes) {
+    for (const auto& [id, node] : nodes) {
+        if (!node->features.contains(kOttlaVersion)) return id;
+    }
+    return kNoBroker;
+}
+
+/// Refuses a topic or group setting of Ottla's own while a node would ignore or drop it.
+Status check_extension_setting(const MetadataImage& image, std::string_view name);
+/// Describes one such setting that is stored. Empty if there is none.
+std::string find_extension_setting(const MetadataImage& image);
+
+}  // namespace ottla::metadata
