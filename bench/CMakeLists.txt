@@ -2,7 +2,7 @@
 # generator (ottla_load) that bench/versus_kafka drives.
 find_package(benchmark REQUIRED)
 
-ottla_executable(ottla_bench access.cc coordinator.cc micro.cc storage.cc)
+ottla_executable(ottla_bench access.cc balancer.cc coordinator.cc micro.cc storage.cc)
 target_link_libraries(ottla_bench PRIVATE benchmark::benchmark)
 ottla_link_all(ottla_bench)
 

@@ -5,7 +5,7 @@ else()
     set(OTTLA_YAML yaml-cpp)
 endif()
 ottla_module(app PROTOCOL COLD
-    UNIT cli/consume_command.cc cli/consume_loop.cc cli/consume_share.cc cli/line_reader.cc cli/placement.cc
+    UNIT cli/consume_command.cc cli/consume_loop.cc cli/consume_share.cc cli/line_reader.cc
         cli/produce_command.cc cli/produce_loop.cc cli/record_text.cc common/output.cc common/spelling.cc
         common/standard_streams.cc common/text_file.cc daemon/log_floods.cc kafka_tools/kafka_console.cc
         common/json_view.cc kafka_tools/java_formats.cc
@@ -25,7 +25,7 @@ ottla_module(app_commands PROTOCOL COLD
         cli/quota_words.cc cli/repeated_notices.cc cli/requests.cc cli/retention_change.cc cli/storage_command.cc
         cli/take_survey.cc cli/token_command.cc cli/topic_command.cc cli/topic_moves.cc cli/topics.cc cli/txn_command.cc
         cli/user_command.cc
-    UNIT cli/redrive.cc
+    UNIT cli/balancer_commands.cc cli/redrive.cc
     UNIT kafka_tools/client_properties.cc kafka_tools/group_tables.cc kafka_tools/internal_topic_choice.cc
         kafka_tools/kafka_acls.cc kafka_tools/kafka_client_metrics.cc kafka_tools/kafka_configs.cc
         kafka_tools/kafka_consumer_groups.cc kafka_tools/kafka_coordinator_tools.cc

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 
 #include "ottla/runtime.h"
@@ -49,6 +50,8 @@ public:
     [[nodiscard]] virtual LoopStats loop_stats() const = 0;
     /// Zero for what the system does not report.
     [[nodiscard]] virtual ProcessUsage process_usage() const = 0;
+    /// The space of a file system that is neither used nor available, which `df` leaves out. It may block.
+    [[nodiscard]] virtual uint64_t reserved_disk_bytes(const std::string& path) const = 0;
 
 protected:
     ~ProcessStats() = default;

@@ -2,6 +2,8 @@ ottla_module(controller PROTOCOL COLD
     UNIT access_rules.cc answers.cc broker_news.cc broker_sessions.cc brokers.cc directories.cc elections.cc
         event_counters.cc found_metadata.cc heartbeats.cc isr_changes.cc mutation_quotas.cc partitions.cc permits.cc
         placement.cc reassignments.cc refusal.cc topic_names.cc topics.cc upkeep.cc
+    UNIT balancer/balancer.cc balancer/driver.cc balancer/plan.cc balancer/usage.cc
+    UNIT balancer/layout.cc balancer/placement.cc
     UNIT decision_batches.cc driver.cc proposer.cc
     UNIT acls.cc bootstrap_snapshot.cc configs.cc controller_removal.cc delegation_tokens.cc feature_updates.cc
         quotas.cc request_summary.cc scram_credentials.cc)

@@ -11,6 +11,8 @@
 #include <fmt/ranges.h>
 
 #include "base/resource_settings.h"
+#include "base/settings/balancer.h"
+#include "controller/balancer/plan.h"
 #include "controller/topic_names.h"
 #include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
@@ -173,6 +175,9 @@ private:
 
     void remove_others() {
         for (const auto& [name, value] : before_) {
+            if (name == metadata::kBalancerMoves ||
+                name == setting::kOttlaBalancerDecommission.name)
+                continue;
             if (std::ranges::find(wanted_.changes, name, &Change::name) == wanted_.changes.end()) {
                 write(name, std::nullopt);
             }
@@ -225,11 +230,14 @@ private:
         if (is_one) TRY_STATUS(check_broker_id());
         const auto scope = is_one ? metadata::Scope::this_broker : metadata::Scope::all_brokers;
         for (const auto& [name, value] : written_) {
+            if (name == metadata::kBalancerMoves) return bad_request(name + " is read-only");
             TRY_STATUS(check_shared(name, value.has_value()));
             if (!value) continue;
             // Kafka's code for all of these, although the request is well formed (KAFKA-13609).
             const Status may = metadata::check_dynamic(scope, name, *value);
             if (!may) return bad_request(may.error().detail);
+            if (name == setting::kOttlaBalancerDecommission.name)
+                TRY_STATUS(balancer::check_decommission(image_, *value));
         }
         return {};
     }

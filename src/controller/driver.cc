@@ -7,9 +7,11 @@
 
 #include "base/interval.h"
 #include "base/printable.h"
+#include "base/settings/balancer.h"
 #include "base/settings/quorum.h"
 #include "base/settings/sasl.h"
 #include "base/uuid.h"
+#include "controller/balancer/driver.h"
 #include "controller/broker_news.h"
 #include "controller/event_counters.h"
 #include "controller/feature_updates.h"
@@ -92,6 +94,9 @@ Task<Result<std::unique_ptr<ControllerDriver>>> ControllerDriver::open(Ports por
     CO_TRY_STATUS(driver->found_.accept(driver->options_.bootstrap));
     driver->proposer_.emplace(ports.runtime, driver->controller_, *driver->raft_,
                               driver->options_.settings, raft_options.faults);
+    driver->balancer_ = std::make_shared<balancer::BalancerDriver>(
+        ports.runtime, driver->controller_, *driver->proposer_, *driver->raft_, raft_options.log,
+        driver->options_.metrics);
     co_return driver;
 }
 
@@ -136,6 +141,7 @@ std::optional<Endpoint> ControllerDriver::endpoint_of(BrokerId id) const {
 
 void ControllerDriver::leadership_changed(const raft::Leadership& now) {
     office_.reset();
+    if (balancer_) balancer_->end_term();
     const bool leads = now.own_end != kNoOffset;
     if (leads && options_.raft.witness != nullptr) {
         options_.raft.witness->leads_quorum(options_.raft.self.id, now.epoch);
@@ -154,9 +160,29 @@ Task<> ControllerDriver::take_office(raft::Proposed own) {
     // Otherwise the epoch is over, and of the next leader we hear.
     if (!prepared || !raft_->is_leader() || raft_->raft().epoch() != own.epoch) co_return;
     office_ = own.epoch;
+    ports_.runtime.spawn(run_balancer(own.epoch));
     listener_.controller_changed(raft_->raft().leader());
     leadership_changed_.notify_all();
     co_await look_after_brokers(own.epoch);
+}
+
+Task<> ControllerDriver::run_balancer(LeaderEpoch term) {
+    const Gate::Pass inside = gate_.enter();
+    if (inside && office_ == term) co_await balancer_->run(term);
+}
+
+Task<Result<std::optional<Buffer>>> ControllerDriver::describe_balancer(
+    const ControllerAsk& request) {
+    const Gate::Pass inside = gate_.enter();
+    CO_TRY(auto decoded, protocol::decode<protocol::ListPartitionReassignmentsRequest>(
+                             request.body, request.version));
+    if (!decoded.ottla_balancer) co_return std::nullopt;
+    protocol::ListPartitionReassignmentsResponse response;
+    CO_TRY(response.ottla_balancer,
+           co_await balancer_->describe(std::move(decoded.ottla_decommission)));
+    CO_TRY_STATUS(require_active());
+    CO_TRY_STATUS(co_await raft_->wait_committed(raft_->proposed()));
+    co_return protocol::encode(request.version, response).flatten();
 }
 
 Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
@@ -173,6 +199,11 @@ Task<Status> ControllerDriver::prepare_office(raft::Proposed own) {
         records = bootstrap_.unlogged(*published_);
     } else {
         CO_TRY_STATUS(add_first_users(records));
+        const std::string mode = options_.settings.text(setting::kOttlaBalancerInitialMode);
+        if (mode != "off" && !options_.settings.is_set(setting::kOttlaBalancerMode)) {
+            records.insert(records.end() - 1,
+                           balancer::cluster_config(setting::kOttlaBalancerMode.name, mode));
+        }
     }
     CO_TRY_STATUS(co_await proposer_->propose(std::move(records), own.epoch));
     co_return co_await raft_->wait_committed(raft_->proposed());
@@ -281,6 +312,7 @@ Task<Status> ControllerDriver::abort_open_transaction() {
 
 Task<Status> ControllerDriver::close() {
     office_.reset();
+    if (balancer_) balancer_->end_term();
     const Status closed = co_await raft_->close();
     leadership_changed_.notify_all();
     brokers_changed_.notify_all();
@@ -357,6 +389,11 @@ Task<Result<Buffer>> ControllerDriver::answer(ControllerAsk ask) {
         if (refusal) co_return *std::move(refusal);
         CO_TRY_STATUS(require_active());
     }
+    if (key == protocol::ApiKey::list_partition_reassignments) {
+        CO_TRY(std::optional<Buffer> status, co_await describe_balancer(permitted.ask));
+        if (status) co_return *std::move(status);
+    }
+    if (auto heartbeat = heartbeat_in(permitted.ask)) balancer_->take_report(*std::move(heartbeat));
     Result<Buffer> response = co_await proposer_->serve(permitted.ask, *office_);
     if (response) co_return permitted.complete(*std::move(response));
     // Without the standby's flag the broker would stop its heartbeats to this controller.
@@ -455,6 +492,7 @@ void ControllerDriver::publish(Publication next) {
     metadata::MetadataChanges& changes = next.changes;
     if (!changes.brokers.empty()) brokers_changed_.notify_all();
     tell_of_brokers(*before, changes);
+    if (balancer_) balancer_->published(changes);
     listener_.published(published_, std::move(changes));
     consider_snapshot();
 }
@@ -514,6 +552,7 @@ Task<Status> ControllerDriver::store_snapshot(metadata::ImagePtr image) {
 
 void ControllerDriver::failed(const Error& why) {
     office_.reset();
+    if (balancer_) balancer_->end_term();
     failure_ = why;
     leadership_changed_.notify_all();
     listener_.quorum_failed(why);

@@ -37,6 +37,12 @@
 #include "ottla/sync.h"
 #include "raft/driver.h"
 
+namespace ottla {
+class Metrics;
+}  // namespace ottla
+namespace ottla::balancer {
+class BalancerDriver;
+}  // namespace ottla::balancer
 namespace ottla::audit {
 class Queue;
 }  // namespace ottla::audit
@@ -78,6 +84,7 @@ struct ControllerOptions {
     SnapshotRule snapshots;
     audit::Queue* audit = nullptr;  ///< null without an audit log
     EventCounters* events = nullptr;
+    Metrics* metrics = nullptr;
 };
 
 class ControllerDriver final : public raft::RaftListener {
@@ -164,6 +171,9 @@ private:
     Task<> take_office(raft::Proposed own);
     Task<Status> prepare_office(raft::Proposed own);
     Task<Status> abort_open_transaction();
+    Task<> run_balancer(LeaderEpoch term);
+    /// Nothing unless the request asks for the balancer.
+    Task<Result<std::optional<Buffer>>> describe_balancer(const ControllerAsk& request);
     Task<> look_after_brokers(LeaderEpoch term);
     [[nodiscard]] std::optional<Duration> max_idle_interval() const;
     bool note_heartbeat(const ControllerAsk& ask);
@@ -181,6 +191,7 @@ private:
     Controller controller_;
     std::optional<Proposer> proposer_;
     Upkeep upkeep_;
+    std::shared_ptr<balancer::BalancerDriver> balancer_;
     AccessRules access_;
     FoundMetadata found_;
     BootstrapSnapshot bootstrap_;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/settings/balancer.h"
 #include "controller/refusal.h"
 #include "controller/request_summary.h"
 #include "protocol/add_raft_voter.h"
@@ -152,7 +153,12 @@ void withhold_configs(const Judge& judge, Request& request, typename Request::Re
         const std::string_view name = owner == ResourceType::cluster
                                           ? security::kCluster
                                           : std::string_view(resource.resource_name);
-        if (judge.allows(Operation::alter_configs, owner, name)) return false;
+        const bool decommissions = std::ranges::any_of(resource.configs, [](const auto& config) {
+            return config.name == setting::kOttlaBalancerDecommission.name;
+        });
+        if (judge.allows(Operation::alter_configs, owner, name) &&
+            (!decommissions || judge.allows_cluster(Operation::alter)))
+            return false;
         const Error why = not_authorized(owner);
         auto& told = refused.responses.emplace_back();
         told.error_code = wire_code(why.code);

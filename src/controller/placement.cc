@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/endian.h"
+#include "metadata/balancer_state.h"
 #include "metadata/directory_ids.h"
 
 namespace ottla::controller {
@@ -15,6 +16,7 @@ namespace ottla::controller {
 bool is_cordoned(const metadata::MetadataImage& image, BrokerId broker) {
     const metadata::Broker* const found = image.broker(broker);
     if (found == nullptr) return false;
+    if (metadata::decommissioned_brokers(image).contains(broker)) return true;
     // This also holds for a broker that is down, and cannot report its directories.
     const std::string* const configured = image.config_value(
         metadata::ResourceType::broker, fmt::to_string(broker.value()), "cordoned.log.dirs");

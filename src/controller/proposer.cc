@@ -218,6 +218,16 @@ Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, Le
     co_return written;
 }
 
+Task<Status> Proposer::propose_atomically(
+    std::move_only_function<std::vector<protocol::MetadataRecord>()> decide, LeaderEpoch epoch) {
+    (void)co_await lock_.take(1);
+    EncodedDecision decision{.atomic = true};
+    if (check_leader(epoch)) decision.records = decide();
+    const Status written = co_await write(decision, epoch);
+    lock_.give_back(1);
+    co_return written;
+}
+
 Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
                                                        const ControllerAsk& request,
                                                        LeaderEpoch epoch,

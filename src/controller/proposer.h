@@ -13,6 +13,7 @@
 // Belongs to the control shard.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -44,6 +45,9 @@ public:
     Task<Result<bool>> maintain(Upkeep& maintenance, LeaderEpoch epoch);
     /// For records that no other decision can invalidate.
     Task<Status> propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch);
+    /// Calls `decide` under the lock. Its records take effect together.
+    Task<Status> propose_atomically(
+        std::move_only_function<std::vector<protocol::MetadataRecord>()> decide, LeaderEpoch epoch);
 
 private:
     [[nodiscard]] Status check_leader(LeaderEpoch epoch) const;

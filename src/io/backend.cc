@@ -86,8 +86,8 @@ Backend::World::World(BackendOptions chosen) : options(std::move(chosen)) {
 }
 
 void Backend::World::start_workers() {
-    // A decision, the replay of committed records and a snapshot can be under way together.
-    constexpr size_t kMaxControlWorkers = 3;
+    // A decision, the replay of committed records, a snapshot and a plan can be under way together.
+    constexpr size_t kMaxControlWorkers = 4;
     workers.emplace("ottla-worker", ThreadKind::bulk, 1, std::max(options.shards, 2U), nullptr,
                     ThreadPriority::essential);
     control_workers.emplace("ottla-ctl-work", ThreadKind::prompt, 1, kMaxControlWorkers, nullptr,

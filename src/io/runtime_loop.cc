@@ -3,7 +3,7 @@
 #include "io/reactor.h"
 
 #include <sys/random.h>
-#include <unistd.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 
@@ -72,6 +72,12 @@ WallTime RuntimeLoop::wall_time() const {
 }
 
 uint64_t RuntimeLoop::random() { return seed_ ? spread(*seed_) : entropy_.next(); }
+
+uint64_t RuntimeLoop::reserved_disk_bytes(const std::string& path) const {
+    struct statvfs space{};
+    if (::statvfs(path.c_str(), &space) != 0 || space.f_bfree < space.f_bavail) return 0;
+    return uint64_t{space.f_bfree - space.f_bavail} * space.f_frsize;
+}
 
 void RuntimeLoop::ready(Op& op) {
     op.mark_ready();

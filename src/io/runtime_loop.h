@@ -49,6 +49,7 @@ public:
     Instant precise_now() const override { return {Clock::now() - origin_}; }
     LoopStats loop_stats() const override;
     ProcessUsage process_usage() const override;
+    [[nodiscard]] uint64_t reserved_disk_bytes(const std::string& path) const override;
     WallTime wall_time() const override;
     uint64_t random() override;
     ShardIndex shard() const override { return shard_; }

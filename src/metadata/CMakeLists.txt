@@ -1,3 +1,3 @@
 ottla_module(metadata PROTOCOL
-    UNIT changes.cc delta.cc delta_settings.cc effective_settings.cc extensions.cc features.cc image.cc image_records.cc
+    UNIT changes.cc delta.cc delta_settings.cc effective_settings.cc balancer_state.cc extensions.cc features.cc image.cc image_records.cc
         quota_rules.cc)

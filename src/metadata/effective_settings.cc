@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/listener_settings.h"
+#include "metadata/balancer_state.h"
 
 namespace ottla::metadata {
 namespace {
@@ -56,6 +57,10 @@ Status check_dynamic(Scope scope, std::string_view name, std::string_view value)
             ErrorCode::invalid_config,
             fmt::format("{} can be updated only per broker, not as a cluster-wide default", name));
     }
+    if (name.starts_with("ottla.balancer.") && scope == Scope::this_broker) {
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("{} can be updated only as a cluster-wide default", name));
+    }
     const bool is_of_listener = name != setting->name;
     if (is_of_listener || std::ranges::count(kFollowed, name) > 0) {
         return check_value(*setting, value);
@@ -102,6 +107,7 @@ bool EffectiveSettings::are_touched_by(const std::set<ConfigResource>& changed) 
 void EffectiveSettings::take(Scope scope, const ConfigValues& found, const ConfigValues& before) {
     ConfigValues& values = dynamic_[static_cast<size_t>(scope)];
     for (const auto& [name, value] : found) {
+        if (name == kBalancerMoves) continue;
         const Setting* setting = row_of(name);
         if (setting == nullptr) {
             without_effect_.push_back(name);  // Of a newer Kafka, or of a plugin.

@@ -7,6 +7,6 @@ ottla_module(node SERVER COLD
         partitions/overridden_settings.cc partitions/partition_inventory.cc partitions/partition_manager.cc
         partitions/partition_work.cc partitions/tiered_topics.cc membership/address_check.cc membership/membership.cc
         membership/node_registration.cc membership/quorum_watch.cc membership/registrations.cc membership/stall_watch.cc
-        metadata/controller_requests.cc metadata/metadata_applier.cc
+        membership/usage_reports.cc metadata/controller_requests.cc metadata/metadata_applier.cc
     UNIT listeners/admin_port.cc listeners/broker_listeners.cc listeners/certificates.cc listeners/listener_checks.cc
         listeners/protection.cc audit/audit_log.cc audit/audit_topic.cc broker.cc features.cc node.cc)

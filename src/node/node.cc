@@ -10,6 +10,7 @@
 #include "base/settings/replication.h"
 #include "node/listeners/listener_checks.h"
 #include "node/listeners/protection.h"
+#include "node/membership/usage_reports.h"
 #include "node/partitions/tiered_topics.h"
 
 namespace ottla::node {
@@ -124,6 +125,7 @@ Task<Status> Node::join(std::vector<AdvertisedListener> listeners) {
     if (facts_.is_broker) {
         runtime.spawn(watch_.detect_isolation(membership_, control_));
         metadata_.watch_stalls();
+        runtime.spawn(report_usage(lifecycle_, control_, membership_));
     }
     requests_.assign_misplaced();
     partitions_.report_strays();

@@ -6,7 +6,7 @@ endif()
 foreach(name ${hardening} extreme_requests extreme_settings large_decisions unread_log
         records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
         kafka_format long_absence
-        command_input client_properties queues
+        command_input client_properties queues decommission
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
         start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics console
         agreement

@@ -15,6 +15,7 @@ from wire import batch
 
 # With eligible leader replicas it is a setting of the cluster, as in Kafka.
 FOUNDED_WITH = {"min.insync.replicas": "1"}
+CLUSTER_WIDE = FOUNDED_WITH | {"ottla.balancer.mode": "repair"}
 
 
 def ask(broker, *words):
@@ -56,7 +57,7 @@ class AdminCommands(unittest.TestCase):
             self.assertIn(b"retention.ms", wrong.stderr)
             self.assertEqual(settings(broker, "topic", "t"), FOUNDED_WITH)
             cli(broker, "config", "alter", "brokers", "--set", "log.retention.ms=5000")
-            self.assertEqual(settings(broker, "brokers"), FOUNDED_WITH | {"log.retention.ms": "5000"})
+            self.assertEqual(settings(broker, "brokers"), CLUSTER_WIDE | {"log.retention.ms": "5000"})
             words = ("--alter", "--topic", "t", "--add-config", "cleanup.policy=[compact,delete],segment.ms=60000")
             self.assertEqual(as_tool("kafka-configs.sh", broker, *words),
                              (0, "Completed updating config for topic t.\n", ""))

@@ -203,7 +203,9 @@ class KafkaNames(unittest.TestCase):
             self.assertIn("STATIC_BROKER_CONFIG:listeners=", configs("--broker", "1", "--all"))
             self.assertEqual(configs("--broker-defaults"), "Default configs for brokers in the cluster are:\n"
                              "  min.insync.replicas=1 sensitive=false "
-                             "synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=1}\n")
+                             "synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:min.insync.replicas=1}\n"
+                         "  ottla.balancer.mode=repair sensitive=false "
+                         "synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:ottla.balancer.mode=repair}\n")
 
     def test_client_metrics_are_described_without_a_name(self):
         with Broker() as broker:

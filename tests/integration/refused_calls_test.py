@@ -113,9 +113,10 @@ class RefusedCalls(unittest.TestCase):
             self.read(broker, 20)
             with connect(broker) as client:
                 produce(client, "t", range(PARTITIONS), SMALL)
-            names = [path.read_text().strip() for path in pathlib.Path(f"/proc/{broker.process.pid}").glob("task/*/comm")]
-            self.assertEqual([names.count(f"ottla-{pool}") for pool in ("journal", "metadata", "bulk", "reads", "sends")],
-                             [2, 1, 1, 0, 0])
+            tasks = pathlib.Path(f"/proc/{broker.process.pid}/task")
+            names = [path.read_text().strip() for path in tasks.glob("*/comm")]
+            pools = ("journal", "metadata", "bulk", "reads", "sends")
+            self.assertEqual([names.count(f"ottla-{pool}") for pool in pools], [2, 1, 1, 0, 0])
 
     def test_a_limit_on_open_files_works_or_is_refused(self):
         for files in (8, 20, 95):

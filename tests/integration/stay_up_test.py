@@ -86,8 +86,8 @@ class ManyTopics(Case):
         topics = [{"name": f"t{number}", "num_partitions": 1, "replication_factor": 1} for number in range(600)]
         client.succeed("CreateTopics", 5, {"topics": topics, "timeout_ms": 60_000})
         client.succeed("CreateAcls", 1, {"creations": [{
-            "resource_type": 2, "resource_name": "t7", "resource_pattern_type": 3, "principal": "User:other", "host": "*",
-            "operation": 2, "permission_type": 3}]})
+            "resource_type": 2, "resource_name": "t7", "resource_pattern_type": 3, "principal": "User:other",
+            "host": "*", "operation": 2, "permission_type": 3}]})
         client.succeed("FindCoordinator", 1, {"key": "g"})
 
         def worker_runs():
@@ -108,7 +108,8 @@ class ManyTopics(Case):
         kept = heartbeat("a", member_epoch=first["member_epoch"])["assignment"]["topic_partitions"]
         self.assertIn(len(kept), (299, 300))
         heartbeat("a", member_epoch=-1)
-        self.assertEqual(len(heartbeat("b", member_epoch=second["member_epoch"])["assignment"]["topic_partitions"]), 599)
+        last = heartbeat("b", member_epoch=second["member_epoch"])
+        self.assertEqual(len(last["assignment"]["topic_partitions"]), 599)
         names = [topic["name"] for topic in topics[100:]]
         client.succeed("ShareGroupHeartbeat", 1, {"group_id": "s", "member_id": "m", "subscribed_topic_names": names})
         self.assertIn(b"Stable", cli(broker, "group", "list").stdout)

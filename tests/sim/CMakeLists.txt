@@ -17,7 +17,7 @@ ottla_units(ottla_simulator
     UNIT storage_points.cc storage_world.cc
     UNIT workload_streams.cc
     UNIT replica_comparison.cc workload_expiry.cc
-    UNIT share_history.cc workload_share.cc
+    UNIT balancer_watch.cc share_history.cc workload_share.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc
     UNIT workload_pacer.cc)
@@ -51,7 +51,7 @@ foreach(scenario quorum quorum-expiry quorum-groups quorum-share quorum-streams 
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
-foreach(scenario quorum-queue)
+foreach(scenario quorum-balancer quorum-queue)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 15 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
@@ -83,6 +83,7 @@ ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclea
     elect-outside-isr restart-keeps-leader-epochs)
 ottla_finds_bugs(quorum-share confirm-share-ack-early skip-share-state-holes release-other-members
     ignore-delivery-limit drop-dead-letter tell-before-committed)
+ottla_finds_bugs(quorum-balancer repair-without-delay)
 ottla_finds_bugs(quorum-queue deliver-before-due ignore-key-order)
 ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
     replay-recycled-block trust-bytes-in-cache late-flush-undoes-truncation

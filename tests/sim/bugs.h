@@ -50,6 +50,10 @@ inline constexpr std::array kExpiryBugs = {
 };
 inline constexpr std::array kExpiryBugNames = {kExpiryBugs[0].name};
 
+inline constexpr PlantedBug kBalancerBug{"repair-without-delay",
+                                         OTTLA_BUG_FLAG(repair_without_delay)};
+inline constexpr std::array kBalancerBugNames = {kBalancerBug.name};
+
 /// Of share partitions: the scenarios quorum-share and quorum-queue find them.
 inline constexpr std::array kShareBugs = {
     PlantedBug{"confirm-share-ack-early", OTTLA_BUG_FLAG(confirm_share_ack_early)},
@@ -179,6 +183,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
     for (const PlantedBug& bug : kServerBugs) plant(bug);
     for (const PlantedBug& bug : kGroupBugs) plant(bug);
     for (const PlantedBug& bug : kShareBugs) plant(bug);
+    plant(kBalancerBug);
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
     for (const PlantedBug& bug : kReplicationBugs) plant(bug);
     for (const PlantedBug& bug : kExpiryBugs) plant(bug);

@@ -36,6 +36,7 @@ public:
     /// The leader epoch of the partition's last unclean election; 0 if there was none.
     [[nodiscard]] LeaderEpoch first_valid_epoch(const Key& key) const;
     [[nodiscard]] bool has_unclean_election() const { return has_unclean_election_; }
+    [[nodiscard]] const metadata::MetadataImage& image() const { return delta_.after(); }
     [[nodiscard]] bool is_reassigning(BrokerId broker) const;
 
 private:

@@ -64,6 +64,7 @@ inline constexpr ExpectedViolation kExpectedViolations[] = {
     {"recreate-inherits", kWrongAfterRestart},
     {"relax-whole-group", kWrongAfterRestart},
     {"release-other-members", "held by two members"},
+    {"repair-without-delay", "before the repair delay"},
     {"replay-recycled-block", "records are missing"},
     {"restart-keeps-leader-epochs", "(invariant 2)"},
     {"retry-failed-sync", kWrongAfterRestart},

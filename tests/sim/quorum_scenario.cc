@@ -3,6 +3,7 @@
 // faults rotate and rest; when they end, everything converges and all clients finish; a writer goes on while one node
 // stays lost; behind a last crash of all nodes every acknowledged record is read again, sometimes with one of the nodes missing. Members of groups and
 // chains of transactions have a cluster each, whose coordinators move.
+#include "tests/sim/balancer_watch.h"
 #include "tests/sim/bugs.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_scenario.h"
@@ -139,6 +140,13 @@ void work_without_a_node(ClusterWorld& cluster, ClusterFaults& faults) {
     if (cluster.failure().empty()) wait_for_calm(cluster);
 }
 
+void read_everything(ClusterWorld& cluster) {
+    cluster.start_checker();
+    if (!cluster.run_to_end(std::chrono::seconds(120))) {
+        cluster.history.fail("liveness: not everything can be read at the end");
+    }
+}
+
 /// All nodes end at one moment and come back; every record is read, sometimes without one of them.
 void crash_and_read(ClusterWorld& cluster) {
     const bool power = cluster.mood.power_may_fail && cluster.random.below(2) == 0;
@@ -152,11 +160,7 @@ void crash_and_read(ClusterWorld& cluster) {
         const uint64_t missing = cluster.random.below(cluster.nodes.size());
         cluster.nodes[missing]->process.kill();
     }
-    if (!cluster.failure().empty()) return;
-    cluster.start_checker();
-    if (!cluster.run_to_end(std::chrono::seconds(120))) {
-        cluster.history.fail("liveness: not everything can be read at the end");
-    }
+    if (cluster.failure().empty()) read_everything(cluster);
 }
 
 ScenarioOutcome run_share_group(const ScenarioOptions& options, QueueHistory* queue) {
@@ -197,6 +201,27 @@ ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options) {
 ScenarioOutcome run_quorum_queue_scenario(const ScenarioOptions& options) {
     QueueHistory queue;
     return run_share_group(options, &queue);
+}
+
+ScenarioOutcome run_quorum_balancer_scenario(const ScenarioOptions& options) {
+    ClusterOptions cluster_options = options_of(options);
+    BalancerWatch::configure(cluster_options);
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    BalancerWatch balancer(cluster);
+    cluster.start_brokers();
+    cluster.start_clients();
+    cluster.run_for(draw_span(cluster.random, 1'000, 5'000));
+    // The faults meet the repair of this broker's replicas, and their return to it.
+    faults.keep_away(BalancerWatch::kRepairDelay + draw_span(cluster.random, 1'000, 6'000));
+    cluster.run_for(BalancerWatch::kRepairDelay);
+    work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+    balancer.expect_rest();
+    balancer.restart_all();
+    if (can_spare_a_node(cluster)) balancer.shrink();
+    if (cluster.failure().empty()) read_everything(cluster);
+    return outcome_of(cluster, faults);
 }
 
 ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options) {

@@ -49,6 +49,7 @@ ScenarioOutcome run_quorum_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_groups_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_quorum_balancer_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_queue_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_expiry_scenario(const ScenarioOptions& options);

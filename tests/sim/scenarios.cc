@@ -83,6 +83,11 @@ constexpr std::array kScenarios = {
              .run = run_quorum_transactions_scenario,
              .bugs = kTransactionBugNames,
              .only_by_name = true},
+    Scenario{.name = "quorum-balancer",
+             .about = "the same with six brokers that repair, balance and shrink by themselves",
+             .run = run_quorum_balancer_scenario,
+             .bugs = kBalancerBugNames,
+             .only_by_name = true},
     Scenario{
         .name = "quorum-queue",
         .about = "the same with a share group that has back-off, order by key, delays and expiry",

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "app/cli/balancer_commands.h"
 #include "app/cli/moving.h"
 #include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
@@ -207,6 +208,7 @@ Result<int32_t> take_id(Arguments& arguments, std::string_view verb) {
 Result<std::unique_ptr<Command>> read_broker_command(Arguments& arguments) {
     const std::string verb = arguments.word().value_or("");
     if (verb == "list") return std::make_unique<List>();
+    if (verb == "decommission") return read_decommission(arguments);
     if (verb == "drain") {
         auto drain = std::make_unique<Drain>();
         TRY(drain->wish, take_move_wish(arguments));

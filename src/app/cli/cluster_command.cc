@@ -2,6 +2,7 @@
 // ottla cluster health | new-id
 #include <fmt/format.h>
 
+#include "app/cli/balancer_commands.h"
 #include "app/cli/cli.h"
 #include "app/cli/take_survey.h"
 #include "app/cli/usage.h"
@@ -53,6 +54,7 @@ public:
 Result<std::unique_ptr<Command>> read_cluster_command(Arguments& arguments) {
     const auto action = arguments.word();
     if (action == "health") return std::make_unique<Health>();
+    if (action == "balancer") return read_balancer(arguments);
     if (action == "new-id") return std::make_unique<NewClusterId>();
     return fail(ErrorCode::invalid_argument, std::string(kClusterUsage));
 }

@@ -108,6 +108,7 @@ Examples:
 )"},
     {"cluster", R"(
   health exits with 1 if it finds a problem.
+  balancer shows each goal, its progress and why it waits or is blocked; --moves lists the plan.
 
 Examples:
   $ ottla cluster health --bootstrap-server node1:9092
@@ -156,12 +157,16 @@ Examples:
   $ ottla completion fish > ~/.config/fish/completions/ottla.fish
 )"},
     {"broker", R"(
+  decommission      prints a plan; with --execute the controller empties the brokers, and
+                    unregisters them once they are stopped
+  --no-wait         do not wait until they are empty
   drain --execute   also cordons the broker: it gets no new partitions until uncordon
   --at-once N       default: 20
   --throttle RATE   bytes per second and broker, such as 50M; default: unlimited
 
 Examples:
   $ ottla broker list
+  $ ottla broker decommission 4 --execute
   $ ottla broker drain 4 --execute --throttle 50M
 )"},
     {"quorum", R"(

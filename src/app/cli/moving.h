@@ -9,9 +9,15 @@
 #include <vector>
 
 #include "app/cli/cli.h"
-#include "app/cli/placement.h"
+#include "controller/balancer/placement.h"
 
 namespace ottla::app {
+
+using balancer::Left;
+using balancer::Move;
+using balancer::Place;
+using balancer::PlacedPartition;
+using balancer::Placement;
 
 struct MoveWish {
     bool execute = false;

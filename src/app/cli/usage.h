@@ -32,6 +32,7 @@ inline constexpr std::string_view kTopicUsage =
     "       --unclean: also elect a replica outside the ISR, which can lose acknowledged records";
 inline constexpr std::string_view kClusterUsage =
     "usage: ottla cluster health | new-id\n"
+    "       ottla cluster balancer [--moves]\n"
     "       health: check the quorum, brokers, leaders and replicas\n"
     "       new-id: print a random cluster.id for a new cluster; it needs no broker";
 inline constexpr std::string_view kQuorumUsage =
@@ -44,6 +45,7 @@ inline constexpr std::string_view kQuorumUsage =
     "       --force: remove a voter although it is still running";
 inline constexpr std::string_view kBrokerUsage =
     "usage: ottla broker list\n"
+    "       ottla broker decommission ID... [--execute [--no-wait] | --cancel]\n"
     "       ottla broker drain ID [--execute [--at-once N] [--throttle RATE]]\n"
     "       ottla broker uncordon ID\n"
     "       ottla broker unregister ID [--force]\n"

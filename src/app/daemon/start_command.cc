@@ -20,6 +20,7 @@
 #include "app/daemon/node_configuration.h"
 #include "app/daemon/service_manager.h"
 #include "base/settings/admin.h"
+#include "base/settings/balancer.h"
 #include "base/settings/process.h"
 #include "base/settings/quorum.h"
 #include "base/version.h"
@@ -43,7 +44,12 @@ Result<Configured> read_configuration(Arguments& arguments, bool as_image) {
     TRY(auto overrides, arguments.options("--override"));
     std::string file = arguments.word().value_or("");
     TRY_STATUS(arguments.finish());
-    return read_node_configuration(std::move(file), std::move(overrides), as_image);
+    TRY(Configured configured,
+        read_node_configuration(std::move(file), std::move(overrides), as_image));
+    if (configured.settings.list(setting::kOttlaBalancerDecommission).empty()) return configured;
+    return fail(
+        ErrorCode::invalid_config,
+        "ottla.balancer.decommission cannot be set at startup: use `ottla broker decommission`");
 }
 
 uint32_t shard_count(const Settings& settings) {

@@ -18,6 +18,7 @@ inline constexpr Update kStatic = Update::read_only;
 
 std::span<const Setting> access_rows();
 std::span<const Setting> admin_rows();
+std::span<const Setting> balancer_rows();
 std::span<const Setting> groups_rows();
 std::span<const Setting> logs_rows();
 std::span<const Setting> network_rows();
@@ -46,6 +47,7 @@ inline constexpr Subject kSubjects[] = {
     {"Topics and requests", requests_rows},
     {"Logs and their directories", logs_rows},
     {"Replication and leadership", replication_rows},
+    {"The balancer", balancer_rows},
     {"The metadata quorum", quorum_rows},
     {"Groups and committed offsets", groups_rows},
     {"Transactions and idempotent producers", transactions_rows},

@@ -10,6 +10,7 @@
 #include "config/cordoned.h"
 #include "features/administration/administration.h"
 #include "features/administration/apis.h"
+#include "metadata/balancer_state.h"
 #include "ottla/workers.h"
 #include "server/by_owner.h"
 #include "server/common.h"
@@ -161,7 +162,9 @@ Task<DescribeLogDirsResponse> handle_describe_log_dirs(AdminContext context,
     for (auto& [path, picture] : all) {
         DescribeLogDirsResponse::DescribeLogDirsResult result;
         result.log_dir = path;
-        result.is_cordoned = broker::is_cordoned(context.services().metadata.settings(), path);
+        result.is_cordoned =
+            broker::is_cordoned(context.services().metadata.settings(), path) ||
+            metadata::decommissioned_brokers(context.image()).contains(context.services().node.id);
         if (picture.is_offline) {
             result.error_code = to_wire(ErrorCode::kafka_storage_error);
             response.results.push_back(std::move(result));

@@ -34,6 +34,8 @@ constexpr CallRow kCalls[] = {
     {"Metadata", Reach::describe, nullptr, ApiKey::metadata, 9},
     {"ListOffsets", Reach::describe, nullptr, ApiKey::list_offsets, 7},
     {"DescribeQuorum", Reach::describe, nullptr, ApiKey::describe_quorum, 1},
+    {"ListPartitionReassignments", Reach::describe, nullptr, ApiKey::list_partition_reassignments,
+     0},
     {"ListGroups", Reach::describe, nullptr, ApiKey::list_groups, 5},
     {"DescribeGroups", Reach::describe, nullptr, ApiKey::describe_groups, 6},
     {"ConsumerGroupDescribe", Reach::describe, nullptr, ApiKey::consumer_group_describe, 1},

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/interval.h"
+#include "base/settings/balancer.h"
 #include "base/settings/replication.h"
 #include "config/node_facts.h"
 #include "features/followers/replica_fetcher.h"
@@ -92,6 +93,8 @@ void Replicas::on_metadata(const metadata::MetadataImage& image) {
     terms.max_lag = interval_of(settings.number(setting::kReplicaLagTimeMaxMs));
     fetcher_settings_ = FetcherSettings(settings);
     rates_.follow(settings, router().count());
+    moves_.follow(image, node_.id, settings.number(setting::kOttlaBalancerBytesPerSecond),
+                  runtime().now());
     const bool others = !brokers_.is_same(image.brokers);
     if (others || !topics_.is_same(image.topics)) {
         for (auto& [leader, fetcher] : fetchers_) fetcher->metadata_changed();
@@ -186,12 +189,15 @@ Task<replication::FetchAnswer> Replicas::read(Partition& partition, replication:
 }
 
 Duration Replicas::pause_of(const Partition& partition) {
+    if (const Duration pause = moves_.pause(key_of(partition), runtime().now()); pause > Duration{})
+        return pause;
     const bool may_wait =
         partition.config().is_throttled_follower && !is_in_sync(partition, node_.id);
     return may_wait ? rates_.pause(ReplicationSide::follower, runtime().now()) : Duration{};
 }
 
 void Replicas::fetched(const Partition& partition, size_t bytes) {
+    moves_.record(key_of(partition), bytes, runtime().now());
     if (!partition.config().is_throttled_follower) return;
     rates_.record(ReplicationSide::follower, bytes, runtime().now());
 }

@@ -18,6 +18,7 @@
 #include "features/followers/departures.h"
 #include "features/followers/fetcher_settings.h"
 #include "features/followers/isr_proposer.h"
+#include "features/followers/move_throttle.h"
 #include "features/followers/replica_repairs.h"
 #include "features/followers/replication_rates.h"
 #include "metadata/image.h"
@@ -116,6 +117,7 @@ private:
     ReplicaRepairs repairs_;
     IsrProposer proposer_;
     ReplicationRates rates_;
+    MoveThrottle moves_;
     replication::Isolation isolation_;
     std::map<BrokerId, std::unique_ptr<ReplicaFetcher>> fetchers_;
     std::map<PartitionKey, Followed> followed_;

@@ -278,6 +278,8 @@ Task<> Membership::beat(BrokerId controller) {
     }
     const bool was_open = line.connection && !line.connection->has_ended();
     Request request = heartbeat(line);
+    if (controller == quorum_.active_controller() && !std::exchange(line.has_usage, true))
+        request.ottla_usage = usage_;
     auto asking = controller == self_ ? ask_here(request) : ask_there(line, request);
     Result<Response> answer = co_await std::move(asking);
     if (!answer && was_open && !closed_) {
@@ -287,6 +289,7 @@ Task<> Membership::beat(BrokerId controller) {
     }
     line.failures = answer ? 0 : std::min(line.failures + 1, kMostDoublings);
     line.is_active = answer && answer->error_code == 0;
+    line.has_usage = line.has_usage && line.is_active;
     line.wants_heartbeats = answer && answer->ottla_is_standby;
     if (!answer) co_return;
     const bool stands_by = answer->error_code == wire_code(ErrorCode::not_controller);

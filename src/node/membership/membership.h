@@ -72,6 +72,11 @@ public:
     void beat_now();
     /// This node acts on that image.
     void applied(const metadata::MetadataImage& image);
+    /// The active controller gets it with the next heartbeat, and so does each later one.
+    void report_usage(protocol::BrokerHeartbeatRequest::OttlaUsage usage) {
+        usage_ = std::move(usage);
+        for (auto& [id, line] : lines_) line.has_usage = false;
+    }
     void lost(const Uuid& directory);
     /// These directories take no new replicas (KIP-1066).
     void cordon(std::vector<Uuid> directories);
@@ -101,6 +106,7 @@ private:
         /// What its last response on this connection said: it is active, or a standby that wants heartbeats.
         bool is_active = false;
         bool wants_heartbeats = false;
+        bool has_usage = false;
         std::unique_ptr<client::Connection> connection;
         int failures = 0;
         uint64_t told = 0;  ///< of news_
@@ -142,6 +148,7 @@ private:
     Offset applied_end_{0};
     std::vector<Uuid> lost_directories_;
     std::vector<Uuid> cordoned_;
+    Request::OttlaUsage usage_;
     /// The metadata version knows cordoned directories, and this broker has some or had some.
     bool reports_cordoned_ = false;
     bool is_unreachable_ = false;

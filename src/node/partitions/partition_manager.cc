@@ -11,6 +11,7 @@
 #include "base/uuid.h"
 #include "config/node_facts.h"
 #include "config/topic_config.h"
+#include "metadata/balancer_state.h"
 #include "metadata/directory_ids.h"
 #include "node/partitions/overridden_settings.h"
 #include "node/partitions/tiered_topics.h"
@@ -85,7 +86,8 @@ Task<Status> PartitionManager::load(metadata::ImagePtr image) {
 
 Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::MetadataChanges changes) {
     while (turns_.batches() >= kMostBatches) (void)co_await turn_ended_.wait();
-    const bool all = effective_->are_touched_by(changes.configs);
+    const bool all = effective_->are_touched_by(changes.configs) &&
+                     !(image_ && metadata::only_moves_differ(*image_, *image, facts_.id));
     if (all) take_settings(*image);
     take_brokers(*image);
     Plan plan;

@@ -28,6 +28,7 @@ QuorumMember::QuorumMember(Lifecycle& lifecycle,
       setup_(std::move(setup)),
       peer_listeners_(broker::peer_listeners(config.settings)),
       events_(metrics),
+      metrics_(metrics),
       link_(lifecycle.ports(), controller_connection_options(config)),
       peers_(lifecycle.ports(), controller_connection_options(config)),
       channel_(lifecycle.runtime(),
@@ -40,6 +41,7 @@ Task<Status> QuorumMember::open(controller::ControllerOptions options, Observer&
     CHECK(observer_ == nullptr, "the metadata log is opened once");
     observer_ = &observer;
     options.events = &events_;
+    options.metrics = &metrics_;
     options.raft.witness = config_.witness;
     options.raft.link = &link_;
     options.raft.log = &lifecycle_.log();

@@ -92,6 +92,7 @@ private:
     const broker::PeerListeners peer_listeners_;
     Observer* observer_ = nullptr;
     controller::EventCounters events_;
+    Metrics& metrics_;
     WireQuorumLink link_;
     std::unique_ptr<controller::ControllerDriver> quorum_;
     std::optional<Status> quorum_started_;

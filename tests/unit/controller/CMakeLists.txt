@@ -6,3 +6,5 @@ ottla_tests(decision_batches_test.cc feature_updates_test.cc)
 ottla_tests(controller_scenario_test.cc)
 set_source_files_properties(controller_scenario_test.cc TARGET_DIRECTORY ottla_unit PROPERTIES
     COMPILE_DEFINITIONS OTTLA_CONTROLLER_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/unit/scenarios/controller")
+ottla_tests(balancer_test.cc)
+ottla_tests(placement_test.cc)

@@ -77,9 +77,15 @@ TEST_F(SlowNetwork, ASlowMetadataFsyncFencesNobody) {
 
 TEST_F(SlowNetwork, AKilledBrokerIsFencedWithinAFewRoundTrips) {
     start(150ms);
-    process(kObserver).kill();
-    world_.run_for(450ms);
-    EXPECT_EQ(fences(), 1);
+    // Half a round trip for the close, one for the probe and one for the commit. That waits for up to
+    // another one if the voters' fetches are on their way, so the kills meet every phase of those.
+    for (int round = 1; round <= 8; ++round) {
+        process(kObserver).kill();
+        world_.run_for(550ms);
+        EXPECT_EQ(fences(), round);
+        boot(kObserver);
+        world_.run_for(10s + round * 31ms);
+    }
 }
 
 TEST_F(SlowNetwork, APausedBrokerIsFencedLongBeforeItsSessionEnds) {

@@ -117,6 +117,7 @@ protected:
         raise.resources.push_back({2, "t", {{"min.insync.replicas", 0, "2"}}});
         EXPECT_EQ(ask_node(kObserver, 1, raise).responses.at(0).error_code, 0);
         const int16_t code = write(kLeader, "t", {"only on the leader"});
+        world_.run_for(100ms);  // The node that is asked may learn of the ISR after the leader.
         EXPECT_FALSE(is_in_isr(kFollower));
         EXPECT_GT(lines_with("shrinks the ISR"), 0);
         return code;

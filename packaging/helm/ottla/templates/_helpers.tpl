@@ -106,6 +106,7 @@ which never ran. Without access to Kubernetes (`helm template`), `lookup` finds 
   "transaction.state.log.replication.factor" $copies
   "transaction.state.log.min.isr" $inSync
   "ottla.allow.new.cluster" false
+  "ottla.balancer.initial.mode" "full"
   "ottla.new.cluster.requires.all.voters" true
   "ottla.rebuild.lost.directories" true -}}
 {{- if $tls -}}

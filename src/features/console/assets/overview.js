@@ -2,6 +2,7 @@
 // The pages of the cluster and of one broker.
 
 import { call, checked } from "./api.js";
+import { balancerSection } from "./balancer.js";
 import { addHistories, trafficCards } from "./charts.js";
 import { h, link, show } from "./dom.js";
 import { atLeast, bytes, count, duration, plural, sum } from "./format.js";
@@ -95,6 +96,8 @@ export function overviewPage(page) {
   ];
   const quorum = new Table(columns, { empty: "The quorum has no leader that could describe it." });
   const quorumSection = section("Metadata quorum", quorum.element);
+  let hasBalancer = false;
+  const balancer = balancerSection(page, () => hasBalancer);
   page.render(
     "Overview",
     { actions: identity },
@@ -103,6 +106,7 @@ export function overviewPage(page) {
     traffic,
     section("Brokers", brokers.element),
     quorumSection,
+    balancer.element,
   );
 
   /** @type {boolean | undefined} */
@@ -146,6 +150,9 @@ export function overviewPage(page) {
     const hadController = hasController;
     hasController = local.value("ottla_controller_known") === 1;
     if (hasController !== hadController) refreshQuorum();
+    const hadBalancer = hasBalancer;
+    hasBalancer = hasController && local.hasDetails && all.length > 1;
+    if (hasBalancer !== hadBalancer) balancer.refresh();
   });
   page.poll(async (cluster) => {
     const results = await cluster.onAll("TopicStats");

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "app/cli/placement.h"
+#include "controller/balancer/placement.h"
 
 #include <gtest/gtest.h>
 
-namespace ottla::app {
+namespace ottla::balancer {
 namespace {
 
 using Replicas = std::vector<int32_t>;
@@ -215,4 +215,4 @@ TEST(Placement, AReplicaThatIsLeavingIsWaitedForAndNotReplaced) {
 }
 
 }  // namespace
-}  // namespace ottla::app
+}  // namespace ottla::balancer

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/cli/balancer_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "app/cli/take_survey.h"
+#include "base/settings/balancer.h"
+#include "client/retry.h"
+#include "health/cluster.h"
+#include "protocol/incremental_alter_configs.h"
+#include "protocol/list_partition_reassignments.h"
+
+namespace ottla::app {
+
+namespace {
+
+using BalancerStatus = protocol::ListPartitionReassignmentsResponse::OttlaBalancer;
+using GoalStatus = protocol::ListPartitionReassignmentsResponse::OttlaGoal;
+
+constexpr std::string_view kDecommissionGoal = "decommission";
+constexpr Duration kStatusInterval = std::chrono::seconds(1);
+
+Status check_response(int16_t code, const std::optional<std::string>& message) {
+    if (code == 0) return {};
+    return fail(ErrorCode{code}, message.value_or(std::string(name_of(ErrorCode{code}))));
+}
+
+Task<Result<BalancerStatus>> request_status_once(Session session,
+                                                 const std::vector<int32_t>& leaving) {
+    protocol::ListPartitionReassignmentsRequest request;
+    request.topics.emplace();
+    request.ottla_balancer = true;
+    request.ottla_decommission = leaving;
+    CO_TRY(client::Connection* const connection, co_await session.client.any(session.deadline()));
+    CO_TRY(auto response, co_await connection->call(std::move(request), session.deadline()));
+    CO_TRY_STATUS(check_response(response.error_code, response.error_message));
+    if (!response.ottla_balancer.mode.empty()) co_return std::move(response.ottla_balancer);
+    co_return fail(ErrorCode::unsupported_version,
+                   "the balancer needs Ottla 0.3 or later on every node; `ottla broker drain` and "
+                   "`ottla topic balance` work without it");
+}
+
+/// It outlasts a failover.
+Task<Result<BalancerStatus>> request_status(Session session, const std::vector<int32_t>& leaving) {
+    const Instant deadline = session.deadline();
+    while (true) {
+        Result<BalancerStatus> status = co_await request_status_once(session, leaving);
+        if (status || !client::is_retriable(status.error().code) ||
+            session.client.runtime().now() >= deadline)
+            co_return status;
+        (void)co_await session.client.runtime().sleep_for(kStatusInterval);
+    }
+}
+
+Shown size_cell(int64_t bytes) { return {byte_size(bytes), std::to_string(bytes)}; }
+
+/// Of all goals if `goal` is empty.
+void print_moves(Session session, const BalancerStatus& status, std::string_view goal) {
+    Rows rows{
+        .columns = {"topic", "partition", "from", "to", "goal", "state", "bytes", "bytes_left"},
+        .rows = {}};
+    for (const auto& move : status.moves) {
+        if (!goal.empty() && move.goal != goal) continue;
+        rows.rows.push_back({move.topic, int64_t{move.partition}, int64_t{move.from},
+                             int64_t{move.to}, move.goal, move.is_running ? "running" : "planned",
+                             size_cell(move.bytes), size_cell(move.bytes_left)});
+    }
+    print(render(rows, session.format));
+    int64_t more = -std::ssize(rows.rows);
+    for (const GoalStatus& one : status.goals)
+        more += goal.empty() || one.name == goal ? one.running + one.planned : 0;
+    if (more > 0) notice(fmt::format("{} more moves are planned", more));
+}
+
+const char* goal_state(const GoalStatus& goal) {
+    if (!goal.is_enabled) return "off";
+    if (goal.running > 0) return "moving";
+    if (!goal.blocked.empty()) return "blocked";
+    if (!goal.waiting.empty()) return "waiting";
+    return goal.planned > 0 ? "moving" : "reached";
+}
+
+const std::string& goal_reason(const GoalStatus& goal) {
+    return goal.blocked.empty() ? goal.waiting : goal.blocked;
+}
+
+class DescribeBalancer final : public Command {
+public:
+    bool lists_moves = false;
+
+    Task<Status> run(Session session) override {
+        const std::vector<int32_t> none;
+        CO_TRY(const BalancerStatus status, co_await request_status_once(session, none));
+        if (lists_moves) {
+            print_moves(session, status, "");
+            co_return Status();
+        }
+        Rows rows{.columns = {"goal", "state", "running", "planned", "bytes_left", "why"},
+                  .rows = {}};
+        for (const GoalStatus& goal : status.goals) {
+            rows.rows.push_back(
+                {goal.name, goal_state(goal), goal.running, goal.planned,
+                 size_cell(goal.bytes_left),
+                 goal.is_enabled ? goal_reason(goal) : "ottla.balancer.mode is " + status.mode});
+        }
+        print(render(rows, session.format));
+        for (const auto& broker : status.leaving)
+            notice(fmt::format("decommissioned broker {} has {} replicas left", broker.broker_id,
+                               broker.replicas));
+        co_return Status();
+    }
+};
+
+class Decommission final : public Command {
+public:
+    std::vector<int32_t> brokers;
+    bool executes = false;
+    bool cancels = false;
+    bool waits = true;
+
+    Task<Status> run(Session session) override {
+        const std::vector<int32_t> assumed = cancels ? std::vector<int32_t>() : brokers;
+        CO_TRY(const BalancerStatus status, co_await request_status_once(session, assumed));
+        if (cancels) {
+            CO_TRY_STATUS(replicas_left(status));
+            co_return co_await change_list(session);
+        }
+        // Only this plan knows the disks. The controller checks the rest again.
+        const std::string why = goal_of(status).blocked;
+        if (!why.empty()) co_return fail(ErrorCode::invalid_config, "cannot decommission: " + why);
+        CO_TRY_STATUS(co_await change_list(session));
+        print_moves(session, status, kDecommissionGoal);
+        co_await warn_of_voters(session);
+        notice(executes ? "the controller moves the replicas, also if this command ends; `ottla "
+                          "cluster balancer` shows the progress"
+                        : "dry run, nothing was changed: add --execute to apply this plan");
+        if (executes && waits) co_return co_await wait_until_empty(session);
+        co_return Status();
+    }
+
+private:
+    static GoalStatus goal_of(const BalancerStatus& status) {
+        const auto found = std::ranges::find(status.goals, kDecommissionGoal, &GoalStatus::name);
+        return found == status.goals.end() ? GoalStatus() : *found;
+    }
+
+    [[nodiscard]] Result<int64_t> replicas_left(const BalancerStatus& status) const {
+        int64_t replicas = 0;
+        for (const int32_t broker : brokers) {
+            const auto found = std::ranges::find(status.leaving, broker,
+                                                 [](const auto& one) { return one.broker_id; });
+            if (found == status.leaving.end())
+                return fail(ErrorCode::invalid_request,
+                            fmt::format("broker {} is not being decommissioned", broker));
+            replicas += found->replicas;
+        }
+        return replicas;
+    }
+
+    /// APPEND and SUBTRACT leave the ids of other commands alone.
+    Task<Status> change_list(Session session) const {
+        constexpr int8_t kBrokerResource = 4;
+        constexpr int8_t kAppend = 2;
+        constexpr int8_t kSubtract = 3;
+        protocol::IncrementalAlterConfigsRequest request;
+        request.validate_only = !executes && !cancels;
+        auto& resource = request.resources.emplace_back();
+        resource.resource_type = kBrokerResource;
+        resource.configs.push_back({std::string(setting::kOttlaBalancerDecommission.name),
+                                    cancels ? kSubtract : kAppend, number_list(brokers).plain});
+        CO_TRY(client::Connection* const connection,
+               co_await session.client.any(session.deadline()));
+        CO_TRY(const auto response,
+               co_await connection->call(std::move(request), session.deadline()));
+        for (const auto& one : response.responses)
+            CO_TRY_STATUS(check_response(one.error_code, one.error_message));
+        co_return Status();
+    }
+
+    Task<> warn_of_voters(Session session) const {
+        const auto quorum = co_await request_quorum(session, std::nullopt);
+        if (!quorum) co_return;
+        size_t voters = quorum->state.current_voters.size();
+        for (const auto& voter : quorum->state.current_voters) {
+            if (std::ranges::count(brokers, voter.replica_id) == 0 ||
+                (!voter.replica_directory_id.is_zero() && voters-- > 3))
+                continue;
+            notice(fmt::format(
+                "node {} will remain a voter of the metadata quorum. Before you stop it: {}",
+                voter.replica_id, health::how_to_remove_voter(voter.replica_id)));
+        }
+    }
+
+    Task<Status> wait_until_empty(Session session) const {
+        std::string shown;
+        const std::vector<int32_t> none;
+        while (true) {
+            CO_TRY(BalancerStatus status, co_await request_status(session, none));
+            // A broker leaves the list when it is unregistered, or by --cancel.
+            const bool are_listed = replicas_left(status).has_value();
+            if (!are_listed) {
+                CO_TRY(status, co_await request_status(session, brokers));
+            }
+            CO_TRY(const int64_t replicas, replicas_left(status));
+            if (replicas == 0) break;
+            const GoalStatus goal = goal_of(status);
+            if (!are_listed && goal.running == 0)
+                co_return fail(ErrorCode::cancelled, "the decommission was cancelled");
+            const std::string line =
+                fmt::format("{} replicas and {} left{}{}", replicas, byte_size(goal.bytes_left),
+                            goal_reason(goal).empty() ? "" : "; ", goal_reason(goal));
+            if (std::exchange(shown, line) != line) notice(line);
+            (void)co_await session.client.runtime().sleep_for(kStatusInterval);
+        }
+        notice(fmt::format(
+            "broker {} is empty: stop it, and the controller unregisters it a minute later",
+            number_list(brokers).plain));
+        co_return Status();
+    }
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Command>> read_balancer(Arguments& arguments) {
+    auto command = std::make_unique<DescribeBalancer>();
+    command->lists_moves = arguments.flag("--moves");
+    return command;
+}
+
+Result<std::unique_ptr<Command>> read_decommission(Arguments& arguments) {
+    auto command = std::make_unique<Decommission>();
+    command->executes = arguments.flag("--execute");
+    command->cancels = arguments.flag("--cancel");
+    command->waits = !arguments.flag("--no-wait");
+    if (command->executes && command->cancels)
+        return usage_error("--execute and --cancel exclude each other");
+    if (!command->executes && !command->waits) return usage_error("--no-wait requires --execute");
+    for (const std::string& word : arguments.words()) {
+        const auto id = parse_node_id(word);
+        if (!id) return usage_error(fmt::format("{} is not a broker id", word));
+        if (std::ranges::count(command->brokers, *id) == 0) command->brokers.push_back(*id);
+    }
+    if (command->brokers.empty()) return usage_error("broker decommission requires a broker id");
+    return command;
+}
+
+}  // namespace ottla::app

@@ -1,0 +1,454 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/balancer/plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/numbers.h"
+#include "base/settings/balancer.h"
+#include "controller/balancer/placement.h"
+#include "controller/placement.h"
+#include "metadata/extensions.h"
+
+namespace ottla::balancer {
+
+namespace {
+
+using Obstacle = Placement::Obstacle;
+using Disk = protocol::BrokerHeartbeatRequest::OttlaDisk;
+
+constexpr int kQuietIntervals = 10;
+/// Evenness fills a disk only to this far below the limit, so that it cannot alternate with relief.
+constexpr int64_t kMarginPercent = 10;
+constexpr Duration kFirstReportTimeout = std::chrono::seconds(5);
+constexpr Duration kRecheckInterval = std::chrono::milliseconds(500);
+/// Of one disk in one plan.
+constexpr size_t kMaxReliefAttempts = 64;
+
+class Planner {
+public:
+    explicit Planner(const PlanInput& input)
+        : input_(input), image_(input.image), options_(input.options) {
+        plan_.valid_until = input.now + options_.interval;
+        for (size_t i = 0; i < kGoalNames.size(); ++i) {
+            plan_.goals[i].name = kGoalNames[i];
+            plan_.goals[i].is_enabled = options_.enables(static_cast<Goal>(i));
+        }
+        for (const BrokerId broker : options_.decommission) plan_.leaving[broker] = 0;
+    }
+
+    Plan run() && {
+        std::vector<PlacedPartition> partitions = read_partitions();
+        placement_.emplace(read_brokers(), std::move(partitions));
+        if (is_paused()) return std::move(plan_);
+        if (options_.enables(Goal::repair)) repair();
+        decommission();
+        const bool may_optimize = options_.enables(Goal::balance) && is_quiet();
+        if (!may_optimize && !input_.is_preview) return std::move(plan_);
+        for (const size_t partition : movable_)
+            note(Goal::racks, partition, placement_->spread(partition));
+        add_steps(Goal::racks);
+        relieve_disks();
+        balance();
+        return std::move(plan_);
+    }
+
+private:
+    struct Source {
+        PartitionId id;
+        const metadata::Partition* state = nullptr;
+
+        [[nodiscard]] bool is_moving() const {
+            return !state->adding_replicas.empty() || !state->removing_replicas.empty();
+        }
+    };
+
+    [[nodiscard]] bool is_excluded(std::string_view topic) const {
+        return std::ranges::any_of(options_.excluded_topics, [topic](std::string_view name) {
+            return name.ends_with('*') ? topic.starts_with(name.substr(0, name.size() - 1))
+                                       : topic == name;
+        });
+    }
+
+    /// A partition that is being reassigned counts as being where it goes.
+    std::vector<PlacedPartition> read_partitions() {
+        std::vector<PlacedPartition> partitions;
+        partitions.reserve(image_.partition_count());
+        for (const auto& [name, topic] : image_.topics) {
+            const bool may_move = !is_excluded(name);
+            for (const auto& [index, state] : topic->partitions) {
+                const Source& source =
+                    sources_.emplace_back(PartitionId(topic->id, index), state.get());
+                const bool is_whole =
+                    state->leader != kNoBroker && state->isr.size() == state->replicas.size();
+                if (may_move && is_whole && !source.is_moving())
+                    movable_.push_back(partitions.size());
+                if (!is_whole) incomplete_.push_back(partitions.size());
+                partitions.push_back(read_partition(name, source));
+            }
+        }
+        return partitions;
+    }
+
+    PlacedPartition read_partition(const std::string& topic, const Source& source) {
+        const metadata::Partition& state = *source.state;
+        const Usage& usage = input_.seen.usage;
+        PlacedPartition placed{.topic = topic,
+                               .index = source.id.second.value(),
+                               .replicas = {},
+                               .bytes = usage.bytes(source.id, state.leader)};
+        placed.replicas.reserve(state.replicas.size());
+        for (const BrokerId broker : state.replicas) {
+            if (options_.decommission.contains(broker)) ++plan_.leaving[broker];
+            if (std::ranges::count(state.removing_replicas, broker) == 0)
+                placed.replicas.push_back(broker.value());
+        }
+        for (const BrokerId broker : state.adding_replicas)
+            incoming_[broker] += usage.bytes_left(source.id, state.leader, broker);
+        giving_.insert(state.removing_replicas.begin(), state.removing_replicas.end());
+        return placed;
+    }
+
+    /// Negative above the limit.
+    [[nodiscard]] int64_t bytes_below_limit(const Disk& disk) const {
+        return disk.free_bytes - disk.total_bytes / 100 * (100 - options_.disk_max_percent);
+    }
+
+    std::vector<Place> read_brokers() {
+        std::vector<Place> places;
+        for (const auto& [id, broker] : image_.brokers) {
+            const bool is_target = controller::is_active(image_, id) &&
+                                   !controller::is_cordoned(image_, id) &&
+                                   !options_.decommission.contains(id);
+            Place& place = places.emplace_back(id.value(), broker->rack.value_or(""), !is_target);
+            const UsageReport* const report = input_.seen.usage.of(id);
+            if (report == nullptr) continue;
+            // The broker chooses the directory, so a replica has to fit into each.
+            for (const Disk& disk : report->disks) {
+                const int64_t free_bytes = bytes_below_limit(disk) - incoming_[id];
+                if (broker->is_cordoned(disk.id) || free_bytes >= place.free_bytes) continue;
+                place.free_bytes = free_bytes;
+                place.margin_bytes = disk.total_bytes / 100 * kMarginPercent;
+            }
+        }
+        return places;
+    }
+
+    /// The seconds until then, when the plan is made again. 0 if it has passed.
+    int64_t wait_until(Instant time) {
+        if (time <= input_.now) return 0;
+        plan_.valid_until = std::min(plan_.valid_until, time);
+        return std::chrono::ceil<std::chrono::seconds>(time - input_.now).count();
+    }
+
+    bool is_paused() {
+        if (const BrokerId old = metadata::first_without_extensions(image_.brokers);
+            old != kNoBroker) {
+            for (Plan::GoalStatus& goal : plan_.goals)
+                goal.blocked = fmt::format(
+                    "broker {} runs Kafka or an older Ottla; `ottla broker drain` still works",
+                    old.value());
+            return true;
+        }
+        if (input_.is_preview || input_.now >= input_.seen.last_change + kFirstReportTimeout)
+            return false;
+        const auto lacks_report = [this](const auto& one) {
+            return controller::is_active(image_, one.first) &&
+                   input_.seen.usage.of(one.first) == nullptr;
+        };
+        return std::ranges::any_of(image_.brokers, lacks_report) &&
+               wait_until(input_.now + kRecheckInterval) > 0;
+    }
+
+    /// The registered brokers that are down, have replicas and are expected back.
+    [[nodiscard]] std::vector<int32_t> missing_brokers() const {
+        std::vector<int32_t> missing;
+        for (const Layout::Node& node : placement_->layout().nodes()) {
+            const BrokerId id{node.place.broker};
+            if (node.is_registered && node.replicas.second > 0 &&
+                !controller::is_active(image_, id) && !options_.decommission.contains(id))
+                missing.push_back(id.value());
+        }
+        return missing;
+    }
+
+    bool is_quiet() {
+        std::string why;
+        if (const std::vector<int32_t> missing = missing_brokers(); !missing.empty()) {
+            why = fmt::format("broker {} is down", missing.front());
+        } else if (const int64_t seconds =
+                       wait_until(input_.seen.last_change + kQuietIntervals * options_.interval)) {
+            why = fmt::format("the brokers or the controller have changed; it starts in {} s",
+                              seconds);
+        }
+        for (const Goal goal : {Goal::racks, Goal::disks, Goal::balance})
+            plan_.of(goal).waiting = why;
+        return why.empty();
+    }
+
+    [[nodiscard]] std::string name_of(size_t partition) const {
+        const PlacedPartition& one = placement_->before()[partition];
+        return fmt::format("{}-{}", one.topic, one.index);
+    }
+
+    void note(Goal goal, size_t partition, Obstacle obstacle) {
+        std::string& why = plan_.of(goal).blocked;
+        if (obstacle == Obstacle::none || !why.empty()) return;
+        why = name_of(partition);
+        if (obstacle == Obstacle::brokers) {
+            why += fmt::format(
+                " needs {} brokers, and no other one is live and takes replicas: add a broker, or "
+                "lower the replication factor",
+                sources_[partition].state->replicas.size());
+        } else if (obstacle == Obstacle::racks) {
+            why +=
+                " would have more replicas in one rack: add a broker to the rack that it leaves, "
+                "or use `ottla broker drain`";
+        } else {
+            why += fmt::format(
+                " fits on no suitable broker within ottla.balancer.disk.max.percent ({})",
+                options_.disk_max_percent);
+        }
+    }
+
+    void evacuate(Goal goal, size_t partition, BrokerId broker) {
+        if (sources_[partition].state->leader == kNoBroker) {
+            plan_.of(goal).blocked = name_of(partition) + " has no leader to replicate from";
+        } else if (std::ranges::count(placement_->layout().brokers(partition), broker.value()) ==
+                   0) {
+            return;
+        } else if (sources_[partition].is_moving()) {
+            plan_.of(goal).waiting = name_of(partition) + " is being reassigned";
+        } else {
+            note(goal, partition, placement_->replace(partition, broker.value()));
+        }
+    }
+
+    void add(Goal goal, Placement::Step step, int64_t bytes) {
+        ++plan_.of(goal).planned;
+        plan_.of(goal).bytes_left += bytes;
+        if (plan_.moves.size() == Plan::kMaxMoves) return;
+        const auto& [topic, index] = sources_[step.partition].id;
+        plan_.moves.push_back({{topic, index, BrokerId{step.from}, BrokerId{step.to}, goal},
+                               std::move(step.before),
+                               bytes});
+    }
+
+    void add_steps(Goal goal) {
+        // The partitions with the fewest copies are saved first.
+        std::map<size_t, std::vector<Placement::Step>> by_isr;
+        for (Placement::Step& step : placement_->take_steps())
+            by_isr[goal <= Goal::decommission ? sources_[step.partition].state->isr.size() : 0]
+                .push_back(std::move(step));
+        for (auto& [isr, steps] : by_isr) {
+            for (Placement::Step& step : steps) {
+                if (goal < Goal::disks) giving_.emplace(step.from);
+                const int64_t bytes = placement_->before()[step.partition].bytes;
+                add(goal, std::move(step), bytes);
+            }
+        }
+    }
+
+    /// kNever if it is online.
+    Instant offline_since(const Source& source, BrokerId broker) {
+        if (!controller::is_active(image_, broker)) return input_.seen.down_at(broker);
+        if (controller::serves(*image_.broker(broker), source.state->directory_of(broker)))
+            return kNever;
+        const auto known = input_.seen.offline->find({source.id, broker});
+        return (*plan_.offline)[{source.id, broker}] =
+                   known == input_.seen.offline->end() ? input_.now : known->second;
+    }
+
+    void repair() {
+        Plan::GoalStatus& status = plan_.of(Goal::repair);
+        const size_t missing = missing_brokers().size();
+        if (missing > 0 && missing >= image_.live_brokers().size()) {
+            status.blocked =
+                "half of the brokers or more are down; decommission those that will not return";
+            return;
+        }
+        for (const size_t partition : incomplete_) {
+            for (const BrokerId broker : sources_[partition].state->replicas) {
+                const Instant since = offline_since(sources_[partition], broker);
+                if (since == kNever || options_.decommission.contains(broker)) continue;
+                const int64_t seconds = wait_until(since + options_.repair_delay);
+                if (seconds == 0) {
+                    evacuate(Goal::repair, partition, broker);
+                } else if (status.waiting.empty()) {
+                    status.waiting =
+                        fmt::format("the offline replicas of broker {} are replaced in {} s",
+                                    broker.value(), seconds);
+                }
+            }
+        }
+        add_steps(Goal::repair);
+    }
+
+    void decommission() {
+        if (options_.decommission.empty()) return;
+        for (size_t partition = 0; partition < sources_.size(); ++partition) {
+            for (const BrokerId broker : sources_[partition].state->replicas) {
+                if (options_.decommission.contains(broker))
+                    evacuate(Goal::decommission, partition, broker);
+            }
+        }
+        add_steps(Goal::decommission);
+    }
+
+    void relieve_disks() {
+        struct FullDisk {
+            BrokerId broker;
+            int64_t excess = 0;
+            Placement::Partitions partitions{};
+        };
+        std::map<Uuid, FullDisk> full;
+        for (const metadata::Broker* const broker : image_.live_brokers()) {
+            const UsageReport* const report = input_.seen.usage.of(broker->id);
+            if (report == nullptr) continue;
+            const auto removal = input_.seen.last_removal.find(broker->id);
+            for (const Disk& disk : report->disks) {
+                if (bytes_below_limit(disk) >= 0) continue;
+                if (giving_.contains(broker->id) ||
+                    (removal != input_.seen.last_removal.end() &&
+                     wait_until(removal->second + 2 * options_.interval) > 0)) {
+                    plan_.of(Goal::disks).waiting =
+                        fmt::format("broker {} is freeing space", broker->id.value());
+                } else {
+                    full[disk.id] = {broker->id, -bytes_below_limit(disk)};
+                }
+            }
+        }
+        if (full.empty()) return;
+        for (const size_t partition : movable_) {
+            const metadata::Partition& state = *sources_[partition].state;
+            for (const BrokerId broker : state.replicas) {
+                const auto disk = full.find(state.directory_of(broker));
+                if (disk != full.end() && disk->second.broker == broker)
+                    disk->second.partitions.push_back(partition);
+            }
+        }
+        for (const auto& [id, disk] : full) relieve(disk.broker, disk.excess, disk.partitions);
+        add_steps(Goal::disks);
+    }
+
+    /// Moves the smallest replica that is enough, or else the largest ones. Of equal ones, a follower goes.
+    void relieve(BrokerId broker, int64_t excess, const Placement::Partitions& partitions) {
+        std::set<std::tuple<int64_t, bool, size_t>> by_size;
+        for (const size_t partition : partitions) {
+            const int64_t bytes = placement_->before()[partition].bytes;
+            if (bytes > 0)
+                by_size.emplace(bytes, sources_[partition].state->leader == broker, partition);
+        }
+        bool has_moved = false;
+        for (size_t attempt = 0; excess > 0 && !by_size.empty() && attempt < kMaxReliefAttempts;
+             ++attempt) {
+            const auto next =
+                by_size.lower_bound({std::min(excess, std::get<0>(*by_size.rbegin())), false, 0});
+            const auto [bytes, is_leader, partition] = *next;
+            const Obstacle obstacle = placement_->replace(partition, broker.value());
+            // If it does not fit, larger ones hardly will.
+            by_size.erase(next, obstacle == Obstacle::space ? by_size.end() : std::next(next));
+            if (obstacle != Obstacle::none) continue;
+            excess -= bytes;
+            has_moved = true;
+        }
+        if (has_moved) return;
+        plan_.of(Goal::disks).blocked = fmt::format(
+            "a disk of broker {} is above ottla.balancer.disk.max.percent ({}), and no other "
+            "broker can take its replicas",
+            broker.value(), options_.disk_max_percent);
+    }
+
+    void balance() {
+        placement_->level_replicas(movable_);
+        add_steps(Goal::balance);
+        const Layout& layout = placement_->layout();
+        for (const Layout::Node& node : layout.nodes()) {
+            if (!node.is_target || node.replicas.second >= layout.mean_replicas().second ||
+                node.place.free_bytes >= node.place.margin_bytes)
+                continue;
+            plan_.of(Goal::balance).blocked = fmt::format(
+                "broker {} has too few replicas, but its disk is not {} points below "
+                "ottla.balancer.disk.max.percent ({})",
+                node.place.broker, kMarginPercent, options_.disk_max_percent);
+        }
+        // Leaders come last, so that each changes once.
+        if (!plan_.moves.empty() || !metadata::running_moves(image_).empty()) return;
+        placement_->level_leaders(movable_);
+        for (const size_t partition : movable_) {
+            const std::vector<int32_t>& before = placement_->before()[partition].replicas;
+            const int32_t leader = layout.nodes()[layout.replicas(partition).front()].place.broker;
+            if (leader != before.front())
+                add(Goal::balance, {partition, before, before.front(), leader}, 0);
+        }
+    }
+
+    const PlanInput& input_;
+    const metadata::MetadataImage& image_;
+    const BalancerOptions& options_;
+    Plan plan_;
+    /// In the order of the placement's partitions.
+    std::vector<Source> sources_;
+    /// Fully in sync, not excluded and not being reassigned.
+    Placement::Partitions movable_;
+    Placement::Partitions incomplete_;
+    /// The bytes that reassignments will still bring to a broker, and the brokers that they take replicas from.
+    std::map<BrokerId, int64_t> incoming_;
+    std::set<BrokerId> giving_;
+    std::optional<Placement> placement_;
+};
+
+}  // namespace
+
+BalancerOptions BalancerOptions::from(const Settings& settings,
+                                      const metadata::MetadataImage& image) {
+    return {
+        .mode = settings.text(setting::kOttlaBalancerMode),
+        .repair_delay =
+            std::chrono::milliseconds(settings.number(setting::kOttlaBalancerRepairDelayMs)),
+        .interval = std::chrono::milliseconds(settings.number(setting::kOttlaBalancerIntervalMs)),
+        .max_moves_per_broker = settings.number(setting::kOttlaBalancerMaxMovesPerBroker),
+        .disk_max_percent = settings.number(setting::kOttlaBalancerDiskMaxPercent),
+        .excluded_topics = settings.list(setting::kOttlaBalancerExcludedTopics),
+        .decommission = metadata::decommissioned_brokers(image)};
+}
+
+Instant Observations::down_at(BrokerId broker) const {
+    const auto found = down_since.find(broker);
+    return found == down_since.end() ? began : found->second;
+}
+
+Plan make_plan(const PlanInput& input) { return Planner(input).run(); }
+
+Status check_decommission(const metadata::MetadataImage& image, std::string_view value) {
+    const auto refuse = [](const std::string& why) {
+        return fail(ErrorCode::invalid_config, "cannot decommission: " + why);
+    };
+    PlanInput input{.image = image, .is_preview = true};
+    input.options.excluded_topics = {"*"};
+    std::set<BrokerId>& wanted = input.options.decommission;
+    for (const std::string& text : split_list(value)) {
+        const auto id = whole_number<int32_t>(text);
+        if (!id || *id < 0)
+            return refuse("ottla.balancer.decommission must be a list of broker ids");
+        wanted.emplace(*id);
+    }
+    const std::set<BrokerId> before = metadata::decommissioned_brokers(image);
+    if (std::ranges::includes(before, wanted)) return {};
+    Plan plan = make_plan(input);
+    for (const auto& [id, replicas] : plan.leaving) {
+        if (replicas == 0 && image.broker(id) == nullptr && !before.contains(id))
+            return refuse(fmt::format("broker {} is not registered", id.value()));
+    }
+    if (std::ranges::all_of(image.brokers,
+                            [&wanted](const auto& one) { return wanted.contains(one.first); }))
+        return refuse("no other broker would remain");
+    const std::string& why = plan.of(Goal::decommission).blocked;
+    if (!why.empty()) return refuse(why);
+    return {};
+}
+
+}  // namespace ottla::balancer

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+// Measures this broker's disks and replicas for the balancer, and hands the result to its heartbeats.
+#pragma once
+
+#include "node/lifecycle/lifecycle.h"
+#include "node/membership/membership.h"
+#include "shard/shard.h"
+
+namespace ottla::node {
+
+/// Runs on the control shard until the node stops.
+Task<> report_usage(Lifecycle& lifecycle, broker::Shard& control, Membership& membership);
+
+}  // namespace ottla::node

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "controller/balancer/balancer.h"
+
+#include <gmock/gmock.h>
+
+#include "controller/balancer/placement.h"
+#include "controller/configs.h"
+#include "controller/reassignments.h"
+#include "features/followers/move_throttle.h"
+#include "metadata/extensions.h"
+#include "tests/unit/controller/controller_fixture.h"
+
+namespace ottla::balancer {
+namespace {
+
+using testing::HasSubstr;
+using Ids = std::vector<int32_t>;
+
+class BalancerTest : public controller::ControllerTest {
+protected:
+    /// A broker for each letter, in that rack; '-' for none.
+    void start(std::string_view racks) {
+        for (const char rack : racks) {
+            const auto id = static_cast<int32_t>(epochs.size() + 1);
+            auto request = registration(id, 1);
+            request.features.push_back({std::string(metadata::kOttlaVersion), 0, 1});
+            if (rack != '-') request.rack = std::string(1, rack);
+            const auto decision =
+                controller.register_broker(request, controller::OldIncarnation::is_gone, end);
+            apply(decision.records);
+            epochs[id] = decision.response.broker_epoch;
+            apply(beat(id, epochs[id]).records);
+            controller.sessions().heard(BrokerId{id}, BrokerEpoch{epochs[id]}, {.applied = end});
+        }
+        EXPECT_EQ(set("mode", "full"), "");
+        balancer.emplace(controller, now);
+    }
+    std::string alter(int8_t type,
+                      const std::string& resource,
+                      const std::string& name,
+                      const std::string& value) {
+        protocol::IncrementalAlterConfigsRequest request;
+        request.resources.push_back({type, resource, {{name, 0, value}}});
+        const auto decision = controller::incremental_alter_configs(controller.image(),
+                                                                    controller.settings(), request);
+        apply(decision.records);
+        return decision.response.responses.at(0).error_message.value_or("");
+    }
+    std::string set(const std::string& name, const std::string& value) {
+        return alter(4, "", "ottla.balancer." + name, value);
+    }
+    void fence(int32_t id, bool is_fenced = true) {
+        apply(beat(id, epochs[id], is_fenced).records);
+    }
+    std::vector<BalancerMove> pass(int seconds) {
+        balancer->observe(now);
+        now = now + std::chrono::seconds(seconds);
+        for (int round = 0; round < 2; ++round) {
+            if (balancer->needs_plan(now)) balancer->adopt(make_plan(balancer->plan_input(now)));
+            apply(balancer->next(now).records);
+        }
+        return metadata::running_moves(controller.image());
+    }
+    void join_isr(const BalancerMove& move, BrokerId replica) {
+        const metadata::Partition& state = *move.partition_in(controller.image());
+        controller::PartitionGoal goal(state);
+        goal.isr.push_back(replica);
+        apply({*change_partition(controller.view(), *controller.image().topic(move.topic),
+                                 move.partition, state, goal)});
+    }
+    size_t settle() {
+        size_t count = 0;
+        for (auto moves = pass(1000); !moves.empty() && count < 10'000; moves = pass(1)) {
+            for (const BalancerMove& move : moves) join_isr(move, move.to);
+            count += moves.size();
+        }
+        return count;
+    }
+    /// Of a disk of 1000 bytes, with the sizes of the partitions of topic t.
+    void report(int32_t broker, int64_t used, const std::vector<int64_t>& sizes = {}) {
+        UsageReport usage{.disks = {{controller.image().broker(BrokerId{broker})->log_dirs.front(),
+                                     1000, 1000 - used}}};
+        for (const int64_t bytes : sizes)
+            usage.replicas.push_back({controller.image().topic("t")->id,
+                                      static_cast<int32_t>(usage.replicas.size()), bytes});
+        balancer->report(BrokerId{broker}, usage);
+    }
+    Ids replicas(int32_t index) {
+        Ids ids;
+        for (const BrokerId broker : partition("t", index).replicas) ids.push_back(broker.value());
+        return ids;
+    }
+    std::string blocked(Goal goal) {
+        return balancer->status().goals.at(std::to_underlying(goal)).blocked;
+    }
+
+    std::map<int32_t, int64_t> epochs;
+    std::optional<Balancer> balancer;
+    Instant now;
+};
+
+TEST_F(BalancerTest, ARepairWaitsForItsDelayAndIsCancelledWhenTheReplicaIsBack) {
+    start("----");
+    create(assigned("t", {{0, {1, 2, 3}}}));
+    fence(2);
+    EXPECT_TRUE(pass(899).empty());
+    balancer.emplace(controller, now);
+    EXPECT_TRUE(pass(899).empty()) << "a new controller starts the delay again";
+    const BalancerMove move = pass(1).at(0);
+    EXPECT_EQ(replicas(0), (Ids{1, 4, 3, 2}));
+    balancer.emplace(controller, now);
+    fence(2, false);
+    EXPECT_EQ(pass(1).size(), 1U);
+    join_isr(move, move.from);
+    EXPECT_TRUE(pass(1).empty());
+    EXPECT_EQ(replicas(0), (Ids{1, 2, 3}));
+}
+
+TEST_F(BalancerTest, TheSmallestIsrGoesFirstAndALostTargetIsReplaced) {
+    start("-------");
+    set("max.moves.per.broker", "1");
+    create(assigned("t", {{0, {1, 2, 4}}, {1, {1, 2, 3}}}));
+    fence(2);
+    fence(3);
+    const auto moves = pass(900);
+    ASSERT_EQ(moves.size(), 1U);
+    EXPECT_EQ(moves[0].partition, PartitionIndex{1});
+    fence(moves[0].to.value());
+    EXPECT_NE(pass(901).at(0).to, moves[0].to);
+    settle();
+    for (const int32_t index : {0, 1}) EXPECT_EQ(partition("t", index).isr.size(), 3U);
+}
+
+TEST_F(BalancerTest, NothingIsRepairedIntoAnotherRackOrWithHalfOfTheBrokersDown) {
+    start("abca");
+    create(assigned("t", {{0, {1, 2, 3}}}));
+    fence(2);
+    EXPECT_EQ(settle(), 0U);
+    EXPECT_THAT(blocked(Goal::repair), HasSubstr("in one rack"));
+    fence(1);
+    EXPECT_EQ(settle(), 0U);
+    EXPECT_THAT(blocked(Goal::repair), HasSubstr("half of the brokers"));
+}
+
+TEST_F(BalancerTest, ReplicasOfFailedDirectoriesAndUnregisteredBrokersAreReplaced) {
+    start("-----");
+    set("mode", "repair");
+    create(assigned("t", {{0, {1, 2, 3}}}));
+    fence(2);
+    apply(controller.unregister_broker({.broker_id = 2}).records);
+    protocol::PartitionChangeRecord lost{
+        .partition_id = 0, .topic_id = controller.image().topic("t")->id, .isr = Ids{1}};
+    lost.directories = partition("t", 0).directories;
+    lost.directories->back() = make_uuid(9, 9);
+    apply({lost});
+    EXPECT_TRUE(pass(10).empty());
+    EXPECT_EQ(settle(), 2U);
+    EXPECT_EQ(replicas(0), (Ids{1, 4, 5}));
+}
+
+TEST_F(BalancerTest, RacksAreRestoredUnlessItIsOffOrTheTopicIsExcludedOrAnOperatorMovesIt) {
+    start("aabc");
+    create(assigned("t", {{0, {1, 2}}, {1, {1, 3}}}));
+    protocol::AlterPartitionReassignmentsRequest request;
+    request.topics.push_back({"t", {{1, Ids{1, 2}}}});
+    apply(controller::alter_partition_reassignments(controller.view(), request).records);
+    set("mode", "off");
+    EXPECT_EQ(settle(), 0U);
+    set("mode", "full");
+    set("excluded.topics", "x,t*");
+    EXPECT_EQ(settle(), 0U);
+    set("excluded.topics", "");
+    EXPECT_EQ(pass(1).at(0).goal, Goal::racks);
+    settle();
+    EXPECT_EQ(replicas(1), (Ids{1, 2, 3}));
+}
+
+TEST_F(BalancerTest, AFullDiskGivesTheSmallestReplicaThatIsEnoughAndGetsNothingBack) {
+    start("--");
+    create(assigned("t", {{0, {1}}, {1, {1}}, {2, {1}}, {3, {2}}, {4, {2}}, {5, {2}}}));
+    report(1, 900, {700, 150, 50});
+    report(2, 790);
+    EXPECT_EQ(settle(), 0U);
+    EXPECT_THAT(blocked(Goal::disks), HasSubstr("broker 1"));
+    report(2, 0);
+    EXPECT_EQ(settle(), 1U);
+    EXPECT_EQ(replicas(1), Ids{2});
+    report(1, 750, {700, 0, 50});
+    EXPECT_EQ(settle(), 0U);
+}
+
+TEST_F(BalancerTest, NewBrokersAreFilledWithFewMovesAndThenNothingMoves) {
+    start("abc");
+    for (int32_t i = 1; i <= 40; ++i)
+        create(topic("t" + std::to_string(i), i % 4 == 0 ? 12 : 1, 3));
+    start("abc");
+    EXPECT_TRUE(pass(299).empty());
+    EXPECT_EQ(settle(), 225U);
+    const Offset before = end;
+    settle();
+    EXPECT_EQ(end, before);
+}
+
+TEST(BalancerPlans, CopyAtMostAFifthMoreThanNewBrokersNeed) {
+    for (const int32_t partitions : {1, 3, 10, 50, 3000}) {
+        for (const auto& [before, after] : {std::pair(3, 4), {3, 6}, {5, 12}, {18, 20}}) {
+            std::vector<Place> places;
+            for (int32_t id = after; id > 0; --id) places.push_back({id - 1, ""});
+            std::vector<PlacedPartition> all;
+            Placement::Partitions indexes;
+            for (int32_t i = 0; i < 3000; ++i) {
+                indexes.push_back(all.size());
+                all.push_back({std::to_string(i / partitions),
+                               i % partitions,
+                               {3 * i % before, (3 * i + 1) % before, (3 * i + 2) % before}});
+            }
+            Placement placement(places, all);
+            placement.level_replicas(indexes);
+            EXPECT_LE(std::ssize(placement.take_steps()), 9000 * (after - before) / after * 6 / 5)
+                << partitions << " partitions, " << after << " brokers";
+            for (const Layout::Node& node : placement.layout().nodes())
+                EXPECT_NEAR(node.replicas.second, 9000.0 / after, 1);
+        }
+    }
+}
+
+TEST_F(BalancerTest, TheThrottleIsSharedAndDoublesWithoutProgress) {
+    start("--");
+    create(assigned("t", {{0, {1}}, {1, {1}}}));
+    report(1, 200, {100, 100});
+    report(2, 0);
+    EXPECT_EQ(set("decommission", "1"), "");
+    const Uuid id = pass(1).at(1).topic;
+    report(2, 10, {0, 10});
+    pass(60);
+    broker::MoveThrottle throttle;
+    throttle.follow(controller.image(), BrokerId{2}, 100, now);
+    for (const int32_t index : {0, 1}) {
+        throttle.record({id, PartitionIndex{index}}, 100, now);
+        EXPECT_EQ(throttle.pause({id, PartitionIndex{index}}, now),
+                  std::chrono::seconds(1 + index));
+    }
+    set("decommission", "");
+    EXPECT_TRUE(pass(1).empty());
+    EXPECT_EQ(replicas(0), Ids{1});
+}
+
+TEST_F(BalancerTest, AnImpossibleDecommissionIsRefusedWithItsReason) {
+    start("aabc");
+    create(assigned("t", {{0, {1, 3, 4}}}));
+    EXPECT_THAT(set("decommission", "1,2"), HasSubstr("t-0 needs 3 brokers"));
+    EXPECT_THAT(set("decommission", "3"), HasSubstr("in one rack"));
+    EXPECT_THAT(set("decommission", "9"), HasSubstr("not registered"));
+    EXPECT_THAT(set("decommission", "one"), HasSubstr("broker ids"));
+    EXPECT_THAT(set("moves", ""), HasSubstr("read-only"));
+    EXPECT_THAT(alter(4, "1", "ottla.balancer.mode", "off"), HasSubstr("cluster-wide"));
+    EXPECT_EQ(set("decommission", "1"), "");
+    EXPECT_EQ(error_of(topic("wide", 1, 4)), ErrorCode::invalid_replication_factor);
+}
+
+TEST_F(BalancerTest, ABrokerWithoutTheFeaturePausesItAndExcludesQueueSettings) {
+    start("--");
+    create(assigned("t", {{0, {1}}, {1, {1}}}));
+    epochs[3] = join(3);
+    EXPECT_EQ(settle(), 0U);
+    EXPECT_THAT(blocked(Goal::balance), HasSubstr("broker 3 runs Kafka"));
+    EXPECT_THAT(alter(32, "g", "ottla.share.ordering", "key"), HasSubstr("node 3"));
+    fence(3);
+    apply(controller.unregister_broker({.broker_id = 3}).records);
+    EXPECT_EQ(alter(2, "t", "ottla.delivery.headers.enable", "true"), "");
+    EXPECT_EQ(
+        controller.register_broker(registration(3, 2), controller::OldIncarnation::is_gone, end)
+            .response.error_code,
+        wire_code(ErrorCode::unsupported_version));
+}
+
+}  // namespace
+}  // namespace ottla::balancer
