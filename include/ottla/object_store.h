@@ -9,7 +9,8 @@
 //  4. Stored bytes may be corrupt; only checksums find that.
 //  5. A call is one attempt, and returns by its deadline. The caller retries.
 //
-// Keys are relative to the configured prefix. Errors: not_found (the object, never the bucket or the folder itself),
+// Keys are relative to the configured prefix, or to the bucket if they begin with '/'.
+// Errors: not_found (the object, never the bucket or the folder itself),
 // invalid_config (wrong bucket, region, credentials or clock: the operator must act), throttling_quota_exceeded (slow
 // down), request_timed_out and io_error (unavailable), cancelled. Their details contain no secret.
 #pragma once
@@ -62,7 +63,9 @@ public:
     /// Fewer bytes only at the end of the object, and none behind it. The result's block is no larger than needed.
     virtual Task<Result<Buffer>> get(std::string key, ObjectRange range, Instant deadline) = 0;
     /// The objects at any depth below `folder`, which is empty or ends with '/'. `page` is empty or a `next`.
-    virtual Task<Result<ObjectPage>> list(std::string folder, std::string page, Instant deadline) = 0;
+    virtual Task<Result<ObjectPage>> list(std::string folder,
+                                          std::string page,
+                                          Instant deadline) = 0;
     /// At most 1,000 keys. A missing object is no error.
     virtual Task<Status> remove(std::vector<std::string> keys, Instant deadline) = 0;
     /// Pending and later calls fail at once with `cancelled`.

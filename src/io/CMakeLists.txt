@@ -6,6 +6,7 @@ ottla_module(io EXCEPTIONS
         entropy.cc thread_budget.cc
     UNIT backend.cc posix_file.cc posix_file_system.cc reactor.cc runtime_loop.cc signals.cc tcp_listener.cc
         tcp_stream.cc tcp_transport.cc write_ring.cc
+    UNIT detached_threads.cc doorbell.cc folder_store.cc object_folder.cc
     UNIT gssapi_session.cc
     UNIT http_fetch.cc
     LINK Boost::headers PkgConfig::uring OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})

@@ -141,6 +141,12 @@ Ports Backend::ports(ShardIndex shard) {
 
 ExternalAuth& Backend::external_auth() { return *world_->auth; }
 
+std::vector<IoHome*> Backend::data_shard_homes() {
+    std::vector<IoHome*> homes;
+    for (uint32_t i = 0; i < world_->options.shards; ++i) homes.push_back(&world_->shards[i]->home);
+    return homes;
+}
+
 int Backend::run(Task<int> main) {
     /// Wakes a shard that sleeps so that it sees the end.
     struct Nudge final : Message {

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/external_auth.h"
 #include "base/tls_profile.h"
@@ -39,6 +40,7 @@ struct BackendOptions {
     WebDefaults web;
 };
 
+class IoHome;
 class Signals;
 
 /// Completes with the number of the next SIGINT, SIGTERM or, unless the process was started to ignore it
@@ -68,6 +70,8 @@ public:
     [[nodiscard]] Status check_keys(const TlsProfile& profile) const override;
     [[nodiscard]] Ports ports(ShardIndex shard);
     [[nodiscard]] ExternalAuth& external_auth();
+    /// Where threads deliver results to the data shards, by index.
+    [[nodiscard]] std::vector<IoHome*> data_shard_homes();
     /// Runs `main` as a root of shard 0; returns what it returned.
     int run(Task<int> main);
     /// On shard 0, one at a time. From the first call on these signals no longer end the process;

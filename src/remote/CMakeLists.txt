@@ -1,3 +1,3 @@
 ottla_module(remote PROTOCOL
-    UNIT format/metadata_events.cc
+    UNIT format/metadata_events.cc format/segment_objects.cc
 )
