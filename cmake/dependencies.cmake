@@ -11,6 +11,7 @@ find_package(spdlog REQUIRED)
 find_package(yaml-cpp REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(ZLIB REQUIRED)
+find_package(EXPAT REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 # Compiled, to keep builds short, and static, so that the program does not depend on one Boost version.
 find_library(BOOST_JSON_LIBRARY NAMES libboost_json.a HINTS ${Boost_LIBRARY_DIRS} REQUIRED)
@@ -25,7 +26,7 @@ pkg_check_modules(uring REQUIRED IMPORTED_TARGET liburing>=2.3)
 pkg_check_modules(gssapi REQUIRED libsasl2 krb5-gssapi krb5)
 pkg_check_modules(pcre2 REQUIRED libpcre2-8)
 find_library(UNISTRING_LIBRARY unistring REQUIRED)
-# Only its headers: src/io/http_fetch.cc loads the library at its first use.
+# Only its headers: src/io/curl_handle.cc loads the library at its first use.
 pkg_check_modules(curl REQUIRED libcurl>=7.87)
 find_file(PROTOZERO_HEADER protozero/pbf_reader.hpp REQUIRED)
 find_package(Snappy REQUIRED)

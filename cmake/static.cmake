@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # OTTLA_STATIC links the libraries whose soname changes between distributions, or that a minimal system lacks, into the
-# program. The C and C++ runtimes, OpenSSL, Kerberos, SASL, PCRE2, zlib, zstd and lz4 stay shared, so that the system's
-# security updates apply.
+# program. The C and C++ runtimes, OpenSSL, Kerberos, SASL, PCRE2, expat, zlib, zstd and lz4 stay shared, so that the
+# system's security updates apply.
 option(OTTLA_STATIC "Link fmt, spdlog, yaml-cpp, RE2, snappy, xxHash, liburing and libunistring statically" OFF)
 set(OTTLA_SPDLOG spdlog::spdlog)
 if(NOT OTTLA_STATIC)

@@ -144,7 +144,8 @@ class Packer:
         fields = {
             "Section": "net",
             "Depends": f"{self.dependencies()}, passwd",
-            "Suggests": "libcurl4, libsasl2-modules-gssapi-mit",
+            "Recommends": "libcurl4, ca-certificates",
+            "Suggests": "libsasl2-modules-gssapi-mit",
             "Description": "Kafka-compatible broker\n"
             " One native program with Apache Kafka's protocol, log directories and settings,\n"
             " and its command-line tools.",

@@ -1,7 +1,7 @@
 ottla_module(base EXCEPTIONS
     UNIT base64.cc buffer.cc check.cc dialer.cc file.cc growing_buffer.cc ip_address.cc iso_duration.cc
         java_text.cc json_string.cc listener_settings.cc metrics.cc name_cache.cc printable.cc properties.cc
-        json_writer.cc object_store.cc
+        iso_time.cc json_writer.cc object_store.cc settings/object_store.cc
         protocol_map.cc rates.cc resource_settings.cc result.cc runtime.cc setting_values.cc settings.cc
         settings/access.cc settings/admin.cc settings/groups.cc settings/logs.cc settings/network.cc settings/oauth.cc
         settings/process.cc settings/quorum.cc settings/quotas.cc settings/remote_storage.cc settings/replication.cc

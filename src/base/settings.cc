@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "ottla/settings.h"
+#include "base/settings/object_store.h"
+#include "base/settings/remote_storage.h"
 
 #include <fmt/format.h>
 
@@ -300,6 +302,10 @@ Status Settings::set(std::string_view name, std::string_view value, Source sourc
     const auto found = values_.find(name);
     if (found != values_.end() && found->second.source > source) return {};
     values_.insert_or_assign(std::string(name), Value{plain_value(*setting, given), source});
+    // An implied value has the weakest source, so that an explicit one replaces it.
+    if (name == setting::kOttlaRemoteStorage.name && !java_trim(given).empty())
+        values_.try_emplace(std::string(setting::kRemoteLogStorageSystemEnable.name), "true",
+                            Source::default_value);
     return {};
 }
 

@@ -6,6 +6,7 @@
 #include "base/settings/logs.h"
 #include "base/settings/network.h"
 #include "base/settings/process.h"
+#include "config/store_connections.h"
 
 namespace ottla::broker {
 namespace {
@@ -39,7 +40,9 @@ Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
     const int64_t all = settings.number(setting::kOttlaOpenFiles);
     if (all <= 0) return shares;
     const auto journals = static_cast<int64_t>(log_directory_count(settings)) * int64_t{shards};
-    const int64_t left = all - kReserve - kForEachJournal * journals;
+    // While libcurl connects, it has a second descriptor for DNS or for another address.
+    const int64_t for_store = 2 * store_connections(settings, shards) * shards;
+    const int64_t left = all - kReserve - for_store - kForEachJournal * journals;
     const int64_t for_segments =
         std::max(std::min(left / 4, kFirstSegments), (left - kFirstConnections) / 2);
     const int64_t segments = std::clamp(for_segments / journals, kFewestSegments, kMostSegments);

@@ -8,8 +8,7 @@ ottla_module(io EXCEPTIONS
         tcp_stream.cc tcp_transport.cc write_ring.cc
     UNIT detached_threads.cc doorbell.cc folder_store.cc object_folder.cc
     UNIT gssapi_session.cc
-    UNIT http_fetch.cc
+    UNIT curl_client.cc curl_handle.cc curl_transfer.cc http_fetch.cc
     LINK Boost::headers PkgConfig::uring OpenSSL::SSL ${gssapi_LINK_LIBRARIES} ${CMAKE_DL_LIBS})
 set_source_files_properties(gssapi_session.cc PROPERTIES COMPILE_OPTIONS "${gssapi_CFLAGS}")
-set_source_files_properties(http_fetch.cc PROPERTIES COMPILE_OPTIONS "${curl_CFLAGS}"
-    COMPILE_DEFINITIONS OTTLA_VERSION="${PROJECT_VERSION}")
+target_include_directories(ottla_io SYSTEM PRIVATE ${curl_INCLUDE_DIRS})

@@ -1,3 +1,7 @@
 ottla_module(remote PROTOCOL
     UNIT format/metadata_events.cc format/segment_objects.cc
 )
+ottla_module(remote_store
+    UNIT store/credential_chain.cc store/credential_formats.cc store/s3_responses.cc store/s3_signature.cc
+        store/s3_store.cc store/store_config.cc store/xml.cc
+    LINK EXPAT::EXPAT)

@@ -45,6 +45,7 @@ TEST(FuzzCorpus, RecordBatch) { replay("record_batch", fuzz_record_batch); }
 TEST(FuzzCorpus, DirectoryFiles) { replay("directory_files", fuzz_directory_files); }
 TEST(FuzzCorpus, SegmentFiles) { replay("segment_files", fuzz_segment_files); }
 TEST(FuzzCorpus, Catalogue) { replay("catalogue", fuzz_catalogue); }
+TEST(FuzzCorpus, RemoteObjects) { replay("remote_objects", fuzz_remote_objects); }
 TEST(FuzzCorpus, Journal) { replay("journal", fuzz_journal); }
 TEST(FuzzCorpus, Credentials) { replay("credentials", fuzz_credentials); }
 TEST(FuzzCorpus, CommandInput) { replay("command_input", fuzz_command_input); }

@@ -12,6 +12,7 @@
 #include "app/common/mounted_secrets.h"
 #include "app/common/text_file.h"
 #include "app/daemon/machine_name.h"
+#include "app/daemon/object_stores.h"
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
 #include "base/settings/quorum.h"
@@ -106,6 +107,8 @@ Status check_node(const Settings& settings, Logger& log) {
     }
     parts.key_renewal = &backend;
     parts.external_auth = &backend.external_auth();
+    TRY(const ObjectStores stores, open_broker_stores(backend, settings));
+    for (const auto& store : stores) parts.object_stores.push_back(store.get());
     TRY_STATUS(make_broker(std::move(parts)));
     return {};
 }

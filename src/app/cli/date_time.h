@@ -6,14 +6,11 @@
 #include <string_view>
 
 #include "base/iso_duration.h"
+#include "base/iso_time.h"
 #include "ottla/result.h"
 #include "ottla/types.h"
 
 namespace ottla::app {
-
-/// "2026-12-17T12:30:00.250+01:00", or as the console shows it, "2026-12-17 12:30:00 UTC"; without a zone it is UTC, and seconds and what is behind them may be
-/// missing. invalid_argument otherwise.
-Result<WallTime> parse_date_time(std::string_view text);
 
 /// Milliseconds, from a span such as 500ms, 30s, 15m, 2h, 7d or PT15M.
 std::optional<int64_t> parse_span_ms(std::string_view text);

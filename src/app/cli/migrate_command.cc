@@ -18,6 +18,7 @@
 #include "client/groups.h"
 #include "metadata/features.h"
 #include "node/listeners/protection.h"
+#include "remote/store/store_config.h"
 
 namespace ottla::app {
 namespace migrate_verbs {
@@ -169,7 +170,8 @@ private:
             errors.push_back(configured.error().detail);
         } else {
             for (const Status& status : {node::check_protection(configured->settings, {}),
-                                         node::check_own_protection(configured->settings)}) {
+                                         node::check_own_protection(configured->settings),
+                                         remote::check_tiering_plugins(configured->settings)}) {
                 if (!status) errors.push_back(status.error().detail);
             }
             add_if_any(
@@ -212,11 +214,12 @@ private:
             if (replicas <= std::max<size_t>(min_isr, 1))
                 (replicas == 1 ? single : tight).push_back(name);
         }
-        const size_t before = findings_.size();
         add_if_any(
-            State::problem, "topics", tiered,
-            "topics use tiered storage, which Ottla does not support",
-            "copy them to topics without remote.storage.enable, or keep them on Kafka brokers");
+            State::warning, "topics", tiered,
+            "topics use tiered storage, and Kafka does not report the settings of its plugin",
+            "run `ottla config check` on a broker's file: Ottla serves Aiven's plugin on S3 or a "
+            "folder, without its encryption");
+        const size_t before = findings_.size();
         add_if_any(State::problem, "replication", degraded,
                    "partitions are offline, under-replicated or moving",
                    "wait until all replicas are in sync");

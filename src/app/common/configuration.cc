@@ -14,6 +14,7 @@
 #include "base/java_text.h"
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
+#include "base/settings/object_store.h"
 #include "base/settings/process.h"
 #include "node/listeners/protection.h"
 
@@ -156,6 +157,18 @@ Result<KeyValues> read_file_text(const Sources& sources) {
                             name, hint));
 }
 
+/// Gives a plugin's settings their default prefix, under which the table has them.
+void normalize_prefix(Entries& entries, TextKey prefix_key) {
+    const std::string prefix(entries.text(prefix_key));
+    const std::string standard = Settings().text(prefix_key);
+    if (prefix.empty() || prefix == standard) return;
+    for (Entry& entry : entries.all) {
+        if (!entry.key.starts_with(prefix) || is_setting(entry.key)) continue;
+        std::string renamed = standard + entry.key.substr(prefix.size());
+        if (is_setting(renamed)) entry.key = std::move(renamed);
+    }
+}
+
 /// Replaces references to providers in the values of settings. Returns the keys that had one.
 Result<std::set<std::string>> resolve(const Sources& sources, std::vector<Entry>& entries) {
     KeyValues all;
@@ -202,6 +215,8 @@ Result<Collected> collect(const Sources& sources) {
         TRY(const auto pair, parse_override(text));
         entries.add({pair}, Settings::Source::command_line, "--override");
     }
+    normalize_prefix(entries, setting::kRemoteLogStorageManagerImplPrefix);
+    normalize_prefix(entries, setting::kRemoteLogMetadataManagerImplPrefix);
     TRY(std::set<std::string> provided, resolve(sources, entries.all));
     return Collected{std::move(entries), std::move(provided), std::move(environment.warnings)};
 }

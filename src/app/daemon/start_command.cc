@@ -18,6 +18,7 @@
 #include "app/daemon/console_log.h"
 #include "app/daemon/machine_name.h"
 #include "app/daemon/node_configuration.h"
+#include "app/daemon/object_stores.h"
 #include "app/daemon/service_manager.h"
 #include "base/settings/admin.h"
 #include "base/settings/balancer.h"
@@ -205,6 +206,9 @@ int start_command(Arguments arguments) {
     parts.key_renewal = &backend;
     for (uint32_t i = 0; i <= shards; ++i) parts.shards.push_back(backend.ports(ShardIndex{i}));
     parts.external_auth = &backend.external_auth();
+    const auto stores = open_broker_stores(backend, parts.settings);
+    if (!stores) return fail_start(stores.error(), configured->settings, *log);
+    for (const auto& store : *stores) parts.object_stores.push_back(store.get());
     auto broker = make_broker(std::move(parts));
     if (!broker) return fail_start(broker.error(), configured->settings, *log);
     warn_of_settings_without_effect(*configured, *log);

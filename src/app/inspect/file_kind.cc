@@ -6,6 +6,7 @@
 #include <charconv>
 #include <utility>
 
+#include "remote/format/metadata_events.h"
 #include "storage/segment/catalogue.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_sums.h"
@@ -40,15 +41,14 @@ constexpr std::array kSuffixes = {
 
 constexpr std::array kPassing = {".deleted"sv, ".cleaned"sv, ".swap"sv, ".tmp"sv, ".part"sv};
 
-/// The folder that the file lies in, by its last name.
+}  // namespace
+
 std::string_view folder_of(std::string_view path) {
     const size_t slash = path.rfind('/');
     if (slash == std::string_view::npos) return {};
     path = path.substr(0, slash);
     return path.substr(path.rfind('/') + 1);
 }
-
-}  // namespace
 
 std::string_view name_of(FileKind kind) {
     const auto row = std::ranges::find(kNames, kind, &std::pair<FileKind, std::string_view>::first);
@@ -77,8 +77,9 @@ std::optional<FileKind> file_kind_of(std::string_view path) {
     if (text_kind_of(path)) return FileKind::checkpoint;
     for (const auto& [kind, suffix] : kSuffixes) {
         if (!name.ends_with(suffix)) continue;
-        const bool quorum = folder_of(path).starts_with(storage::kMetadataTopic);
-        return kind == FileKind::segment && quorum ? FileKind::metadata : kind;
+        const bool is_metadata = folder_of(path).starts_with(storage::kMetadataTopic) ||
+                                 folder_of(path).starts_with(remote::kMetadataTopic);
+        return kind == FileKind::segment && is_metadata ? FileKind::metadata : kind;
     }
     return std::nullopt;
 }

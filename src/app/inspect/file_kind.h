@@ -48,5 +48,7 @@ enum class TextKind : uint8_t {
     moved,
 };
 std::optional<TextKind> text_kind_of(std::string_view path);
+/// The last name of the folder that the file lies in.
+std::string_view folder_of(std::string_view path);
 
 }  // namespace ottla::app

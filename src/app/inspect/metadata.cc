@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The quorum's log and its snapshots: what each record decided, as Kafka's own dump tool names it.
+// The quorum's log, its snapshots and the remote log metadata: what each record decided, as Kafka's own dump tool names it.
 #include <fmt/format.h>
 
 #include <array>
@@ -10,6 +10,7 @@
 #include "protocol/metadata_frame.h"
 #include "records/control.h"
 #include "records/records.h"
+#include "remote/format/metadata_events.h"
 
 namespace ottla::app {
 namespace {
@@ -59,8 +60,20 @@ Result<Decoded> decode_control(const Record& record) {
     return decode_message(name, version, Buffer::copy_of(control.value));
 }
 
-Result<Decoded> decode_data(const Record& record) {
+Result<Decoded> decode_remote(const Buffer& value) {
+    constexpr std::string_view kTypes[] = {"RemoteLogSegmentMetadataRecord",
+                                           "RemoteLogSegmentMetadataUpdateRecord",
+                                           "RemotePartitionDeleteMetadataRecord"};
+    constexpr size_t kFrameBytes = 3;
+    TRY(const remote::MetadataEvent event, remote::decode_event(value));
+    return decode_message(kTypes[static_cast<size_t>(event.kind)], 0,
+                          value.slice(kFrameBytes, value.size() - kFrameBytes));
+}
+
+Result<Decoded> decode_data(const Record& record, std::string_view path) {
     if (!record.value) return fail(ErrorCode::malformed, "the metadata record has no value");
+    if (folder_of(path).starts_with(remote::kMetadataTopic))
+        return decode_remote(Buffer::copy_of(*record.value));
     TRY(const auto framed, protocol::decode_metadata_record(Buffer::copy_of(*record.value)));
     return std::visit(
         [&framed]<class R>(const R& one) {
@@ -72,7 +85,8 @@ Result<Decoded> decode_data(const Record& record) {
 void print_metadata_record(const BatchWalk& walk, const Record& record, Report& report) {
     const BatchView& batch = walk.header();
     const int64_t offset = wrapping_sum(batch.base_offset().value(), record.offset_delta);
-    const auto decoded = batch.is_control() ? decode_control(record) : decode_data(record);
+    const auto decoded =
+        batch.is_control() ? decode_control(record) : decode_data(record, report.file());
     const std::string hex = hex_text(record.value.value_or(std::span<const std::byte>{}));
     report.row(
         {offset, number_or(batch.leader_epoch().value(), kNoLeaderEpoch.value()),

@@ -23,6 +23,7 @@ std::span<const Setting> groups_rows();
 std::span<const Setting> logs_rows();
 std::span<const Setting> network_rows();
 std::span<const Setting> oauth_rows();
+std::span<const Setting> object_store_rows();
 std::span<const Setting> process_rows();
 std::span<const Setting> quorum_rows();
 std::span<const Setting> quotas_rows();
@@ -59,6 +60,7 @@ inline constexpr Subject kSubjects[] = {
     {"Share and streams groups", share_groups_rows},
     {"Delivery to share groups", share_delivery_rows},
     {"Tiered storage", remote_storage_rows},
+    {"The remote store", object_store_rows},
 };
 
 std::span<const Setting> topic();

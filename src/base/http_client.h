@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// HttpClient: the outgoing HTTP of one shard, on reused connections. A call is one attempt, follows no redirect and
+// returns by its deadline. Errors: io_error, request_timed_out, cancelled, and those of the request's stream.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "ottla/object_store.h"
+
+namespace ottla {
+
+struct HttpRequest {
+    std::string method = "GET";
+    std::string url;
+    std::map<std::string, std::string> headers;
+    Buffer body;
+    /// The body of a PUT, instead of `body`. It is not used after the call has returned.
+    ObjectBody* stream = nullptr;
+    /// A larger successful response is an error.
+    size_t max_response_bytes = size_t{1} << 20U;
+    bool bypasses_proxy = false;
+    bool verifies_certificate = true;
+};
+
+struct HttpResponse {
+    int status = 0;
+    std::map<std::string, std::string> headers;  ///< names in lower case
+    Buffer body;
+};
+
+class HttpClient {
+public:
+    virtual ~HttpClient() = default;
+    virtual Task<Result<HttpResponse>> send(HttpRequest request, Instant deadline) = 0;
+    /// Pending and later calls fail at once.
+    virtual void close() = 0;
+};
+
+}  // namespace ottla

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// AWS Signature Version 4. libcurl's own signer does not canonicalize a query before its version 8.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/http_client.h"
+#include "remote/store/store_config.h"
+
+namespace ottla::remote {
+
+/// Percent-encodes all but RFC 3986's unreserved characters and those in `keep`.
+std::string uri_encoded(std::string_view text, std::string_view keep = "");
+/// "a=1&b=2", in the form that is signed.
+std::string canonical_query(const std::map<std::string, std::string>& parameters);
+
+/// Adds the headers of the signature. The URL has an encoded path and a canonical query, and header names are in lower
+/// case. Without an `x-amz-content-sha256` header, it hashes the body.
+void sign_s3_request(HttpRequest& request,
+                     const AwsCredentials& credentials,
+                     const std::string& region,
+                     WallTime now);
+
+}  // namespace ottla::remote

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is read from a remote store, from its credential sources and from `__remote_log_metadata`.
+#include <algorithm>
+
+#include "base/uuid.h"
+#include "ottla/check.h"
+#include "remote/format/metadata_events.h"
+#include "remote/format/segment_objects.h"
+#include "remote/store/credential_formats.h"
+#include "remote/store/s3_responses.h"
+#include "tests/fuzz/fuzzers.h"
+
+namespace ottla {
+
+void fuzz_remote_objects(std::span<const std::byte> input) {
+    const Buffer bytes = Buffer::copy_of(input);
+    if (const auto manifest = remote::parse_manifest(bytes.text())) {
+        const auto& ends = manifest->compressed_chunk_ends;
+        CHECK(manifest->chunk_size > 0 && std::ranges::is_sorted(ends), "chunks are usable");
+        CHECK(ends.empty() || ends.size() * manifest->chunk_size >= manifest->log_size,
+              "every byte has a chunk");
+    }
+    if (const auto event = remote::decode_event(bytes)) {
+        CHECK(remote::decode_event(remote::encode_event(*event)) == *event, "an event round-trips");
+        CHECK(remote::keys_of(event->partition, event->segment)
+                  .log.contains(to_string(event->segment.id)),
+              "an event names only its own objects");
+    }
+    (void)remote::classify_s3_error({400, {}, bytes}, "us-east-1");
+    (void)remote::parse_object_list(bytes.text(), "p/");
+    (void)remote::check_delete_result(bytes.text());
+    (void)remote::parse_credentials_profile(bytes.text(), "default");
+    (void)remote::parse_credentials_json(bytes.text());
+    (void)remote::parse_credentials_xml(bytes.text());
+}
+
+}  // namespace ottla
