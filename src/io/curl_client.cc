@@ -7,7 +7,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <map>
+#include <list>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -74,7 +74,7 @@ private:
         for (TransferPtr& transfer : transfers) {
             const Result<CURL*> handle = transfer->open(defaults_, trusted_);
             if (handle && curl_.multi_add_handle(multi_.get(), *handle) == CURLM_OK) {
-                active_.emplace(*handle, std::move(transfer));
+                active_.emplace_back(*handle, std::move(transfer));
             } else {
                 transfer->complete(fail(ErrorCode::io_error, handle ? "libcurl is out of memory"
                                                                     : handle.error().detail));
@@ -95,14 +95,17 @@ private:
 
     void finish(CURL* handle, CURLcode code) {
         curl_.multi_remove_handle(multi_.get(), handle);
-        active_.extract(handle).mapped()->finish(code);
+        const auto found =
+            std::ranges::find(active_, handle, &std::pair<CURL*, TransferPtr>::first);
+        found->second->finish(code);
+        active_.erase(found);
     }
 
     const Curl& curl_;
     const WebDefaults defaults_;
     const std::string trusted_;
     const std::unique_ptr<CURLM, decltype(Curl::multi_cleanup)> multi_;
-    std::map<CURL*, TransferPtr> active_;
+    std::list<std::pair<CURL*, TransferPtr>> active_;
     std::mutex mutex_;
     std::vector<TransferPtr> submitted_;
     std::atomic<bool> is_stopping_{false};

@@ -7,7 +7,7 @@ namespace ottla::io {
 
 class Doorbell::Button::Ring final : public IoJob {
 public:
-    Ring(IoHome& home, std::shared_ptr<Button> button) : IoJob(home), button_(std::move(button)) {}
+    Ring(IoHome& shard, std::shared_ptr<Button> button) : IoJob(shard), button_(std::move(button)) {}
     void perform(IoScratch& /*scratch*/) override {}
     void come_home() override {
         if (button_->bell_ != nullptr) button_->bell_->rung_.notify_all();
@@ -20,10 +20,10 @@ private:
 void Doorbell::Button::ring() {
     const std::lock_guard lock(mutex_);
     if (bell_ == nullptr) return;
-    bell_->home_.deliver(*std::make_unique<Ring>(bell_->home_, shared_from_this()).release());
+    bell_->shard_.deliver(*std::make_unique<Ring>(bell_->shard_, shared_from_this()).release());
 }
 
-Doorbell::Doorbell(IoHome& home) : home_(home), rung_(home.loop()) { button_->bell_ = this; }
+Doorbell::Doorbell(IoHome& shard) : shard_(shard), rung_(shard.loop()) { button_->bell_ = this; }
 
 Doorbell::~Doorbell() {
     const std::lock_guard lock(button_->mutex_);

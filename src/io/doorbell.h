@@ -26,13 +26,13 @@ public:
         Doorbell* bell_ = nullptr;
     };
 
-    explicit Doorbell(IoHome& home);
+    explicit Doorbell(IoHome& shard);
     Doorbell(const Doorbell&) = delete;
     Doorbell& operator=(const Doorbell&) = delete;
     ~Doorbell();
 
     [[nodiscard]] const std::shared_ptr<Button>& button() const { return button_; }
-    [[nodiscard]] Runtime& runtime() const { return home_.loop(); }
+    [[nodiscard]] Runtime& runtime() const { return shard_.loop(); }
     /// `cancelled` after `close`.
     [[nodiscard]] Status check_open() const;
     /// Until the next ring. Errors: request_timed_out, cancelled.
@@ -40,7 +40,7 @@ public:
     void close();
 
 private:
-    IoHome& home_;
+    IoHome& shard_;
     Event rung_;
     const std::shared_ptr<Button> button_ = std::make_shared<Button>();
     bool is_closed_ = false;

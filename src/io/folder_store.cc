@@ -20,10 +20,10 @@ struct FolderThreads {
 
 class FolderStore final : public ObjectStore {
 public:
-    FolderStore(IoHome& home,
+    FolderStore(IoHome& shard,
                 std::shared_ptr<ObjectFolder> folder,
                 std::shared_ptr<FolderThreads> threads)
-        : bell_(home), folder_(std::move(folder)), threads_(std::move(threads)) {}
+        : bell_(shard), folder_(std::move(folder)), threads_(std::move(threads)) {}
 
     Task<Status> put(std::string key, ObjectBody& body, Instant deadline) override {
         auto upload = std::make_shared<ObjectFolder::Upload>();

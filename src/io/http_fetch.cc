@@ -36,10 +36,10 @@ int check_abandoned(void* flag, curl_off_t, curl_off_t, curl_off_t, curl_off_t) 
     return static_cast<const std::atomic<bool>*>(flag)->load() ? 1 : 0;
 }
 
-Result<Response> perform(const Curl& curl,
-                         CurlHandle& handle,
-                         Duration timeout,
-                         const std::atomic<bool>& is_abandoned) {
+Result<Response> fetch_once(const Curl& curl,
+                            CurlHandle& handle,
+                            Duration timeout,
+                            const std::atomic<bool>& is_abandoned) {
     Response response;
     const long milliseconds = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();
     handle.set(CURLOPT_TIMEOUT_MS, std::max(milliseconds, 1L));
@@ -87,7 +87,7 @@ Result<std::string> http_fetch(WebRequest request,
         handle.set_proxy(address, defaults);
         if (address.is_https) handle.set_tls(request);
         TRY(Response response,
-            perform(*curl, handle, deadline - std::chrono::steady_clock::now(), is_abandoned));
+            fetch_once(*curl, handle, deadline - std::chrono::steady_clock::now(), is_abandoned));
         if (response.status == 200) return std::move(response.body);
         if (response.location.empty() || request.form) {
             return failure(fmt::format("the server returned HTTP status {}", response.status));
