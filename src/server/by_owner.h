@@ -64,21 +64,30 @@ private:
     size_t expected_ = 0;
 };
 
+/// Not a part of `ask`, because GCC 14 crashes on this loop in a coroutine template.
+template <class Answer, class Service, class Item, class Work>
+std::vector<Task<std::vector<Answer>>> calls_to_owners(const Context& context,
+                                                       Service& local,
+                                                       ByOwner<Item>& asked,
+                                                       Work call) {
+    std::vector<Task<std::vector<Answer>>> calls;
+    calls.reserve(asked.groups().size());
+    for (auto& [owner, group] : asked.groups()) {
+        auto work = [call, items = std::move(group.items)](Service& there) mutable {
+            return call(there, std::move(items));
+        };
+        calls.push_back(context.on(owner, local, std::move(work)));
+    }
+    return calls;
+}
+
 /// Answers in no particular order, each with its place.
 template <class Answer, class Service, class Item, class Work>
 Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
                                                 Service& local,
                                                 ByOwner<Item> asked,
                                                 Work call) {
-    std::vector<Task<std::vector<Answer>>> calls;
-    calls.reserve(asked.groups().size());
-    // GCC 14 crashes on a structured binding in a coroutine template.
-    for (auto& entry : asked.groups()) {
-        auto work = [call, items = std::move(entry.second.items)](Service& there) mutable {
-            return call(there, std::move(items));
-        };
-        calls.push_back(context.on(entry.first, local, std::move(work)));
-    }
+    auto calls = calls_to_owners<Answer>(context, local, asked, std::move(call));
     std::vector<std::vector<Answer>> answers;
     if (calls.size() == 1) {
         answers.push_back(co_await std::move(calls.front()));
