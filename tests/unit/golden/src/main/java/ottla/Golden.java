@@ -231,7 +231,10 @@ public final class Golden {
                     "common.message.SnapshotFooterRecord", "common.message.KRaftVersionRecord",
                     "common.message.VotersRecord", "common.message.EndTxnMarker",
                     "common.message.ConsumerProtocolSubscription", "common.message.ConsumerProtocolAssignment",
-                    "common.message.DefaultPrincipalData", "raft.generated.QuorumStateData")) {
+                    "common.message.DefaultPrincipalData", "raft.generated.QuorumStateData",
+                    "server.log.remote.metadata.storage.generated.RemoteLogSegmentMetadataRecord",
+                    "server.log.remote.metadata.storage.generated.RemoteLogSegmentMetadataUpdateRecord",
+                    "server.log.remote.metadata.storage.generated.RemotePartitionDeleteMetadataRecord")) {
                 Class<?> type = Class.forName("org.apache.kafka." + name);
                 plainCapture(bytes, texts, "message", () -> {
                     try {
