@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/settings/groups.h"
+#include "base/settings/remote_storage.h"
 #include "base/settings/share_delivery.h"
 #include "base/settings/transactions.h"
 
@@ -41,12 +42,28 @@ inline constexpr CoordinatorTopic kCoordinatorTopics[] = {
      "producer", false},
 };
 
+/// It is created and grown like those, but no coordinator owns it: Kafka's brokers write it as ordinary producers.
+inline constexpr CoordinatorTopic kRemoteMetadataTopic{
+    "__remote_log_metadata",
+    -1,
+    setting::kRemoteMetadataTopicNumPartitions,
+    setting::kRemoteMetadataTopicReplicationFactor,
+    NumberKey{"log.segment.bytes"},
+    setting::kRemoteMetadataTopicMinIsr,
+    "producer",
+    false};
+
 /// Null for every other topic.
 constexpr const CoordinatorTopic* find_coordinator_topic(std::string_view name) {
     for (const CoordinatorTopic& topic : kCoordinatorTopics) {
         if (topic.name == name) return &topic;
     }
     return nullptr;
+}
+
+/// A coordinator's topic, or that of the remote log metadata.
+constexpr const CoordinatorTopic* find_system_topic(std::string_view name) {
+    return name == kRemoteMetadataTopic.name ? &kRemoteMetadataTopic : find_coordinator_topic(name);
 }
 
 }  // namespace ottla

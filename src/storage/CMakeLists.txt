@@ -15,10 +15,10 @@ ottla_module(storage
     UNIT flush/catalogue_entry.cc flush/checkpointer.cc flush/direct_segment.cc flush/direct_writer.cc flush/flusher.cc
         flush/interim_snapshots.cc flush/log_flush.cc flush/log_folder.cc flush/log_lane.cc flush/segment_swap.cc
     UNIT log/log.cc log/log_erase.cc log/log_indexes.cc log/log_instance.cc log/log_search.cc log/log_truncate.cc
-        log/producer_recovery.cc load/log_catalogue.cc load/log_load.cc
+        log/local_start.cc log/producer_recovery.cc load/log_catalogue.cc load/log_load.cc
     UNIT directory/interrupted_moves.cc
     UNIT move/log_move.cc move/move_count.cc upkeep/batch_filter.cc upkeep/cleaning_plan.cc upkeep/log_cleaner.cc
-        upkeep/offset_map.cc upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc
+        upkeep/offset_map.cc upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc
     UNIT directory/close_directories.cc directory/direct_check.cc directory/directory_sums.cc directory/found_logs.cc
         directory/known_logs.cc directory/log_directory.cc directory/log_store.cc
         directory/meta_properties.cc directory/recovery.cc directory/recovery_apply.cc directory/replayed_file.cc

@@ -41,6 +41,7 @@ constexpr std::array kLogColumns = {
     Column{"picture_lost", 0, true},
     Column{"epochs_changed", 0, true},
     Column{"directory_id", 22, true},
+    Column{"local_start", 0, true},
 };
 constexpr std::array kThingColumns = {
     Column{"topic", 30},     Column{"partition"},         Column{"kind", 11},
@@ -84,16 +85,26 @@ public:
         const auto if_pictured = [pictured](uint64_t value) {
             return pictured ? number_cell(value) : nothing();
         };
-        report_.row({entry_.name.topic, int64_t{entry_.name.partition.value()},
-                     to_string(entry_.topic_id), entry_.log_start.value(),
-                     entry_.recovery_point.value(), entry_.high_watermark.value(),
-                     entry_.cleaned.value(), if_pictured(static_cast<uint64_t>(entry_.end.value())),
+        report_.row({entry_.name.topic,
+                     int64_t{entry_.name.partition.value()},
+                     to_string(entry_.topic_id),
+                     entry_.tiered_start.value_or(entry_.log_start).value(),
+                     entry_.recovery_point.value(),
+                     entry_.high_watermark.value(),
+                     entry_.cleaned.value(),
+                     if_pictured(static_cast<uint64_t>(entry_.end.value())),
                      if_pictured(entry_.segments.size()),
-                     if_pictured(static_cast<uint64_t>(last.base.value())), if_pictured(last.bytes),
+                     if_pictured(static_cast<uint64_t>(last.base.value())),
+                     if_pictured(last.bytes),
                      entry_.grown.empty() ? nothing() : number_cell(entry_.grown.back().bytes),
-                     fmt::format("{:016x}", catalogue_.journal_id), number_cell(entry_.group),
-                     fmt::format("{:016x}", entry_.instance), entry_.complete, entry_.snapshot_lost,
-                     entry_.epochs_changed, to_string(catalogue_.directory_id)});
+                     fmt::format("{:016x}", catalogue_.journal_id),
+                     number_cell(entry_.group),
+                     fmt::format("{:016x}", entry_.instance),
+                     entry_.complete,
+                     entry_.snapshot_lost,
+                     entry_.epochs_changed,
+                     to_string(catalogue_.directory_id),
+                     entry_.log_start.value()});
     }
 
     void print_things() {

@@ -171,6 +171,7 @@ std::string_view entry_kind_name(EntryKind kind) {
         case EntryKind::erase: return "erase";
         case EntryKind::erased: return "erased";
         case EntryKind::log_start: return "log_start";
+        case EntryKind::local_start: return "local_start";
         case EntryKind::replaced: return "replaced";
         case EntryKind::rename: return "rename";
         case EntryKind::intent: return "intent";

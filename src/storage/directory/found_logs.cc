@@ -51,7 +51,10 @@ Task<Status> LogDirectory::find_logs(std::vector<DirectoryEntry> entries) {
     for (FoundLog& log : logs_) {
         const ReplayedLog* const replayed = recovery.find(log.name);
         if (replayed == nullptr) continue;
+        log.tiered_start =
+            std::max(log.tiered_start.value_or(log.log_start), replayed->tiered_start);
         log.log_start = std::max(log.log_start, replayed->log_start);
+        if (log.tiered_start >= log.log_start) log.tiered_start.reset();
         // The records that replace lost or truncated ones are not committed yet.
         if (log.end) log.high_watermark = std::min(log.high_watermark, *log.end);
         if (!replayed->cut) continue;
@@ -66,7 +69,9 @@ void LogDirectory::note_absent_logs() {
     for (const TopicPartition& name : known_.names()) {
         if (std::ranges::binary_search(logs_, name, {}, &FoundLog::name)) continue;
         const KnownLogs::Entry known = known_.of_quiet(name, recovery_->gone());
-        if (known == nullptr || known->recovery_point <= known->log_start) continue;
+        if (known == nullptr ||
+            known->recovery_point <= known->tiered_start.value_or(known->log_start))
+            continue;
         absent_.push_back({.name = name, .topic_id = known->topic_id, .log_dir = path_});
     }
 }
@@ -87,6 +92,7 @@ bool LogDirectory::look_up(FoundLog& found, const Recovery& recovery) const {
     found.topic_id = known->topic_id;
     found.recovery_point = known->recovery_point;
     found.log_start = known->log_start;
+    found.tiered_start = known->tiered_start;
     found.high_watermark = known->high_watermark;
     found.cleaned = known->cleaned;
     found.snapshot_lost = known->snapshot_lost;

@@ -383,6 +383,7 @@ Task<Status> LogDirectory::write_recovered() {
         entry.topic_id = log.topic_id;
         entry.recovery_point = log.recovery_point;
         entry.log_start = log.log_start;
+        entry.tiered_start = log.tiered_start;
         entry.high_watermark = log.high_watermark;
         entry.cleaned = log.cleaned;
         entry.instance = entry.group = 0;
@@ -412,7 +413,7 @@ std::vector<LogCheckpoint> LogDirectory::checkpoints_of_found() const {
         LogCheckpoint checkpoint;
         checkpoint.name = log.name;
         checkpoint.recovery_point = std::max(log.recovery_point, Offset{0});
-        checkpoint.log_start = log.log_start;
+        checkpoint.log_start = log.tiered_start.value_or(log.log_start);
         checkpoint.high_watermark = std::max(log.high_watermark, Offset{0});
         checkpoint.cleaned = log.cleaned;
         all.push_back(std::move(checkpoint));

@@ -48,9 +48,10 @@ LogCheckpoint checkpoint_of(const LogInstance& log) {
     LogCheckpoint checkpoint;
     checkpoint.name = log.state().identity().name;
     checkpoint.recovery_point = log.state().ends().synced();
-    // Kafka notes only what the first segment's name does not say.
-    const bool noted = log.state().ends().start() > log.state().segments().front()->base();
-    checkpoint.log_start = noted ? log.state().ends().start() : kNoOffset;
+    // Kafka notes only what the first segment's name does not say, and every tiered log.
+    const bool noted = log.state().config().tiering.is_enabled ||
+                       log.state().ends().start() > log.state().segments().front()->base();
+    checkpoint.log_start = noted ? log.state().ends().log_start() : kNoOffset;
     checkpoint.high_watermark = log.state().ends().high_watermark();
     checkpoint.cleaned = log.state().cleaned_end();
     return checkpoint;
@@ -233,7 +234,8 @@ Status LogStore::move_log(Log& log, NewMove wanted) {
     // At the segment's base: the first batch may begin below the log's start.
     auto copy =
         make_log(identity_of(log.name(), own.state().identity().topic_id, *home, *std::move(name)),
-                 own.state().config(), *home, own.state().segments().front()->base());
+                 own.state().config(), *home,
+                 std::min(own.state().segments().front()->base(), log.log_start()));
     copy->instance().state().set_move_role(MoveRole::copy);
     auto made = std::make_unique<LogMove>(log, std::move(copy), std::move(wanted));
     LogMove& move = *made;

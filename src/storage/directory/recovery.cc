@@ -143,6 +143,13 @@ void Recovery::note_end(Instance& log, const JournalEntry& entry, Offset end, ui
     log.ends[entry.segment_base] = position;
 }
 
+void Recovery::note_starts(Instance& log, const JournalEntry& entry) {
+    const bool is_tiered = entry.kind == EntryKind::local_start;
+    log.log_start = std::max(log.log_start, entry.offset);
+    log.tiered_start =
+        std::max({log.tiered_start, is_tiered ? entry.log_start : entry.offset, Offset{0}});
+}
+
 /// A checksum says that nothing was hurt, not that it makes sense.
 static bool is_log_directory(const std::string& name) {
     return !name.contains('/') && parse_log_directory(name).has_value();
@@ -207,7 +214,8 @@ Status Recovery::note(const JournalEntry& entry, const Stand& stand) {
             log.last_direct.reset();
             note_end(log, entry, entry.offset, entry.position);
             break;
-        case EntryKind::log_start: log.log_start = std::max(log.log_start, entry.offset); break;
+        case EntryKind::log_start:
+        case EntryKind::local_start: note_starts(log, entry); break;
         case EntryKind::replaced:
             // What happened to them before is synced: truncations too, names and all. Those above
             // them may still have names that a truncation took away.
@@ -312,6 +320,7 @@ void Recovery::conclude(const Instance& log) {
     found.topic_id = log.topic_id;
     found.created = log.created;
     found.log_start = log.log_start;
+    found.tiered_start = log.tiered_start;
     if (log.known) found.end = log.known->known_end();
     if (log.placed) found.end = log.end;
     for (const Cut& one : log.cuts) {

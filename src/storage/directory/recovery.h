@@ -42,8 +42,9 @@ struct ReplayedLog {
     KnownLogs::Entry known;
     /// Of a picture that is no longer true: the leader epochs below what was cut.
     std::optional<std::vector<EpochStart>> epochs;
-    /// kNoOffset: not moved.
+    /// The local start, and that of both tiers. kNoOffset: not moved.
     Offset log_start = kNoOffset;
+    Offset tiered_start = kNoOffset;
     /// Where it ends, if journal or catalogue know.
     std::optional<Offset> end;
     /// The lowest end of a truncation that `known` does not know: a recovery point above it means bytes
@@ -127,6 +128,7 @@ private:
         /// that never reached the disk left there.
         std::map<Offset, uint64_t> ends;
         Offset log_start{-1};
+        Offset tiered_start{-1};
         KnownLogs::Entry known;
         /// `known` has a picture that is still true.
         bool pictured = false;
@@ -141,6 +143,7 @@ private:
 
     Task<Status> first_pass(size_t index);
     Task<Status> second_pass(size_t index);
+    static void note_starts(Instance& log, const JournalEntry& entry);
     /// Where an entry stands.
     struct Stand {
         uint64_t journal_id = 0;

@@ -279,8 +279,12 @@ Task<Status> Recovery::remove_behind(Instance& log) {
     const Offset cut = lowest_cut(log);
     CO_TRY(const auto entries, co_await files_.list(log.path));
     const Offset first = first_unindexed(log, entries);
+    const bool is_tiered =
+        log.tiered_start < log.log_start || (log.known && log.known->tiered_start);
     for (const DirectoryEntry& entry : entries) {
         if (entry.is_directory) continue;
+        // Nothing else knows the producers of a remote part.
+        if (is_tiered && parse_offset_file(entry.name, kSnapshotSuffix) == start_of(log)) continue;
         const std::string path = join_path(log.path, entry.name);
         bool remove = false;
         if (const auto base = parse_offset_file(entry.name, kLogSuffix)) {

@@ -9,6 +9,7 @@ CatalogueEntry basic_catalogue_entry(const LogState& log) {
     entry.topic_id = log.identity().topic_id;
     entry.recovery_point = log.ends().synced();
     entry.log_start = log.ends().start();
+    if (log.ends().has_remote_part()) entry.tiered_start = log.ends().log_start();
     entry.high_watermark = log.ends().high_watermark();
     entry.cleaned = log.cleaned_end();
     entry.instance = log.identity().instance;

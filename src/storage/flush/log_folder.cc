@@ -134,6 +134,14 @@ Task<Status> LogFolder::write_epochs() {
     co_return written;
 }
 
+Task<Status> LogFolder::replace_epochs(Buffer text) {
+    // A checkpoint's temporary file is older, and has the same name as this one's.
+    log_.epoch_file().note_new_file(false);
+    log_.epoch_file().file_outdated();
+    request_sync();
+    return replace_file(log_.directory().files(), log_.path_of(kLeaderEpochFile), std::move(text));
+}
+
 void LogFolder::begin_syncfs() {
     swept_.insert(swept_.end(), unsynced_.begin(), unsynced_.end());
     unsynced_.clear();

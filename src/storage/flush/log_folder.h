@@ -36,6 +36,8 @@ public:
     void note_unsynced(std::string name) { unsynced_.push_back(std::move(name)); }
     /// A file of producer state as it was at `offset`.
     Task<Status> write_snapshot(Offset offset, Buffer bytes);
+    /// Replaces leader-epoch-checkpoint now, not at the next checkpoint.
+    Task<Status> replace_epochs(Buffer text);
 
     /// Writes and syncs the index files of sealed segments that were scanned.
     Task<Status> finish_recovered(std::vector<std::shared_ptr<Segment>> closed);

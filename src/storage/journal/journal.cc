@@ -283,6 +283,7 @@ JournalGroup& Journal::add_entry(const JournalEntry& entry) {
     std::memcpy(extend(group, bytes.size()), bytes.data(), bytes.size());
     if (entry.kind != EntryKind::declare && entry.kind != EntryKind::intent)
         ++group.pending_effects;
+    if (entry.kind == EntryKind::local_start) group.has_local_start = true;
     return group;
 }
 
@@ -333,6 +334,7 @@ void Journal::seal(JournalGroup& group) {
 
 GroupHeader Journal::header_of(JournalGroup& group) const {
     GroupHeader header;
+    if (group.has_local_start) header.version = kJournalVersion;
     header.journal_id = id_;
     header.file_sequence = group.file_sequence;
     header.sequence = group.sequence;

@@ -144,6 +144,10 @@ std::string encode_entry(const JournalEntry& entry) {
         case EntryKind::roll:
         case EntryKind::replaced:
         case EntryKind::log_start: put(body, entry.offset.value()); break;
+        case EntryKind::local_start:
+            put(body, entry.offset.value());
+            put(body, entry.log_start.value());
+            break;
         case EntryKind::truncate:
         case EntryKind::intent:
         case EntryKind::direct:
@@ -208,6 +212,10 @@ Result<std::optional<JournalEntry>> EntryCursor::next() {
         case EntryKind::roll:
         case EntryKind::replaced:
         case EntryKind::log_start: entry.offset = Offset{body.number<int64_t>()}; break;
+        case EntryKind::local_start:
+            entry.offset = Offset{body.number<int64_t>()};
+            entry.log_start = Offset{body.number<int64_t>()};
+            break;
         case EntryKind::append:
             entry.segment_base = Offset{body.number<int64_t>()};
             entry.position = body.number<uint32_t>();

@@ -9,7 +9,7 @@
 //           24 file sequence u64  how often this journal had changed files
 //           32 group sequence u64 one more than the group before
 //           40 previous crc u32   of the group before: N+1 is issued after N is synced, names it
-//           44 version u16        2; 0 in version 1, whose readers take 2 for part of a wrong shard
+//           44 version u16        2, or 3 with a local_start entry; 0 in version 1, whose readers take more for a wrong shard
 //           46 shard u16
 //           48 oldest needed u64  replay starts at this group
 //           56 directory id 16
@@ -27,6 +27,7 @@
 //     erase     the log is going away; its files may be half gone
 //     erased    its name is free again
 //     log_start offset i64
+//     local_start  offset i64 | log start i64: the records between the two are in the remote store only
 //     replaced  offset i64: the segments below it are synced and may have other bytes by now;
 //               nothing older is replayed into them
 //     rename    directory name: u16 length, bytes. What was a copy of the log, with -future behind its
@@ -54,7 +55,9 @@
 
 namespace ottla::storage {
 
-inline constexpr uint16_t kJournalVersion = 2;
+inline constexpr uint16_t kJournalVersion = 3;
+/// Of a group that needs nothing newer, so that a node without tiered logs can go back to an older release.
+inline constexpr uint16_t kUntieredJournalVersion = 2;
 inline constexpr size_t kJournalBlockBytes = 4096;
 inline constexpr size_t kGroupHeaderBytes = 80;
 inline constexpr size_t kEntryHeaderBytes = 16;
@@ -71,7 +74,7 @@ struct GroupHeader {
     uint64_t file_sequence = 0;
     uint64_t sequence = 0;
     uint32_t previous_crc = 0;
-    uint16_t version = kJournalVersion;
+    uint16_t version = kUntieredJournalVersion;
     uint32_t shard = 0;
     uint64_t oldest_needed = 0;
     Uuid directory_id;
@@ -110,6 +113,7 @@ enum class EntryKind : uint8_t {
     rename = 10,
     intent = 11,
     direct = 12,
+    local_start = 13,
 };
 
 struct JournalEntry {
@@ -117,6 +121,8 @@ struct JournalEntry {
     uint64_t instance = 0;
     /// create: start; roll: base; truncate, intent, direct: the end; log_start; replaced: a segment's base.
     Offset offset{0};
+    /// local_start, whose own offset is in `offset`.
+    Offset log_start{0};
     /// append, truncate, intent, direct.
     Offset segment_base{0};
     uint32_t position = 0;

@@ -47,6 +47,7 @@ struct JournalGroup {
     size_t reserve_bytes = 0;
     /// It has records that a follower fetched.
     bool has_replicated = false;
+    bool has_local_start = false;
     bool sealed = false;
     bool durable = false;
     std::vector<GroupMark> marks;

@@ -25,6 +25,8 @@ struct FoundLog {
     Offset recovery_point = kNoOffset;
     Offset log_start = kNoOffset;
     Offset high_watermark = kNoOffset;
+    /// The log start, if our own files say that it has a remote part. `log_start` is the local start then.
+    std::optional<Offset> tiered_start{};
     /// Where the cleaner stands.
     Offset cleaned = kNoOffset;
     /// The directory was closed cleanly: files are trusted without a scan.

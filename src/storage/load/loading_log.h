@@ -25,8 +25,19 @@ struct LoadingLog {
         const Offset start = std::max({found.log_start, segments.front()->base(), Offset{0}});
         // If the log start is above every record, the log was emptied and continues there.
         const Offset end = std::max(log_end, start);
-        ends = LogEnds(start, end, std::clamp(found.high_watermark, start, end));
+        const Offset log_start =
+            state.config().tiering.is_enabled ? std::min(tiered_start(found), start) : start;
+        ends = LogEnds(log_start, end, std::clamp(found.high_watermark, start, end));
+        ends.move_local_start(start);
         state.set_cleaned_end(std::min(found.cleaned, end));
+    }
+
+    /// Without a checkpoint the leader epochs tell, which go back to the log start.
+    [[nodiscard]] Offset tiered_start(const FoundLog& found) const {
+        const Offset known = found.tiered_start.value_or(found.log_start);
+        if (known >= Offset{0}) return known;
+        const std::optional<EpochStart> earliest = epochs.table().earliest();
+        return earliest ? earliest->start : Offset{0};
     }
 
     LogState& state;

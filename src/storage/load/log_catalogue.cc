@@ -116,6 +116,8 @@ Task<Result<Offset>> load_catalogued(LoadingLog& log,
 Task<Status> load_from_catalogue(LoadingLog& log, FoundLog found) {
     const std::shared_ptr<const CatalogueEntry> held = found.entry;
     const CatalogueEntry& entry = *held;
+    if (found.tiered_start && found.log_start > entry.end)
+        co_return std::unexpected(misfit(log, "ends before the local log start"));
     LeaderEpochs& epochs = log.epochs.loading();
     epochs.restore(entry.epochs);
     if (entry.epochs_changed) log.epochs.file_outdated();
@@ -138,11 +140,12 @@ Task<Status> load_from_catalogue(LoadingLog& log, FoundLog found) {
     log.set_ends(found, log_end);
     const std::vector<EpochStart> before = epochs.entries();
     epochs.truncate_end(log.ends.end());
-    epochs.truncate_start(log.ends.start());
+    epochs.truncate_start(log.ends.log_start());
     if (epochs.entries() != before) log.epochs.file_outdated();
     for (const Offset snapshot : entry.snapshots) {
         if (snapshot >= log.segments.front()->base()) log.state.snapshots().add(snapshot);
     }
+    if (log.ends.has_remote_part()) log.state.snapshots().insert(log.ends.start());
     if (entry.producers) {
         log.producers.note_high_watermark(log.ends.high_watermark());
     } else {

@@ -358,7 +358,8 @@ Task<Status> rewrite_topic_id(LoadingLog& log) {
 
 /// From the batches: a long walk, but nothing else knows them.
 Task<Status> rebuild_epochs(LoadingLog& log) {
-    log.epochs.loading() = LeaderEpochs();
+    // No local batch tells those of a remote part.
+    log.epochs.loading().truncate_end(log.ends.has_remote_part() ? log.ends.start() : Offset{0});
     log.epochs.set_certain(false);  // The walk must not hold batches against half a table.
     EpochFeeder feeder(log.epochs.loading(), false, log.ends.start(), kNoOffset);
     CO_TRY_STATUS(co_await log.reader.visit_batches(log.ends.start(), log.ends.end(), feeder));
@@ -415,6 +416,17 @@ Task<Result<Offset>> load_segments(LoadingLog& log,
     co_return std::max(loader.end(), log.segments.active().base());
 }
 
+/// Below the local start the file is never older than a catalogue (log/local_start.h).
+void take_remote_epochs(LeaderEpochs& epochs, std::string_view file, Offset local_start) {
+    Result<LeaderEpochs> merged = LeaderEpochs::parse(file);
+    if (!merged) return;
+    merged->truncate_end(local_start);
+    for (const EpochStart& entry : epochs.entries()) {
+        if (entry.start >= local_start) merged->assign(entry.epoch, entry.start);
+    }
+    epochs = *std::move(merged);
+}
+
 Task<Status> read_files(LoadingLog& log, FoundLog found) {
     FileSystem& file_system = log.directory.files();
     CO_TRY([[maybe_unused]] const bool finished,
@@ -431,6 +443,7 @@ Task<Status> read_files(LoadingLog& log, FoundLog found) {
     const auto text = co_await read_file(file_system, epochs_path, kMostEpochs);
     if (found.epochs) {
         epochs.restore(*found.epochs);
+        if (found.tiered_start && text) take_remote_epochs(epochs, text->text(), found.log_start);
     } else if (text && !text->empty()) {
         auto parsed = LeaderEpochs::parse(text->text());
         if (parsed) epochs = *std::move(parsed);
@@ -454,7 +467,7 @@ Task<Status> read_files(LoadingLog& log, FoundLog found) {
     const bool unchecked = found.snapshot_lost && found.clean;
     if (epochs_lost || unchecked || (!text && unknown)) CO_TRY_STATUS(co_await rebuild_epochs(log));
     epochs.truncate_end(ends.end());
-    epochs.truncate_start(ends.start());
+    epochs.truncate_start(ends.log_start());
     if (!text || epochs.checkpoint() != text->text()) log.epochs.file_outdated();
     CO_TRY_STATUS(co_await sort_out_snapshots(log, files->snapshots));
     co_return co_await rebuild_producers(log.files, log.reader);

@@ -23,11 +23,8 @@ const std::string& Log::path() const { return instance_->state().identity().path
 const std::string& Log::log_dir() const { return instance_->state().identity().log_dir; }
 bool Log::is_offline() const { return instance_->directory().error().has_value(); }
 
-Offset Log::log_start() const { return instance_->state().ends().start(); }
-Offset Log::local_log_start() const {
-    return std::max(instance_->state().ends().start(),
-                    instance_->state().segments().front()->base());
-}
+Offset Log::log_start() const { return instance_->state().ends().log_start(); }
+Offset Log::local_log_start() const { return instance_->state().ends().start(); }
 Offset Log::log_end() const { return instance_->state().ends().end(); }
 Offset Log::durable_end() const { return instance_->state().ends().durable(); }
 Offset Log::flushed_end() const { return instance_->state().ends().flushed(); }
@@ -84,7 +81,7 @@ Result<Offset> Log::delete_records(Offset before) {
                         path(), wanted.value(), log.state().ends().high_watermark().value()));
     }
     TRY_STATUS(delete_before(wanted));
-    return log.state().ends().start();
+    return log_start();
 }
 
 Task<Status> Log::sync_start() {
@@ -123,6 +120,8 @@ std::optional<Offset> Log::first_open_transaction() const {
     return instance_->state().producers().first_open_transaction();
 }
 
+const LeaderEpochs& Log::epochs() const { return instance_->state().epochs().table(); }
+
 LeaderEpoch Log::latest_epoch() const { return instance_->state().epochs().latest(); }
 
 EpochEnd Log::end_offset_for_epoch(LeaderEpoch epoch) const {
@@ -144,9 +143,9 @@ Task<Status> Log::restart_at(Offset offset) {
     Status emptied;
     Offset start{0};
     do {  // Retention may move the start meanwhile.
-        start = log_start();
+        start = local_log_start();
         emptied = co_await truncate_to(start);
-    } while (!emptied && log_start() != start);
+    } while (!emptied && local_log_start() != start);
     CO_TRY_STATUS(emptied);
     if (offset > log_end()) {
         instance_->state().leap_to(offset);

@@ -62,7 +62,9 @@ public:
     [[nodiscard]] bool is_offline() const;
 
     [[nodiscard]] Offset log_start() const;
+    /// Below it, records are in the remote store only (local_start.h). Reads and truncations here end at it.
     [[nodiscard]] Offset local_log_start() const;
+    [[nodiscard]] bool has_remote_part() const { return log_start() < local_log_start(); }
     [[nodiscard]] Offset log_end() const;
     [[nodiscard]] Offset durable_end() const;
     [[nodiscard]] Offset flushed_end() const;
@@ -82,7 +84,7 @@ public:
 
     /// Whole batches from the one that holds `from` (or the first behind it) up to `upper`, at most
     /// max_bytes, from memory. at_least_one: the first batch whatever its size. would_block: not in
-    /// memory, await read_cold with the same arguments. offset_out_of_range: outside [log_start,
+    /// memory, await read_cold with the same arguments. offset_out_of_range: outside [local_log_start,
     /// log_end].
     Result<LogSlice> read(Offset from, size_t max_bytes, Offset upper, bool at_least_one) const;
     /// The same from the segment files (cached bytes at once, else an I/O thread).
@@ -129,6 +131,8 @@ public:
     /// The record with the largest timestamp (ListOffsets -3), none if the log is empty.
     Task<Result<std::optional<TimestampedOffset>>> max_timestamp();
 
+    /// From the log start on.
+    [[nodiscard]] const LeaderEpochs& epochs() const;
     /// The newest epoch that has a record or was begun; kNoLeaderEpoch at first.
     [[nodiscard]] LeaderEpoch latest_epoch() const;
     /// OffsetForLeaderEpoch (trap 55).

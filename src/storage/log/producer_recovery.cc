@@ -173,12 +173,18 @@ Task<Result<ProducerState>> producers_at(const LogState& log, LogReader& reader,
         const auto bytes = co_await read_file(log.directory().files(), snapshot_path(log, known[i]),
                                               kMostSnapshot);
         if (!bytes || !state.load_snapshot(bytes->span())) continue;
+        if (known[i] < from) state.forget_below(from);
         from = std::max(from, known[i]);
         break;
     }
     StateFeeder feeder(state, base);
     if (from < base) CO_TRY_STATUS(co_await reader.visit_batches(from, base, feeder));
     co_return state;
+}
+
+Task<Result<Buffer>> producer_snapshot_at(const LogState& log, LogReader& reader, Offset base) {
+    CO_TRY(const ProducerState producers, co_await producers_at(log, reader, base));
+    co_return producers.snapshot();
 }
 
 }  // namespace ottla::storage

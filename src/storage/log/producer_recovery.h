@@ -20,5 +20,7 @@ Task<Status> rebuild_producers(LogFiles& files,
                                Offset unindexed_from = Offset{INT64_MAX});
 /// Producer state as it was when the record at `base` came.
 Task<Result<ProducerState>> producers_at(const LogState& log, LogReader& reader, Offset base);
+/// The same as the bytes of a snapshot file.
+Task<Result<Buffer>> producer_snapshot_at(const LogState& log, LogReader& reader, Offset base);
 
 }  // namespace ottla::storage

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/move/log_move.h"
+#include "storage/log/local_start.h"
 
 #include <fmt/format.h>
 
@@ -145,8 +146,12 @@ Task<Status> LogMove::follow() {
         if (end < to().state().ends().end())
             CO_TRY_STATUS(co_await copy_->truncate_to(std::max(end, to().state().ends().start())));
     }
-    const Offset start = std::min(from().state().ends().start(), to().state().ends().durable());
-    if (start > to().state().ends().start()) CO_TRY_STATUS(copy_->delete_before(start));
+    while (log_.has_remote_part() && copy_->log_end() < log_.local_log_start()) {
+        CO_TRY(RemoteState base, co_await remote_state_of(from()));
+        CO_TRY_STATUS(co_await restart_behind_remote(*copy_, std::move(base)));
+    }
+    const Offset start = std::min(log_.log_start(), to().state().ends().durable());
+    if (start > copy_->log_start()) CO_TRY_STATUS(copy_->delete_before(start));
     copy_->note_high_watermark(
         std::min(from().state().ends().high_watermark(), to().state().ends().end()));
     co_return Status();
@@ -264,7 +269,8 @@ bool LogMove::is_level() {
     return !cut_ && own.state().ends().durable() == own.state().ends().end() &&
            other.state().ends().end() == own.state().ends().end() &&
            other.state().ends().durable() == other.state().ends().end() &&
-           other.state().ends().start() == own.state().ends().start();
+           other.state().ends().start() == own.state().ends().start() &&
+           other.state().ends().log_start() == own.state().ends().log_start();
 }
 
 Task<Status> LogMove::level() {
@@ -388,8 +394,8 @@ void LogMove::change_places() {
         return;
     }
     fresh.files().folder().request_sync();
-    if (old.state().ends().start() > fresh.state().ends().start())
-        static_cast<void>(log_.delete_before(old.state().ends().start()));
+    if (old.state().ends().log_start() > fresh.state().ends().log_start())
+        static_cast<void>(log_.delete_before(old.state().ends().log_start()));
 }
 
 Task<Status> LogMove::erase_copy() {

@@ -94,6 +94,11 @@ public:
     /// Before the first piece: an index entry leads to a sound batch, and nothing before it is
     /// asked for.
     void begin_at(OffsetIndex::Entry entry);
+    /// Before the first piece: where an earlier walk ended.
+    void continue_at(uint64_t position, Offset floor) {
+        next_position_ = position;
+        floor_ = last_sound_ = floor;
+    }
     /// Nothing at the end.
     Task<Result<Buffer>> next();
     /// Where the piece that came last began.

@@ -12,7 +12,8 @@ namespace {
 
 constexpr size_t kMaxDecompressed = 256UZ * 1024 * 1024;
 
-/// The first record of `batch` at or after `at` whose offset is not below `log_start`.
+}  // namespace
+
 Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
                                                          WallTime at,
                                                          Offset log_start,
@@ -29,8 +30,6 @@ Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
     TRY_STATUS(records.finish());
     return std::nullopt;
 }
-
-}  // namespace
 
 LogReader::LogReader(DirectoryContext& directory,
                      ReadCaches& caches,

@@ -14,6 +14,12 @@
 
 namespace ottla::storage {
 
+/// The first record of `batch` at or after `at` whose offset is not below `log_start`.
+Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
+                                                         WallTime at,
+                                                         Offset log_start,
+                                                         Codecs& codecs);
+
 /// What the readers of all logs in one directory share.
 struct ReadCaches {
     explicit ReadCaches(DirectoryContext& directory)

@@ -14,6 +14,7 @@ namespace {
 
 constexpr uint64_t kCatalogueMagic = 0x4F54'544C'4143'4154;  // "OTTLACAT"
 constexpr int16_t kCatalogueVersion = 2;
+constexpr int16_t kTieredCatalogueVersion = 3;
 constexpr size_t kCatalogueHeadBytes = 8 + 2 + 16 + 8;
 constexpr size_t kCrcBytes = 4;
 constexpr size_t kLengthBytes = 4;
@@ -25,7 +26,7 @@ constexpr int64_t kMostEntries = std::numeric_limits<int32_t>::max();
 constexpr int64_t kAnother = 1;
 constexpr int64_t kNoMore = 0;
 
-enum EntryFlag : uint8_t {
+enum EntryFlag : uint16_t {
     kWhole = 1,
     kEpochsChanged = 2,
     kProducersKnown = 4,
@@ -34,8 +35,9 @@ enum EntryFlag : uint8_t {
     kComplete = 32,
     kEndKnown = 64,
     kEpochsUnchecked = 128,
+    kHasRemotePart = 256,
 };
-constexpr int64_t kEntryFlags = 255;
+constexpr int64_t kEntryFlags = 511;
 enum SegmentFlag : uint8_t {
     kFinished = 1,
     kHasTransactions = 2,
@@ -179,6 +181,8 @@ CatalogueEntry read_entry(CompactReader& in) {
     }
     entry.instance = static_cast<uint64_t>(in.number());
     entry.group = static_cast<uint64_t>(in.number(0, kMaxInt64));
+    if ((flags & kHasRemotePart) != 0)
+        entry.tiered_start = Offset{in.number(0, entry.log_start.value())};
     entry.whole = (flags & kWhole) != 0;
     entry.epochs_changed = (flags & kEpochsChanged) != 0;
     entry.complete = (flags & kComplete) != 0;
@@ -198,7 +202,8 @@ CatalogueEntry read_entry(CompactReader& in) {
 }
 
 int64_t flags_without_picture(const CatalogueEntry& entry) {
-    return (entry.complete ? kComplete : 0) | (entry.snapshot_lost ? kPictureLost : 0);
+    return (entry.complete ? kComplete : 0) | (entry.snapshot_lost ? kPictureLost : 0) |
+           (entry.tiered_start ? kHasRemotePart : 0);
 }
 
 /// They are the first ones.
@@ -231,6 +236,7 @@ void write_ends(CompactWriter& out, const CatalogueEntry& entry, int64_t flags) 
     out.number(entry.cleaned);
     out.number(static_cast<int64_t>(entry.instance));
     out.count(entry.group);
+    if (entry.tiered_start) out.number(*entry.tiered_start);
 }
 
 /// Empty if the length at the end cannot be.
@@ -254,7 +260,7 @@ Result<Catalogue> parse_part(const Buffer& bytes) {
         return fail(ErrorCode::corrupt, "not a catalogue file");
     }
     const auto version = load_be<int16_t>(bytes.data() + 8);
-    if (version != kCatalogueVersion) {
+    if (version != kCatalogueVersion && version != kTieredCatalogueVersion) {
         return fail(ErrorCode::corrupt, fmt::format("unsupported catalogue version {}", version));
     }
     Catalogue found;
@@ -301,6 +307,7 @@ CatalogueWriter::CatalogueWriter(const Uuid& directory_id,
 }
 
 void CatalogueWriter::add(const CatalogueEntry& entry) {
+    has_tiered_log_ = has_tiered_log_ || entry.tiered_start.has_value();
     write_ends(out_, entry, flags_of(entry));
     if (entry.whole) write_state(out_, entry);
     if (entry.epochs_known) write_epochs(out_, entry.epochs);
@@ -311,6 +318,7 @@ void CatalogueWriter::add(const CatalogueEntry& entry) {
 
 Buffer CatalogueWriter::finish() {
     for (CompactWriter* part : {&out_, &plain_}) {
+        if (has_tiered_log_) store_be(part->data() + 8, kTieredCatalogueVersion);
         part->number(kNoMore);
         std::array<std::byte, kCrcBytes> crc;
         store_be(crc.data(), crc32c(0, part->span()));

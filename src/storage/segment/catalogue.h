@@ -13,8 +13,9 @@
 // picture worthless, and the log is read from its files.
 //
 //   part | the same part without pictures | length of that, u32
-//   part: magic u64 "OTTLACAT" | version u16 = 2 | directory id 16 | journal id u64 | entries | crc u32
+//   part: magic u64 "OTTLACAT" | version u16 | directory id 16 | journal id u64 | entries | crc u32
 //
+// The version is 3 if a log has a remote part, and otherwise 2, which older releases read.
 // Everything between is packed (compact_bytes.h, docs/FORMATS.md); the CRC-32C covers its part. Nothing
 // else knows where a log began before the journal did, so that is there twice: damage takes the
 // pictures, not the ends. Errors: corrupt.
@@ -82,6 +83,8 @@ struct CatalogueEntry {
     Uuid topic_id;
     Offset recovery_point{0};
     Offset log_start{0};
+    /// Set if the log has a remote part: its log start. `log_start` is the local start then.
+    std::optional<Offset> tiered_start{};
     Offset high_watermark{0};
     /// Where the last cleaning ended; kNoOffset if there was none.
     Offset cleaned = kNoOffset;
@@ -143,6 +146,7 @@ public:
 private:
     CompactWriter out_;
     CompactWriter plain_;
+    bool has_tiered_log_ = false;
 };
 
 /// Runs of its entries are slices of `bytes`.

@@ -35,6 +35,7 @@ public:
     void run(std::string_view text) { run(as_bytes(text)); }
 
     [[nodiscard]] std::span<const std::byte> span() const { return out_.span(); }
+    [[nodiscard]] std::byte* data() { return out_.data(); }
     [[nodiscard]] size_t size() const { return out_.size(); }
     [[nodiscard]] Buffer take() { return out_.take(); }
 

@@ -20,6 +20,19 @@ enum class Durability : uint8_t {
     relaxed,  ///< ... when it is written: survives kill -9, not a power cut
 };
 
+struct TieringConfig {
+    /// Its oldest records may be in the remote store only, and the tiering feature applies its retention.
+    bool is_enabled = false;
+    bool is_copy_disabled = false;
+    bool deletes_on_disable = false;
+    /// -1: no limit.
+    int64_t local_retention_ms = -1;
+    int64_t local_retention_bytes = -1;
+    /// A segment is copied once it has reached one of the two. -1: not by this one.
+    int64_t copy_lag_ms = 0;
+    int64_t copy_lag_bytes = -1;
+};
+
 struct LogConfig {
     int64_t segment_bytes = 1024LL * 1024 * 1024;
     int64_t segment_ms = 7LL * 24 * 60 * 60 * 1000;
@@ -42,6 +55,7 @@ struct LogConfig {
     /// min.cleanable.dirty.ratio, in millionths.
     int64_t min_cleanable_dirty_millionths = 500'000;
     Durability durability = Durability::strict;
+    TieringConfig tiering{};
 };
 
 struct StorageSettings {

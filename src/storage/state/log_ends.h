@@ -2,9 +2,10 @@
 // LogEnds: the offsets between which a log lives, and how far its records have come on their way to
 // the disk.
 //
-//   start <= durable <= end     synced <= flushed <= end     high watermark <= end
+//   log start <= start <= durable <= end     synced <= flushed <= end     high watermark <= end
 //
-//   start           the first offset that readers may ask for
+//   log start       the first offset that clients may ask for. Up to `start`, records are in the remote store only
+//   start           the first offset that the local segments serve
 //   end             assigned, in memory: the next record gets it
 //   durable         its journal group is synced (of a relaxed log: written)
 //   flushed         in the segment file; journal memory above it is pinned
@@ -28,7 +29,8 @@ public:
     explicit LogEnds(Offset start = Offset{0}) : LogEnds(start, start, start) {}
     /// Of one that was loaded: whatever it has is in synced files.
     LogEnds(Offset start, Offset end, Offset high_watermark)
-        : start_(start),
+        : log_start_(start),
+          start_(start),
           end_(end),
           durable_(end),
           flushed_(end),
@@ -38,6 +40,8 @@ public:
         check_order();
     }
 
+    [[nodiscard]] Offset log_start() const { return log_start_; }
+    [[nodiscard]] bool has_remote_part() const { return log_start_ < start_; }
     [[nodiscard]] Offset start() const { return start_; }
     [[nodiscard]] Offset end() const { return end_; }
     [[nodiscard]] Offset durable() const { return durable_; }
@@ -63,7 +67,13 @@ public:
     }
     /// Records below it are deleted.
     void move_start(Offset start) {
-        CHECK(start >= start_, "a log's start does not go back");
+        CHECK(start >= log_start_, "a log's start does not go back");
+        log_start_ = start;
+        move_local_start(std::max(start, start_));
+    }
+    /// Records below it are in the remote store only.
+    void move_local_start(Offset start) {
+        CHECK(start >= start_, "a log's local start does not go back");
         start_ = start;
         check_order();
     }
@@ -98,6 +108,7 @@ private:
         CHECK(high_watermark_ <= end_, "a high watermark describes records that the log has");
     }
 
+    Offset log_start_;
     Offset start_;
     Offset end_;
     Offset durable_;

@@ -67,6 +67,10 @@ public:
     }
     void truncate_end(Offset end) { change().truncate_end(end); }
     void truncate_start(Offset start) { change().truncate_start(start); }
+    void replace(LeaderEpochs epochs) {
+        change() = std::move(epochs);
+        end_begun();
+    }
     /// Those of another directory's instance of this log.
     void copy(const LogEpochs& from) {
         change() = from.table_;

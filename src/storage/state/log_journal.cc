@@ -37,6 +37,16 @@ JournalGroup& LogJournal::add(EntryKind kind, Offset offset, const Segment& acti
     return journal_.add_entry(entry);
 }
 
+JournalGroup& LogJournal::add_starts(Offset log_start, Offset local_start) {
+    declare(kEntryHeaderBytes + 32);
+    JournalEntry entry;
+    entry.kind = log_start < local_start ? EntryKind::local_start : EntryKind::log_start;
+    entry.instance = identity_.instance;
+    entry.offset = local_start;
+    entry.log_start = log_start;
+    return journal_.add_entry(entry);
+}
+
 JournalGroup& LogJournal::add_rename(const std::string& directory_name) {
     declare(kEntryHeaderBytes + 2 + directory_name.size());
     JournalEntry entry;

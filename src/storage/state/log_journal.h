@@ -34,6 +34,7 @@ public:
     Journal::Place add_append(const Segment& active, size_t bytes);
     /// Any other entry, with the place where the active segment ends.
     JournalGroup& add(EntryKind kind, Offset offset, const Segment& active);
+    JournalGroup& add_starts(Offset log_start, Offset local_start);
     /// Of a copy: from here on it is the log, and its folder has this name.
     JournalGroup& add_rename(const std::string& directory_name);
     /// Declares the log where it must. The next `bytes` of entries are in one group then: durable

@@ -15,8 +15,11 @@ namespace ottla::storage {
 
 namespace {
 
-bool is_coordinator_log(const TopicPartition& name) {
-    return find_coordinator_topic(name.topic) != nullptr;
+/// Enough for the entries of a leap.
+constexpr size_t kBytesOfBothEntries = 4096;
+
+bool is_internal_log(const TopicPartition& name) {
+    return find_system_topic(name.topic) != nullptr;
 }
 
 void note_epoch(LogEpochs& epochs, LeaderEpoch epoch, Offset base, bool is_leader) {
@@ -84,6 +87,9 @@ void LogState::create(Offset start) {
 void LogState::configure(const LogConfig& config) {
     config_ = config;
     for (const auto& segment : log_.segments) segment->set_limits(segment_limits(config));
+    // Switching tiering off deletes the remote part. An offline log does that when it is loaded.
+    if (!config.tiering.is_enabled && log_.ends.has_remote_part())
+        (void)delete_before(log_.ends.start());
 }
 
 JournalGroup& LogState::mark_deleted() {
@@ -160,6 +166,10 @@ void LogState::roll_segment(Offset base) {
 
 void LogState::roll_to(Offset offset) {
     roll_segment(offset);
+    journal_roll(offset);
+}
+
+void LogState::journal_roll(Offset offset) {
     log_.ends.extend(offset);
     JournalGroup& group = add_marked_entry(EntryKind::roll, offset);
     effects_.snapshot_follows(group);
@@ -176,7 +186,8 @@ void LogState::release_head() {
     // As the segments are now: a truncation or roll that follows may not be durable when this entry is.
     effect.offset = log_.segments[log_.segments.index_of(log_.ends.start())]->base();
     if (!directory_.settings().faults.forget_log_start) {
-        JournalGroup& group = add_marked_entry(EntryKind::log_start, log_.ends.start());
+        JournalGroup& group = journal_.add_starts(log_.ends.log_start(), log_.ends.start());
+        journal_.mark(group, log_.ends.end());
         effect.group = &group;
     }
     effects_.add(std::move(effect));
@@ -224,7 +235,7 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
     const bool rolls = newest.active().must_roll(sent.size(), last, timestamp, now);
     const bool reserved = !rolls && newest.size() + sent.size() <= newest.file().reserved_end();
     const uint64_t cost = disk_cost(sent.size(), reserved);
-    const bool is_internal = !leads || sent.is_control() || is_coordinator_log(identity_.name);
+    const bool is_internal = !leads || sent.is_control() || is_internal_log(identity_.name);
     const bool from_reserve = is_internal && space_.admits_from_reserve(sent.size(), cost);
     switch (from_reserve ? DirectorySpace::Room::yes : space_.admits(sent.size(), cost)) {
         case DirectorySpace::Room::yes: break;
@@ -283,12 +294,20 @@ Status LogState::delete_before(Offset offset) {
                     fmt::format("{}: offset {} is above the last synced offset {}", identity_.path,
                                 offset.value(), log_.ends.durable().value()));
     }
-    if (offset <= log_.ends.start()) return {};
+    if (offset <= log_.ends.log_start()) return {};
     log_.ends.move_start(offset);
     log_.epochs.truncate_start(offset);
     release_head();
     listener_.on_start_moved();
     return {};
+}
+
+void LogState::move_local_start(Offset offset) {
+    CHECK(log_.segments[log_.segments.index_of(offset)]->base() == offset,
+          "a local start is the base of a segment");
+    log_.ends.move_local_start(offset);
+    release_head();
+    listener_.on_start_moved();
 }
 
 void LogState::note_high_watermark(Offset high_watermark) {
@@ -343,11 +362,24 @@ void LogState::drop_backlog() {
 /// open transactions whose markers this log never gets.
 void LogState::leap_to(Offset offset) {
     CHECK(offset > log_.ends.end(), "a log leaps forward");
-    constexpr size_t kBytesOfBothEntries = 4096;
     log_.producers.clear();
     journal_.declare(kBytesOfBothEntries);
     roll_to(offset);
     directory_.journal().effect_done(add_entry(EntryKind::log_start, offset));
+}
+
+void LogState::leap_behind_remote(Offset log_start,
+                                  Offset offset,
+                                  LeaderEpochs epochs,
+                                  ProducerState producers) {
+    CHECK(offset > log_.ends.end() && offset >= log_start, "a log leaps forward");
+    log_.epochs.replace(std::move(epochs));
+    replace_producers(std::move(producers));
+    journal_.declare(kBytesOfBothEntries);
+    add_segment(offset);
+    journal_roll(offset);
+    snapshots_.insert(offset);
+    directory_.journal().effect_done(journal_.add_starts(log_start, offset));
 }
 
 /// An epoch without a record needs no file, because a restarted process does not lead it again.
@@ -364,7 +396,7 @@ void LogState::replace_producers(ProducerState producers) {
 Offset LogState::last_stable_offset() const {
     const Offset unstable = producers().first_unstable().value_or(ends().high_watermark());
     // A transaction that began below the log's start has nothing there any more.
-    return std::min(std::max(unstable, ends().start()), ends().high_watermark());
+    return std::min(std::max(unstable, ends().log_start()), ends().high_watermark());
 }
 
 void LogState::note_refused(const BatchView& batch) {

@@ -109,8 +109,15 @@ public:
     void roll_to(Offset offset);
     /// Of an emptied log: it continues at `offset`, without any producers.
     void leap_to(Offset offset);
+    /// The log continues at `offset` with this state, which is in its files already. Once that is durable, the caller
+    /// moves both starts (log/local_start.h).
+    void leap_behind_remote(Offset log_start,
+                            Offset offset,
+                            LeaderEpochs epochs,
+                            ProducerState producers);
     Status delete_before(Offset offset);
-    /// Journals the log start, after which the segments below it are removed.
+    void move_local_start(Offset offset);
+    /// Journals both starts, after which the segments below the local one are removed.
     void release_head();
     /// Removes the batch at `place` and all behind it. The caller rebuilds the producers.
     void cut(const BatchPlace& place);
@@ -170,6 +177,7 @@ private:
 
     AppendResult store(const AppendRequest& request, Offset base, WallTime now, Reserved reserved);
     void roll_segment(Offset base);
+    void journal_roll(Offset offset);
     JournalGroup& add_marked_entry(EntryKind kind, Offset offset);
     void release(const TailBatch& batch);
 

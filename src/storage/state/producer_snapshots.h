@@ -38,6 +38,10 @@ public:
               "snapshots come in order");
         offsets_.push_back(offset);
     }
+    /// The same at any place: the snapshot at the local start of a tiered log.
+    void insert(Offset offset) {
+        if (!has(offset)) offsets_.insert(std::ranges::lower_bound(offsets_, offset), offset);
+    }
     void forget(Offset offset) { std::erase(offsets_, offset); }
     /// Those above `boundary`, the newest first: their files have to go. Until state_rebuilt the
     /// state in memory describes what was cut.

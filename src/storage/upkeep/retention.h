@@ -27,6 +27,13 @@ struct SegmentFacts {
     WallTime largest_timestamp = kNoTimestamp;
 };
 
+struct ClosedSegment {
+    Offset base;
+    Offset end;
+    uint64_t bytes = 0;
+    WallTime largest_timestamp = kNoTimestamp;
+};
+
 struct LogFacts {
     std::span<const SegmentFacts> segments;
     Offset log_start{0};

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "storage/upkeep/retention.h"
+#include "storage/upkeep/segment_access.h"
 
 namespace ottla::storage {
 namespace {
@@ -89,20 +90,7 @@ void RetentionWorker::check_future_timestamps(uint64_t instance,
 }
 
 Task<Status> RetentionWorker::check(uint64_t instance, LogInstance& log) {
-    std::vector<SegmentFacts> facts;
-    const uint64_t generation = log.state().segments().generation();
-    // A copy: segments come and go while a file's time is asked for.
-    const std::vector<std::shared_ptr<Segment>> held = log.state().segments().all();
-    for (const auto& segment : held) {
-        SegmentFacts fact{segment->base(), segment->size(), segment->extent().max_timestamp};
-        if (fact.bytes > 0 && fact.largest_timestamp < WallTime{0}) {
-            CO_TRY(const FileStatus file, co_await home_.files().status(segment->log_path()));
-            fact.largest_timestamp = file.modified;
-        }
-        facts.push_back(fact);
-    }
-    CO_TRY_STATUS(log.state().usable());
-    if (generation != log.state().segments().generation()) co_return Status();
+    CO_TRY(const std::vector<SegmentFacts> facts, co_await list_segments(log));
     LogFacts seen;
     seen.segments = facts;
     seen.log_start = log.state().ends().start();
@@ -111,7 +99,10 @@ Task<Status> RetentionWorker::check(uint64_t instance, LogInstance& log) {
         std::min(log.state().ends().high_watermark(), log.state().ends().durable());
     seen.now = home_.runtime().wall_time();
     check_future_timestamps(instance, log, seen);
-    const RetentionDecision decision = decide_retention(log.state().config(), seen);
+    // The retention of a tiered log depends on what is in the remote store (features/tiering).
+    LogConfig rules = log.state().config();
+    rules.deletes = rules.deletes && !rules.tiering.is_enabled;
+    const RetentionDecision decision = decide_retention(rules, seen);
     if (decision.segments == 0) co_return Status();
     // While a truncation makes the producers anew a roll would keep a snapshot of the old ones.
     if (decision.roll && log.shape().free() == 0) co_return Status();

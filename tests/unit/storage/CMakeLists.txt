@@ -15,3 +15,4 @@ ottla_tests(upkeep/cleaning_test.cc)
 ottla_tests(flush/preallocate_test.cc log/trouble_test.cc flush/direct_write_test.cc read/fetch_reads_test.cc
     flush/flush_pacing_test.cc journal/commit_delay_test.cc journal/journal_memory_test.cc)
 ottla_tests(log/resource_limits_test.cc read/log_reader_test.cc upkeep/scrub_during_swap_test.cc)
+ottla_tests(log/local_start_test.cc)
