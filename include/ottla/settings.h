@@ -72,8 +72,7 @@ std::span<const std::string_view> broker_synonyms(std::string_view topic_setting
 std::string plain_value(const Setting& setting, std::string_view value);
 /// invalid_config with one clear sentence when `value`, read so, does not fit the row.
 Status check_value(const Setting& setting, std::string_view value);
-/// A topic's overrides, as CreateTopics gives them: known names, fitting values, nothing that this
-/// broker does not do at all (remote storage).
+/// A topic's overrides, as CreateTopics gives them: known names and fitting values.
 Status check_topic_setting(std::string_view name, std::string_view value);
 /// The value of max.connections.per.ip.overrides, "address:limit,address:limit", as a map.
 Result<std::map<std::string, int64_t>> address_limits(std::string_view text);

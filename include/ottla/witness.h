@@ -8,6 +8,10 @@
 #include "ottla/buffer.h"
 #include "ottla/types.h"
 
+namespace ottla::storage {
+class Log;
+}  // namespace ottla::storage
+
 namespace ottla {
 
 /// One replica of a partition, and the leader epoch that it is in.
@@ -38,6 +42,10 @@ public:
     virtual void records_durable(const WitnessedReplica& replica,
                                  Offset end,
                                  LeaderEpoch last_epoch) = 0;
+    /// The starts of a log on a node with tiered storage: after the local one has moved, and before decisions that rest on them.
+    virtual void tiered_log(BrokerId /*node*/, const storage::Log& /*log*/) {}
+    /// A node applies this value of `__remote_log_metadata`. In order, and again after each start.
+    virtual void remote_metadata_committed(const Buffer& /*value*/) {}
 
 protected:
     ~Witness() = default;

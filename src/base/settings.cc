@@ -227,10 +227,6 @@ Status check_topic_setting(std::string_view name, std::string_view value) {
     }
     TRY_STATUS(check_value(*setting, value));
     if (setting->type == SettingType::list) TRY_STATUS(check_topic_list(*setting, value));
-    if (name == "remote.storage.enable" && plain_value(*setting, value) == "true") {
-        return fail(ErrorCode::invalid_config,
-                    "remote.storage.enable=true: tiered storage is not supported in this version");
-    }
     return {};
 }
 

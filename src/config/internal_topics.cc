@@ -28,7 +28,7 @@ Topic automatic_topic(const std::string& name,
     topic.name = name;
     topic.num_partitions = -1;
     topic.replication_factor = -1;
-    const CoordinatorTopic* const internal = find_coordinator_topic(name);
+    const CoordinatorTopic* const internal = find_system_topic(name);
     if (internal == nullptr) return topic;
     topic.num_partitions = static_cast<int32_t>(settings.number(internal->partitions));
     const auto usable = std::ranges::count_if(image.brokers, [&image](const auto& one) {
@@ -52,7 +52,7 @@ Topic automatic_topic(const std::string& name,
 bool expects_more_brokers(const std::string& name,
                           const Settings& settings,
                           const metadata::MetadataImage& image) {
-    const CoordinatorTopic* const internal = find_coordinator_topic(name);
+    const CoordinatorTopic* const internal = find_system_topic(name);
     if (internal == nullptr) return false;
     size_t voters = settings.list(setting::kControllerQuorumVoters).size();
     if (voters == 0) voters = settings.list(setting::kControllerQuorumBootstrapServers).size();

@@ -7,6 +7,7 @@
 //   indexes    of closed segments, until others need the room               1/32
 //   producers  sequences of idempotent producers                            1/8
 //   read-ahead for consumers that read from the disk                        1/16
+//   remote     downloads and their indexes, with tiered storage             1/8
 //   the rest   staging of the I/O threads, receive blocks, the cleaner's map while it cleans
 // A compressed batch is checked in as much memory as a shard's part of the requests, a few KiB of it can
 // claim any. What one read of a connection takes is counted only afterwards, so it is small where memory is.
@@ -28,6 +29,7 @@ struct MemoryPlan {
     /// What the hot tail grows to while consumers lag behind it.
     size_t max_tail_bytes = 0;
     size_t read_ahead_bytes = 0;
+    size_t remote_bytes = 0;
     /// For the journal and for large reads.
     bool uses_huge_pages = false;
     int64_t request_bytes = 0;

@@ -13,6 +13,10 @@
 #include "ottla/types.h"
 #include "ottla/witness.h"
 
+namespace ottla {
+class ObjectStore;
+}  // namespace ottla
+
 namespace ottla::broker {
 
 /// One entry of `listeners`.
@@ -40,6 +44,8 @@ struct NodeFacts {
     PeerIdentity to_brokers;
     PeerIdentity to_controllers;
     ExternalAuth* external_auth = nullptr;  ///< not null where a listener needs it
+    /// By data shard; empty without tiered storage.
+    std::vector<ObjectStore*> object_stores;
     /// What clients are told about them, as configured.
     std::vector<ListenerConfig> advertised;
     /// Nothing is configured: clients are told the address that they dialled.

@@ -6,10 +6,11 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/coordinator_topics.h"
 #include "base/settings/logs.h"
+#include "base/settings/remote_storage.h"
 #include "base/settings/topic.h"
 #include "base/settings/transactions.h"
-#include "base/coordinator_topics.h"
 
 namespace ottla::broker {
 
@@ -65,6 +66,32 @@ void add_cleanup(storage::LogConfig& log,
         millionths(topic_text(settings, overrides, topic_setting::kMinCleanableDirtyRatio));
 }
 
+void add_tiering(storage::LogConfig& log,
+                 const Settings& settings,
+                 const TopicOverrides& overrides) {
+    if (!settings.flag(setting::kRemoteLogStorageSystemEnable)) return;
+    storage::TieringConfig& tiering = log.tiering;
+    tiering.is_enabled = topic_flag(settings, overrides, topic_setting::kRemoteStorageEnable);
+    tiering.deletes_on_disable =
+        topic_flag(settings, overrides, topic_setting::kRemoteLogDeleteOnDisable);
+    if (!tiering.is_enabled) return;
+    log.compacts =
+        false;  // The broker's default policy may have changed since the topic was checked.
+    const auto number_or = [&](TopicNumberKey key, int64_t unset, int64_t otherwise) {
+        const int64_t value = topic_number(settings, overrides, key);
+        return value == unset ? otherwise : value;
+    };
+    tiering.is_copy_disabled =
+        topic_flag(settings, overrides, topic_setting::kRemoteLogCopyDisable);
+    tiering.local_retention_ms = number_or(topic_setting::kLocalRetentionMs, -2, log.retention_ms);
+    tiering.local_retention_bytes =
+        number_or(topic_setting::kLocalRetentionBytes, -2, log.retention_bytes);
+    tiering.copy_lag_ms =
+        number_or(topic_setting::kRemoteCopyLagMs, -1, tiering.local_retention_ms);
+    tiering.copy_lag_bytes =
+        number_or(topic_setting::kRemoteCopyLagBytes, -1, tiering.local_retention_bytes);
+}
+
 }  // namespace
 
 replication::PartitionConfig partition_config(const Settings& settings,
@@ -82,6 +109,7 @@ replication::PartitionConfig partition_config(const Settings& settings,
     config.log.durability = durability(settings, overrides);
     config.log.preallocate = topic_flag(settings, overrides, topic_setting::kPreallocate);
     add_cleanup(config.log, settings, overrides);
+    add_tiering(config.log, settings, overrides);
     config.rules.compacted = config.log.compacts;
     config.rules.max_message_bytes = static_cast<size_t>(number(topic_setting::kMaxMessageBytes));
     config.rules.max_record_bytes =

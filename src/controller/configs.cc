@@ -13,6 +13,7 @@
 #include "base/resource_settings.h"
 #include "base/settings/balancer.h"
 #include "controller/balancer/plan.h"
+#include "controller/tiering_rules.h"
 #include "controller/topic_names.h"
 #include "metadata/effective_settings.h"
 #include "metadata/extensions.h"
@@ -220,6 +221,7 @@ private:
             if (value) TRY_STATUS(check_topic_setting(name, *value));
         }
         TRY_STATUS(check_topic_overrides(settings_, after_));
+        TRY_STATUS(check_tiering_settings(settings_, resource_.name, before_, after_));
         if (image_.topic(resource_.name) != nullptr) return {};
         return fail(ErrorCode::unknown_topic_or_partition,
                     fmt::format("The topic '{}' does not exist.", resource_.name));

@@ -10,6 +10,7 @@
 #include "base/uuid.h"
 #include "controller/controller.h"
 #include "controller/placement.h"
+#include "controller/tiering_rules.h"
 #include "controller/topic_names.h"
 #include "metadata/extensions.h"
 #include "ottla/check.h"
@@ -146,6 +147,7 @@ Result<Controller::Records> Controller::new_topic_records(const NewTopic& topic,
                                    config.name, config.value});
     }
     TRY_STATUS(check_topic_overrides(settings(), overrides));
+    TRY_STATUS(check_tiering_settings(settings(), topic.name, {}, overrides));
     if (topic.assignments.empty()) {
         TRY_STATUS(add_placed(topic, id, records));
     } else {

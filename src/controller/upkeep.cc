@@ -114,11 +114,13 @@ MetadataRecords grow_internal_topics(const ElectionView& view, const Settings& s
         active += takes_replicas(view.image, id) ? 1 : 0;
     }
     MetadataRecords records;
-    for (const CoordinatorTopic& one : kCoordinatorTopics) {
+    const auto grow_topic = [&](const CoordinatorTopic& one) {
         const metadata::TopicPtr topic = view.image.topic(one.name);
         const auto configured = static_cast<size_t>(settings.number(one.replication_factor));
         if (topic != nullptr) grow(view, *topic, std::min(configured, active), records);
-    }
+    };
+    for (const CoordinatorTopic& one : kCoordinatorTopics) grow_topic(one);
+    grow_topic(kRemoteMetadataTopic);
     return records;
 }
 

@@ -96,6 +96,14 @@ std::vector<Condition> NodeState::conditions() const {
     for (const Certificate& certificate : certificates) {
         if (auto condition = judge_certificate(certificate)) found.push_back(*std::move(condition));
     }
+    for (const std::string& problem : remote_problems) {
+        found.push_back(
+            make_condition("remote storage", Verdict::weak,
+                           fmt::format("{} ({:.1f} MiB are not uploaded yet)", problem,
+                                       static_cast<double>(pending_upload_bytes) / 1048576),
+                           "check the store and the node's log; segments stay on the local disk "
+                           "until they are uploaded"));
+    }
     const auto warn_if = [&found](int64_t count, std::string_view text, std::string advice) {
         if (count == 0) return;
         found.push_back(make_condition("storage", Verdict::good, fmt::format("{}: {}", text, count),

@@ -73,6 +73,9 @@ struct NodeState {
     int64_t corrupt_files = 0;
     int64_t uncleanable_partitions = 0;
     int64_t retention_blocked_partitions = 0;
+    /// Of tiered storage, a sentence each.
+    std::vector<std::string> remote_problems;
+    int64_t pending_upload_bytes = 0;
 
     /// A sentence for each reason; empty if it is ready.
     [[nodiscard]] std::vector<std::string> why_not_ready() const;

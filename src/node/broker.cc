@@ -29,12 +29,12 @@ namespace ottla {
 
 namespace {
 
-Status check_tiering(const Settings& settings) {
-    if (!settings.flag(setting::kRemoteLogStorageSystemEnable)) return {};
-    return fail(
-        ErrorCode::invalid_config,
-        "remote.log.storage.system.enable=true: tiered storage is not supported, so records in "
-        "remote storage would be unavailable");
+Status check_tiering(const broker::NodeFacts& facts) {
+    const bool needs_store =
+        facts.is_broker && facts.settings.flag(setting::kRemoteLogStorageSystemEnable);
+    if (!needs_store || facts.object_stores.size() == facts.shard_count) return {};
+    return fail(ErrorCode::invalid_config,
+                "remote.log.storage.system.enable=true needs a store: set ottla.remote.storage");
 }
 
 /// `broker.id` is the older name of `node.id`: whoever reads either finds this node's id.
@@ -64,9 +64,10 @@ Result<broker::NodeFacts> facts_of(const BrokerParts& parts) {
     facts.witness = parts.witness;
     facts.memory = broker::plan_memory(facts.settings.number(setting::kOttlaMemoryBytes),
                                        parts.memory_limit, facts.shard_count);
-    TRY_STATUS(check_tiering(facts.settings));
     TRY_STATUS(node::check_audit_settings(facts.settings));
     TRY_STATUS(node::read_roles(facts));
+    if (facts.is_broker) facts.object_stores = parts.object_stores;
+    TRY_STATUS(check_tiering(facts));
     if (facts.is_broker) {
         TRY(facts.listeners, broker::client_listeners(facts.settings));
     }

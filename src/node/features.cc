@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/features.h"
 
+#include "config/node_facts.h"
 #include "features/administration/administration.h"
 #include "features/console/console.h"
 #include "features/fetch/fetch.h"
@@ -10,6 +11,7 @@
 #include "features/produce/produce.h"
 #include "features/share/feature.h"
 #include "features/telemetry/telemetry.h"
+#include "features/tiering/tiering.h"
 #include "features/transactions/transaction_coordinators.h"
 #include "server/frontend.h"
 
@@ -26,6 +28,10 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     shard.add(std::move(groups.feature));
     auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);
     shard.add<broker::Fetch>(frontend, replicas);
+    if (!shard.services().node.object_stores.empty()) {
+        tiering::TieringFeature tiering = tiering::make_tiering(shard.services());
+        shard.add(std::move(tiering.feature));
+    }
     telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
     shard.add(std::move(clients.feature));
     auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter);

@@ -55,9 +55,12 @@ Task<Status> Node::open(storage::StorageSettings storage) {
             check_controllers_are_admitted(facts_, found.has_acl_for_nodes(), lifecycle_.log()));
     }
     LogDirectories& directories = storage_.directories();
-    const std::vector<std::string> paths = directories.paths();
-    auto checking = check_no_tiered_logs(lifecycle_.ports().files, paths, found.tiered_topics());
-    CO_TRY_STATUS(co_await std::move(checking));
+    if (facts_.object_stores.empty()) {
+        const std::vector<std::string> paths = directories.paths();
+        auto checking =
+            check_no_tiered_logs(lifecycle_.ports().files, paths, found.tiered_topics());
+        CO_TRY_STATUS(co_await std::move(checking));
+    }
     CO_TRY_STATUS(co_await storage_.serve(found.log_dirs_of(facts_.id)));
     partitions_.found(directories.logs(), directories.copies(), directories.served());
     co_return Status();

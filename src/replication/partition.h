@@ -31,8 +31,10 @@
 #include "replication/admissions.h"
 #include "replication/follower_position.h"
 #include "replication/purges.h"
+#include "replication/remote_tier.h"
 #include "replication/replica_set.h"
 #include "replication/waiters.h"
+#include "storage/log/local_start.h"
 #include "storage/log/log.h"
 
 namespace ottla::replication {
@@ -69,6 +71,7 @@ struct ReplicaSurroundings {
     ReplicaTerms terms;
     ReplicaLink* link = nullptr;  ///< null: every partition is alone (tests)
     Witness* witness = nullptr;   ///< of the simulator
+    RemoteTier* remote = nullptr;  ///< not null if a log can be tiered
 };
 
 struct AppendAsk {
@@ -119,6 +122,8 @@ struct FetchAsk {
     /// Nothing behind the last stable offset, and what was aborted below it (read_committed).
     bool committed = false;
     storage::ReadUse use = storage::ReadUse::fetch;
+    /// The caller watches the partition while remote records are downloaded. Otherwise `fetch` waits for them.
+    bool may_defer = false;
 };
 
 constexpr FetchIsolation consumer_isolation(bool committed) {
@@ -149,6 +154,10 @@ struct FetchAnswer {
     Offset records_end = kNoOffset;
     /// For a follower that catches up.
     PurgeInfo purges{};
+    /// Set if the records are being downloaded: how long a fetch should wait for them.
+    std::optional<Duration> remote_wait{};
+    /// Counts the calls of Partition::wake_remote_readers.
+    uint32_t remote_wakeups = 0;
 
     /// What is told at once, and instead of records.
     [[nodiscard]] bool has_other_word() const {
@@ -166,6 +175,8 @@ struct FetchView {
     /// Followers hear of it, too, though at leisure.
     Offset high_watermark = kNoOffset;
     bool from_any = false;
+    /// Set if it waits for a download.
+    std::optional<uint32_t> remote_wakeups{};
 
     /// Of who has asked and was answered so.
     static FetchView after(const FetchAsk& ask, const FetchAnswer& answer) {
@@ -174,7 +185,9 @@ struct FetchView {
                 .log_start = answer.log_start,
                 .current_leader_epoch = ask.current_leader_epoch,
                 .high_watermark = answer.high_watermark,
-                .from_any = ask.from_any};
+                .from_any = ask.from_any,
+                .remote_wakeups =
+                    answer.remote_wait ? std::optional(answer.remote_wakeups) : std::nullopt};
     }
 };
 
@@ -185,6 +198,8 @@ struct ListOffsetsAsk {
     BrokerId replica = kNoBroker;
     /// Offsets from the last stable one on do not count (read_committed).
     bool committed = false;
+    /// Of a search in remote segments.
+    Duration timeout = std::chrono::seconds(30);
 };
 
 class Partition final : public storage::LogObserver {
@@ -239,6 +254,19 @@ public:
     /// watermark; request_timed_out: not everywhere by then.
     Task<Result<Offset>> delete_records(Offset before, Instant deadline);
 
+    // Tiered storage.
+    /// The partition and its log stay while the pass is held, which must not be during a wait for the store.
+    [[nodiscard]] Gate::Pass enter() { return gate_.enter(); }
+    void wake_remote_readers();
+    /// The leader's retention, which the followers learn with their next fetch.
+    Status advance_log_start(Offset start);
+    /// Of a follower in `epoch`: storage::restart_behind_remote.
+    Task<Status> restart_behind_remote(LeaderEpoch epoch, storage::RemoteState base);
+    /// Null unless its topic is tiered.
+    [[nodiscard]] RemoteTier* remote_tier() const {
+        return config_.log.tiering.is_enabled ? surroundings_.remote : nullptr;
+    }
+
     // The ISR, while it leads.
     [[nodiscard]] const ReplicaSet& replicas() const { return replicas_; }
     [[nodiscard]] const std::optional<IsrProposal>& isr_proposal() const {
@@ -274,7 +302,7 @@ public:
         return replicas_.is_leading() && epoch >= led_since_;
     }
     [[nodiscard]] Offset high_watermark() const {
-        return std::max(log_.noted_high_watermark(), log_.log_start());
+        return std::max(log_.noted_high_watermark(), log_.local_log_start());
     }
     [[nodiscard]] storage::Log& log() { return log_; }
     [[nodiscard]] const TopicPartition& log_name() const { return log_.name(); }
@@ -319,8 +347,16 @@ private:
                                                  const std::optional<Restamp>& restamp,
                                                  WallTime now);
     void act(const ReplicaSet::Effects& effects);
+    /// would_block: the records are being downloaded.
     Task<Result<storage::CommittedSlice>> read(FetchAsk ask, Offset upper);
-    Task<Result<storage::TimestampedOffset>> find_timestamp(int64_t timestamp,
+    Task<Result<storage::CommittedSlice>> read_remote(FetchAsk ask, Offset upper);
+    /// Returns when remote readers are woken or the partition changes. Fails at the deadline, or if it has no leader.
+    Task<Status> wait_for_remote(Instant deadline);
+    Task<Result<std::optional<storage::TimestampedOffset>>> search_both_tiers(WallTime at,
+                                                                              Instant deadline);
+    [[nodiscard]] storage::TimestampedOffset with_epoch(Offset offset) const;
+    [[nodiscard]] storage::TimestampedOffset upload_position(bool is_first_pending);
+    Task<Result<storage::TimestampedOffset>> find_timestamp(ListOffsetsAsk ask,
                                                             FetchIsolation isolation);
 
     Runtime& runtime_;
@@ -335,6 +371,7 @@ private:
     Offset leaders_high_watermark_{0};
     bool is_reshaping_ = false;
     uint32_t unsynced_starts_ = 0;
+    uint32_t remote_wakeups_ = 0;
     ReplicaSet replicas_;
     OffsetWaiters durable_waiters_;
     OffsetWaiters committed_waiters_;

@@ -133,16 +133,28 @@ Task<Status> Partition::part_at(LeaderEpoch epoch, storage::EpochEnd leaders) {
     begin_reshaping();
     Status cut;
     do {  // Retention may move the start meanwhile.
-        cut = co_await log_.truncate_to(std::clamp(end, log_.log_start(), log_.log_end()));
-    } while (!cut && cut.error().code == ErrorCode::offset_out_of_range && end < log_.log_start() &&
-             !log_.is_offline());
+        cut = co_await log_.truncate_to(std::clamp(end, log_.local_log_start(), log_.log_end()));
+    } while (!cut && cut.error().code == ErrorCode::offset_out_of_range &&
+             end < log_.local_log_start() && !log_.is_offline());
     end_reshaping();
     co_return cut;
+}
+
+Task<Status> Partition::restart_behind_remote(LeaderEpoch epoch, storage::RemoteState base) {
+    const Gate::Pass inside = gate_.enter();
+    CO_TRY_STATUS(check_follower(epoch));
+    begin_reshaping();
+    Status restarted = co_await storage::restart_behind_remote(log_, std::move(base));
+    end_reshaping();
+    co_return restarted;
 }
 
 Task<Status> Partition::begin_anew(LeaderEpoch epoch, Offset start, Buffer records) {
     const Gate::Pass inside = gate_.enter();
     CO_TRY_STATUS(check_follower(epoch));
+    if (log_.has_remote_part() && start < log_.local_log_start())
+        co_return fail(ErrorCode::would_block,
+                       "the log has restarted behind its remote part meanwhile");
     BatchCursor cursor(records.span());
     // DeleteRecords may end within a batch, which is kept whole.
     if (cursor.next() == BatchStep::batch) start = std::min(start, cursor.batch().base_offset());
@@ -150,7 +162,7 @@ Task<Status> Partition::begin_anew(LeaderEpoch epoch, Offset start, Buffer recor
     Status begun;
     // Ours may end within that batch, where it parted from the leader's.
     if (start < log_.log_end())
-        begun = co_await log_.truncate_to(std::max(start, log_.log_start()));
+        begun = co_await log_.truncate_to(std::max(start, log_.local_log_start()));
     if (begun) begun = co_await log_.restart_at(std::max(start, log_.log_end()));
     end_reshaping();
     CO_TRY_STATUS(begun);

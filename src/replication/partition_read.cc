@@ -20,6 +20,8 @@ constexpr int64_t kEarliestPendingUpload = -6;
 /// After the last fetch of a follower that catches up. A throttle or other partitions may delay its next one.
 constexpr Duration kPurgeDelay = std::chrono::minutes(10);
 
+constexpr Duration kRemoteReadTimeout = std::chrono::seconds(15);
+
 Error not_available() {
     return {ErrorCode::offset_not_available,
             "the high watermark of the new leader has not caught up yet"};
@@ -28,6 +30,14 @@ Error not_available() {
 }  // namespace
 
 Task<Result<storage::CommittedSlice>> Partition::read(FetchAsk ask, Offset upper) {
+    if (ask.from < log_.local_log_start() && ask.from >= log_.log_start()) {
+        if (ask.replica > kNoBroker) co_return fail(ErrorCode::offset_moved_to_tiered_storage);
+        CO_TRY(storage::CommittedSlice remote, co_await read_remote(ask, upper));
+        if (!remote.records.bytes.empty() || remote.records.next < log_.local_log_start())
+            co_return remote;
+        ask.from =
+            log_.local_log_start();  // Compaction had left a gap before the topic was tiered.
+    }
     if (ask.committed) {
         co_return co_await log_.read_committed(ask.from, ask.max_bytes, upper, ask.at_least_one,
                                                ask.use);
@@ -39,6 +49,37 @@ Task<Result<storage::CommittedSlice>> Partition::read(FetchAsk ask, Offset upper
     }
     CO_TRY(storage::LogSlice slice, std::move(records));
     co_return storage::CommittedSlice{std::move(slice), {}};
+}
+
+Task<Result<storage::CommittedSlice>> Partition::read_remote(FetchAsk ask, Offset upper) {
+    const Instant deadline = runtime_.now() + kRemoteReadTimeout;
+    while (ask.from >= log_.log_start()) {
+        CHECK(surroundings_.remote != nullptr,
+              "a log has a remote part only on a node with a store");
+        auto slice = surroundings_.remote->read(
+            *this, {ask.from, upper, ask.max_bytes, ask.at_least_one}, ask.committed);
+        if (slice || slice.error().code != ErrorCode::would_block || ask.may_defer) co_return slice;
+        CO_TRY_STATUS(co_await wait_for_remote(deadline));
+    }
+    co_return fail(ErrorCode::offset_out_of_range);
+}
+
+Task<Status> Partition::wait_for_remote(Instant deadline) {
+    if (leadership_.leader == kNoBroker) co_return fail(ErrorCode::not_leader_or_follower);
+    if (runtime_.now() >= deadline)
+        co_return fail(ErrorCode::request_timed_out, "the remote store did not respond in time");
+    FetchWaiter waiter(runtime_);
+    waiter.set_missing(SIZE_MAX);
+    FetchWatch watch;
+    watch.waiter = &waiter;
+    watches_.add(watch);
+    co_await waiter.park(deadline);
+    co_return Status();
+}
+
+void Partition::wake_remote_readers() {
+    ++remote_wakeups_;
+    watches_.stir_consumers();
 }
 
 Offset Partition::readable_end(FetchIsolation isolation) const {
@@ -96,6 +137,10 @@ FetchAnswer Partition::look(const FetchAsk& ask) {
         if (ask.from < log_.log_start() || ask.from > log_.log_end()) {
             return {.error = ErrorCode::offset_out_of_range};
         }
+        if (is_follower && ask.from < log_.local_log_start())
+            return {.error = ErrorCode::offset_moved_to_tiered_storage,
+                    .high_watermark = high_watermark(),
+                    .log_start = log_.log_start()};
         const FollowerReport report{ask.replica, ask.replica_epoch, ask.from,
                                     ask.replica_log_start};
         // Who does not tell where its log starts has lost its place, and nothing before `from` yet.
@@ -128,10 +173,21 @@ Task<FetchAnswer> Partition::fetch(FetchAsk ask) {
     if (catches_up) purges_.defer_until(runtime_.now() + kPurgeDelay);
     PurgeInfo purges;
     Result<storage::CommittedSlice> slice;
+    Offset local_start;
+    // Local retention may delete a segment while it is read.
+    const auto has_moved = [&] {
+        return !slice && log_.has_remote_part() && local_start != log_.local_log_start();
+    };
     do {  // What a follower is told about purges has to describe the records that it gets.
         purges = purges_.info(ask.from);
+        local_start = log_.local_log_start();
         slice = co_await read(ask, answer.readable_end);
-    } while (is_follower && purges.count != purges_.info(ask.from).count);
+    } while ((is_follower && purges.count != purges_.info(ask.from).count) || has_moved());
+    if (!slice && slice.error().code == ErrorCode::would_block && ask.from < local_start) {
+        answer.remote_wait = surroundings_.remote->max_fetch_wait();
+        answer.remote_wakeups = remote_wakeups_;
+        co_return answer;
+    }
     if (is_follower) answer.purges = {catches_up && purges.is_intact, purges.count};
     if (!slice) {
         // Another replica takes over from a damaged one (repair.h): an error after which clients look for the leader.
@@ -151,6 +207,7 @@ bool Partition::watch(FetchWatch& watch, const FetchView& seen) {
     const bool is_follower = seen.isolation == FetchIsolation::log_end;
     const bool is_current = readable_end(seen.isolation) == seen.readable_end &&
                             log_.log_start() == seen.log_start &&
+                            seen.remote_wakeups.value_or(remote_wakeups_) == remote_wakeups_ &&
                             (!is_follower || high_watermark() == seen.high_watermark);
     if (!check_reader(seen.current_leader_epoch, seen.from_any) || !is_current) return false;
     // Those that wait already count from the same place.
@@ -165,25 +222,46 @@ Task<Result<storage::TimestampedOffset>> Partition::list_offsets(ListOffsetsAsk 
     const bool is_follower = ask.replica > kNoBroker;
     const FetchIsolation isolation =
         is_follower ? FetchIsolation::log_end : consumer_isolation(ask.committed);
-    const storage::TimestampedOffset nothing;
     switch (ask.timestamp) {
         case kLatest:
             if (!is_follower && is_behind()) co_return std::unexpected(not_available());
             co_return storage::TimestampedOffset{kNoTimestamp, readable_end(isolation),
                                                  leadership_.epoch};
-        case kEarliest:
-        case kEarliestLocal: {
-            const Offset start =
-                ask.timestamp == kEarliest ? log_.log_start() : log_.local_log_start();
-            // In an empty log the next record will be the first.
-            const LeaderEpoch epoch =
-                start == log_.log_end() ? leadership_.epoch : log_.epoch_at(start);
-            co_return storage::TimestampedOffset{kNoTimestamp, start, epoch};
-        }
+        case kEarliest: co_return with_epoch(log_.log_start());
+        case kEarliestLocal: co_return with_epoch(log_.local_log_start());
         case kLatestTiered:
         case kEarliestPendingUpload:
-            co_return nothing;  // A broker without tiering has nothing there.
-        default: co_return co_await find_timestamp(ask.timestamp, isolation);
+            co_return upload_position(ask.timestamp == kEarliestPendingUpload);
+        default: co_return co_await find_timestamp(ask, isolation);
+    }
+}
+
+storage::TimestampedOffset Partition::with_epoch(Offset offset) const {
+    // At the log end, that of the next record.
+    return {kNoTimestamp, offset,
+            offset == log_.log_end() ? leadership_.epoch : log_.epoch_at(offset)};
+}
+
+storage::TimestampedOffset Partition::upload_position(bool is_first_pending) {
+    if (remote_tier() == nullptr) return {};
+    const Offset end = remote_tier()->uploaded_end(*this);
+    if (end == kNoOffset && (!is_first_pending || log_.has_remote_part())) return {};
+    return with_epoch(is_first_pending ? std::max(end, log_.log_start()) : end - 1);
+}
+
+Task<Result<std::optional<storage::TimestampedOffset>>> Partition::search_both_tiers(
+    WallTime at, Instant deadline) {
+    while (true) {
+        const Offset local_start = log_.local_log_start();
+        if (log_.has_remote_part()) {
+            const std::shared_ptr<const RemoteSearch> search =
+                surroundings_.remote->search(*this, at);
+            while (!search->has_value()) CO_TRY_STATUS(co_await wait_for_remote(deadline));
+            CO_TRY(const auto remote, **search);
+            if (remote) co_return remote;
+        }
+        auto local = co_await log_.offset_for_timestamp(at);
+        if (!log_.has_remote_part() || log_.local_log_start() == local_start) co_return local;
     }
 }
 
@@ -192,14 +270,16 @@ Result<storage::EpochEnd> Partition::end_of_epoch(LeaderEpoch epoch, LeaderEpoch
     return log_.end_offset_for_epoch(epoch);
 }
 
-Task<Result<storage::TimestampedOffset>> Partition::find_timestamp(int64_t timestamp,
+Task<Result<storage::TimestampedOffset>> Partition::find_timestamp(ListOffsetsAsk ask,
                                                                    FetchIsolation isolation) {
+    const int64_t timestamp = ask.timestamp;
     if (timestamp < kMaxTimestamp) {
         co_return fail(ErrorCode::unsupported_version,
                        fmt::format("unsupported special timestamp {}", timestamp));
     }
-    auto search = timestamp == kMaxTimestamp ? log_.max_timestamp()
-                                             : log_.offset_for_timestamp(WallTime{timestamp});
+    auto search = timestamp == kMaxTimestamp
+                      ? log_.max_timestamp()
+                      : search_both_tiers(WallTime{timestamp}, runtime_.now() + ask.timeout);
     auto found = co_await std::move(search);
     CO_TRY(std::optional<storage::TimestampedOffset> place, std::move(found));
     if (place && place->offset < readable_end(isolation)) co_return *place;
@@ -208,6 +288,13 @@ Task<Result<storage::TimestampedOffset>> Partition::find_timestamp(int64_t times
         co_return std::unexpected(not_available());
     }
     co_return storage::TimestampedOffset{};
+}
+
+Status Partition::advance_log_start(Offset start) {
+    TRY_STATUS(check_leader(kNoLeaderEpoch));
+    TRY_STATUS(log_.delete_before(start));
+    watches_.stir();
+    return {};
 }
 
 Task<Result<Offset>> Partition::delete_records(Offset before, Instant deadline) {

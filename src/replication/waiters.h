@@ -134,6 +134,11 @@ public:
             watch.waiter->high_watermark_moved(watch);
         });
     }
+    void stir_consumers() {
+        for (const FetchIsolation isolation :
+             {FetchIsolation::high_watermark, FetchIsolation::last_stable_offset})
+            of(isolation).for_each([](FetchWatch& watch) { watch.waiter->stirred(watch); });
+    }
     /// Every fetch has to look again.
     void stir() {
         for (auto& list : watches_) {

@@ -9,23 +9,29 @@
 namespace ottla::broker {
 
 Task<bool> FetchPlanner::run(FetchSet& set) {
-    size_t available = 0;
+    const Instant began = runtime_.now();
+    Instant deadline = options_.limits.deadline;
+    size_t missing = enough_bytes_;
     while (true) {
         if (!set.needs_read()) {
-            const bool has_changed =
-                co_await set.park(enough_bytes_ - available, options_.limits.deadline);
+            const bool has_changed = co_await set.park(missing, deadline);
             if (!has_changed) co_return false;
         }
         const bool has_read = co_await read_within_memory(set);
         const FetchProgress progress = set.progress();
-        if (!has_read || is_done(progress)) co_return true;
-        available = progress.available_bytes;
+        deadline = options_.limits.deadline;
+        if (progress.remote_wait && progress.found_bytes == 0) {
+            deadline = std::max(deadline, began + *progress.remote_wait);
+            enough_bytes_ = std::max<size_t>(enough_bytes_, 1);
+        }
+        if (!has_read || is_done(progress, deadline)) co_return true;
+        missing = enough_bytes_ - progress.available_bytes;
     }
 }
 
-bool FetchPlanner::is_done(const FetchProgress& progress) const {
+bool FetchPlanner::is_done(const FetchProgress& progress, Instant deadline) const {
     return progress.is_complete || progress.available_bytes >= enough_bytes_ ||
-           cancellation_.is_set || runtime_.now() >= options_.limits.deadline;
+           cancellation_.is_set || runtime_.now() >= deadline;
 }
 
 Task<bool> FetchPlanner::read_within_memory(FetchSet& set) {

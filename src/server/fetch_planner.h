@@ -14,6 +14,8 @@
 // parked, except for records that its set keeps.
 #pragma once
 
+#include <optional>
+
 #include "ottla/sync.h"
 #include "ottla/task.h"
 #include "ottla/types.h"
@@ -44,6 +46,8 @@ struct FetchProgress {
     bool is_complete = false;
     /// A partition has records that the limits left out.
     bool has_backlog = false;
+    /// Records are being downloaded. A fetch that has no others waits at least so long for them.
+    std::optional<Duration> remote_wait{};
 };
 
 class FetchSet {
@@ -97,7 +101,7 @@ private:
     Task<bool> read_within_memory(FetchSet& set);
     /// False: that was of no use, and the fetch has to wait for memory.
     Task<bool> read_small(FetchSet& set);
-    [[nodiscard]] bool is_done(const FetchProgress& progress) const;
+    [[nodiscard]] bool is_done(const FetchProgress& progress, Instant deadline) const;
 
     Runtime& runtime_;
     ResponseMemory& memory_;

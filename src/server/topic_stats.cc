@@ -27,11 +27,16 @@ Task<StatsRows> log_rows(Frontend& frontend, const StatsScope& scope) {
     for (auto at = partitions.begin(); at != partitions.end();) {
         const broker::PartitionKey key = at->first;
         const storage::Log& log = at->second->log();
+        const replication::RemoteTier* const tier = at->second->remote_tier();
+        const replication::RemoteUsage remote =
+            tier == nullptr ? replication::RemoteUsage() : tier->usage(*at->second);
         const TopicStats own{.key = key,
                              .replicas = 1,
                              .size_bytes = log.size_bytes(),
                              .log_start = static_cast<uint64_t>(log.log_start().value()),
-                             .log_end = static_cast<uint64_t>(log.log_end().value())};
+                             .log_end = static_cast<uint64_t>(log.log_end().value()),
+                             .remote_bytes = remote.bytes,
+                             .pending_upload_bytes = remote.pending_bytes};
         TopicStats& topic = row_of_topic(rows, topic_row, key.topic_id);
         ++topic.replicas;
         topic.size_bytes += own.size_bytes;
@@ -39,6 +44,8 @@ Task<StatsRows> log_rows(Frontend& frontend, const StatsScope& scope) {
             topic.leader_size_bytes += own.size_bytes;
             topic.log_start += own.log_start;
             topic.log_end += own.log_end;
+            topic.remote_bytes += own.remote_bytes;
+            topic.pending_upload_bytes += own.pending_upload_bytes;
         }
         if (scope.by_partition.contains(key.topic_id)) rows.push_back(own);
         ++at;
@@ -94,6 +101,8 @@ Task<StatsRows> merge_rows(Runtime& runtime, StatsRows first, StatsRows second) 
         sum.leader_size_bytes += next.leader_size_bytes;
         sum.log_start += next.log_start;
         sum.log_end += next.log_end;
+        sum.remote_bytes += next.remote_bytes;
+        sum.pending_upload_bytes += next.pending_upload_bytes;
     }
     co_return merged;
 }

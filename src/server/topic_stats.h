@@ -22,6 +22,8 @@ struct TopicStats {
     /// Of a topic: the sums over the partitions that this node leads.
     uint64_t log_start = 0;
     uint64_t log_end = 0;
+    uint64_t remote_bytes = 0;
+    uint64_t pending_upload_bytes = 0;
 };
 
 struct StatsScope {

@@ -29,7 +29,7 @@ ALLOWED = {
     "server": _CORES | {"config", "shard"},
     "http": {"base"},
     "contracts": {"protocol", "records", "replication", "shard", "coordinator", "config", "controller", "health",
-                  "metadata"},
+                  "metadata", "remote"},
     # The row of every features/NAME.
     "features": _CORES | {"config", "shard", "coordinator", "server", "http", "contracts"},
     "node": _CORES | {"config", "shard", "server", "http", "contracts", "features"},

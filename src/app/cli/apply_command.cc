@@ -187,7 +187,7 @@ private:
                                     name, partitions, wanted));
         }
         if (wanted == partitions) return {};
-        if (find_coordinator_topic(name) != nullptr) {
+        if (find_system_topic(name) != nullptr) {
             return fail(ErrorCode::invalid_partitions,
                         fmt::format("the partitions of {} cannot change: its coordinators would "
                                     "lose their state; nothing was changed",

@@ -48,8 +48,12 @@ constexpr Setting kRows[] = {
     {topic_setting::kLeaderReplicationThrottledReplicas, list, "", "", kDynamic,
      "The replicas whose serving to followers is limited by leader.replication.throttled.rate: a "
      "list of partition:broker, or * for all."},
-    {"local.retention.bytes", int64, "-2", "-2..", kDynamic, {}},
-    {"local.retention.ms", int64, "-2", "-2..", kDynamic, {}},
+    {topic_setting::kLocalRetentionBytes, int64, "-2", "-2..", kDynamic,
+     "The local size of a tiered partition above which uploaded segments are deleted from the "
+     "disk; -2 means retention.bytes."},
+    {topic_setting::kLocalRetentionMs, int64, "-2", "-2..", kDynamic,
+     "The age at which uploaded segments of a tiered topic are deleted from the disk; -2 means "
+     "retention.ms."},
     {topic_setting::kMaxCompactionLagMs, int64, "9223372036854775807", "1..", kDynamic,
      "A log is compacted when an uncompacted record reaches this age, regardless of its dirty "
      "ratio."},
@@ -78,12 +82,19 @@ constexpr Setting kRows[] = {
     {topic_setting::kPreallocate, boolean, "false", "", kDynamic,
      "Whether a new segment allocates segment.bytes on disk with its first record, provided that "
      "is at most half of the free space. Unused space is released when the segment rolls."},
-    {"remote.copy.lag.bytes", int64, "-1", "-1..", kDynamic, {}},
-    {"remote.copy.lag.ms", int64, "0", "-1..", kDynamic, {}},
-    {"remote.log.copy.disable", boolean, "false", "", kDynamic, {}},
-    {"remote.log.delete.on.disable", boolean, "false", "", kDynamic, {}},
+    {topic_setting::kRemoteCopyLagBytes, int64, "-1", "-1..", kDynamic,
+     "A segment is uploaded once this many bytes follow it, or by remote.copy.lag.ms; -1 means the "
+     "local retention."},
+    {topic_setting::kRemoteCopyLagMs, int64, "0", "-1..", kDynamic,
+     "A segment is uploaded at this age, or by remote.copy.lag.bytes; -1 means the local "
+     "retention."},
+    {topic_setting::kRemoteLogCopyDisable, boolean, "false", "", kDynamic,
+     "Stops uploads. Remote segments stay readable until retention deletes them."},
+    {topic_setting::kRemoteLogDeleteOnDisable, boolean, "false", "", kDynamic,
+     "Allows remote.storage.enable to be switched off, which deletes the remote segments."},
     {topic_setting::kRemoteStorageEnable, boolean, "false", "", kDynamic,
-     "Must be false: tiered storage is not supported."},
+     "Uploads closed segments to the remote store, from where they stay readable "
+     "(TIERED_STORAGE.md)."},
     {topic_setting::kRetentionBytes, int64, "-1", "", kDynamic,
      "The partition size above which the oldest segments are deleted; -1 means no limit."},
     {topic_setting::kRetentionMs, int64, "604800000", "-1..", kDynamic,

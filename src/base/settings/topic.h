@@ -22,6 +22,8 @@ inline constexpr TopicTextKey kFollowerReplicationThrottledReplicas{
 inline constexpr TopicNumberKey kIndexIntervalBytes{"index.interval.bytes"};
 inline constexpr TopicTextKey kLeaderReplicationThrottledReplicas{
     "leader.replication.throttled.replicas"};
+inline constexpr TopicNumberKey kLocalRetentionBytes{"local.retention.bytes"};
+inline constexpr TopicNumberKey kLocalRetentionMs{"local.retention.ms"};
 inline constexpr TopicNumberKey kMaxCompactionLagMs{"max.compaction.lag.ms"};
 inline constexpr TopicNumberKey kMaxDecompressedMessageBytes{"max.decompressed.message.bytes"};
 inline constexpr TopicNumberKey kMaxMessageBytes{"max.message.bytes"};
@@ -34,6 +36,10 @@ inline constexpr TopicNumberKey kMinInsyncReplicas{"min.insync.replicas"};
 inline constexpr TopicFlagKey kOttlaDeliveryHeadersEnable{"ottla.delivery.headers.enable"};
 inline constexpr TopicNumberKey kOttlaDeliveryMaxDelayMs{"ottla.delivery.max.delay.ms"};
 inline constexpr TopicFlagKey kPreallocate{"preallocate"};
+inline constexpr TopicNumberKey kRemoteCopyLagBytes{"remote.copy.lag.bytes"};
+inline constexpr TopicNumberKey kRemoteCopyLagMs{"remote.copy.lag.ms"};
+inline constexpr TopicFlagKey kRemoteLogCopyDisable{"remote.log.copy.disable"};
+inline constexpr TopicFlagKey kRemoteLogDeleteOnDisable{"remote.log.delete.on.disable"};
 inline constexpr TopicFlagKey kRemoteStorageEnable{"remote.storage.enable"};
 inline constexpr TopicNumberKey kRetentionBytes{"retention.bytes"};
 inline constexpr TopicNumberKey kRetentionMs{"retention.ms"};

@@ -136,11 +136,12 @@ JsonTask call_topic_stats(Calls& calls, Caller& caller, const Json& /*params*/) 
         const metadata::TopicPtr topic = caller.services().metadata.image().topic(row.key.topic_id);
         if (!topic || !caller.may_describe(ResourceType::topic, topic->name)) continue;
         const TrafficHistory::Series* const series = calls.history().series(topic->id);
-        if (series == nullptr && row.size_bytes == 0) continue;
+        if (series == nullptr && row.size_bytes == 0 && row.remote_bytes == 0) continue;
         const Rates now = series == nullptr ? Rates() : series->back();
         out.open('[').text(topic->name).number(row.leader_size_bytes).number(row.size_bytes);
         out.number(row.log_end - row.log_start);
-        out.decimal(now.bytes_in).decimal(now.records_in).decimal(now.bytes_out).close(']');
+        out.decimal(now.bytes_in).decimal(now.records_in).decimal(now.bytes_out);
+        out.number(row.remote_bytes).number(row.pending_upload_bytes).close(']');
         for (size_t i = 0; series != nullptr && i < total.size(); ++i) {
             total[i].bytes_in += (*series)[i].bytes_in;
             total[i].records_in += (*series)[i].records_in;
@@ -202,7 +203,8 @@ JsonTask call_replicas(Calls& /*calls*/, Caller& caller, const Json& params) {
     for (const server::TopicStats& row : rows) {
         if (row.key.index == server::kWholeTopic || row.replicas == 0) continue;
         out.open('[').number(row.key.index.value()).number(row.size_bytes);
-        out.number(row.log_start).number(row.log_end).close(']');
+        out.number(row.log_start).number(row.log_end);
+        out.number(row.remote_bytes).number(row.pending_upload_bytes).close(']');
     }
     co_return out.close(']').take();
 }

@@ -40,8 +40,12 @@ Task<Status> TransactionStates::read_log(const broker::PartitionTable& partition
         if (const auto producer = log.producers().find(id))
             first = producer->transaction_start.value_or(kNoOffset);
     }
-    CO_TRY(const auto aborted,
-           co_await log.aborted_transactions(std::max(from, log.log_start()), to));
+    from = std::max(from, log.log_start());
+    replication::RemoteTier* const remote = partition->remote_tier();
+    auto listing = remote != nullptr && from < log.local_log_start()
+                       ? remote->aborted_transactions(*partition, from, to)
+                       : log.aborted_transactions(from, to);
+    CO_TRY(const auto aborted, co_await std::move(listing));
     for (const storage::AbortedTransaction& one : aborted)
         aborted_[{one.producer, one.last}] = one.first;
     co_return Status();

@@ -27,6 +27,8 @@ ErrorCode error_for_client(ErrorCode error, int16_t version) {
         case ErrorCode::fenced_leader_epoch:
         case ErrorCode::unknown_leader_epoch:
         case ErrorCode::offset_not_available:
+        case ErrorCode::offset_moved_to_tiered_storage:
+        case ErrorCode::replica_not_available:
         case ErrorCode::topic_authorization_failed:
         case ErrorCode::unknown_topic_id: return error;
         case ErrorCode::corrupt: return ErrorCode::corrupt_message;

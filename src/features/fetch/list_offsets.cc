@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <map>
 
+#include "base/interval.h"
+#include "base/settings/remote_storage.h"
 #include "base/time_slice.h"
 #include "features/fetch/apis.h"
 #include "features/fetch/fetch.h"
+#include "ottla/fan_out.h"
 #include "server/by_owner.h"
 #include "server/common.h"
 #include "shard/partition_table.h"
@@ -20,11 +23,26 @@ struct ListOffsetsItem {
     replication::ListOffsetsAsk ask;
 };
 
+Task<Status> search_remote(broker::Fetch& owner,
+                           ListOffsetsItem item,
+                           Instant began,
+                           Result<storage::TimestampedOffset>& result) {
+    item.ask.timeout -= owner.runtime().now() - began;
+    replication::Partition* const partition = owner.partitions().find(item.key);
+    if (partition == nullptr) {
+        result = std::unexpected(owner.partitions().why_missing(item.key));
+    } else {
+        result = co_await partition->list_offsets(item.ask);
+    }
+    co_return Status();
+}
+
 Task<std::vector<Result<storage::TimestampedOffset>>> list_offsets_on_owner(
     broker::Fetch& owner, std::vector<ListOffsetsItem> items) {
     std::vector<Result<storage::TimestampedOffset>> results;
     results.reserve(items.size());
     const Instant open_by = owner.runtime().now() + broker::PartitionTable::kOpenTimeout;
+    std::vector<size_t> remote;
     TimeSlice slice(owner.runtime());
     for (const ListOffsetsItem& item : items) {
         if (slice.is_over()) co_await slice.yield();
@@ -35,10 +53,20 @@ Task<std::vector<Result<storage::TimestampedOffset>>> list_offsets_on_owner(
             results.push_back(std::unexpected(owner.partitions().why_missing(item.key)));
             continue;
         }
+        if (item.ask.timestamp >= 0 && partition->log().has_remote_part()) {
+            remote.push_back(results.size());
+            results.emplace_back();
+            continue;
+        }
         auto reading = partition->list_offsets(item.ask);
         Result<storage::TimestampedOffset> result = co_await std::move(reading);
         results.push_back(std::move(result));
     }
+    constexpr size_t kMaxRemoteSearches = 32;
+    auto search = [&, began = owner.runtime().now()](size_t i) {
+        return search_remote(owner, items[remote[i]], began, results[remote[i]]);
+    };
+    (void)co_await fan_out(owner.runtime(), remote.size(), kMaxRemoteSearches, search);
     co_return results;
 }
 
@@ -78,6 +106,10 @@ void fill(ListedPartition& answer,
 Task<OffsetLookups> place_lookups(const FetchContext& context,
                                   const ListOffsetsRequest& request,
                                   ListOffsetsResponse& response) {
+    const Duration timeout =
+        interval_of(request.timeout_ms > 0
+                        ? request.timeout_ms
+                        : context.settings().number(setting::kRemoteListOffsetsRequestTimeoutMs));
     OffsetLookups asked;
     std::map<std::pair<std::string, int32_t>, size_t> seen;
     TimeSlice slice(context.runtime());
@@ -112,7 +144,8 @@ Task<OffsetLookups> place_lookups(const FetchContext& context,
                     .timestamp = partition.timestamp,
                     .current_leader_epoch = LeaderEpoch{partition.current_leader_epoch},
                     .replica = BrokerId{request.replica_id},
-                    .committed = request.isolation_level == 1};
+                    .committed = request.isolation_level == 1,
+                    .timeout = timeout};
                 asked.add(context.router().owner_of(key), {key, question},
                           {t, answers.partitions.size() - 1});
             }

@@ -24,7 +24,8 @@ replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& 
             .from_any = caller.from_any,
             .rack = caller.rack,
             .committed = caller.committed,
-            .use = caller.is_plaintext ? storage::ReadUse::fetch_unread : storage::ReadUse::fetch};
+            .use = caller.is_plaintext ? storage::ReadUse::fetch_unread : storage::ReadUse::fetch,
+            .may_defer = true};
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ Task<> ShardedFetch::read_on_owners(ByOwner<broker::FetchPartition> wanted,
 /// After a read in which no shard could exceed its limit: the first partition with records gets a batch.
 Task<> ShardedFetch::read_first_batch() {
     const auto first = std::ranges::find_if(items_, [](const Item& item) {
-        return item.is_readable && !item.result.has_other_word() &&
+        return item.is_readable && !item.result.has_other_word() && !item.result.remote_wait &&
                item.partition.position.from < item.result.readable_end;
     });
     if (first == items_.end() || !first->result.records.empty()) co_return;
@@ -143,8 +143,9 @@ broker::FetchProgress ShardedFetch::progress() const {
         progress.available_bytes +=
             std::max<size_t>(bytes, more ? item.partition.position.max_bytes : 0);
         progress.is_complete = progress.is_complete || item.result.has_other_word();
-        progress.has_backlog = progress.has_backlog || more;
+        progress.has_backlog = progress.has_backlog || (more && !item.result.remote_wait);
         all_have_more = all_have_more && more;
+        if (item.result.remote_wait) progress.remote_wait = item.result.remote_wait;
     }
     if (progress.found_bytes == 0) progress.available_bytes = 0;
     if (progress.found_bytes != 0 && all_have_more) progress.is_complete = true;

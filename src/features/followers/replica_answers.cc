@@ -36,14 +36,25 @@ bool is_isr_member(const replication::Partition& partition, BrokerId replica) {
 }
 
 /// After an unclean election the leader may write offsets that were deleted here, and a log's start never goes back.
-/// Nor does a truncation bring back the values that compaction replaced with the truncated ones.
+/// Nor does a truncation bring back the values that compaction replaced with the truncated ones, or local
+/// segments whose remote copies reach into the truncated records.
 bool needs_new_log(replication::Partition& partition, BrokerId self, storage::EpochEnd leaders) {
     if (is_isr_member(partition, self)) return false;
     const storage::Log& log = partition.log();
     const Offset own_end = log.end_offset_for_epoch(leaders.epoch).end;
     const Offset common_end = own_end == kNoOffset ? leaders.end : std::min(own_end, leaders.end);
-    return leaders.end < log.log_start() ||
-           (log.config().compacts && common_end < partition.high_watermark());
+    return leaders.end < log.log_start() || ((log.config().compacts || log.has_remote_part()) &&
+                                             common_end < partition.high_watermark());
+}
+
+/// Whether the leader has the next records only in the remote store, in which case the log is restarted behind them.
+bool skips_remote_part(replication::Partition* partition,
+                       const FetchResponse::PartitionData& data) {
+    if (ErrorCode{data.error_code} != ErrorCode::offset_moved_to_tiered_storage ||
+        partition == nullptr || partition->remote_tier() == nullptr)
+        return false;
+    partition->remote_tier()->skip_remote_part(*partition);
+    return true;
 }
 
 replication::PurgeInfo purges_of(const FetchResponse::PartitionData& data) {
@@ -87,7 +98,10 @@ void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {
     if (!is_current) return;  // It was told already, and looks at the partition anew.
     // A repair truncated the log while the request was under way: the answer would leave a gap.
     if (asked->from > partition->log().log_end()) return moved(key);
+    if (partition->log().has_remote_part() && asked->from < partition->log().local_log_start())
+        return moved(key);
     const Duration longest = replicas_.fetcher_settings().max_backoff;
+    if (skips_remote_part(partition, data)) return rest(key, longest);
     switch (static_cast<ErrorCode>(data.error_code)) {
         case ErrorCode::none: break;
         case ErrorCode::offset_out_of_range:
@@ -327,7 +341,9 @@ Task<Status> ReplicaFetcher::fetch_from_start(std::vector<Anew> ones) {
     for (auto& topic : response.responses) {
         for (Data& data : topic.partitions) {
             const auto one = by_key.find({topic.topic_id, PartitionIndex{data.partition_index}});
-            if (one == by_key.end() || data.error_code != 0) continue;
+            if (one == by_key.end() || skips_remote_part(find(one->first), data) ||
+                data.error_code != 0)
+                continue;
             if (data.records) one->second->records = data.records->flatten();
             one->second->purges = purges_of(data);
             // Only the first batch tells where the log has to begin, unless the start is known to be

@@ -30,7 +30,7 @@ std::string last_name(const std::string& path) { return path.substr(path.rfind('
 
 /// Where the log has to end so that what its leader sends fits behind it.
 Task<Result<Offset>> truncation_point(replication::Partition& partition, Offset damage) {
-    const Offset start = partition.log().log_start();
+    const Offset start = partition.log().local_log_start();
     // A compacted log goes as a whole: the leader may have cleaned away tombstones and markers that a kept part needs.
     if (damage == start || (damage > start && !partition.log().config().compacts)) co_return damage;
     // After DeleteRecords the log may start inside a batch. That one cannot be appended again, so it stays.
@@ -194,7 +194,7 @@ Task<> ReplicaRepairs::go_offline(replication::Partition& partition, Entry& entr
         co_return;
     }
     const std::string path = partition.log().path();
-    if (*entry.repair.damage() + 1 < partition.log().log_start()) {
+    if (*entry.repair.damage() + 1 < partition.log().local_log_start()) {
         const auto segment = co_await files_.status(entry.path);
         if (!segment) co_return entry.repair.damage_deleted();
     }

@@ -30,6 +30,8 @@ void add_storage_faults(const Metrics& shard, health::NodeState& node) {
     for (const auto& gauge : shard.gauges()) {
         if (gauge.name == "ottla_log_cleaner_uncleanable_partitions")
             node.uncleanable_partitions += gauge.value.value();
+        if (gauge.name == "ottla_remote_pending_upload_bytes")
+            node.pending_upload_bytes += gauge.value.value();
         if (gauge.name == "ottla_retention_blocked_partitions")
             node.retention_blocked_partitions += gauge.value.value();
     }
@@ -110,6 +112,12 @@ Task<health::NodeState> HealthMonitor::node_state() {
         node.extension_setting = metadata::find_extension_setting(image);
     for (uint32_t index = 0; index < services_.router.count(); ++index)
         add_storage_faults(shards_.instance_on(ShardIndex{index}).metrics(), node);
+    // The shards use one store, so the first that has problems speaks for all.
+    for (uint32_t index = 0;
+         index < services_.node.object_stores.size() && node.remote_problems.empty(); ++index) {
+        auto work = [](ShardMonitor& there) { return there.remote_problems(); };
+        node.remote_problems = co_await shards_.on(ShardIndex{index}, work);
+    }
     co_return node;
 }
 

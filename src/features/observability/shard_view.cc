@@ -32,6 +32,10 @@ void count(const replication::Partition& partition, const storage::Log& log, Sha
 
 }  // namespace
 
+Task<std::vector<std::string>> ShardMonitor::remote_problems() const {
+    co_return frontend_.services().partitions.surroundings().remote->problems();
+}
+
 Task<ShardView> ShardMonitor::view() {
     ShardView view;
     const auto& all = partitions_.all();

@@ -42,6 +42,8 @@ public:
           groups_(groups) {}
 
     Task<ShardView> view();
+    /// On a data shard of a node with tiered storage.
+    Task<std::vector<std::string>> remote_problems() const;
     /// Any thread may read them.
     [[nodiscard]] const Metrics& metrics() const { return metrics_; }
     [[nodiscard]] broker::ClientMetricsReporter& client_metrics() const { return clients_; }

@@ -7,5 +7,5 @@ ottla_module(share SERVER COLD
         handlers/share_fetch_set.cc handlers/share_request.cc handlers/share_sessions.cc state/acknowledgements.cc
         state/dead_letter_batch.cc state/delivery_window.cc state/group_options.cc state/log_piece.cc
         state/session_table.cc state/window.cc
-    UNIT state/share_states.cc state/stored_state.cc coordinator/broker_links.cc coordinator/share_coordinators.cc
+    UNIT state/share_states.cc state/stored_state.cc coordinator/share_coordinators.cc
         coordinator/state_client.cc coordinator/state_handlers.cc)

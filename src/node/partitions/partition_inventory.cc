@@ -124,6 +124,7 @@ bool PartitionManager::report_missing(const metadata::MetadataImage& image,
 }
 
 Status PartitionManager::refuse_tiered_logs(const metadata::MetadataImage& image) {
+    if (!facts_.object_stores.empty()) return {};
     Status refused;
     std::erase_if(unclaimed_, [&](const auto& found) {
         const auto& [name, log] = found;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/coordinator_topics.h"
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
 #include "base/uuid.h"
@@ -166,7 +167,8 @@ void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
     for (const std::string& topic : topics) {
         const auto& own = image.config(metadata::ResourceType::topic, topic);
         if (broker::is_relaxed(own)) relaxed.emplace_back(topic);
-        if (is_tiered(image, topic)) tiered.emplace_back(topic);
+        if (facts_.is_broker && facts_.object_stores.empty() && is_tiered(image, topic))
+            tiered.emplace_back(topic);
     }
     if (!relaxed.empty()) {
         log_.write(
@@ -179,7 +181,7 @@ void PartitionManager::warn_of_topics(const metadata::MetadataImage& image,
         log_.write(
             LogLevel::warning,
             fmt::format(
-                "remote.storage.enable=true is set for {}, but tiered storage is not supported: "
+                "remote.storage.enable=true is set for {}, but ottla.remote.storage is not: "
                 "this broker accepts no new replicas of them, and cannot restart while it has one",
                 some_of(tiered)));
     }
@@ -261,6 +263,8 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     role.leadership = replication::leadership_of(*partition, active_);
     const TopicOverrides& overrides = image.config(metadata::ResourceType::topic, topic.name);
     role.config = broker::partition_config(effective_->settings(), overrides);
+    // Kafka's controller accepts the setting for them, and its brokers ignore it.
+    if (find_system_topic(topic.name) != nullptr) role.config.log.tiering = {};
     broker::set_throttles(role.config, overrides, index, facts_.id);
     role.config.rules.max_decompressed_bytes = facts_.memory.decompressed_bytes;
     if (hosted_.contains(role.key)) {
@@ -285,7 +289,7 @@ void PartitionManager::plan_log(const metadata::MetadataImage& image,
     if (!former.empty() && !files.found) files.log_dir = former.mapped();
     ++logs_in_directory_[files.log_dir];
     hosted_.emplace(files.key, files.log_dir);
-    role.is_tiered = is_tiered(image, role.name.topic);
+    role.is_tiered = facts_.object_stores.empty() && is_tiered(image, role.name.topic);
     role.is_offline = role.must_report_offline =
         std::ranges::count(failed_, files.log_dir, &storage::ServedDirectory::path) != 0;
     if (role.is_tiered || role.is_offline) return;

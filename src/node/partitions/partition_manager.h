@@ -43,7 +43,7 @@ public:
     /// are nowhere else: they would begin empty. ottla.lost.directories gives such a directory up.
     /// With ottla.rebuild.lost.directories, it returns what to wait for instead (lost_replicas.h); empty: nothing.
     [[nodiscard]] Result<std::string> check_lost_logs(const metadata::MetadataImage& image) const;
-    /// Fails if a directory has a log of a topic that uses tiered storage (tiered_topics.h). Such logs stay closed.
+    /// On a node without a store, fails if a directory has a log of a tiered topic (tiered_topics.h). Such logs stay closed.
     [[nodiscard]] Status refuse_tiered_logs(const metadata::MetadataImage& image);
     /// Before `load`: logs those of `absent` that the cluster counts on and no directory has. False: there is none.
     [[nodiscard]] bool report_missing(const metadata::MetadataImage& image,

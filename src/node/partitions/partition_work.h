@@ -20,7 +20,7 @@ struct RoleChange {
     /// Not empty: its log is new, and its name is free. It is made at once, in memory too.
     std::string new_log_in;
     TopicPartition name;
-    /// A new replica of a topic that uses tiered storage. It gets no log and goes offline.
+    /// A new replica of a tiered topic on a node without a store. It gets no log and goes offline.
     bool is_tiered = false;
     /// Its log may be in a directory that failed at startup, so it gets none in this run.
     bool is_offline = false;

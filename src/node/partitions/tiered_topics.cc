@@ -15,20 +15,19 @@ bool is_tiered(const metadata::MetadataImage& image, std::string_view topic) {
 }
 
 Error tiered_log_error(const std::string& log_dir, const TopicPartition& name) {
-    return {
-        ErrorCode::invalid_config,
-        fmt::format("{0}/{1}-{2} belongs to topic {1}, which uses tiered storage "
-                    "(remote.storage.enable=true). This version does not support it, and serving "
-                    "the log would make Apache Kafka delete its remote segments. The log is "
-                    "unchanged: start Kafka on it, then move the topic's replicas to other brokers "
-                    "or disable its tiered storage",
-                    log_dir, name.topic, name.partition.value())};
+    return {ErrorCode::invalid_config,
+            fmt::format("{0}/{1}-{2} belongs to topic {1}, which uses tiered storage "
+                        "(remote.storage.enable=true), but this node has no remote store. Serving "
+                        "the log would delete its "
+                        "remote segments. The log is unchanged: set ottla.remote.storage as on the "
+                        "other brokers",
+                        log_dir, name.topic, name.partition.value())};
 }
 
 Error tiered_replica_error() {
     return {ErrorCode::invalid_config,
-            "its topic uses tiered storage (remote.storage.enable=true), which this version does "
-            "not support; reassign the replica to an Apache Kafka broker"};
+            "its topic uses tiered storage (remote.storage.enable=true), but this node has "
+            "no remote store; set ottla.remote.storage, or reassign the replica"};
 }
 
 Task<Status> check_no_tiered_logs(FileSystem& files,

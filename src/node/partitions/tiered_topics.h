@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Topics that Apache Kafka has tiered (KIP-405), which this version cannot serve. The local log of such a topic begins
-// after its log start offset. A broker without tiered storage would take the first local offset for the log start, and
-// Kafka would then delete every remote segment. So a node with such a log does not start, and a running broker takes no
-// new replica of such a topic.
+// Tiered topics on a node without a remote store. The local log of such a topic begins after its log start offset. This
+// node would take the first local offset for the log start, and the next leader would delete every remote segment. So it
+// does not start with such a log, and takes no new replica of such a topic.
 #pragma once
 
 #include <set>

@@ -40,7 +40,8 @@ Record segment_record(const MetadataEvent& event) {
     write_partition(event.partition, record.remote_log_segment_id.topic_id_partition);
     record.remote_log_segment_id.id = event.segment.id;
     record.remote_log_segment_state = static_cast<int8_t>(event.segment.state);
-    if (!event.segment.custom_metadata.empty()) record.custom_metadata = Buffer::copy_of(event.segment.custom_metadata);
+    if (!event.segment.custom_metadata.empty())
+        record.custom_metadata = Buffer::copy_of(event.segment.custom_metadata);
     return record;
 }
 
@@ -80,9 +81,10 @@ Result<MetadataEvent> segment_event(EventKind kind, const Record& record) {
 
 Result<MetadataEvent> add_event(const AddRecord& record) {
     if (record.start_offset < 0 || record.end_offset < record.start_offset ||
-        record.end_offset == std::numeric_limits<int64_t>::max() || record.segment_size_in_bytes < 0 ||
-        record.segment_leader_epochs.empty())
-        return fail(ErrorCode::malformed, "a remote segment has invalid offsets, an invalid size or no leader epoch");
+        record.end_offset == std::numeric_limits<int64_t>::max() ||
+        record.segment_size_in_bytes < 0 || record.segment_leader_epochs.empty())
+        return fail(ErrorCode::malformed,
+                    "a remote segment has invalid offsets, an invalid size or no leader epoch");
     TRY(MetadataEvent event, segment_event(EventKind::add_segment, record));
     RemoteSegment& segment = event.segment;
     segment.start = Offset{record.start_offset};
@@ -99,19 +101,22 @@ Result<MetadataEvent> add_event(const AddRecord& record) {
 }
 
 /// Java's Long.hashCode.
-uint32_t hash_of_long(const std::byte* bytes) { return load_be<uint32_t>(bytes) ^ load_be<uint32_t>(bytes + 4); }
+uint32_t hash_of_long(const std::byte* bytes) {
+    return load_be<uint32_t>(bytes) ^ load_be<uint32_t>(bytes + 4);
+}
 
 }  // namespace
 
-
 Buffer encode_event(const MetadataEvent& event) {
     const RemoteSegment& segment = event.segment;
-    if (event.kind == EventKind::update_segment) return framed_event(event, segment_record<UpdateRecord>(event));
+    if (event.kind == EventKind::update_segment)
+        return framed_event(event, segment_record<UpdateRecord>(event));
     if (event.kind == EventKind::delete_partition) {
         DeleteRecord record;
         write_partition(event.partition, record.topic_id_partition);
-        record.remote_partition_delete_state =
-            segment.state == SegmentState::delete_finished ? kPartitionDeleteFinished : kPartitionDeleteStarted;
+        record.remote_partition_delete_state = segment.state == SegmentState::delete_finished
+                                                   ? kPartitionDeleteFinished
+                                                   : kPartitionDeleteStarted;
         return framed_event(event, std::move(record));
     }
     auto record = segment_record<AddRecord>(event);
@@ -134,10 +139,12 @@ Result<MetadataEvent> decode_event(const Buffer& value) {
     const uint32_t type = in.unsigned_varint();
     const uint32_t version = in.unsigned_varint();
     TRY_STATUS(in.status());
-    if (frame != kEventFrameVersion) return fail(ErrorCode::malformed, "not a record of remote log metadata");
+    if (frame != kEventFrameVersion)
+        return fail(ErrorCode::malformed, "not a record of remote log metadata");
     if (version != 0 || type > static_cast<uint32_t>(EventKind::delete_partition))
         return fail(ErrorCode::unsupported_version,
-                    fmt::format("unknown remote log metadata record of type {}, version {}", type, version));
+                    fmt::format("unknown remote log metadata record of type {}, version {}", type,
+                                version));
     const auto kind = static_cast<EventKind>(type);
     if (kind == EventKind::add_segment) {
         AddRecord record;
@@ -153,7 +160,8 @@ Result<MetadataEvent> decode_event(const Buffer& value) {
     TRY_STATUS(protocol::decode(in, 0, record));
     MetadataEvent event = event_of(kind, record, record.topic_id_partition);
     event.segment.state = record.remote_partition_delete_state == kPartitionDeleteFinished
-                              ? SegmentState::delete_finished : SegmentState::delete_started;
+                              ? SegmentState::delete_finished
+                              : SegmentState::delete_started;
     return event;
 }
 
@@ -161,7 +169,8 @@ PartitionIndex metadata_partition_of(const Uuid& topic_id, PartitionIndex index,
     // Java's Objects.hash(low long, high long, partition).
     const std::byte* id = std::as_bytes(std::span(topic_id.bytes)).data();
     uint32_t hash = 1;
-    for (const uint32_t part : {hash_of_long(id + 8), hash_of_long(id), static_cast<uint32_t>(index.value())})
+    for (const uint32_t part :
+         {hash_of_long(id + 8), hash_of_long(id), static_cast<uint32_t>(index.value())})
         hash = (31 * hash) + part;
     std::array<std::byte, 4> key{};
     store_be(key.data(), hash);

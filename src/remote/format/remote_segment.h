@@ -32,8 +32,9 @@ struct RemoteSegment {
     uint32_t size = 0;
     SegmentState state = SegmentState::copy_started;
     bool is_txn_index_empty = false;
-    std::vector<storage::EpochStart> epochs;  ///< rising; the first begins at `start`
-    std::string custom_metadata;              ///< of the plugin that wrote it
+    std::vector<storage::EpochStart>
+        epochs;                   ///< rising; from `start` or, if that was higher, the log start
+    std::string custom_metadata;  ///< of the plugin that wrote it
     bool operator==(const RemoteSegment&) const = default;
 };
 

@@ -62,7 +62,9 @@ struct SegmentObjects {
 };
 
 /// For a plain `.log`.
-SegmentObjects encode_objects(const RemotePartition& partition, const RemoteSegment& segment, const IndexFiles& files,
+SegmentObjects encode_objects(const RemotePartition& partition,
+                              const RemoteSegment& segment,
+                              const IndexFiles& files,
                               uint32_t chunk_size);
 
 }  // namespace ottla::remote

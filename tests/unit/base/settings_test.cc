@@ -141,12 +141,5 @@ TEST(Settings, TopicOverridesAreCheckedByNameAndValue) {
     EXPECT_TRUE(check_topic_setting("retention.ms", " 5000 ")) << "Kafka trims";
 }
 
-TEST(Settings, TieredStorageIsRefusedByNameAsLongAsThereIsNone) {
-    const Status asked = check_topic_setting("remote.storage.enable", " TRUE");
-    ASSERT_FALSE(asked);
-    EXPECT_NE(asked.error().detail.find("tiered storage is not supported"), std::string::npos);
-    EXPECT_TRUE(check_topic_setting("remote.storage.enable", "false"));
-}
-
 }  // namespace
 }  // namespace ottla

@@ -24,7 +24,7 @@ import { badge, button, checkbox, definitions, deleteButton, field, openChange, 
  * @property {number} factor
  * @property {number} underReplicated
  * @property {number} offline
- * @property {number[]} stats size of the leaders and of all replicas, offsets, bytes in, records in, bytes out
+ * @property {number[]} stats size of the leaders and of all replicas, offsets, bytes in, records in, bytes out, remote bytes
  */
 
 /** @param {Cluster} cluster */
@@ -33,11 +33,11 @@ async function loadTopics(cluster) {
   /** @type {Map<string, Topic>} */
   const topics = new Map();
   for (const [name, isInternal, partitions, factor, underReplicated, offline] of listed) {
-    topics.set(name, { name, isInternal, partitions, factor, underReplicated, offline, stats: [0, 0, 0, 0, 0, 0] });
+    topics.set(name, { name, isInternal, partitions, factor, underReplicated, offline, stats: Array(7).fill(0) });
   }
   for (const [name, ...values] of results.flatMap(({ result }) => result.topics)) {
     const topic = topics.get(name);
-    if (topic) topic.stats = topic.stats.map((total, at) => total + values[at]);
+    if (topic) topic.stats = topic.stats.map((total, at) => total + (values[at] ?? 0));
   }
   return [...topics.values()];
 }
@@ -139,6 +139,7 @@ export function topicsPage(page, onlyProblems) {
     numbers("Replicas", ({ factor }) => factor, count, "wide"),
     numbers("Records", ({ stats }) => stats[2], count, "wide"),
     numbers("Size", ({ stats }) => stats[0], bytes),
+    numbers("Remote", ({ stats }) => stats[6] || undefined, bytes, "wide"),
     numbers("Records in", ({ stats }) => stats[4], recordRate, "wide"),
     rateColumn("Produced", 3, 0, "in"),
     rateColumn("Consumed", 5, 2, "out"),
@@ -172,7 +173,7 @@ export function topicsPage(page, onlyProblems) {
 
 /**
  * @typedef {Awaited<ReturnType<Cluster["partitions"]>>[number] &
- *   {size?: number, start?: number, end?: number, logEnds: Map<number, number>, adding: number[], removing: number[]}} Partition
+ *   {size?: number, remote?: number, pending?: number, start?: number, end?: number, logEnds: Map<number, number>, adding: number[], removing: number[]}} Partition
  */
 
 /**
@@ -188,7 +189,7 @@ async function loadPartitions(cluster, topic) {
   const moves = new Map(moving.map(([partition, adding, removing]) => [partition, { adding, removing }]));
   const [ends, results] = await Promise.all([cluster.offsets(partitions, -1), cluster.onAll("Replicas", { topic })]);
   const rows = results.flatMap(({ node, result }) =>
-    /** @type {number[][]} */ (result).map(([partition, size, start, end]) => ({ node, partition, size, start, end })),
+    /** @type {number[][]} */ (result).map(([partition, size, start, end, remote, pending]) => ({ node, partition, size, start, end, remote, pending })),
   );
   const replicas = groupBy(rows, ({ partition }) => partition);
   return partitions.map((partition) => {
@@ -196,7 +197,8 @@ async function loadPartitions(cluster, topic) {
     const led = copies.find(({ node }) => node === partition.leader);
     const logEnds = new Map(copies.map(({ node, end }) => [node, end]));
     const move = moves.get(partition.partition) ?? { adding: [], removing: [] };
-    return { ...partition, ...move, size: led?.size, start: led?.start, end: ends.get(keyOf(partition)), logEnds };
+    const { size, start, remote, pending } = led ?? {};
+    return { ...partition, ...move, size, start, remote, pending, end: ends.get(keyOf(partition)), logEnds };
   });
 }
 
@@ -286,9 +288,12 @@ export function topicPage(page, topic, tab = "records", ...place) {
         `${plural(rows.length, "partition")}, replication factor ${rows[0]?.replicas.length - rows[0]?.adding.length}`,
       ),
     ];
+    const remote = sum(rows.map((row) => row.remote ?? 0));
+    const pending = sum(rows.map((row) => row.pending ?? 0));
     show(
       cards,
-      stat("Size", atLeast(bytes(sum(rows.map(({ size }) => size ?? 0))), offline), shape),
+      stat(remote + pending > 0 ? "Local size" : "Size", atLeast(bytes(sum(rows.map(({ size }) => size ?? 0))), offline), shape),
+      remote + pending > 0 && stat("Remote size", atLeast(bytes(remote), offline), `${bytes(pending)} wait for their upload`),
       trafficCards(addHistories([...histories.values()])),
     );
     partitions.update(rows);

@@ -8,8 +8,8 @@
 #include <tuple>
 
 #include "contracts/share_state.h"
-#include "features/share/coordinator/broker_links.h"
 #include "features/share/state/stored_state.h"
+#include "shard/broker_links.h"
 #include "shard/feature.h"
 
 namespace ottla::share {
@@ -45,7 +45,7 @@ private:
 
     const broker::Services& services_;
     ShareCoordinators& local_;
-    BrokerLinks links_;
+    broker::BrokerLinks links_;
     std::map<RoundKey, std::shared_ptr<Round>> gathering_;
     bool is_stopping_ = false;
     /// New metadata, or the broker stops.

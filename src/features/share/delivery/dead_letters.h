@@ -3,9 +3,9 @@
 // (KIP-1191), with acks=all and at least once.
 #pragma once
 
-#include "features/share/coordinator/broker_links.h"
 #include "features/share/state/group_options.h"
 #include "ottla/metrics.h"
+#include "shard/broker_links.h"
 #include "shard/shard_router.h"
 
 namespace ottla::share {
@@ -21,7 +21,7 @@ public:
                                GroupOptions options,
                                std::span<const DeadRecord> records);
 
-    [[nodiscard]] BrokerLinks& links() { return links_; }
+    [[nodiscard]] broker::BrokerLinks& links() { return links_; }
 
 private:
     Task<Result<metadata::TopicPtr>> find_topic(std::string name);
@@ -32,7 +32,7 @@ private:
     Task<Status> append_here(PartitionKey key, Buffer batch);
 
     const broker::Services& services_;
-    BrokerLinks links_;
+    broker::BrokerLinks links_;
 };
 
 }  // namespace ottla::share

@@ -190,7 +190,10 @@ void SharePartition::gained(replication::FetchWatch& /*watch*/, size_t /*bytes*/
     if (!parked_.empty() || !parked_for_bytes_.empty()) check_at(runtime_.now());
 }
 
-void SharePartition::stirred(replication::FetchWatch& /*watch*/) { check_at(runtime_.now()); }
+void SharePartition::stirred(replication::FetchWatch& /*watch*/) {
+    empty_from_ = Offset{INT64_MAX};  // A download may have finished.
+    check_at(runtime_.now());
+}
 
 void SharePartition::attach(const SessionMember& member) {
     last_used_ = runtime_.now();

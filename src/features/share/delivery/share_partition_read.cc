@@ -89,7 +89,8 @@ Task<Result<LogPiece>> SharePartition::read(Offset from, size_t max_bytes) {
     const replication::FetchAsk params{.from = from,
                                        .max_bytes = max_bytes,
                                        .at_least_one = true,
-                                       .committed = options_.reads_committed};
+                                       .committed = options_.reads_committed,
+                                       .may_defer = true};
     replication::FetchAnswer result = co_await led_partition()->fetch(params);
     // Retention or a new isolation level may overtake a read. The caller then tries again.
     const bool is_outdated = !refresh() || params.committed != options_.reads_committed;
@@ -102,7 +103,7 @@ Task<Result<LogPiece>> SharePartition::read(Offset from, size_t max_bytes) {
     if (!batches.empty()) {
         bytes_per_record_ =
             1 + bytes / static_cast<size_t>(batches.back().end - batches.front().first);
-    } else if (result.readable_end == readable_end_) {
+    } else if (result.readable_end == readable_end_ || result.remote_wait) {
         empty_from_ = from;
     }
     co_return piece;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "features/share/coordinator/broker_links.h"
+#include "shard/broker_links.h"
 
 #include <fmt/format.h>
 
 #include "config/peer_options.h"
 #include "shard/metadata_view.h"
 
-namespace ottla::share {
+namespace ottla::broker {
 
-BrokerLinks::BrokerLinks(const broker::Services& services)
+BrokerLinks::BrokerLinks(const Services& services)
     : services_(services),
-      listener_(broker::peer_listeners(services.node.settings).broker),
-      connections_(services.ports,
-                   broker::peer_options(services.node.to_brokers, services.node.settings)) {}
+      listener_(peer_listeners(services.node.settings).broker),
+      connections_(services.ports, peer_options(services.node.to_brokers, services.node.settings)) {
+}
 
 Task<Result<client::Connection*>> BrokerLinks::to(BrokerId id, Instant deadline) {
     const metadata::MetadataImage& image = services_.metadata.image();
@@ -35,4 +35,4 @@ void BrokerLinks::abort_fenced() {
     }
 }
 
-}  // namespace ottla::share
+}  // namespace ottla::broker

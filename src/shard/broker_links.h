@@ -7,11 +7,11 @@
 #include "client/connections.h"
 #include "shard/services.h"
 
-namespace ottla::share {
+namespace ottla::broker {
 
 class BrokerLinks {
 public:
-    explicit BrokerLinks(const broker::Services& services);
+    explicit BrokerLinks(const Services& services);
 
     /// Valid until the caller waits for something other than a call on it.
     Task<Result<client::Connection*>> to(BrokerId id, Instant deadline);
@@ -20,10 +20,10 @@ public:
     Task<> close() { return connections_.close(); }
 
 private:
-    const broker::Services& services_;
+    const Services& services_;
     const std::string listener_;
     client::Connections connections_;
     std::map<BrokerId, Endpoint> used_;
 };
 
-}  // namespace ottla::share
+}  // namespace ottla::broker

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// RemoteSource: one segment in the remote store, as a SegmentSource. Its offset and time indexes are thinned out when they
+// are loaded, since a download takes far more than the bytes between two entries anyway.
+//
+// Errors: those of the store, and `corrupt`.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "features/tiering/context.h"
+#include "remote/format/segment_objects.h"
+#include "storage/segment/segment_source.h"
+
+namespace ottla::tiering {
+
+class RemoteSource final : public storage::SegmentSource {
+public:
+    /// `index_memory` bounds the index objects that are being downloaded.
+    RemoteSource(const TieringContext& context,
+                 Budget& index_memory,
+                 const remote::RemotePartition& partition,
+                 RemoteSegment segment);
+
+    [[nodiscard]] const RemoteSegment& segment() const { return segment_; }
+    [[nodiscard]] const storage::LeaderEpochs& epochs() const { return epochs_; }
+    [[nodiscard]] std::string log_path() const override { return keys_.log; }
+
+    /// Finds out how `.log` is stored, unless the id tells.
+    Task<Status> load_layout();
+    [[nodiscard]] bool has_layout() const;
+    /// After that: reads of whole multiples of this waste nothing. More than 1 for a compressed segment.
+    [[nodiscard]] size_t chunk_bytes() const;
+    Task<Result<Buffer>> read(uint64_t position,
+                              size_t length,
+                              std::shared_ptr<storage::CrcWalk> walk) override;
+    Task<Result<remote::IndexFiles>> read_index_files();
+    /// What was downloaded may be wrong. The result says so.
+    std::unexpected<Error> corrupt(const std::string& why);
+
+private:
+    Task<Result<storage::IndexBytes>> read_indexes() override;
+    [[nodiscard]] bool has_stored_indexes() const override { return true; }
+    Task<Result<std::shared_ptr<const remote::Manifest>>> manifest();
+    Task<Result<Buffer>> download(std::string key, uint64_t position, size_t length);
+    Task<Result<Buffer>> read_compressed(uint64_t position, size_t length);
+
+    const TieringContext& context_;
+    Budget& index_memory_;
+    const RemoteSegment segment_;
+    const remote::SegmentKeys keys_;
+    storage::LeaderEpochs epochs_;
+    std::shared_ptr<const remote::Manifest> manifest_;
+};
+using RemoteSourcePtr = std::shared_ptr<RemoteSource>;
+
+}  // namespace ottla::tiering

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "features/tiering/remote_metadata.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "config/node_facts.h"
+#include "ottla/log.h"
+#include "records/records.h"
+#include "shard/metadata_view.h"
+
+namespace ottla::tiering {
+
+RemoteMetadata::RemoteMetadata(const broker::Services& services,
+                               broker::TopicClient& client,
+                               Background& background,
+                               TieringStatus& status)
+    : Sharded(services.router),
+      services_(services),
+      client_(client),
+      status_(status),
+      follower_(services, client, background, std::string(remote::kMetadataTopic), *this) {}
+
+const RemoteLog& RemoteMetadata::of(const PartitionKey& key) const {
+    const auto found = logs_.find(key);
+    return found == logs_.end() ? empty_ : found->second;
+}
+
+void RemoteMetadata::forget(const PartitionKey& key) {
+    CHECK(of(key).segments().empty(), "no segment is forgotten before it is deleted");
+    logs_.erase(key);
+}
+
+void RemoteMetadata::on_metadata() {
+    if (runtime().shard() == ShardIndex{0}) follower_.follow_leaders();
+}
+
+Result<PartitionKey> RemoteMetadata::metadata_partition(const PartitionKey& key) const {
+    const metadata::TopicPtr topic = services_.metadata.image().topic(remote::kMetadataTopic);
+    if (!topic || topic->partitions.empty())
+        return fail(ErrorCode::unknown_topic_or_partition,
+                    fmt::format("{} does not exist yet", remote::kMetadataTopic));
+    const auto count = static_cast<uint32_t>(topic->partitions.size());
+    return PartitionKey{topic->id, remote::metadata_partition_of(key.topic_id, key.index, count)};
+}
+
+Task<Status> RemoteMetadata::wait_for(PartitionKey source, Offset end) {
+    return on(ShardIndex{0}, [source, end](RemoteMetadata& first) {
+        return first.follower_.wait_for(source, end);
+    });
+}
+
+Task<Status> RemoteMetadata::sync(PartitionKey key) {
+    CO_TRY(const PartitionKey source, metadata_partition(key));
+    CO_TRY(const Offset end, co_await client_.list_offset(source, broker::OffsetSpec::latest));
+    co_return co_await wait_for(source, end);
+}
+
+Task<Status> RemoteMetadata::ensure_loaded(PartitionKey key) {
+    if (is_loaded(key)) co_return Status();
+    const Status synced = co_await sync(key);
+    status_.report(Operation::metadata, {}, synced);
+    if (!synced) co_return fail(ErrorCode::replica_not_available, synced.error().detail);
+    loaded_.insert(key);
+    co_return Status();
+}
+
+Task<Status> RemoteMetadata::write(remote::RemotePartition partition,
+                                   std::vector<RemoteSegment> segments,
+                                   SegmentState state) {
+    using Kind = remote::MetadataEvent::Kind;
+    if (segments.empty()) co_return Status();
+    CO_TRY(const PartitionKey source, metadata_partition({partition.topic_id, partition.index}));
+    const Kind kind =
+        state == SegmentState::copy_started ? Kind::add_segment : Kind::update_segment;
+    const WallTime now = runtime().wall_time();
+    BatchBuilder builder(services_.codecs, {});
+    for (RemoteSegment& segment : segments) {
+        segment.state = state;
+        segment.broker = services_.node.id;
+        segment.event_time = now;
+        builder.append(now, std::nullopt,
+                       remote::encode_event({kind, partition, std::move(segment)}).span());
+    }
+    CO_TRY(Buffer batch, builder.finish());
+    const Result<Offset> end = co_await client_.append(source, std::move(batch));
+    if (!end)
+        co_return fail(end.error().code, fmt::format("{}-{}: {}", remote::kMetadataTopic,
+                                                     source.index.value(), end.error().detail));
+    co_return co_await wait_for(source, *end);
+}
+
+Task<Status> RemoteMetadata::on_records(PartitionIndex index,
+                                        std::vector<broker::TopicFollower::Record> records) {
+    std::map<ShardIndex, std::vector<remote::MetadataEvent>> by_owner;
+    for (const auto& record : records) {
+        if (!record.value) continue;
+        Result<remote::MetadataEvent> event = remote::decode_event(*record.value);
+        // A newer broker's event may say anything. What is no event at all says nothing.
+        if (!event && event.error().code == ErrorCode::unsupported_version)
+            co_return std::unexpected(event.error());
+        if (!event) {
+            services_.log.write(LogLevel::warning,
+                                fmt::format("tiered storage: ignoring offset {} of {}-{}: {}",
+                                            record.offset.value(), remote::kMetadataTopic,
+                                            index.value(), event.error().detail));
+            continue;
+        }
+        if (services_.node.witness != nullptr)
+            services_.node.witness->remote_metadata_committed(*record.value);
+        const ShardIndex owner =
+            router().owner_of({event->partition.topic_id, event->partition.index});
+        by_owner[owner].push_back(*std::move(event));
+    }
+    for (auto& entry : by_owner) {
+        auto work = [&entry](RemoteMetadata& there) {
+            return there.apply(std::move(entry.second));
+        };
+        CO_TRY_STATUS(co_await on(entry.first, work));
+    }
+    co_return Status();
+}
+
+Task<Status> RemoteMetadata::apply(std::vector<remote::MetadataEvent> events) {
+    for (remote::MetadataEvent& event : events) {
+        const PartitionKey key{event.partition.topic_id, event.partition.index};
+        if (event.segment.state != SegmentState::copy_started) changed_.insert(key);
+        RemoteLog& log = logs_[key];
+        const int64_t before = std::ssize(log.segments());
+        log.apply(std::move(event));
+        status_.known_segments.add(std::ssize(log.segments()) - before);
+    }
+    co_return Status();
+}
+
+Task<> RemoteMetadata::on_reset() {
+    for (uint32_t shard = 0; shard < router().count(); ++shard) {
+        auto work = [](RemoteMetadata& there) { return there.clear(); };
+        (void)co_await on(ShardIndex{shard}, work);
+    }
+}
+
+Task<Status> RemoteMetadata::clear() {
+    logs_.clear();
+    loaded_.clear();
+    status_.known_segments.set(0);
+    co_return Status();
+}
+
+}  // namespace ottla::tiering

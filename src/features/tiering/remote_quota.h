@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// RemoteQuota: the node's limit on the bytes that it uploads, or serves from the store (KIP-956). The first shard counts for all.
+#pragma once
+
+#include <cstdint>
+
+#include "base/background.h"
+#include "base/rates.h"
+#include "ottla/setting_key.h"
+#include "shard/services.h"
+#include "shard/shard_router.h"
+
+namespace ottla::tiering {
+
+class RemoteQuota final : public broker::Sharded {
+public:
+    struct Keys {
+        NumberKey bytes_per_second;
+        NumberKey windows;
+        NumberKey window_seconds;
+    };
+
+    RemoteQuota(const broker::Services& services, Background& background, Keys keys)
+        : Sharded(services.router), services_(services), background_(background), keys_(keys) {}
+
+    /// Waits until the rate is within the limit, and counts `bytes`. Without a limit it does not suspend.
+    Task<Status> take(uint64_t bytes);
+
+private:
+    /// Zero if the bytes were counted.
+    Task<Duration> try_take(uint64_t bytes, int64_t limit);
+
+    const broker::Services& services_;
+    Background& background_;
+    const Keys keys_;
+    RateMeter meter_;
+};
+
+}  // namespace ottla::tiering

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// TieredReplicas: carries out state/decisions.h for the partitions of one shard. Each is checked periodically, and when its
+// remote metadata changes. A check applies retention and never waits for the store. A leader's work on the store runs beside
+// it, one coroutine for each partition that has any.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "features/tiering/state/decisions.h"
+#include "features/tiering/write/store_writer.h"
+
+namespace ottla::tiering {
+
+class TieredReplicas {
+public:
+    TieredReplicas(const TieringContext& context, StoreWriter& writer)
+        : context_(context), writer_(writer) {}
+
+    Task<> run();
+    [[nodiscard]] replication::RemoteUsage usage(const PartitionKey& key) const;
+
+private:
+    /// The log start and the uploaded end.
+    using Extent = std::pair<Offset, Offset>;
+
+    struct Entry {
+        /// As of the last check. When one changes, the metadata is read to its end before anything is decided.
+        LeaderEpoch epoch = kNoLeaderEpoch;
+        bool is_tiered = false;
+        bool is_checking = false;
+        bool is_working = false;
+        uint32_t failures = 0;
+        uint64_t rolled_in_round = 0;
+        std::optional<Extent> described;
+        replication::RemoteUsage usage;
+        /// The first segment that waits for its upload, and since when.
+        Offset pending_base = kNoOffset;
+        Instant pending_since;
+        bool is_stalled = false;
+    };
+    struct StoreWork {
+        std::optional<Extent> description;
+        std::vector<storage::ClosedSegment> copies;
+        std::vector<RemoteSegment> deletions;
+        [[nodiscard]] bool empty() const {
+            return !description && copies.empty() && deletions.empty();
+        }
+    };
+
+    Task<> schedule_all();
+    Task<> check(PartitionKey key, Entry& entry);
+    Task<Status> apply_retention(PartitionKey key, Entry& entry);
+    Status lead(replication::Partition& partition,
+                std::span<const storage::SegmentFacts> segments,
+                Entry& entry);
+    void set_usage(Entry& entry,
+                   const TotalRetention& remote,
+                   std::span<const storage::ClosedSegment> pending);
+    [[nodiscard]] ReplicaState state_of(replication::Partition& partition,
+                                        std::span<const storage::SegmentFacts> segments) const;
+    [[nodiscard]] static StoreWork work_of(const ReplicaState& replica, const Entry& entry);
+    Task<Result<StoreWork>> next_work(const OpenCopies& copies, const Entry& entry);
+    Task<> work_on_store(OpenCopies copies, Entry& entry);
+    Task<Status> perform(StoreWork work, OpenCopies& copies, Entry& entry);
+
+    const TieringContext& context_;
+    StoreWriter& writer_;
+    /// An entry stays while it is checking or working.
+    std::map<PartitionKey, Entry> entries_;
+    std::map<PartitionKey, Instant> due_;
+    uint64_t round_ = 0;
+    Budget checks_{context_.runtime, 16};
+};
+
+}  // namespace ottla::tiering
