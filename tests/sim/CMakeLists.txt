@@ -3,7 +3,7 @@
 add_library(ottla_machines OBJECT)
 ottla_units(ottla_machines
     UNIT connection.cc file_content.cc machine.cc network.cc random.cc sim_disk.cc sim_file_system.cc sim_runtime.cc
-        sim_transport.cc world.cc)
+        sim_object_store.cc sim_transport.cc world.cc)
 add_library(ottla_simulator OBJECT)
 ottla_units(ottla_simulator
     UNIT broker_node.cc chain_history.cc cluster_faults.cc cluster_mood.cc cluster_scenario.cc echo.cc echo_world.cc
@@ -16,7 +16,7 @@ ottla_units(ottla_simulator
     UNIT quorum_scenario.cc storage_program.cc workload_chain.cc workload_reader.cc workload_vandal.cc
     UNIT storage_points.cc storage_world.cc
     UNIT workload_streams.cc
-    UNIT replica_comparison.cc workload_expiry.cc
+    UNIT tiered_history.cc replica_comparison.cc workload_expiry.cc
     UNIT balancer_watch.cc share_history.cc workload_share.cc
     UNIT transaction_model.cc
     UNIT workload_flood.cc
@@ -51,7 +51,7 @@ foreach(scenario quorum quorum-expiry quorum-groups quorum-share quorum-streams 
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
-foreach(scenario quorum-balancer quorum-queue)
+foreach(scenario quorum-balancer quorum-queue quorum-tiering)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 15 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
@@ -75,6 +75,8 @@ ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group ac
     move-drops-request)
 ottla_finds_bugs(quorum-streams assign-unreleased-task ignore-task-process commit-old-generation)
 ottla_finds_bugs(quorum-expiry ignore-purges)
+ottla_finds_bugs(quorum-tiering drop-before-copy-finished trust-timed-out-upload serve-unchecked-object
+    ignore-later-remote-aborts)
 ottla_finds_bugs(groups tell-before-committed commit-old-generation)
 ottla_finds_bugs(transactions admit-unasked)
 ottla_finds_bugs(quorum acknowledge-before-durable accept-out-of-sequence unclean-elections

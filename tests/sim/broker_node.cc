@@ -27,6 +27,12 @@ public:
         if (limits.below(4) == 0) node.machine.disk().descriptors.limit = limits.between(8, 24);
         parts.host_name = node.host;
         parts.witness = &world;
+        for (size_t shard = 0; world.options.is_tiered && shard + 1 < parts.shards.size();
+             ++shard) {
+            stores_.push_back(std::make_unique<SimObjectStore>(
+                world.bucket, parts.shards[shard].runtime, node.host));
+            parts.object_stores.push_back(stores_.back().get());
+        }
         Result<std::unique_ptr<Broker>> made = make_broker(std::move(parts));
         if (!made) {
             world.history.fail("the settings are refused: " + made.error().detail);
@@ -69,6 +75,7 @@ private:
 
     ClusterWorld& world_;
     Process& process_;
+    std::vector<std::unique_ptr<SimObjectStore>> stores_;
     std::unique_ptr<Broker> broker_;
     bool serving_ = false;
     bool stopping_ = false;

@@ -44,6 +44,15 @@ inline constexpr std::array kTransactionBugs = {
     PlantedBug{"admit-unasked", OTTLA_BUG_FLAG(admit_unasked)},
 };
 
+inline constexpr std::array kTieringBugs = {
+    PlantedBug{"drop-before-copy-finished", OTTLA_BUG_FLAG(drop_before_copy_finished)},
+    PlantedBug{"trust-timed-out-upload", OTTLA_BUG_FLAG(trust_timed_out_upload)},
+    PlantedBug{"serve-unchecked-object", OTTLA_BUG_FLAG(serve_unchecked_object)},
+    PlantedBug{"ignore-later-remote-aborts", OTTLA_BUG_FLAG(ignore_later_remote_aborts)},
+};
+inline constexpr std::array kTieringBugNames = {kTieringBugs[0].name, kTieringBugs[1].name,
+                                                kTieringBugs[2].name, kTieringBugs[3].name};
+
 /// Of replicas of compacted logs: the quorum-expiry scenario finds them.
 inline constexpr std::array kExpiryBugs = {
     PlantedBug{"ignore-purges", OTTLA_BUG_FLAG(ignore_purges)},
@@ -187,6 +196,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
     for (const PlantedBug& bug : kReplicationBugs) plant(bug);
     for (const PlantedBug& bug : kExpiryBugs) plant(bug);
+    for (const PlantedBug& bug : kTieringBugs) plant(bug);
     for (const PlantedBug& bug : kRaftBugs) plant(bug);
     for (const PlantedBug& bug : kControllerBugs) plant(bug);
 }

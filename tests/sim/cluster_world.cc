@@ -213,6 +213,8 @@ void ClusterWorld::take_metadata(const BatchView& batch) {
         all.push_back(read->record);
         const auto* const partition = std::get_if<protocol::PartitionRecord>(&read->record);
         if (partition != nullptr && partition->isr.size() == 1) note_lone_replica(*partition);
+        if (const auto* const removed = std::get_if<protocol::RemoveTopicRecord>(&read->record))
+            tiered.topic_deleted(removed->topic_id);
         if (!world.verbose()) continue;
         const std::string text =
             std::visit([&read](const auto& one) { return protocol::to_json(read->version, one); },
@@ -266,6 +268,17 @@ void ClusterWorld::records_durable(const WitnessedReplica& replica,
                                    Offset end,
                                    LeaderEpoch last_epoch) {
     const std::string wrong = electable.records_durable(replica, end, last_epoch);
+    if (!wrong.empty()) history.fail(wrong);
+}
+
+void ClusterWorld::tiered_log(BrokerId node, const storage::Log& log) {
+    if (log.has_remote_part()) rare_branches.insert(kRemotePart.name);
+    const std::string wrong = tiered.log_seen(node, log);
+    if (!wrong.empty()) history.fail(wrong);
+}
+
+void ClusterWorld::remote_metadata_committed(const Buffer& value) {
+    const std::string wrong = tiered.event_committed(value);
     if (!wrong.empty()) history.fail(wrong);
 }
 

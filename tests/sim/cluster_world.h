@@ -24,6 +24,7 @@
 #include "tests/sim/metadata_history.h"
 #include "tests/sim/network.h"
 #include "tests/sim/replica_history.h"
+#include "tests/sim/tiered_history.h"
 
 namespace ottla::sim {
 
@@ -44,6 +45,8 @@ struct ClusterOptions {
     TestFaults bugs;
     ClusterMood::Settings wrong_settings;  ///< that act whatever the mood says
     bool verbose = false;
+    /// The nodes have a remote store, and every topic that can be tiered is.
+    bool is_tiered = false;
 };
 
 class ClusterWorld final : public Witness {
@@ -91,8 +94,12 @@ public:
     void records_durable(const WitnessedReplica& replica,
                          Offset end,
                          LeaderEpoch last_epoch) override;
+    void tiered_log(BrokerId node, const storage::Log& log) override;
+    void remote_metadata_committed(const Buffer& value) override;
 
     World world;
+    SimBucket bucket{world};
+    TieredHistory tiered{bucket};
     std::vector<std::unique_ptr<BrokerNode>> nodes;
     Random random;
     History history;

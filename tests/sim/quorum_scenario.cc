@@ -29,6 +29,36 @@ bool compacts_fast(const ScenarioOptions& options) {
     return Random(options.seed).fork(hash_of("compaction")).below(3) == 0;
 }
 
+void add_tiering_settings(ClusterOptions& cluster) {
+    Random random = Random(cluster.seed).fork(hash_of("tiering"));
+    auto& settings = cluster.wrong_settings;
+    cluster.is_tiered = true;
+    settings.emplace_back("remote.log.storage.system.enable", "true");
+    settings.emplace_back("rlmm.config.remote.log.metadata.topic.num.partitions", "3");
+    settings.emplace_back("remote.log.manager.task.interval.ms",
+                          std::to_string(random.between(200, 2000)));
+    settings.emplace_back("log.roll.ms", std::to_string(random.between(200, 3000)));
+    settings.emplace_back("log.local.retention.ms", std::to_string(random.between(0, 3000)));
+    settings.emplace_back("follower.fetch.last.tiered.offset.enable",
+                          random.below(2) == 0 ? "true" : "false");
+}
+
+/// In one of four calls, the store changes how it fails.
+void strike_store(ClusterWorld& cluster) {
+    SimBucket& bucket = cluster.bucket;
+    Random& random = bucket.random;
+    if (!cluster.options.is_tiered || random.below(4) != 0) return;
+    for (uint32_t* chance :
+         {&bucket.faults.slow, &bucket.faults.refused, &bucket.faults.lost, &bucket.faults.garbled})
+        *chance = random.below(3) == 0 ? static_cast<uint32_t>(random.below(300'000)) : 0;
+    if (random.below(6) != 0) return;
+    const Duration end = cluster.world.now() + draw_span(random, 1'000, 30'000);
+    const bool is_for_all = random.below(2) == 0;
+    for (const auto& node : cluster.nodes) {
+        if (is_for_all || random.below(3) == 0) bucket.unreachable_until[node->host] = end;
+    }
+}
+
 ClusterOptions options_of(const ScenarioOptions& options) {
     ClusterOptions cluster{.seed = options.seed,
                            .layout = draw_layout(Random(options.seed).fork(hash_of("layout"))),
@@ -36,6 +66,7 @@ ClusterOptions options_of(const ScenarioOptions& options) {
                            .verbose = options.verbose};
     cluster.wrong_settings = draw_timeouts(Random(options.seed).fork(hash_of("timeouts")));
     if (compacts_fast(options)) add_fast_compaction(cluster);
+    if (options.is_tiered) add_tiering_settings(cluster);
     set_bug(cluster.bugs, options.bug);
     cluster.bugs.small_metadata_batches =
         Random(options.seed).fork(hash_of("batches")).below(2) == 0;
@@ -48,6 +79,7 @@ ClusterOptions options_of(const ScenarioOptions& options) {
 
 ScenarioOutcome outcome_of(const ClusterWorld& cluster, const ClusterFaults& faults) {
     ScenarioOutcome outcome = sim::outcome_of(cluster);
+    if (outcome.failure.empty()) outcome.failure = cluster.tiered.check_all();
     outcome.pairs = faults.pairs();
     outcome.rare_branches = cluster.rare_branches;
     return outcome;
@@ -88,6 +120,7 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
             cluster.run_for(draw_span(random, 1, 2'000));
             if (random.below(3) == 0) run_to_promise(cluster);
             faults.strike();
+            strike_store(cluster);
             maybe_disturb_lookups(cluster);
         }
         if (random.below(30) == 0) outlast_timeouts(cluster, faults);
@@ -101,6 +134,8 @@ void work_under_faults(ClusterWorld& cluster, ClusterFaults& faults) {
     if (unclean != nullptr) unclean->kill();
     faults.end_all();
     set_network(cluster, 0);
+    cluster.bucket.faults = {.garbled = 20'000};
+    cluster.bucket.unreachable_until.clear();
     if (!cluster.run_to_end(std::chrono::seconds(300))) {
         cluster.history.fail("liveness: clients still wait long after all faults ended");
     }
@@ -261,6 +296,12 @@ ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options)
     for (uint32_t i = 0; i < chains; ++i) start_chain(cluster, history, i);
     start_chain_reader(cluster, history);
     work_under_faults(cluster, faults);
+    if (options.is_tiered && cluster.failure().empty()) {
+        // The first reader has kept up, and so has read local segments.
+        start_chain_reader(cluster, history, "late-reader");
+        if (!cluster.run_to_end(std::chrono::seconds(300)))
+            cluster.history.fail("liveness: remote transactions cannot be read");
+    }
     if (cluster.failure().empty()) wait_for_calm(cluster);
     if (compacts_fast(options)) compare_replicas(cluster);
     return outcome_of(cluster, faults);
@@ -284,6 +325,15 @@ ScenarioOutcome run_quorum_expiry_scenario(const ScenarioOptions& options) {
     if (cluster.failure().empty()) wait_for_calm(cluster);
     compare_replicas(cluster);
     return outcome_of(cluster, faults);
+}
+
+ScenarioOutcome run_quorum_tiering_scenario(const ScenarioOptions& options) {
+    constexpr std::array kWorkloads = {run_quorum_scenario, run_quorum_transactions_scenario,
+                                       run_quorum_scenario, run_quorum_share_scenario,
+                                       run_quorum_expiry_scenario, run_quorum_queue_scenario};
+    ScenarioOptions tiered = options;
+    tiered.is_tiered = true;
+    return kWorkloads.at(options.seed % kWorkloads.size())(tiered);
 }
 
 }  // namespace ottla::sim

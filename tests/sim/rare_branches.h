@@ -16,6 +16,7 @@ struct RareBranch {
 };
 
 inline constexpr RareBranch kUncleanElection{"a leader is elected uncleanly", {}};
+inline constexpr RareBranch kRemotePart{"a replica has records only in the remote store", {}};
 inline constexpr RareBranch kDiskLostInReassignment{"a disk is lost during a reassignment", {}};
 
 inline constexpr std::array kRareBranches = {
@@ -37,6 +38,11 @@ inline constexpr std::array kRareBranches = {
     RareBranch{"the quorum's leader is removed", "this node was removed from the voters"},
     RareBranch{"a leader cancels an uncertain AlterPartition", "cancels an earlier request"},
     RareBranch{"a leader raises the partition epoch by its directory", "ignored an unchanged ISR"},
+    RareBranch{"a follower restarts behind the remote part",
+               "the earlier records are in the remote store"},
+    RareBranch{"retention moves the start of a tiered log", "the log start offset of both tiers"},
+    RareBranch{"a download is corrupt", "is corrupt: at byte"},
+    kRemotePart,
     kUncleanElection,
     kDiskLostInReassignment,
 };

@@ -16,6 +16,7 @@ struct ScenarioOptions {
     std::string bug;  ///< a planted bug by name, empty for none
     bool verbose = false;
     uint64_t fault_at = 0;  ///< of a scenario that strikes everywhere: only there
+    bool is_tiered = false;  ///< of the quorum scenarios
 };
 
 struct ScenarioOutcome {
@@ -52,6 +53,7 @@ ScenarioOutcome run_quorum_transactions_scenario(const ScenarioOptions& options)
 ScenarioOutcome run_quorum_balancer_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_queue_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_share_scenario(const ScenarioOptions& options);
+ScenarioOutcome run_quorum_tiering_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_quorum_expiry_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_overload_scenario(const ScenarioOptions& options);
 ScenarioOutcome run_fencing_scenario(const ScenarioOptions& options);

@@ -104,6 +104,12 @@ constexpr std::array kScenarios = {
              .run = run_quorum_expiry_scenario,
              .bugs = kExpiryBugNames,
              .only_by_name = true},
+    Scenario{.name = "quorum-tiering",
+             .about = "those with records, transactions, share groups or expiry, on a remote store "
+                      "that fails",
+             .run = run_quorum_tiering_scenario,
+             .bugs = kTieringBugNames,
+             .only_by_name = true},
     Scenario{.name = "overload",
              .about = "three brokers with tiny budgets under far more load, without faults",
              .run = run_overload_scenario,

@@ -63,6 +63,7 @@ private:
         topic.num_partitions = static_cast<int32_t>(world_.options.partitions);
         topic.replication_factor = world_.replicas();
         for (const auto& [key, value] : world_.mood.topics) topic.configs.push_back({key, value});
+        add_tiering(topic);
         CO_TRY(const auto answer, co_await connection->call(std::move(request), until));
         if (answer.topics.size() != 1) co_return fail(ErrorCode::malformed, "another answer");
         co_return check_created(answer.topics[0].error_code);

@@ -421,9 +421,9 @@ void start_chain(ClusterWorld& world, ChainHistory& history, uint32_t number) {
         });
 }
 
-void start_chain_reader(ClusterWorld& world, ChainHistory& history) {
+void start_chain_reader(ClusterWorld& world, ChainHistory& history, const char* host) {
     ++world.clients_running;
-    world.world.add_machine("reader")
+    world.world.add_machine(host)
         .add_process("reader", 1)
         .start([&world, &history](Process& process) {
             return std::make_unique<ChainReader>(world, process, history);

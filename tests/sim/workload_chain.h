@@ -14,6 +14,6 @@ namespace ottla::sim {
 
 void start_chain(ClusterWorld& world, ChainHistory& history, uint32_t number);
 /// Follows committed records while chains work, and ends behind the last of them.
-void start_chain_reader(ClusterWorld& world, ChainHistory& history);
+void start_chain_reader(ClusterWorld& world, ChainHistory& history, const char* host = "reader");
 
 }  // namespace ottla::sim

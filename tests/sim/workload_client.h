@@ -11,6 +11,7 @@
 
 #include "client/client.h"
 #include "client/retry.h"
+#include "protocol/create_topics.h"
 #include "tests/sim/cluster_world.h"
 #include "tests/sim/workload.h"
 
@@ -44,11 +45,21 @@ protected:
     }
     [[nodiscard]] bool goes_on() const { return world_.failure().empty(); }
 
+    void add_tiering(protocol::CreateTopicsRequest::CreatableTopic& topic) const {
+        const bool is_compacted = std::ranges::any_of(
+            topic.configs, [](const auto& one) { return one.value == "compact"; });
+        if (world_.options.is_tiered && !is_compacted && !topic.name.starts_with("__"))
+            topic.configs.push_back({"remote.storage.enable", "true"});
+    }
+
     /// A request that any broker answers.
     template <class Request>
     Task<Result<typename Request::Response>> ask(Request request,
                                                  Duration patience,
                                                  int16_t at_most = 32767) {
+        if constexpr (std::is_same_v<Request, protocol::CreateTopicsRequest>) {
+            for (auto& topic : request.topics) add_tiering(topic);
+        }
         const Instant until = runtime_.now() + patience;
         CO_TRY(client::Connection * connection, co_await client_.any(until));
         co_return co_await connection->call(std::move(request), until, at_most);

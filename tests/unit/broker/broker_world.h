@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "ottla/broker.h"
+#include "ottla/object_store.h"
 #include "protocol/create_topics.h"
 #include "protocol/fetch.h"
 #include "protocol/frame.h"
@@ -28,6 +29,7 @@ public:
 
 /// What runs in the simulated process.
 struct BrokerProgram final : sim::Program {
+    std::unique_ptr<ObjectStore> store;
     std::unique_ptr<Broker> broker;
 };
 

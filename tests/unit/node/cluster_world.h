@@ -8,6 +8,7 @@
 #include "protocol/describe_quorum.h"
 #include "protocol/describe_topic_partitions.h"
 #include "tests/sim/network.h"
+#include "tests/sim/sim_object_store.h"
 #include "tests/unit/broker/broker_world.h"
 
 namespace ottla::test {
@@ -71,6 +72,11 @@ protected:
             BrokerParts parts{own, self.broker_ports(), log_, faults_};
             parts.host_name = host(machine);
             auto program = std::make_unique<BrokerProgram>();
+            if (own.is_set("remote.log.storage.system.enable")) {
+                program->store =
+                    std::make_unique<sim::SimObjectStore>(bucket_, self.runtime(0), host(machine));
+                parts.object_stores = {program->store.get()};
+            }
             program->broker = make_broker(std::move(parts)).value();
             self.runtime(0).spawn(serve(*program->broker));
             return program;
@@ -115,6 +121,7 @@ protected:
 
     /// Of the nodes that boot from now on.
     TestFaults faults_;
+    sim::SimBucket bucket_{world_};
 
 private:
     static Task<> serve(Broker& broker) {

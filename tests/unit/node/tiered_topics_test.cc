@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Topics that Apache Kafka has tiered. Our controller refuses the setting, so the tests write the metadata themselves.
+// Tiered topics on nodes without a remote store. Their controller refuses the setting, so the tests write the metadata themselves.
 #include "raft/snapshot.h"
 #include "tests/unit/broker/replica_cluster.h"
 

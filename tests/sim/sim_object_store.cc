@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/sim_object_store.h"
+
+#include <algorithm>
+#include <string_view>
+
+namespace ottla::sim {
+
+Task<Status> SimObjectStore::request(Instant deadline, World::Action effect) {
+    Random& random = bucket_.random;
+    const bool is_unreachable = bucket_.world.now() < bucket_.unreachable_until[host_];
+    if (is_unreachable || random.chance(bucket_.faults.lost)) {
+        const auto delay =
+            std::chrono::milliseconds(random.below(2) == 0 ? 0 : random.below(40'000));
+        if (effect && !is_unreachable && random.below(2) == 0)
+            bucket_.world.schedule_in(delay, EventKind::fault, std::move(effect));
+        CO_TRY_STATUS(co_await waits_.sleep_for(deadline - runtime_.now()));
+        co_return fail(ErrorCode::request_timed_out, "the store did not respond");
+    }
+    const auto extra =
+        std::chrono::milliseconds(random.chance(bucket_.faults.slow) ? random.below(3000) : 0);
+    CO_TRY_STATUS(co_await waits_.sleep_for(bucket_.latency + extra));
+    if (random.chance(bucket_.faults.refused)) {
+        constexpr ErrorCode kErrors[] = {ErrorCode::throttling_quota_exceeded, ErrorCode::io_error,
+                                         ErrorCode::invalid_config};
+        co_return fail(kErrors[random.below(3)], "the store refused the request");
+    }
+    if (effect) effect();
+    co_return co_await waits_.sleep_for(std::chrono::milliseconds(1));
+}
+
+Task<Status> SimObjectStore::put(std::string key, ObjectBody& body, Instant deadline) {
+    std::string bytes;
+    for (uint64_t passes = bucket_.random.between(1, 2); passes > 0; --passes) {
+        bytes.clear();
+        while (bytes.size() < body.size()) {
+            CO_TRY(const Buffer piece, co_await body.read(bytes.size()));
+            bytes += piece.text();
+        }
+    }
+    const SimBucket::Object object{Buffer::copy_of(bytes), runtime_.wall_time()};
+    World::Action store = [&bucket = bucket_, key, object] { bucket.objects[key] = object; };
+    co_return co_await request(deadline, std::move(store));
+}
+
+Task<Result<Buffer>> SimObjectStore::get(std::string key, ObjectRange range, Instant deadline) {
+    ++bucket_.gets;
+    CO_TRY_STATUS(co_await request(deadline, nullptr));
+    const auto found = bucket_.objects.find(key);
+    if (found == bucket_.objects.end())
+        co_return fail(ErrorCode::not_found, key + " does not exist");
+    const std::string_view whole = found->second.bytes.text();
+    std::string bytes(
+        whole.substr(std::min<size_t>(range.position, whole.size()), range.max_bytes));
+    Random& random = bucket_.random;
+    if (!bytes.empty() && random.chance(bucket_.faults.garbled)) {
+        const uint64_t at = random.below(bytes.size());
+        bytes[at] = static_cast<char>(bytes[at] ^ (1 << random.below(8)));
+        if (random.below(4) == 0) bytes.resize(at);
+    }
+    co_return Buffer::copy_of(bytes);
+}
+
+Task<Result<ObjectPage>> SimObjectStore::list(std::string folder,
+                                              std::string page,
+                                              Instant deadline) {
+    constexpr size_t kPageKeys = 20;
+    CO_TRY_STATUS(co_await request(deadline, nullptr));
+    ObjectPage listed;
+    for (auto at = bucket_.objects.lower_bound(std::max(folder, page));
+         at != bucket_.objects.end() && at->first.starts_with(folder); ++at) {
+        if (listed.objects.size() == kPageKeys) {
+            listed.next = at->first;
+            break;
+        }
+        listed.objects.push_back({at->first, at->second.bytes.size(), at->second.modified});
+    }
+    std::ranges::reverse(listed.objects);
+    co_return listed;
+}
+
+Task<Status> SimObjectStore::remove(std::vector<std::string> keys, Instant deadline) {
+    return request(deadline, [&bucket = bucket_, keys = std::move(keys)] {
+        for (const std::string& key : keys) bucket.objects.erase(key);
+    });
+}
+
+}  // namespace ottla::sim

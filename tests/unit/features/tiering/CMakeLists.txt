@@ -1,0 +1,1 @@
+ottla_tests(decisions_test.cc tiering_test.cc)
