@@ -7,6 +7,8 @@ import collections
 from librdkafka import kafka
 
 LEDGER, COMPACTED, EXPIRING, BACKLOG = "ledger", "compacted", "expiring", "backlog"
+# Like the backlog, but read from the remote store.
+ARCHIVE = "archive"
 LEDGER_PARTITIONS, EXPIRING_PARTITIONS, BACKLOG_PARTITIONS = 6, 20, 500
 TIMEOUT_SECONDS = 120
 
@@ -92,6 +94,7 @@ def fill_backlog(cluster):
     producer = kafka.Producer(settings(cluster) | {"enable.idempotence": True})
     for _ in range(4):
         for partition in range(BACKLOG_PARTITIONS):
-            producer.produce(BACKLOG, bytes(60_000), partition=partition)
+            for topic in (BACKLOG, ARCHIVE):
+                producer.produce(topic, bytes(60_000), partition=partition)
         assert producer.flush(TIMEOUT_SECONDS) == 0
     return 4 * BACKLOG_PARTITIONS

@@ -9,7 +9,7 @@ import subprocess
 import threading
 import time
 
-from default_clients import BACKLOG, BACKLOG_PARTITIONS, COMPACTED, EXPIRING, LEDGER
+from default_clients import ARCHIVE, BACKLOG, BACKLOG_PARTITIONS, COMPACTED, EXPIRING, LEDGER
 from harness import cli
 from limited_cluster import wait_for
 from messages import APIS, Connection
@@ -39,10 +39,10 @@ class Disturbances:
         return self.chance.sample(self.topics, len(self.topics) // 20)
 
     def lagging_consumers(self):
-        command = ["kcat", "-C", "-b", self.cluster.address, "-t", BACKLOG, "-e", "-q", "-f", "."]
+        command = ["kcat", "-C", "-b", self.cluster.address, "-e", "-q", "-f", "."]
         command += ["-X", "max.partition.fetch.bytes=100000"]
         with contextlib.ExitStack() as stack:
-            readers = [stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE)) for _ in range(6)]
+            readers = [stack.enter_context(subprocess.Popen([*command, "-t", topic], stdout=subprocess.PIPE)) for topic in [BACKLOG] * 6 + [ARCHIVE] * 2]
             for reader in readers:
                 stack.callback(reader.kill)
             for reader in readers:

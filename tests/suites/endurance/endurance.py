@@ -19,6 +19,7 @@ from limited_cluster import EXPIRY_SECONDS, LimitedCluster, metric, wait_for
 from node_watch import NodeWatch
 from replica_check import INTERNAL, check_replicas
 
+QUICKLY_TIERED = {"remote.storage.enable": "true", "segment.ms": 5000, "local.retention.ms": 3000}
 QUICKLY_COMPACTED = {"cleanup.policy": "compact", "segment.ms": 2000, "min.cleanable.dirty.ratio": 0.01}
 # The first takes a replica away from a node, which then cannot move it.
 EXCLUSIVE = {"delete_records_and_add_replicas", "move_between_disks"}
@@ -62,10 +63,11 @@ class Run:
         wait_for(lambda: metric(cluster.nodes[0], "ottla_cluster_live_brokers") == 3, "three brokers")
         self.repeat(self.check_nodes, 2, self.ends)
         cluster.create(self.topics)
-        cluster.create([clients.LEDGER], clients.LEDGER_PARTITIONS)
+        cluster.create([clients.LEDGER], clients.LEDGER_PARTITIONS, QUICKLY_TIERED)
         cluster.create([clients.COMPACTED], 3, QUICKLY_COMPACTED)
         cluster.create([clients.EXPIRING], clients.EXPIRING_PARTITIONS, {"retention.ms": 15_000, "segment.ms": 5000})
         cluster.create([clients.BACKLOG], clients.BACKLOG_PARTITIONS)
+        cluster.create([clients.ARCHIVE], clients.BACKLOG_PARTITIONS, QUICKLY_TIERED)
         for kind in range(len(INTERNAL)):
             cluster.coordinator("any:4L6g3nShT-eMCtK--X86sw:0", kind)
         cluster.configure(TOPIC, INTERNAL[:2], QUICKLY_COMPACTED)
@@ -124,6 +126,7 @@ class Run:
         check_replicas(self.cluster, writer.acknowledged, transactor.table)
         self.check_loops()
         self.check_nodes()
+        assert all(metric(node, "ottla_remote_downloaded_bytes_total") for node in self.cluster.nodes)
         say(f"all replicas agree on {writer.count} records and {transactor.count} transactions")
 
     def finish(self):

@@ -5,6 +5,7 @@ by default expires after seconds here."""
 import contextlib
 import pathlib
 import re
+import tempfile
 import time
 import urllib.request
 
@@ -32,6 +33,7 @@ SETTINGS = {
     "log.cleaner.backoff.ms": 1000,
     "offsets.topic.num.partitions": 4,
     "transaction.state.log.num.partitions": 4,
+    "rlmm.config.remote.log.metadata.topic.num.partitions": 4,
     "share.coordinator.state.topic.num.partitions": 4,
     "metadata.log.max.record.bytes.between.snapshots": 8 << 20,
     "metadata.log.segment.bytes": 8 << 20,
@@ -73,6 +75,7 @@ class LimitedCluster(LocalCluster):
         self.away = None
         self.groups = contextlib.ExitStack()
         key = run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=node", "-keyout", "-")
+        settings["ottla.remote.storage"] = self.groups.enter_context(tempfile.TemporaryDirectory())
         for node in self.nodes:
             pathlib.Path(node.directory, "node.pem").write_bytes(key.stdout)
             node.tls_port = free_port()
