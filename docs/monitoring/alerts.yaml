@@ -82,6 +82,18 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} cannot compact {{ $value }} partition(s), so they keep growing"
+      - alert: OttlaRemoteStoreFails
+        expr: rate(ottla_remote_errors_total[2m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Tiered storage on {{ $labels.instance }} keeps failing: {{ $labels.operation }}"
+      - alert: OttlaUploadsStalled
+        expr: ottla_remote_stalled_partitions > 0
+        for: 20m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} does not upload {{ $value }} partition(s), so they fill the disks"
       - alert: OttlaCertificateEnds
         expr: (ottla_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}

@@ -68,3 +68,23 @@ tests:
         exp_alerts:
           - exp_labels: {job: ottla, instance: a, directory: /data, severity: page}
             exp_annotations: {summary: "/data on a has 4% left"}
+  - interval: 1m
+    input_series:
+      - series: 'ottla_remote_errors_total{instance="a",operation="upload"}'
+        values: '0 1 1 1 1 1 2+5x40'
+      - series: 'ottla_remote_stalled_partitions{instance="a"}'
+        values: '0x15 3x30'
+    alert_rule_test:
+      - eval_time: 13m
+        alertname: OttlaRemoteStoreFails
+        exp_alerts: []
+      - eval_time: 17m
+        alertname: OttlaRemoteStoreFails
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, operation: upload}
+            exp_annotations: {summary: "Tiered storage on a keeps failing: upload"}
+      - eval_time: 40m
+        alertname: OttlaUploadsStalled
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations: {summary: "a does not upload 3 partition(s), so they fill the disks"}
