@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/key_partition.h"
 #include "client/record_types.h"
 #include "records/records.h"
 
@@ -100,7 +101,5 @@ private:
     std::map<std::pair<std::string, int32_t>, Lane> lanes_;
 };
 
-/// Where Java's default partitioner puts a key: murmur2 of its bytes, masked, modulo the count.
-int32_t partition_of_key(std::string_view key, int32_t partitions);
 
 }  // namespace ottla::client

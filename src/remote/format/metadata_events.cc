@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "base/endian.h"
-#include "client/producer.h"
+#include "client/key_partition.h"
 #include "protocol/codec.h"
 #include "protocol/remote_log_records.h"
 
