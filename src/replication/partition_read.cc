@@ -230,8 +230,12 @@ Task<Result<storage::TimestampedOffset>> Partition::list_offsets(ListOffsetsAsk 
         case kEarliest: co_return with_epoch(log_.log_start());
         case kEarliestLocal: co_return with_epoch(log_.local_log_start());
         case kLatestTiered:
-        case kEarliestPendingUpload:
-            co_return upload_position(ask.timestamp == kEarliestPendingUpload);
+        case kEarliestPendingUpload: {
+            const auto found = upload_position(ask.timestamp == kEarliestPendingUpload);
+            // As in Kafka, a client is told only of an offset that it can fetch.
+            if (is_follower || found.offset < readable_end(isolation)) co_return found;
+            co_return storage::TimestampedOffset();
+        }
         default: co_return co_await find_timestamp(ask, isolation);
     }
 }

@@ -80,7 +80,7 @@ TEST_F(TieredCluster, ServesOffsetsAndRecordsFromTheStore) {
     EXPECT_EQ(objects(), 9);
     EXPECT_EQ((std::vector{offset(-1), offset(-2), offset(-3), offset(-5), offset(-6), offset(1000),
                            offset(1001)}),
-              (std::vector<int64_t>{3, 0, -1, 2, 3, 0, -1}));
+              (std::vector<int64_t>{3, 0, -1, 2, -1, 0, -1}));
     EXPECT_EQ(values_of(fetch(1).records), Values{"b"})
         << "a fetch without a wait of its own waits for the store";
     EXPECT_EQ(values_of(fetch(1, 2).records), Values{"b"});
@@ -199,14 +199,14 @@ TEST_F(TieredCluster, QuotasDelayUploadsAndEmptyFetches) {
     ASSERT_EQ(limit("1"), 0);
     write_segment("d");
     write_segment("e");
-    EXPECT_EQ(offset(-6), 4);
+    EXPECT_EQ(offset(-5), 3);
     EXPECT_EQ(values_of(fetch(0).records), Values{"a"});
     const auto throttled = fetch(1);
     EXPECT_EQ(std::pair(throttled.error_code, values_of(throttled.records)),
               std::pair(int16_t{0}, Values()));
     ASSERT_EQ(limit("1000000"), 0);
     EXPECT_EQ(values_of(fetch(1).records), Values{"b"});
-    EXPECT_EQ(offset(-6), 5);
+    EXPECT_EQ(offset(-5), 4);
 }
 
 }  // namespace
