@@ -42,6 +42,9 @@ ottla_module(app_commands PROTOCOL COLD
         inspect/batches.cc inspect/catalogue.cc inspect/file_kind.cc inspect/file_source.cc inspect/indexes.cc
         inspect/journal.cc inspect/metadata.cc inspect/printers.cc inspect/producer_snapshot.cc inspect/report.cc
         inspect/segment.cc inspect/source.cc inspect/sums.cc inspect/text_files.cc
+    UNIT restore/group_positions.cc restore/log_writer.cc restore/orphans_command.cc restore/read_backup.cc
+        restore/restore_command.cc restore/restore_context.cc restore/restore_directories.cc restore/restore_logs.cc
+        restore/restore_plan.cc restore/restore_report.cc
     UNIT container/credentials.cc container/data_directory.cc container/data_owner.cc container/image.cc
         container/listeners.cc container/this_container.cc container/variables.cc container/zookeeper_mode.cc)
 

@@ -3,6 +3,7 @@
 
 #include "config/node_facts.h"
 #include "features/administration/administration.h"
+#include "features/backup/backup.h"
 #include "features/console/console.h"
 #include "features/fetch/fetch.h"
 #include "features/followers/replicas.h"
@@ -31,6 +32,7 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     if (!shard.services().node.object_stores.empty()) {
         tiering::TieringFeature tiering = tiering::make_tiering(shard.services());
         shard.add(std::move(tiering.feature));
+        shard.add(backup::make_backup(shard.services(), tiering.logs));
     }
     telemetry::TelemetryFeature clients = telemetry::make_telemetry(shard.services(), frontend);
     shard.add(std::move(clients.feature));

@@ -5,3 +5,6 @@ ottla_module(remote_store
     UNIT store/credential_chain.cc store/credential_formats.cc store/s3_responses.cc store/s3_signature.cc
         store/s3_store.cc store/store_config.cc store/xml.cc
     LINK EXPAT::EXPAT)
+ottla_module(remote_backup PROTOCOL COLD
+    UNIT backup/backup_store.cc backup/heads.cc backup/layout.cc backup/log_copy.cc backup/orphans.cc
+        backup/partition_folder.cc backup/saved_metadata.cc)

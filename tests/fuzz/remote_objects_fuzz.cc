@@ -2,8 +2,13 @@
 // What is read from a remote store, from its credential sources and from `__remote_log_metadata`.
 #include <algorithm>
 
+#include "base/crc32c.h"
+#include "base/endian.h"
+#include "base/growing_buffer.h"
 #include "base/uuid.h"
 #include "ottla/check.h"
+#include "remote/backup/heads.h"
+#include "remote/backup/orphans.h"
 #include "remote/format/metadata_events.h"
 #include "remote/format/segment_objects.h"
 #include "remote/store/credential_formats.h"
@@ -26,6 +31,17 @@ void fuzz_remote_objects(std::span<const std::byte> input) {
                   .log.contains(to_string(event->segment.id)),
               "an event names only its own objects");
     }
+    // With a valid checksum, so that the fields are reached.
+    GrowingBuffer framed;
+    framed.append(input);
+    store_be(framed.extend(sizeof(uint32_t)), crc32c(0, input));
+    const Buffer head = framed.take();
+    if (const auto partition = remote::decode_partition_head(head))
+        CHECK(remote::encode_head(*partition).size() == head.size(), "a head round-trips");
+    (void)remote::decode_cluster_head(head);
+    std::vector<remote::RemoteSegment> segments;
+    (void)remote::decode_segment_list(bytes, segments);
+    (void)remote::OrphanFinder().judge(bytes.text());
     (void)remote::classify_s3_error({400, {}, bytes}, "us-east-1");
     (void)remote::parse_object_list(bytes.text(), "p/");
     (void)remote::check_delete_result(bytes.text());

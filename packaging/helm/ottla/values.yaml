@@ -31,6 +31,13 @@ persistence:
   # The cluster's default if empty.
   storageClass: ""
 
+remoteStorage:
+  # s3://BUCKET/PREFIX turns tiered storage on.
+  location: ""
+  # A Secret whose keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, AWS_ENDPOINT_URL,
+  # KAFKA_OTTLA_BACKUP_KEY.
+  secretName: ""
+
 rack:
   # broker.rack is the pod's label topology.kubernetes.io/zone, which Kubernetes 1.35 copies from its node.
   fromZone: true
@@ -69,6 +76,8 @@ external:
 recovery:
   lostDirectories: []
   votesWithoutLog: false
+  # Whether a pod with an empty volume restores it from remoteStorage. Only for the loss of all volumes.
+  restore: false
 
 # Whether `helm upgrade` may restart pods while another one is not ready. That can interrupt the cluster.
 restartWhileDegraded: false

@@ -195,7 +195,7 @@ Task<int> run_command(io::Backend& backend, SessionOptions options, Command& com
     if (command.ends_itself()) {
         ports.runtime.spawn(watch_signals(backend, command, over, watching.enter()));
     }
-    const Session session{client, options.format, options.timeout, &options, &ports};
+    const Session session{client, options.format, options.timeout, &options, &ports, &backend};
     Status done = co_await command.run(session);
     if (!done && done.error().code == ErrorCode::request_timed_out) {
         const auto why = co_await find_lost_quorum(session);

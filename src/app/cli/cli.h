@@ -15,6 +15,10 @@
 #include "app/common/standard_streams.h"
 #include "client/client.h"
 
+namespace ottla::io {
+class Backend;
+}  // namespace ottla::io
+
 namespace ottla::app {
 
 /// "ottla: <why>" on stderr; 2 for invalid_argument, else 1.
@@ -34,6 +38,7 @@ struct Session {
     /// For commands that open connections of their own.
     const SessionOptions* options = nullptr;
     const Ports* ports = nullptr;
+    io::Backend* backend = nullptr;
     [[nodiscard]] Instant deadline() const { return client.runtime().now() + timeout; }
 };
 
@@ -91,6 +96,8 @@ int produce_command(Arguments arguments);
 int consume_command(Arguments arguments);
 int audit_command(Arguments arguments);
 int storage_command(Arguments arguments);
+int orphans_command(Arguments arguments);
+int restore_command(Arguments arguments);
 int inspect_command(Arguments arguments);
 int config_command(Arguments arguments);
 int quota_command(Arguments arguments);

@@ -177,10 +177,30 @@ Examples:
   $ ottla quorum add-voter 4 node4:9093
 )"},
     {"storage", R"(
-  DIR...   all log.dirs of a stopped node; afterwards Apache Kafka can open them
+  DIR...              all log.dirs of a stopped node; afterwards Apache Kafka can open them
+  orphans             delete the remote objects that the running cluster does not know
+  FILE                a broker's configuration, for the store and its credentials
+  --older-than TIME   keep newer objects: a time, a span such as 7d, or now; default: 1h
+  --unknown-topics    also delete the segments of topics that the cluster has no trace of
 
 Examples:
   $ ottla storage close ./ottla-data
+  $ ottla storage orphans server.properties --dry-run
+)"},
+    {"restore", R"(
+Run it on every node of the new cluster before that node's first start (docs/RESTORE.md).
+
+  FILE                 the node's configuration, as for `ottla start`
+  --dry-run            verify the backup and show what would come back; safe at any time
+  --brokers 1,2,3      the brokers of the new cluster; default: those of the old one
+  --standalone         make this controller the first voter of a dynamic quorum
+  --accept-loss        go on without what is missing or corrupt in the store
+  --force              take the store from a cluster that seems to run, or from another restore
+  --ignore-formatted   succeed without a change if the node has data
+
+Examples:
+  $ ottla restore server.properties --dry-run
+  $ ottla restore server.properties
 )"},
     {"inspect", R"(
   KIND        default: by the name of each file

@@ -23,6 +23,7 @@ Task<int> close_all(Ports ports, std::vector<std::string> directories) {
 
 int storage_command(Arguments arguments) {
     const std::string verb = arguments.word().value_or("");
+    if (verb == "orphans") return orphans_command(std::move(arguments));
     std::vector<std::string> directories;
     while (auto word = arguments.word()) directories.push_back(*std::move(word));
     const Status finished = arguments.finish();

@@ -101,7 +101,14 @@ inline constexpr std::string_view kTokenUsage =
     "usage: ottla token create [--owner USER] [--renewer USER]... [--max-lifetime-ms N]\n"
     "       ottla token list [--owner USER]... [--show-hmac]\n"
     "       ottla token renew|expire ID [--period-ms N]";
-inline constexpr std::string_view kStorageUsage = "usage: ottla storage close DIR...";
+inline constexpr std::string_view kStorageUsage =
+    "usage: ottla storage close DIR...\n"
+    "       ottla storage orphans [FILE] [--override key=value]... [--dry-run]\n"
+    "             [--older-than TIME] [--unknown-topics]";
+inline constexpr std::string_view kRestoreUsage =
+    "usage: ottla restore [FILE] [--override key=value]... [--dry-run] [--brokers 1,2,3]\n"
+    "             [--standalone] [--accept-loss] [--force] [--ignore-formatted]\n"
+    "             [--output table|json]";
 inline constexpr std::string_view kInspectUsage =
     "usage: ottla inspect [segment|index|timeindex|txnindex|journal|snapshot|checkpoint|"
     "quorum-state|metadata|sums] FILE|FOLDER... [--records] [--entries] [--output table|json]\n"

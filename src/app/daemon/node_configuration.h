@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "app/common/arguments.h"
 #include "app/common/configuration.h"
+#include "config/node_facts.h"
 
 namespace ottla::app {
 
@@ -14,5 +16,11 @@ namespace ottla::app {
 Result<Configured> read_node_configuration(std::string file,
                                            std::vector<std::string> overrides,
                                            bool as_image);
+
+/// For a command that works on the remote store: reads FILE and --override, which are the last words that it takes.
+Result<Settings> take_store_settings(Arguments& arguments);
+
+/// The id, the roles and the controller listeners, for commands that write a node's log directories.
+Result<broker::NodeFacts> read_node_roles(Settings given);
 
 }  // namespace ottla::app

@@ -11,12 +11,9 @@
 #include "app/cli/client_file.h"
 #include "app/cli/feature_levels.h"
 #include "app/container/this_container.h"
-#include "app/daemon/machine_name.h"
 #include "app/daemon/node_configuration.h"
 #include "app/kafka_tools/kafka_tools.h"
 #include "base/numbers.h"
-#include "base/settings/process.h"
-#include "base/settings/quorum.h"
 #include "base/uuid.h"
 #include "config/storage_settings.h"
 #include "io/backend.h"
@@ -206,19 +203,7 @@ Result<int> format_storage(Arguments& arguments) {
     TRY(Configured configured,
         read_node_configuration(params.file, {"cluster.id=" + params.cluster_id},
                                 container::is_in_image()));
-    broker::NodeFacts node;
-    node.settings = std::move(configured.settings);
-    const Settings& settings = node.settings;
-    const bool has_old_id =
-        settings.is_set(setting::kBrokerId) && !settings.is_set(setting::kNodeId);
-    node.id = BrokerId{
-        static_cast<int32_t>(settings.number(has_old_id ? setting::kBrokerId : setting::kNodeId))};
-    node.host_name = machine_name(settings.list(setting::kControllerQuorumBootstrapServers));
-    TRY_STATUS(node::read_roles(node));
-    if (node.is_controller) {
-        TRY(node.controller_listeners, broker::controller_listeners(settings));
-        TRY(node.controller_endpoints, broker::controller_endpoints(settings, node.host_name));
-    }
+    TRY(const broker::NodeFacts node, read_node_roles(std::move(configured.settings)));
     TRY(const node::QuorumSetup setup, node::read_quorum_setup(node));
     // A static quorum or a broker's role leaves no choice.
     if (!params.beginning || !setup.static_voters.voters.empty() || !node.is_controller) {

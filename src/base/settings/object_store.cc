@@ -11,6 +11,15 @@ namespace ottla::setting {
 namespace {
 
 constexpr Setting kObjectStoreRows[] = {
+    {kOttlaBackupCompactedEnable, boolean, "true", "", kDynamic,
+     "Whether compacted topics are copied to the remote store for a restore. Committed offsets are "
+     "copied in any case."},
+    {kOttlaBackupIntervalMs, int32, kUnset, "1..", kDynamic,
+     "How often committed offsets and compacted topics are copied to the remote store. The default "
+     "is remote.log.manager.task.interval.ms."},
+    {kOttlaBackupKey, password, kUnset, "", kStatic,
+     "Encrypts SCRAM credentials and delegation tokens in the remote store. Without it they are "
+     "not backed up. Use the same key on all nodes."},
     {kOttlaRemoteStorage, string, kUnset, "", kStatic,
      "Turns tiered storage on, in `s3://BUCKET/PREFIX` or in a folder that all brokers share. Set "
      "it on every node, including controllers."},

@@ -91,6 +91,11 @@ if [[ -d /etc/ottla/tls || -d /etc/ottla/users ]]; then follow_secrets & fi
 if (( ordinal == 0 )); then store_settings & fi
 
 # The data is in a folder of the volume, beside its lost+found.
-exec ottla start /mnt/shared/config/server.properties --override "node.id=$ordinal" --override "process.roles=$roles" \
-    --override "listeners=$listeners" --override "advertised.listeners=$advertised" \
-    --override log.dirs=/var/lib/kafka/data/logs
+node=(/mnt/shared/config/server.properties --override "node.id=$ordinal" --override "process.roles=$roles"
+    --override "listeners=$listeners" --override "advertised.listeners=$advertised"
+    --override log.dirs=/var/lib/kafka/data/logs)
+if [[ -v RESTORE_BROKERS ]]; then
+    # Like `ottla start`, it reads this file without the image's rules.
+    env -u OTTLA_CONTAINER ottla restore "${node[@]}" --brokers "$RESTORE_BROKERS" --ignore-formatted
+fi
+exec ottla start "${node[@]}"

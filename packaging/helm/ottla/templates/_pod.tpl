@@ -63,7 +63,13 @@ spec:
         # The later one wins (creation-hooks.yaml).
         - configMapRef: {name: {{ $name }}-created, optional: true}
         {{- end }}
+        {{- with (.Values.remoteStorage).secretName }}
+        - secretRef: {name: {{ . | quote }}}
+        {{- end }}
       env:
+        {{- with (.Values.remoteStorage).location }}
+        - {name: KAFKA_OTTLA_REMOTE_STORAGE, value: {{ . | quote }}}
+        {{- end }}
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - {name: POD_DOMAIN, value: {{ include "ottla.domain" . | quote }}}
         - {name: CLUSTER_ID, value: {{ include "ottla.clusterId" . | quote }}}
@@ -99,6 +105,13 @@ spec:
         - {name: internal, containerPort: 9095}
         - {name: admin, containerPort: 9644}
       # Live also while the node recovers its logs or waits for the quorum.
+      {{- if (.Values.remoteStorage).location }}
+      # A restore runs before the node listens, and may take hours.
+      startupProbe:
+        httpGet: {path: /health/live, port: admin}
+        periodSeconds: 2
+        failureThreshold: 43200
+      {{- end }}
       livenessProbe:
         httpGet: {path: /health/live, port: admin}
         periodSeconds: 10

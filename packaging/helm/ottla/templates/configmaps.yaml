@@ -37,3 +37,6 @@ data:
   {{- if .Values.recovery.votesWithoutLog }}
   KAFKA_OTTLA_VOTES_WITHOUT_LOG: "true"
   {{- end }}
+  {{- if .Values.recovery.restore }}
+  RESTORE_BROKERS: {{ until (int .Values.replicas) | join "," | quote }}
+  {{- end }}

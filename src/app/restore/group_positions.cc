@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/restore/group_positions.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "config/internal_topic_names.h"
+#include "protocol/coordinator_record.h"
+#include "protocol/group_records.h"
+#include "protocol/share_records.h"
+#include "records/records.h"
+
+namespace ottla::app::restore {
+
+namespace {
+
+constexpr size_t kMaxPlainBatchBytes = 256UZ * 1024 * 1024;
+
+/// Nothing is a tombstone.
+using RecordValue = std::optional<Buffer>;
+
+template <class Key, class Value>
+Result<RecordValue> cut_commit(const RestorePlan& plan,
+                               const Buffer& key_bytes,
+                               const Buffer& value_bytes) {
+    TRY(const Key key, protocol::decode_record_key<Key>(key_bytes));
+    TRY(auto commit, protocol::decode_record_value<Value>(value_bytes));
+    const RestoredPartition* const partition =
+        plan.find(plan.image.topic(key.topic), key.partition);
+    if (partition == nullptr) return std::nullopt;
+    commit.value.offset = std::min(commit.value.offset, partition->head.end.value());
+    if constexpr (requires { commit.value.leader_epoch; })
+        commit.value.leader_epoch = kNoLeaderEpoch.value();
+    // Without members, offsets expire by this time, although they may have been in use until the end.
+    commit.value.commit_timestamp = plan.time.value();
+    return protocol::encode_record_value(commit.version, commit.value);
+}
+
+template <class Key, class Value>
+Result<RecordValue> cut_share_state(const RestorePlan& plan,
+                                    const Buffer& key_bytes,
+                                    const Buffer& value_bytes) {
+    TRY(const Key key, protocol::decode_record_key<Key>(key_bytes));
+    TRY(auto state, protocol::decode_record_value<Value>(value_bytes));
+    const RestoredPartition* const partition =
+        plan.find(plan.image.topic(key.topic_id), key.partition);
+    const int64_t end = partition == nullptr ? 0 : partition->head.end.value();
+    Value cut = state.value;
+    cut.start_offset = std::min(cut.start_offset, end);
+    std::erase_if(cut.state_batches,
+                  [end](const auto& range) { return range.first_offset >= end; });
+    for (auto& range : cut.state_batches) range.last_offset = std::min(range.last_offset, end - 1);
+    if (cut.state_batches != state.value.state_batches) cut.delivery_complete_count = -1;
+    return protocol::encode_record_value(state.version, cut);
+}
+
+bool survives_without_members(int16_t type) {
+    return type == protocol::LegacyOffsetCommitKey::kRecordType ||
+           type == protocol::OffsetCommitKey::kRecordType ||
+           type == protocol::ShareGroupMetadataKey::kRecordType ||
+           type == protocol::ShareGroupTargetAssignmentMetadataKey::kRecordType ||
+           type == protocol::ShareGroupStatePartitionMetadataKey::kRecordType;
+}
+
+Result<RecordValue> cut_value(const RestorePlan& plan,
+                              bool is_share_state,
+                              int16_t type,
+                              const Buffer& key,
+                              const Buffer& value) {
+    if (is_share_state) {
+        if (type == protocol::ShareSnapshotKey::kRecordType)
+            return cut_share_state<protocol::ShareSnapshotKey, protocol::ShareSnapshotValue>(
+                plan, key, value);
+        if (type == protocol::ShareUpdateKey::kRecordType)
+            return cut_share_state<protocol::ShareUpdateKey, protocol::ShareUpdateValue>(plan, key,
+                                                                                         value);
+        return value;
+    }
+    if (type == protocol::OffsetCommitKey::kRecordType)
+        return cut_commit<protocol::OffsetCommitKey, protocol::OffsetCommitValue>(plan, key, value);
+    if (type == protocol::LegacyOffsetCommitKey::kRecordType)
+        return cut_commit<protocol::LegacyOffsetCommitKey, protocol::LegacyOffsetCommitValue>(
+            plan, key, value);
+    return value;
+}
+
+}  // namespace
+
+Result<Buffer> rewrite_positions(const RestorePlan& plan,
+                                 std::string_view topic,
+                                 const BatchView& batch,
+                                 Codecs& codecs) {
+    const bool is_share_state = topic == broker::kShareStateTopic;
+    TRY(const auto plain, codecs.records_of(batch, kMaxPlainBatchBytes));
+    BatchBuilder builder(
+        codecs, {.base_offset = batch.base_offset(), .leader_epoch = batch.leader_epoch()});
+    RecordIterator records(batch, plain);
+    for (Record record; records.next(record);) {
+        if (!record.key) continue;
+        const Buffer key = Buffer::copy_of(*record.key);
+        TRY(const int16_t type, protocol::record_type(key));
+        if (!is_share_state && !survives_without_members(type)) continue;
+        RecordValue value;
+        if (record.value) {
+            TRY(value, cut_value(plan, is_share_state, type, key, Buffer::copy_of(*record.value)));
+        }
+        builder.append(record.timestamp, record.key,
+                       value ? OptionalBytes(value->span()) : std::nullopt);
+    }
+    TRY_STATUS(records.finish());
+    return builder.count() == 0 ? Buffer() : builder.finish();
+}
+
+}  // namespace ottla::app::restore

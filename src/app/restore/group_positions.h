@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// Rewrites the records of `__consumer_offsets` and `__share_group_state` for a restored cluster. Positions beyond a partition's
+// restored end are moved back to it, or consumers would skip the new records there. Members are dropped, so that no group waits for them.
+#pragma once
+
+#include <string_view>
+
+#include "app/restore/restore_plan.h"
+#include "records/codec.h"
+
+namespace ottla::app::restore {
+
+/// The batch that replaces `batch` of `topic`, within the same offsets. It may be empty.
+Result<Buffer> rewrite_positions(const RestorePlan& plan,
+                                 std::string_view topic,
+                                 const BatchView& batch,
+                                 Codecs& codecs);
+
+}  // namespace ottla::app::restore

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/restore/restore_directories.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "config/descriptors.h"
+#include "node/directories/incarnation_files.h"
+#include "node/directories/log_directories.h"
+#include "ottla/fan_out.h"
+#include "raft/quorum_state.h"
+#include "storage/directory/meta_properties.h"
+#include "storage/segment/atomic_file.h"
+#include "storage/segment/file_names.h"
+
+namespace ottla::app::restore {
+
+namespace {
+
+constexpr std::string_view kRestoringFile = ".ottla-restoring";
+constexpr size_t kParallelLogs = 8;
+constexpr raft::SnapshotId kRestoredSnapshot{Offset{1}, LeaderEpoch{1}};
+
+}  // namespace
+
+DirectoryRestorer::DirectoryRestorer(FileSystem& files,
+                                     const broker::NodeFacts& node,
+                                     raft::Beginning beginning,
+                                     std::vector<std::string> paths)
+    : files_(files),
+      node_(node),
+      beginning_(beginning),
+      first_data_(paths.size() > broker::log_directory_count(node.settings) ? 1 : 0) {
+    for (std::string& path : paths) directories_.push_back({std::move(path)});
+}
+
+Task<Status> DirectoryRestorer::check_unused() {
+    for (const Directory& directory : directories_) {
+        CO_TRY(const auto entries, co_await files_.list(directory.path));
+        if (std::ranges::count(entries, kRestoringFile, &DirectoryEntry::name) == 0 &&
+            std::ranges::any_of(entries, storage::tells_of_logs))
+            co_return fail(
+                ErrorCode::already_exists,
+                directory.path + " contains logs; a restore needs empty log directories");
+    }
+    co_return Status();
+}
+
+Task<Status> DirectoryRestorer::write(RestoreContext& context, RestorePlan& plan) {
+    std::vector<std::string> paths;
+    for (size_t i = 0; i < directories_.size(); ++i) {
+        directories_[i].id = plan.directory_id(
+            node_.id.value(), i < first_data_ ? directories_.size() : i - first_data_);
+        CO_TRY_STATUS(co_await prepare(directories_[i], plan));
+        paths.push_back(directories_[i].path);
+    }
+    std::vector<RestoredPartition*> own;
+    for (RestoredPartition& partition : plan.partitions) {
+        if (std::ranges::count(partition.replicas, node_.id.value()) != 0)
+            own.push_back(&partition);
+    }
+    context.begin_phase("writing this node's replicas", own.size());
+    LogRestorer logs(context, plan);
+    auto write_one = [&](size_t i) { return write_log(logs, *own[i]); };
+    CO_TRY_STATUS(
+        co_await fan_out(context.store().runtime(), own.size(), kParallelLogs, write_one));
+    CO_TRY_STATUS(co_await write_quorum(plan));
+    // The broker continues its placeholder's registration, and so stays in the ISRs.
+    node::IncarnationFiles incarnation(files_, node_.id);
+    CO_TRY_STATUS(co_await incarnation.open(paths, false));
+    co_await incarnation.begin(plan.id, BrokerEpoch{-1}, true);
+    for (const Directory& directory : directories_) {
+        CO_TRY_STATUS(co_await write_text(directory.path, storage::kLogStartFile,
+                                          storage::to_text(directory.starts)));
+        CO_TRY_STATUS(co_await write_text(directory.path, storage::kHighWatermarkFile,
+                                          storage::to_text(directory.ends)));
+        CO_TRY_STATUS(co_await files_.sync_all(directory.path));
+    }
+    co_return Status();
+}
+
+Task<Status> DirectoryRestorer::commit() {
+    for (auto at = directories_.rbegin(); at != directories_.rend(); ++at) {
+        CO_TRY_STATUS(
+            co_await files_.rename(storage::join_path(at->path, kRestoringFile),
+                                   storage::join_path(at->path, storage::kMetaPropertiesFile)));
+        CO_TRY_STATUS(co_await files_.sync_directory(at->path));
+    }
+    co_return Status();
+}
+
+Task<Status> DirectoryRestorer::prepare(const Directory& directory, const RestorePlan& plan) {
+    const storage::MetaProperties meta{plan.cluster_id, node_.id, directory.id};
+    CO_TRY_STATUS(co_await write_text(directory.path, kRestoringFile, storage::to_text(meta)));
+    CO_TRY(const auto entries, co_await files_.list(directory.path));
+    for (const DirectoryEntry& entry : entries) {
+        if (entry.is_directory && storage::tells_of_logs(entry))
+            CO_TRY_STATUS(co_await storage::remove_log_directory(
+                files_, storage::join_path(directory.path, entry.name)));
+    }
+    co_return Status();
+}
+
+Task<Status> DirectoryRestorer::write_log(LogRestorer& logs, RestoredPartition& partition) {
+    // An empty log will grow, so it counts too.
+    constexpr uint64_t kBaseLoad = 1U << 30U;
+    Directory& directory = *std::ranges::min_element(std::span(directories_).subspan(first_data_),
+                                                     {}, &Directory::load);
+    directory.load += kBaseLoad + partition.head.content_bytes();
+    const TopicPartition name{partition.name.topic, partition.name.index};
+    CO_TRY(
+        directory.ends[name],
+        co_await logs.write(partition, files_,
+                            storage::join_path(directory.path, storage::log_directory_name(name))));
+    directory.starts[name] = partition.head.log_start;
+    co_return Status();
+}
+
+/// The first voters get the snapshot. Every other node fetches it from them, with the list of voters.
+Task<Status> DirectoryRestorer::write_quorum(const RestorePlan& plan) {
+    const std::string folder =
+        storage::join_path(directories_.front().path, std::string(storage::kMetadataTopic) + "-0");
+    CO_TRY_STATUS(co_await files_.make_directory(folder));
+    raft::QuorumState state;
+    raft::SnapshotWriting snapshot;
+    if (beginning_ == raft::Beginning::alone) {
+        snapshot.kraft_version = raft::kMaxKraftVersion;
+        raft::Voter& voter = snapshot.voters.emplace().voters.emplace_back();
+        voter.key = {node_.id, directories_.front().id};
+        voter.endpoints = node::LogDirectories::voter_endpoints(node_);
+    }
+    // Keeps out the nodes of the old cluster, and those that were restored by another plan (raft/founding.h).
+    state.founded_at = WallTime{plan.time.value() + (plan.id.bytes[2] * 256) + plan.id.bytes[3]};
+    if (beginning_ != raft::Beginning::joins) {
+        state.epoch = kRestoredSnapshot.epoch;
+        snapshot.id = kRestoredSnapshot;
+        snapshot.now = snapshot.last_contained_timestamp = plan.time;
+        for (protocol::MetadataRecord& record : snapshot_records(plan)) {
+            const int16_t version = metadata::record_version(record, plan.image.metadata_version());
+            snapshot.records.push_back({std::move(record), version});
+        }
+        CO_TRY_STATUS(co_await storage::write_file(
+            files_, storage::join_path(folder, raft::snapshot_file_name(snapshot.id)),
+            raft::encode_snapshot(snapshot)));
+    }
+    const std::string json =
+        raft::to_json(state, snapshot.kraft_version.value_or(0), raft::VoterSet());
+    co_return co_await write_text(folder, "quorum-state", json);
+}
+
+Task<Status> DirectoryRestorer::write_text(std::string folder,
+                                           std::string_view name,
+                                           std::string text) {
+    co_return co_await storage::replace_file(files_, storage::join_path(folder, name),
+                                             Buffer::copy_of(text));
+}
+
+}  // namespace ottla::app::restore

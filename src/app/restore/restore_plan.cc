@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "app/restore/restore_plan.h"
+
+#include <fmt/ranges.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <variant>
+
+#include "base/endian.h"
+#include "base/uuid.h"
+#include "remote/format/metadata_events.h"
+#include "security/crypto.h"
+
+namespace ottla::app::restore {
+
+namespace {
+
+/// The old cluster may have gone on after its last backup.
+constexpr int64_t kLeaderEpochJump = 10'000;
+constexpr int64_t kProducerIdJump = 1'000'000'000;
+
+Uuid hashed_id(std::string_view text) {
+    const std::string sum = security::digest(security::Hash::sha256, text);
+    return make_uuid(load_be<uint64_t>(as_bytes(sum).data()),
+                     load_be<uint64_t>(as_bytes(sum).data() + 8));
+}
+
+/// A broker that stays keeps its replicas, and each new one takes those of one that is gone.
+std::map<int32_t, int32_t> successors_of(const std::set<int32_t>& old_brokers,
+                                         const std::set<int32_t>& brokers) {
+    std::vector<int32_t> added;
+    std::ranges::set_difference(brokers, old_brokers, std::back_inserter(added));
+    std::map<int32_t, int32_t> successors;
+    auto next = added.begin();
+    for (const int32_t old : old_brokers) {
+        if (brokers.contains(old)) {
+            successors[old] = old;
+        } else if (next != added.end()) {
+            successors[old] = *next++;
+        }
+    }
+    return successors;
+}
+
+void place_replicas(RestorePlan& plan) {
+    const auto successors = successors_of(brokers_of(plan.image), plan.brokers);
+    const std::vector<int32_t> brokers(plan.brokers.begin(), plan.brokers.end());
+    size_t next = 0;
+    for (RestoredPartition& partition : plan.partitions) {
+        const auto& old =
+            plan.image.partition(partition.name.topic, partition.name.index)->replicas;
+        for (const BrokerId broker : old) {
+            if (successors.contains(broker.value()))
+                partition.replicas.push_back(successors.at(broker.value()));
+        }
+        while (partition.replicas.size() < std::min(old.size(), brokers.size())) {
+            const int32_t broker = brokers[next++ % brokers.size()];
+            if (std::ranges::count(partition.replicas, broker) == 0)
+                partition.replicas.push_back(broker);
+        }
+    }
+}
+
+/// A fenced registration. Its incarnation id marks the broker as one that has not started since the restore.
+protocol::RegisterBrokerRecord placeholder_for(const RestorePlan& plan, int32_t broker) {
+    protocol::RegisterBrokerRecord record;
+    record.broker_id = broker;
+    record.incarnation_id = plan.id;
+    record.log_dirs = {plan.directory_id(broker, 0)};
+    for (const auto& [name, level] : plan.image.features)
+        record.features.push_back({name, level, level});
+    return record;
+}
+
+}  // namespace
+
+Uuid RestorePlan::old_id() const { return image.topic(remote::kMetadataTopic)->id; }
+
+const RestoredPartition* RestorePlan::find(const metadata::TopicPtr& topic, int32_t index) const {
+    if (!topic) return nullptr;
+    const remote::RemotePartition name{topic->name, topic->id, PartitionIndex{index}};
+    const auto found = std::ranges::lower_bound(partitions, name, {}, &RestoredPartition::name);
+    return found != partitions.end() && found->name == name ? &*found : nullptr;
+}
+
+Uuid RestorePlan::directory_id(int32_t broker, size_t index) const {
+    return hashed_id(fmt::format("{} {} {}", to_string(id), broker, index));
+}
+
+std::set<int32_t> brokers_of(const metadata::MetadataImage& image) {
+    std::set<int32_t> brokers;
+    for (const metadata::Broker* broker : image.live_brokers()) brokers.insert(broker->id.value());
+    for (const auto& [name, topic] : image.topics) {
+        for (const auto& [index, partition] : topic->partitions) {
+            for (const BrokerId broker : partition->replicas) brokers.insert(broker.value());
+        }
+    }
+    return brokers;
+}
+
+void finish_plan(RestorePlan& plan) {
+    place_replicas(plan);
+    std::string inputs =
+        fmt::format("{} {} {} {} {}\n", plan.cluster_id, to_string(plan.old_id()),
+                    plan.metadata_key, plan.lost_secrets, fmt::join(plan.brokers, ","));
+    for (RestoredPartition& partition : plan.partitions) {
+        const int64_t saved =
+            plan.image.partition(partition.name.topic, partition.name.index)->leader_epoch.value();
+        const int64_t described =
+            remote::version_of(partition.head_key).value_or(remote::BackupVersion()).leader_epoch;
+        partition.epoch =
+            LeaderEpoch{static_cast<int32_t>(std::max(saved, described) + kLeaderEpochJump)};
+        plan.time = std::max(plan.time, partition.head.written);
+        inputs += fmt::format("{} {} {}\n", partition.head_key, partition.head.log_start.value(),
+                              partition.head.end.value());
+    }
+    for (const controller::FirstUser& user : plan.first_users) inputs += user.name + '\n';
+    plan.id = hashed_id(inputs);
+}
+
+std::vector<protocol::MetadataRecord> snapshot_records(const RestorePlan& plan) {
+    metadata::MetadataImage image = plan.image;
+    image.brokers = {};
+    image.next_producer_id += kProducerIdJump;
+    std::vector<protocol::MetadataRecord> records = metadata::records_of(image);
+    for (protocol::MetadataRecord& record : records) {
+        if (auto* const topic = std::get_if<protocol::TopicRecord>(&record))
+            topic->topic_id = plan.new_topic_id(topic->topic_id);
+        auto* const partition = std::get_if<protocol::PartitionRecord>(&record);
+        if (partition == nullptr) continue;
+        const RestoredPartition& restored =
+            *plan.find(image.topic(partition->topic_id), partition->partition_id);
+        partition->topic_id = plan.new_topic_id(partition->topic_id);
+        partition->leader_epoch = restored.epoch.value();
+        partition->isr = partition->replicas = restored.replicas;
+        partition->directories.clear();
+        for (const int32_t broker : restored.replicas)
+            partition->directories.push_back(plan.directory_id(broker, 0));
+    }
+    for (const int32_t broker : plan.brokers) records.emplace_back(placeholder_for(plan, broker));
+    for (const controller::FirstUser& user : plan.first_users)
+        std::ranges::move(
+            controller::credentials_of(user, hashed_id(to_string(plan.id) + user.name)),
+            std::back_inserter(records));
+    return records;
+}
+
+}  // namespace ottla::app::restore

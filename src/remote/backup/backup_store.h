@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// BackupStore: whole folders and verified objects over an ObjectStore, with timeouts and retries.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ottla/runtime.h"
+#include "remote/backup/heads.h"
+
+namespace ottla::remote {
+
+class BackupStore {
+public:
+    /// A command retries with backoff. A broker makes one attempt, since it repeats its whole pass.
+    BackupStore(Runtime& runtime, ObjectStore& store, int attempts)
+        : runtime_(runtime), store_(store), attempts_(attempts) {}
+
+    [[nodiscard]] Runtime& runtime() const { return runtime_; }
+
+    Task<Result<ObjectPage>> list_page(std::string folder, std::string page);
+    Task<Result<std::vector<ObjectInfo>>> list(std::string folder);
+    Task<Result<std::optional<StoreOwner>>> read_owner();
+    Task<Result<Buffer>> read(std::string key, ObjectRange range);
+    Task<Result<PartitionHead>> read_partition_head(ObjectInfo object);
+    Task<Result<ClusterHead>> read_cluster_head(ObjectInfo object);
+    Task<Result<Buffer>> read_part(std::string folder, BackupPart part);
+    Task<Status> write(std::string key, Buffer bytes);
+    Task<Status> remove(std::vector<std::string> keys);
+
+private:
+    template <class Call>
+    std::invoke_result_t<Call&, Instant> with_retries(uint64_t bytes, Call call);
+    template <class Decode>
+    Task<std::invoke_result_t<Decode&, Buffer>> read_verified(std::string key,
+                                                              uint64_t size,
+                                                              Decode decode);
+
+    Runtime& runtime_;
+    ObjectStore& store_;
+    const int attempts_;
+};
+
+/// The error says that an object is missing or corrupt, and not that the store is unavailable.
+inline bool is_damage(const Error& error) {
+    return error.code == ErrorCode::corrupt || error.code == ErrorCode::not_found;
+}
+
+}  // namespace ottla::remote

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "remote/backup/saved_metadata.h"
+
+#include <variant>
+
+#include "ottla/settings.h"
+#include "protocol/metadata_frame.h"
+#include "protocol/wire.h"
+
+namespace ottla::remote {
+
+namespace {
+
+bool is_worth_saving(const protocol::MetadataRecord& record) {
+    const auto* const config = std::get_if<protocol::ConfigRecord>(&record);
+    if (config == nullptr)
+        return !std::holds_alternative<protocol::RegisterControllerRecord>(record);
+    if (config->resource_type != static_cast<int8_t>(metadata::ResourceType::broker)) return true;
+    const Setting* const row = find_broker_setting(config->name);
+    return row != nullptr && row->update == Update::cluster_wide &&
+           row->type != SettingType::password;
+}
+
+/// A reassignment that is under way is cancelled.
+protocol::PartitionRecord without_replica_state(const protocol::PartitionRecord& partition) {
+    protocol::PartitionRecord kept;
+    kept.topic_id = partition.topic_id;
+    kept.partition_id = partition.partition_id;
+    kept.leader_epoch = partition.leader_epoch;
+    kept.partition_epoch = 0;
+    kept.replicas = partition.replicas;
+    for (const int32_t adding : partition.adding_replicas) std::erase(kept.replicas, adding);
+    return kept;
+}
+
+}  // namespace
+
+SavedMetadata save_metadata(const metadata::MetadataImage& image) {
+    protocol::Writer records;
+    protocol::Writer secrets;
+    uint32_t secret_count = 0;
+    for (protocol::MetadataRecord& record : metadata::records_of(image)) {
+        if (!is_worth_saving(record)) continue;
+        if (auto* const partition = std::get_if<protocol::PartitionRecord>(&record))
+            *partition = without_replica_state(*partition);
+        const bool is_secret =
+            std::holds_alternative<protocol::UserScramCredentialRecord>(record) ||
+            std::holds_alternative<protocol::DelegationTokenRecord>(record);
+        secret_count += is_secret ? 1 : 0;
+        const int16_t version = metadata::record_version(record, image.metadata_version());
+        (is_secret ? secrets : records)
+            .bytes(protocol::encode_metadata_record(record, version), protocol::Lengths::classic);
+    }
+    return {records.finish().flatten(), secrets.finish().flatten(), secret_count};
+}
+
+Status replay_saved_metadata(const Buffer& records, metadata::MetadataDelta& delta) {
+    for (protocol::Reader in{records}; in.remaining() > 0;) {
+        TRY(const auto framed,
+            protocol::decode_metadata_record(in.bytes(protocol::Lengths::classic)));
+        TRY_STATUS(delta.replay(framed.record));
+    }
+    return {};
+}
+
+}  // namespace ottla::remote
