@@ -328,8 +328,8 @@ ScenarioOutcome run_quorum_expiry_scenario(const ScenarioOptions& options) {
 }
 
 ScenarioOutcome run_quorum_tiering_scenario(const ScenarioOptions& options) {
-    constexpr std::array kWorkloads = {run_quorum_scenario, run_quorum_transactions_scenario,
-                                       run_quorum_scenario, run_quorum_share_scenario,
+    constexpr std::array kWorkloads = {run_quorum_scenario,        run_quorum_transactions_scenario,
+                                       run_quorum_scenario,        run_quorum_share_scenario,
                                        run_quorum_expiry_scenario, run_quorum_queue_scenario};
     ScenarioOptions tiered = options;
     tiered.is_tiered = true;

@@ -54,6 +54,11 @@ std::string data_deleted_by(std::string_view key,
         lost.emplace_back("all but the newest record of each key");
     if (const auto ms = lowered("compact", topic_setting::kDeleteRetentionMs))
         lost.push_back("tombstones older than " + retention_span(*ms));
+    const auto is_tiered = [](const TopicOverrides& values) {
+        return topic_override(values, topic_setting::kRemoteStorageEnable) == "true";
+    };
+    if (key == topic_setting::kRemoteStorageEnable.name && is_tiered(before) && !is_tiered(after))
+        lost.emplace_back("the records that only the remote store has");
     return lost.empty() ? "" : fmt::format("deletes {}", fmt::join(lost, ", and "));
 }
 
