@@ -25,7 +25,7 @@ Processed = list[tuple[float, bytes, int, bytes]]
 
 
 def consume(address: str, topic: str, group: str, until: float, work: float) -> Processed:
-    consumer = kafka.ShareConsumer({"bootstrap.servers": address, "group.id": group})
+    consumer = kafka.ShareConsumer({"bootstrap.servers": address, "group.id": group, "log_level": 0})
     consumer.subscribe([topic])
     processed: Processed = []
     while time.time() < until:
@@ -54,7 +54,7 @@ def main() -> None:
 
         cli(broker, "topic", "create", "ordered")
         cli(broker, "topic", "create", "delayed", "--config", "ottla.delivery.headers.enable=true")
-        producer = kafka.Producer({"bootstrap.servers": broker.address})
+        producer = kafka.Producer({"bootstrap.servers": broker.address, "log_level": 0})
         for _ in range(RECORDS):
             producer.produce("ordered", bytes(100), str(random.randrange(KEYS)))
         producer.flush()

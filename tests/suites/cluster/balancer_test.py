@@ -95,11 +95,11 @@ class Balancer(unittest.TestCase):
         wait_until(lambda: len(load.latencies) > 3000)
         total, before = sum(replica_counts(cluster).values()), load.take_p99_ms()
 
-        configure(cluster, "mode=full")
-        wait_for_goals(cluster)
-        print(
-            f"{moves(cluster)} moves, at best {total // 2}; p99 {before} ms before, {load.take_p99_ms()} ms meanwhile"
-        )
+        for excluded, moved in (("live,__*", "another topic"), ("", "its own partitions")):
+            configure(cluster, "mode=full", f"excluded.topics={excluded}")
+            wait_for_goals(cluster)
+            print(f"the producer's p99: {before} ms before, {load.take_p99_ms()} ms during the moves of {moved}")
+        print(f"{moves(cluster)} moves, at best {total // 2}")
         self.assertEqual(set(replica_counts(cluster).values()), {total // 6})
         self.assertLessEqual(moves(cluster), 1.2 * total / 2)
 

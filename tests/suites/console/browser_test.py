@@ -101,6 +101,31 @@ class GroupTypes(BrowserTest):
                 self.screenshot(f"group-{group}-{size}")
 
 
+class BalancerAndQueues(BrowserTest):
+    def test_moves_and_waiting_records_are_shown_with_their_causes(self):
+        cluster = self.enterContext(LocalCluster())
+        cli(cluster, "topic", "create", "jobs", "--config", "ottla.delivery.headers.enable=true")
+        cli(cluster, "config", "alter", "group", "workers", "--set=share.auto.offset.reset=earliest",
+            "--set=ottla.share.ordering=key", "--set=ottla.share.retry.backoff.ms=300000")
+        cli(cluster, "produce", "jobs", "--key", "k", stdin=b"x\n" * 4)
+        cli(cluster, "produce", "jobs", "--deliver-at", "1h", stdin=(b"x" * 900_000 + b"\n") * 2)
+        cli(cluster, "consume", "jobs", "--share", "--group", "workers", "--max-messages", "1", "--release")
+        self.open(cluster.nodes[0], size="phone")
+        self.go("groups", "workers")
+        self.see("1 in back-off", "2 delayed", "3 behind their key")
+        self.screenshot("queue-phone")
+        cluster.join()
+        cli(cluster, "config", "alter", "brokers", "--set=ottla.balancer.bytes.per.second=1",
+            "--set=ottla.balancer.mode=full", "--set=ottla.balancer.disk.max.percent=100")
+        cli(cluster, "broker", "decommission", "3", "--execute", "--no-wait")
+        self.go("overview")
+        self.see("Moving", "3 → 4", "Running", "it starts in")
+        for size, viewport in SIZES.items():
+            self.page.set_viewport_size(viewport)
+            self.row("3 → 4").first.scroll_into_view_if_needed()
+            self.screenshot(f"balancer-{size}")
+
+
 class Pages(BrowserTest):
     @classmethod
     def setUpClass(cls):

@@ -34,7 +34,11 @@ export function balancerSection(page, isWanted) {
   ];
   /** @type {Columns} */
   const moveColumns = [
-    { title: "Partition", kind: "name", cell: ({ topic, partition }) => link(`${topic}-${partition}`, "topics", topic) },
+    {
+      title: "Partition",
+      kind: "name",
+      cell: ({ topic, partition }) => link(`${topic}-${partition}`, "topics", topic),
+    },
     texts("Brokers", ({ from, to }) => `${from} → ${to}`, "nowrap"),
     texts("Goal", ({ goal }) => goal, "wide"),
     texts("State", ({ isRunning }) => (isRunning ? "Running" : "Planned")),
