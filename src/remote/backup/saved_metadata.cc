@@ -3,6 +3,7 @@
 
 #include <variant>
 
+#include "base/settings/balancer.h"
 #include "ottla/settings.h"
 #include "protocol/metadata_frame.h"
 #include "protocol/wire.h"
@@ -16,6 +17,8 @@ bool is_worth_saving(const protocol::MetadataRecord& record) {
     if (config == nullptr)
         return !std::holds_alternative<protocol::RegisterControllerRecord>(record);
     if (config->resource_type != static_cast<int8_t>(metadata::ResourceType::broker)) return true;
+    // In a restored cluster, these ids may be those of new machines.
+    if (config->name == setting::kOttlaBalancerDecommission.name) return false;
     const Setting* const row = find_broker_setting(config->name);
     return row != nullptr && row->update == Update::cluster_wide &&
            row->type != SettingType::password;
