@@ -172,10 +172,13 @@ class Restore(unittest.TestCase):
         node = self.broker()
         self.fill(node)
         empty = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (empty / "NOT_MOUNTED").touch()
         node.overrides.append(f"ottla.remote.storage={empty}")
         node.restart("stop")
         wait_until(lambda: "Check that it is mounted" in doctor(node))
-        self.assertEqual(list(empty.iterdir()), [])
+        self.assertEqual(list(empty.iterdir()), [empty / "NOT_MOUNTED"])
+        (empty / "ottla-store").touch()
+        wait_until((empty / ".ottla").exists)
 
     def test_damage_stops_a_restore_until_its_loss_is_accepted(self):
         node = self.broker()

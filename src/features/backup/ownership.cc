@@ -20,6 +20,12 @@ constexpr Duration kOwnerRetryInterval = std::chrono::milliseconds(500);
 /// For the first broker to claim an empty folder.
 constexpr Duration kClaimTimeout = std::chrono::seconds(10);
 
+/// Any other file may lie in a mount point whose mount is missing.
+bool proves_store(const ObjectInfo& object) {
+    return object.key == "ottla-store" || object.key.starts_with(".ottla/") ||
+           object.key.ends_with(".rsm-manifest");
+}
+
 }  // namespace
 
 bool is_first_broker(const metadata::MetadataImage& image, BrokerId broker) {
@@ -96,7 +102,7 @@ Task<Result<uint32_t>> Ownership::read_or_claim() {
 
 Task<Status> Ownership::check_folder_is_mounted() {
     CO_TRY(const ObjectPage page, co_await store_.list_page("", ""));
-    if (!page.objects.empty()) co_return Status();
+    if (std::ranges::any_of(page.objects, proves_store)) co_return Status();
     CO_TRY(const bool was_used, co_await history_.has_remote_metadata());
     if (!was_used && is_first_broker(services_.metadata.image(), services_.node.id))
         co_return Status();
@@ -105,9 +111,10 @@ Task<Status> Ownership::check_folder_is_mounted() {
     co_return fail(
         was_used || now - *unclaimed_since_ > kClaimTimeout ? ErrorCode::invalid_config
                                                             : ErrorCode::would_block,
-        fmt::format("the folder {} is empty, although {}. Check that it is mounted, and shared by "
+        fmt::format("the folder {} has nothing of this cluster, although {}. Check that it is "
+                    "mounted, and shared by "
                     "all brokers; "
-                    "to use it as it is, create any file in it",
+                    "to use it as it is, create a file named ottla-store in it",
                     location_,
                     was_used ? "the cluster has uploaded segments"
                              : "the broker with the lowest id should have written to it"));

@@ -42,7 +42,10 @@ class Disturbances:
         command = ["kcat", "-C", "-b", self.cluster.address, "-e", "-q", "-f", "."]
         command += ["-X", "max.partition.fetch.bytes=100000"]
         with contextlib.ExitStack() as stack:
-            readers = [stack.enter_context(subprocess.Popen([*command, "-t", topic], stdout=subprocess.PIPE)) for topic in [BACKLOG] * 6 + [ARCHIVE] * 2]
+            readers = [
+                stack.enter_context(subprocess.Popen([*command, "-t", topic], stdout=subprocess.PIPE))
+                for topic in [BACKLOG] * 6 + [ARCHIVE] * 2
+            ]
             for reader in readers:
                 stack.callback(reader.kill)
             for reader in readers:

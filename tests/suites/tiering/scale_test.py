@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a node needs for many partitions and segments in the remote store. It prints the times, and does not judge them."""
+"""What a node needs for many partitions and segments in the remote store. Times are only printed."""
 
 import base64
 import collections
@@ -61,10 +61,12 @@ class Scale(unittest.TestCase):
 
         with concurrent.futures.ThreadPoolExecutor(3) as consumers:
             for offsets in consumers.map(read, range(3)):
-                self.assertEqual(collections.Counter(map(int, offsets.split())), dict.fromkeys(range(records), partitions))
+                self.assertEqual(
+                    collections.Counter(map(int, offsets.split())), dict.fromkeys(range(records), partitions)
+                )
         grown = peak_memory(node) - before
         downloads = node.metrics()["ottla_remote_downloaded_bytes_total"] / (3 * partitions * records * 50_000)
-        print(f"{grown // MIB} MiB more memory, {downloads:.2f} bytes downloaded per byte, {time.monotonic() - began:.1f} s")
+        print(f"{grown // MIB} MiB more memory, {downloads:.2f} times downloaded, {time.monotonic() - began:.1f} s")
         self.assertLess(grown, budget)
 
     def test_a_start_with_100_000_segments_needs_only_their_metadata(self):
@@ -72,7 +74,9 @@ class Scale(unittest.TestCase):
         create(node, "t", ["remote.storage.enable=true", "retention.ms=-1"])
         produce(node, "t", range(100_000))
         node.restart("stop")
-        topic_id = base64.urlsafe_b64decode(pathlib.Path(node.data, "t-0/partition.metadata").read_text().split()[-1] + "==")
+        topic_id = base64.urlsafe_b64decode(
+            pathlib.Path(node.data, "t-0/partition.metadata").read_text().split()[-1] + "=="
+        )
         memory = []
         for first, count in ((0, 10_000), (10_000, 100_000)):
             settings = {"batch.num.messages": 8, "queue.buffering.max.messages": 2 * count}
@@ -88,5 +92,5 @@ class Scale(unittest.TestCase):
             ready = time.monotonic() - began
             wait_until(lambda last=count - 1: offset(node, "t", LAST_UPLOADED) == last)
             memory.append(peak_memory(node))
-            print(f"{count} segments: ready in {ready:.2f} s, loaded in {time.monotonic() - began:.2f} s, {memory[-1] // MIB} MiB")
+            print(f"{count} segments: ready in {ready:.2f} s, loaded in {time.monotonic() - began:.2f} s")
         self.assertLess((memory[1] - memory[0]) / 90_000, 1000)
