@@ -189,7 +189,15 @@ async function loadPartitions(cluster, topic) {
   const moves = new Map(moving.map(([partition, adding, removing]) => [partition, { adding, removing }]));
   const [ends, results] = await Promise.all([cluster.offsets(partitions, -1), cluster.onAll("Replicas", { topic })]);
   const rows = results.flatMap(({ node, result }) =>
-    /** @type {number[][]} */ (result).map(([partition, size, start, end, remote, pending]) => ({ node, partition, size, start, end, remote, pending })),
+    /** @type {number[][]} */ (result).map(([partition, size, start, end, remote, pending]) => ({
+      node,
+      partition,
+      size,
+      start,
+      end,
+      remote,
+      pending,
+    })),
   );
   const replicas = groupBy(rows, ({ partition }) => partition);
   return partitions.map((partition) => {
@@ -292,8 +300,13 @@ export function topicPage(page, topic, tab = "records", ...place) {
     const pending = sum(rows.map((row) => row.pending ?? 0));
     show(
       cards,
-      stat(remote + pending > 0 ? "Local size" : "Size", atLeast(bytes(sum(rows.map(({ size }) => size ?? 0))), offline), shape),
-      remote + pending > 0 && stat("Remote size", atLeast(bytes(remote), offline), `${bytes(pending)} wait for their upload`),
+      stat(
+        remote + pending > 0 ? "Local size" : "Size",
+        atLeast(bytes(sum(rows.map(({ size }) => size ?? 0))), offline),
+        shape,
+      ),
+      remote + pending > 0 &&
+        stat("Remote size", atLeast(bytes(remote), offline), `${bytes(pending)} wait for their upload`),
       trafficCards(addHistories([...histories.values()])),
     );
     partitions.update(rows);
