@@ -134,15 +134,14 @@ Task<Status> LogRestorer::download(RestoredPartition& partition, LogWriter* log)
             reads.push_back(store.read_part(folder, parts[i]));
         const auto results = co_await when_all(store.runtime(), std::move(reads));
         for (const Result<Buffer>& batches : results) {
-            if (!batches) {
-                partition.damage = batches.error().detail;
-                CO_TRY_STATUS(context_.tolerate(
-                    fmt::format("{}-{}", partition.name.topic, partition.name.index.value()),
-                    batches.error()));
-                continue;
-            }
-            context_.advance(0, batches->size());
-            if (log != nullptr) CO_TRY_STATUS(co_await append_copied(partition, *batches, *log));
+            if (batches) context_.advance(0, batches->size());
+            if (batches && log != nullptr)
+                CO_TRY_STATUS(co_await append_copied(partition, *batches, *log));
+            if (batches) continue;
+            partition.damage = batches.error().detail;
+            CO_TRY_STATUS(context_.tolerate(
+                fmt::format("{}-{}", partition.name.topic, partition.name.index.value()),
+                batches.error()));
         }
     }
     if (log == nullptr) co_return Status();

@@ -125,6 +125,28 @@ constexpr std::string_view kObeyedElsewhere[] = {
     // Read for every dead letter: tests/integration/share_delivery_test.py, tests/suites/differential
     "errors.deadletterqueue.auto.create.topics.enable",
     "errors.deadletterqueue.topic.name.prefix",
+    // Read at each use, on a node with a remote store
+    "follower.fetch.last.tiered.offset.enable",
+    "log.local.retention.bytes",
+    "log.local.retention.ms",
+    "log.remote.copy.lag.bytes",
+    "log.remote.copy.lag.ms",
+    "ottla.backup.compacted.enable",
+    "ottla.backup.interval.ms",
+    "remote.fetch.max.wait.ms",
+    "remote.list.offsets.request.timeout.ms",
+    "remote.log.manager.copier.thread.pool.size",
+    "remote.log.manager.copy.max.bytes.per.second",
+    "remote.log.manager.fetch.max.bytes.per.second",
+    // Read by the active controller for each plan
+    "ottla.balancer.bytes.per.second",
+    "ottla.balancer.decommission",
+    "ottla.balancer.disk.max.percent",
+    "ottla.balancer.excluded.topics",
+    "ottla.balancer.interval.ms",
+    "ottla.balancer.max.moves.per.broker",
+    "ottla.balancer.mode",
+    "ottla.balancer.repair.delay.ms",
 };
 
 std::string DynamicSettingsTest::obeyed(std::string_view name) {
