@@ -35,7 +35,7 @@ Buffer with_byte(const Buffer& bytes, size_t at, uint8_t mask) {
 
 TEST(Messages, AllApisAndRecordsAreThere) {
     EXPECT_EQ(all_apis().size(), 91U);
-    EXPECT_EQ(all_messages().size(), 91U * 2 + 27 + 44 + 2 + 4 + 6 + 1 + 2 + 2 + 1);
+    EXPECT_EQ(all_messages().size(), 91U * 2 + 27 + 44 + 2 + 4 + 6 + 1 + 2 + 2 + 1 + 3);
     for (const ApiRow& api : all_apis()) {
         EXPECT_NE(find_message(MessageKind::request, static_cast<int16_t>(api.key)), nullptr);
         EXPECT_NE(find_message(MessageKind::response, static_cast<int16_t>(api.key)), nullptr);
