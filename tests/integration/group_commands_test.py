@@ -153,7 +153,8 @@ class ConfigCommand(unittest.TestCase):
                              {"retention.ms": ("1000", "topic"), "min.insync.replicas": ("1", "brokers")})
             self.assertEqual(described("topic", "t", "--all")["cleanup.policy"], ("delete", "default"))
             self.assertEqual(described("broker", "1")["log.dirs"], (broker.data, "file"))
-            self.assertEqual(described("brokers"), {"min.insync.replicas": ("1", "brokers")})
+            self.assertEqual(described("brokers"),
+                             {"min.insync.replicas": ("1", "brokers"), "ottla.balancer.mode": ("repair", "brokers")})
             for words, code in [(("topic", "nope"), 1), (("topic",), 2), (("broker", "x"), 2), (("planet", "x"), 2)]:
                 self.assertEqual(cli(broker, "config", "describe", *words, check=False).returncode, code, words)
 
