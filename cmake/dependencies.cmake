@@ -19,8 +19,9 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
-# It asks for -pthread, which the precompiled header does not know; Threads::Threads is linked anyway.
-set_target_properties(PkgConfig::re2 PROPERTIES INTERFACE_COMPILE_OPTIONS "")
+pkg_check_modules(protobuf REQUIRED IMPORTED_TARGET protobuf>=3.21)
+# They ask for -pthread, which the precompiled header does not know; Threads::Threads is linked anyway.
+set_target_properties(PkgConfig::re2 PkgConfig::protobuf PROPERTIES INTERFACE_COMPILE_OPTIONS "")
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(uring REQUIRED IMPORTED_TARGET liburing>=2.3)
 pkg_check_modules(gssapi REQUIRED libsasl2 krb5-gssapi krb5)

@@ -2,7 +2,7 @@
 # OTTLA_STATIC links the libraries whose soname changes between distributions, or that a minimal system lacks, into the
 # program. The C and C++ runtimes, OpenSSL, Kerberos, SASL, PCRE2, expat, zlib, zstd and lz4 stay shared, so that the
 # system's security updates apply.
-option(OTTLA_STATIC "Link fmt, spdlog, yaml-cpp, RE2, snappy, xxHash, liburing and libunistring statically" OFF)
+option(OTTLA_STATIC "Link fmt, spdlog, yaml-cpp, RE2, protobuf, snappy, xxHash, liburing and libunistring statically" OFF)
 set(OTTLA_SPDLOG spdlog::spdlog)
 if(NOT OTTLA_STATIC)
     return()
@@ -13,7 +13,7 @@ function(ottla_prefer_archives variable)
     set(replaced "")
     foreach(library ${${variable}})
         string(REGEX REPLACE "\\.so[.0-9]*$" ".a" archive ${library})
-        if(IS_ABSOLUTE ${archive} AND EXISTS ${archive} AND NOT archive MATCHES "/lib(c|m|rt|pthread)\\.a$")
+        if(IS_ABSOLUTE ${archive} AND EXISTS ${archive} AND NOT archive MATCHES "/lib(c|m|rt|pthread|z)\\.a$")
             set(library ${archive})
         endif()
         list(APPEND replaced ${library})
@@ -22,7 +22,8 @@ function(ottla_prefer_archives variable)
 endfunction()
 
 ottla_prefer_archives(UNISTRING_LIBRARY)
-foreach(target PkgConfig::re2 PkgConfig::uring PkgConfig::xxhash Snappy::snappy yaml-cpp yaml-cpp::yaml-cpp)
+foreach(target PkgConfig::re2 PkgConfig::protobuf PkgConfig::uring PkgConfig::xxhash Snappy::snappy
+        yaml-cpp yaml-cpp::yaml-cpp)
     if(NOT TARGET ${target})
         continue()
     endif()

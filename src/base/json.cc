@@ -5,63 +5,139 @@
 
 #include <algorithm>
 #include <boost/json/basic_parser_impl.hpp>
-#include <boost/json/parse.hpp>
+#include <charconv>
+#include <map>
+#include <utility>
 
+#include "base/json_document.h"
 #include "base/json_scan.h"
 #include "base/numbers.h"
 
 namespace ottla {
 
+// NOLINTBEGIN(readability-identifier-naming): Boost.JSON prescribes the names.
 struct JsonBuilder {
-    size_t members = 0;
+    static constexpr size_t max_array_size = SIZE_MAX;
+    static constexpr size_t max_object_size = SIZE_MAX;
+    static constexpr size_t max_string_size = SIZE_MAX;
+    static constexpr size_t max_key_size = SIZE_MAX;
+    static constexpr size_t kFewKeys = 8;
 
-    Json build(const boost::json::value& value) {
-        Json json;
-        if (const auto* const object = value.if_object()) {
-            json.kind_ = Json::Kind::object;
-            members += object->size();
-            for (const auto& member : *object) {
-                json.keys_.emplace_back(member.key());
-                json.items_.push_back(build(member.value()));
-            }
-        } else if (const auto* const array = value.if_array()) {
-            json.kind_ = Json::Kind::list;
-            for (const auto& element : *array) json.items_.push_back(build(element));
-        } else if (const auto* const string = value.if_string()) {
-            json.kind_ = Json::Kind::text;
-            json.text_.assign(string->data(), string->size());
-        } else if (value.is_number()) {
-            json.kind_ = Json::Kind::number;
-            json.number_ = value.to_number<double>();
-            if (value.is_int64()) json.integer_ = value.get_int64();
-        } else if (value.is_bool()) {
-            json.kind_ = Json::Kind::boolean;
-            json.number_ = value.get_bool() ? 1 : 0;
-        }
+    using Text = boost::json::string_view;
+    using Code = boost::system::error_code;
+    static bool on_document_begin(Code&) { return true; }
+    static bool on_document_end(Code&) { return true; }
+    static bool on_comment_part(Text, Code&) { return true; }
+    static bool on_comment(Text, Code&) { return true; }
+    bool on_array_begin(Code& code) { return open(Json::Kind::list, code); }
+    bool on_object_begin(Code& code) { return open(Json::Kind::object, code); }
+    bool on_array_end(size_t, Code&) {
+        parents.pop_back();
+        return true;
+    }
+    bool on_object_end(size_t size, Code& code) {
+        if (size > 1) merge_repeated_keys(*parents.back());
+        return on_array_end(size, code);
+    }
+    bool on_number_part(Text text, Code&) {
+        token.append(text.data(), text.size());
+        return true;
+    }
+    bool on_key_part(Text text, size_t, Code& code) { return on_number_part(text, code); }
+    bool on_string_part(Text text, size_t, Code& code) { return on_number_part(text, code); }
+    bool on_key(Text text, size_t, Code&) {
+        parents.back()->keys_.push_back(take_token(text));
+        return true;
+    }
+    bool on_string(Text text, size_t, Code& code) {
+        add(Json::Kind::text, code).text_ = take_token(text);
+        return !code;
+    }
+    bool on_int64(int64_t value, Text text, Code& code) {
+        add_number(static_cast<double>(value), text, code).integer_ = value;
+        return !code;
+    }
+    bool on_uint64(uint64_t value, Text text, Code& code) {
+        return on_double(static_cast<double>(value), text, code);
+    }
+    bool on_double(double value, Text text, Code& code) {
+        add_number(value, text, code);
+        return !code;
+    }
+    bool on_bool(bool value, Code& code) {
+        add(Json::Kind::boolean, code).number_ = value ? 1 : 0;
+        return !code;
+    }
+    bool on_null(Code& code) {
+        add(Json::Kind::null, code);
+        return !code;
+    }
+
+    std::string take_token(Text end) {
+        if (token.empty()) return {end.data(), end.size()};
+        token.append(end.data(), end.size());
+        return std::exchange(token, {});
+    }
+    Json& add(Json::Kind kind, Code& code) {
+        if (values_left-- == 0) code = boost::json::error::array_too_large;
+        Json& json = parents.empty() ? root : parents.back()->items_.emplace_back();
+        json.kind_ = kind;
         return json;
     }
+    bool open(Json::Kind kind, Code& code) {
+        parents.push_back(&add(kind, code));
+        if (parents.size() == 1 && kind == Json::Kind::object) {
+            root.keys_.reserve(kFewKeys);
+            root.items_.reserve(kFewKeys);
+        }
+        return !code;
+    }
+    Json& add_number(double value, Text end, Code& code) {
+        Json& json = add(Json::Kind::number, code);
+        std::string digits = take_token(end);
+        // Boost.JSON's conversion can be wrong in the last bit.
+        std::from_chars(digits.data(), digits.data() + digits.size(), value);
+        json.number_ = value;
+        if (keeps_number_text) json.text_ = std::move(digits);
+        return json;
+    }
+    static bool are_distinct(const std::vector<std::string>& keys) {
+        if (keys.size() <= kFewKeys) {
+            for (auto key = keys.begin(); key != keys.end(); ++key) {
+                if (std::find(keys.begin(), key, *key) != key) return false;
+            }
+            return true;
+        }
+        std::vector<std::string_view> sorted(keys.begin(), keys.end());
+        std::ranges::sort(sorted);
+        return std::ranges::adjacent_find(sorted) == sorted.end();
+    }
+    /// A repeated key keeps its first position and its last value.
+    void merge_repeated_keys(Json& object) {
+        if (are_distinct(object.keys_)) return;
+        has_repeated_key = true;
+        const std::vector<std::string> keys = std::exchange(object.keys_, {});
+        std::map<std::string_view, size_t> positions;
+        for (size_t i = 0; i < keys.size(); ++i) {
+            const auto [entry, is_new] = positions.emplace(keys[i], positions.size());
+            if (is_new) object.keys_.push_back(keys[i]);
+            if (entry->second != i) object.items_[entry->second] = std::move(object.items_[i]);
+        }
+        object.items_.resize(positions.size());
+    }
+
+    size_t values_left = SIZE_MAX;
+    bool keeps_number_text = false;
+    bool has_repeated_key = false;
+    Json root;
+    std::vector<Json*> parents;
+    std::string token;
 };
+// NOLINTEND(readability-identifier-naming)
 
 namespace {
 
 constexpr size_t kEscapeSize = 6;
-
-/// Boost.JSON keeps the last of two equal keys and does not tell. Valid JSON has one colon outside
-/// of strings for each member that was written.
-size_t written_members(std::string_view text) {
-    size_t colons = 0;
-    bool is_in_string = false;
-    for (size_t at = 0; at < text.size(); ++at) {
-        if (text[at] == '\\') {
-            ++at;
-        } else if (text[at] == '"') {
-            is_in_string = !is_in_string;
-        } else if (text[at] == ':' && !is_in_string) {
-            ++colons;
-        }
-    }
-    return colons;
-}
 
 /// 0xD800 for the escape of a high surrogate, 0xDC00 for that of a low one, else 0.
 uint16_t surrogate_at(std::string_view text) {
@@ -165,16 +241,40 @@ std::optional<JsonSyntaxError> scan_json(std::string_view text, std::string* str
 Result<Json> Json::parse(std::string_view text) {
     std::string_view rest = text;
     bool is_in_string = false;
+    const std::string strict = take_strict(rest, is_in_string, SIZE_MAX);
+    boost::json::basic_parser<JsonBuilder> parser(json_parse_options());
     boost::system::error_code error;
-    const boost::json::value value = boost::json::parse(take_strict(rest, is_in_string, SIZE_MAX),
-                                                        error, {}, json_parse_options());
+    const size_t taken = parser.write_some(false, strict.data(), strict.size(), error);
+    if (!error && taken < strict.size()) error = boost::json::error::extra_data;
     if (error) return fail(ErrorCode::malformed, "invalid JSON: " + error.message());
-    JsonBuilder builder;
-    Json json = builder.build(value);
-    if (builder.members != written_members(text)) {
+    if (parser.handler().has_repeated_key) {
         return fail(ErrorCode::malformed, "invalid JSON: an object has a duplicate key");
     }
-    return json;
+    return std::move(parser.handler().root);
+}
+
+Result<Json> parse_json_document(std::string_view text, const JsonDocumentOptions& options) {
+    boost::json::parse_options syntax;
+    syntax.max_depth = options.max_depth;
+    syntax.allow_comments = options.allows_comments;
+    boost::json::basic_parser<JsonBuilder> parser(
+        syntax, JsonBuilder{.values_left = options.max_values, .keeps_number_text = true});
+    boost::system::error_code error;
+    const size_t taken = parser.write_some(false, text.data(), text.size(), error);
+    if (!error && taken == text.size()) return std::move(parser.handler().root);
+    if (error == boost::json::error::too_deep) {
+        return fail(ErrorCode::malformed,
+                    fmt::format("the JSON is nested more than {} levels deep", options.max_depth));
+    }
+    if (error == boost::json::error::array_too_large) {
+        return fail(ErrorCode::message_too_large,
+                    fmt::format("the JSON has more than {} values", options.max_values));
+    }
+    const std::string_view read = text.substr(0, taken);
+    return fail(ErrorCode::malformed,
+                fmt::format("invalid JSON at line {}, column {}: {}",
+                            std::ranges::count(read, '\n') + 1, read.size() - read.rfind('\n'),
+                            error ? error.message() : "text after the end"));
 }
 
 const Json* Json::find(std::string_view key) const {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/printable.h"
 
@@ -11,17 +12,34 @@ namespace ottla {
 
 namespace {
 
-/// How many bytes at the front stand for themselves in JSON: most texts are nothing else.
-size_t plain_run(std::string_view text) {
-    const auto special = std::ranges::find_if(
-        text, [](char c) { return c < ' ' || c > '~' || c == '"' || c == '\\'; });
-    return static_cast<size_t>(special - text.begin());
+/// The bytes that printable ASCII takes in a JSON string, and 0 for all others.
+constexpr auto kEscapedWidths = [] {
+    std::array<uint8_t, 256> widths{};
+    for (size_t c = ' '; c <= '~'; ++c) widths[c] = c == '"' || c == '\\' ? 2 : 1;
+    return widths;
+}();
+
+/// Moves the printable ASCII at the front of `text` to `out`: most texts are nothing else.
+void take_ascii(std::string_view& text, std::string& out) {
+    constexpr size_t kStep = 512;
+    char escaped[2 * kStep];
+    for (size_t taken = kStep; taken == kStep; text.remove_prefix(taken)) {
+        size_t size = 0;
+        taken = 0;
+        for (const char c : text.substr(0, kStep)) {
+            const uint8_t width = kEscapedWidths[static_cast<uint8_t>(c)];
+            if (width == 0) break;
+            escaped[size] = '\\';
+            size += width;
+            escaped[size - 1] = c;
+            ++taken;
+        }
+        out.append(escaped, size);
+    }
 }
 
 void append_escaped(std::string& out, char c) {
     switch (c) {
-        case '"': out += "\\\""; break;
-        case '\\': out += "\\\\"; break;
         case '\n': out += "\\n"; break;
         case '\r': out += "\\r"; break;
         case '\t': out += "\\t"; break;
@@ -52,12 +70,16 @@ void append_character(std::string& out, std::string_view bytes) {
 }  // namespace
 
 std::string json_string(std::string_view text, JsonEscapes escapes) {
-    std::string out = "\"";
+    std::string out;
     out.reserve(text.size() + 2);
+    append_json_string(out, text, escapes);
+    return out;
+}
+
+void append_json_string(std::string& out, std::string_view text, JsonEscapes escapes) {
+    out += '"';
     while (!text.empty()) {
-        const size_t plain = plain_run(text);
-        out += text.substr(0, plain);
-        text.remove_prefix(plain);
+        take_ascii(text, out);
         if (text.empty()) break;
         const size_t length = utf8_length(text);
         const auto first = static_cast<uint8_t>(text.front());
@@ -74,7 +96,7 @@ std::string json_string(std::string_view text, JsonEscapes escapes) {
         }
         text.remove_prefix(std::max<size_t>(length, 1));
     }
-    return out + "\"";
+    out += '"';
 }
 
 }  // namespace ottla

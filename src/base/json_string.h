@@ -17,5 +17,6 @@ enum class JsonEscapes : uint8_t {
 
 /// With its quotes; bytes that are not UTF-8 become U+FFFD.
 std::string json_string(std::string_view text, JsonEscapes escapes = JsonEscapes::for_terminals);
+void append_json_string(std::string& out, std::string_view text, JsonEscapes escapes);
 
 }  // namespace ottla

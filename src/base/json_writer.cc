@@ -19,8 +19,11 @@ JsonWriter& JsonWriter::new_line() {
 }
 
 JsonWriter& JsonWriter::raw(std::string_view json) {
-    if (std::exchange(needs_comma_, true)) out_ += is_spaced_ ? ", " : ",";
-    out_ += json;
+    if (std::exchange(needs_comma_, true)) {
+        out_ += ',';
+        if (is_spaced_) out_ += ' ';
+    }
+    if (!json.empty()) out_ += json;
     return *this;
 }
 
@@ -38,12 +41,17 @@ JsonWriter& JsonWriter::close(char bracket) {
 
 JsonWriter& JsonWriter::key(std::string_view name) {
     text(name);
-    out_ += is_spaced_ ? ": " : ":";
+    out_ += ':';
+    if (is_spaced_) out_ += ' ';
     needs_comma_ = false;
     return *this;
 }
 
-JsonWriter& JsonWriter::text(std::string_view value) { return raw(json_string(value, escapes_)); }
+JsonWriter& JsonWriter::text(std::string_view value) {
+    raw({});
+    append_json_string(out_, value, escapes_);
+    return *this;
+}
 
 JsonWriter& JsonWriter::number(double value) {
     const std::string digits = fmt::format("{}", value);

@@ -23,6 +23,8 @@ public:
     /// A writer that puts a space after each comma and colon.
     static JsonWriter spaced();
 
+    void reserve(size_t bytes) { out_.reserve(bytes); }
+
     /// `bracket` is '{' or '['.
     JsonWriter& open(char bracket);
     JsonWriter& close(char bracket);

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+// The files that serializers import without registering them. libprotobuf has those of
+// google/protobuf. Of the others, only the names and numbers that the wire format needs are here.
+#include <fmt/format.h>
+#include <google/protobuf/any.pb.h>
+#include <google/protobuf/api.pb.h>
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/duration.pb.h>
+#include <google/protobuf/empty.pb.h>
+#include <google/protobuf/field_mask.pb.h>
+#include <google/protobuf/source_context.pb.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/timestamp.pb.h>
+#include <google/protobuf/type.pb.h>
+#include <google/protobuf/wrappers.pb.h>
+
+#include <algorithm>
+#include <deque>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "schemas/protobuf/file.h"
+
+namespace ottla::schemas::protobuf {
+
+namespace {
+
+/// A path without ".proto", whose folder is the package, and the declarations.
+constexpr auto kDeclaredFiles = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"confluent/meta",
+     "message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }"
+     "extend google.protobuf.FileOptions { Meta file_meta = 1088; }"
+     "extend google.protobuf.MessageOptions { Meta message_meta = 1088; }"
+     "extend google.protobuf.FieldOptions { Meta field_meta = 1088; }"
+     "extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }"
+     "extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }"},
+    {"confluent/type/decimal",
+     "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }"},
+    {"google/type/calendar_period",
+     "enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2; FORTNIGHT = 3; "
+     "MONTH = 4; QUARTER = 5; HALF = 6; YEAR = 7; }"},
+    {"google/type/color",
+     "message Color { float red = 1; float green = 2; float blue = 3; protobuf.FloatValue alpha = "
+     "4; }"},
+    {"google/type/date", "message Date { int32 year = 1; int32 month = 2; int32 day = 3; }"},
+    {"google/type/datetime",
+     "message DateTime { int32 year = 1; int32 month = 2; int32 day = 3; int32 hours = 4; int32 "
+     "minutes = 5; int32 seconds = 6; int32 nanos = 7; oneof time_offset { protobuf.Duration "
+     "utc_offset = 8; TimeZone time_zone = 9; } } message TimeZone { string id = 1; string version "
+     "= 2; }"},
+    {"google/type/dayofweek",
+     "enum DayOfWeek { DAY_OF_WEEK_UNSPECIFIED = 0; MONDAY = 1; TUESDAY = 2; WEDNESDAY = 3; "
+     "THURSDAY = 4; FRIDAY = 5; SATURDAY = 6; SUNDAY = 7; }"},
+    {"google/type/decimal", "message Decimal { string value = 1; }"},
+    {"google/type/expr",
+     "message Expr { string expression = 1; string title = 2; string description = 3; string "
+     "location = 4; }"},
+    {"google/type/fraction", "message Fraction { int64 numerator = 1; int64 denominator = 2; }"},
+    {"google/type/interval",
+     "message Interval { protobuf.Timestamp start_time = 1; protobuf.Timestamp end_time = 2; }"},
+    {"google/type/latlng", "message LatLng { double latitude = 1; double longitude = 2; }"},
+    {"google/type/money",
+     "message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }"},
+    {"google/type/month",
+     "enum Month { MONTH_UNSPECIFIED = 0; JANUARY = 1; FEBRUARY = 2; MARCH = 3; APRIL = 4; MAY = "
+     "5; JUNE = 6; JULY = 7; AUGUST = 8; SEPTEMBER = 9; OCTOBER = 10; NOVEMBER = 11; DECEMBER = "
+     "12; }"},
+    {"google/type/phone_number",
+     "message PhoneNumber { message ShortCode { string region_code = 1; string number = 2; } oneof "
+     "kind { string e164_number = 1; ShortCode short_code = 2; } string extension = 3; }"},
+    {"google/type/postal_address",
+     "message PostalAddress { int32 revision = 1; string region_code = 2; string language_code = "
+     "3; string postal_code = 4; string sorting_code = 5; string administrative_area = 6; string "
+     "locality = 7; string sublocality = 8; repeated string address_lines = 9; repeated string "
+     "recipients = 10; string organization = 11; }"},
+    {"google/type/quaternion",
+     "message Quaternion { double x = 1; double y = 2; double z = 3; double w = 4; }"},
+    {"google/type/timeofday",
+     "message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; "
+     "}"},
+});
+
+struct BuiltinFiles {
+    BuiltinFiles() {
+        namespace pb = google::protobuf;
+        for (const pb::Descriptor* type :
+             {pb::Any::descriptor(), pb::SourceContext::descriptor(), pb::Type::descriptor(),
+              pb::Api::descriptor(), pb::FileOptions::descriptor(), pb::Duration::descriptor(),
+              pb::Empty::descriptor(), pb::FieldMask::descriptor(), pb::Struct::descriptor(),
+              pb::Timestamp::descriptor(), pb::BoolValue::descriptor()}) {
+            pb::FileDescriptorProto descriptor;
+            type->file()->CopyTo(&descriptor);
+            add(descriptor.name(), read_descriptor(descriptor.SerializeAsString()).value());
+        }
+        for (const auto& [path, declarations] : kDeclaredFiles) {
+            std::string package(path.substr(0, path.rfind('/')));
+            std::ranges::replace(package, '/', '.');
+            add(fmt::format("{}.proto", path),
+                parse_file(fmt::format("syntax = 'proto3'; package {}; {}", package, declarations))
+                    .value());
+        }
+    }
+
+    void add(std::string path, File file) {
+        link(files.emplace_back(std::move(file)), dependencies, true).value();
+        dependencies.push_back({std::move(path), &files.back()});
+    }
+
+    std::deque<File> files;
+    std::vector<Dependency> dependencies;
+};
+
+}  // namespace
+
+const std::vector<Dependency>& builtin_files() {
+    static const BuiltinFiles builtin;
+    return builtin.dependencies;
+}
+
+}  // namespace ottla::schemas::protobuf
