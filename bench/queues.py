@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Order by key with 1 and 16 share consumers of librdkafka on one partition, and how late a delayed record arrives.
 
-usage: OTTLA=build/release/ottla python3 bench/queues.py
+usage: ./dev bench queues
 
 The records have 10,000 keys, and each takes 5 ms of sleep. Consumers have their default settings.
 """

@@ -37,6 +37,11 @@ BalancerStatus status_of(const Plan& plan,
         Plan::GoalStatus& goal = status.goals[std::to_underlying(move.goal)];
         ++goal.running;
         goal.bytes_left += left;
+        if (move.doublings > 0)
+            goal.waiting = fmt::format(
+                "{}-{} made no progress for {} min or more, so its throttle was raised; `ottla "
+                "doctor` shows other causes",
+                image.topic(move.topic)->name, move.partition.value(), move.doublings);
         list(move, true, usage.bytes(id, leader), left);
     }
     for (const PlannedMove& planned : plan.moves)

@@ -265,22 +265,24 @@ private:
     void repair() {
         Plan::GoalStatus& status = plan_.of(Goal::repair);
         const size_t missing = missing_brokers().size();
-        if (missing > 0 && missing >= image_.live_brokers().size()) {
-            status.blocked =
-                "half of the brokers or more are down; decommission those that will not return";
-            return;
-        }
+        const bool is_outage = missing > 0 && missing >= image_.live_brokers().size();
         for (const size_t partition : incomplete_) {
             for (const BrokerId broker : sources_[partition].state->replicas) {
                 const Instant since = offline_since(sources_[partition], broker);
                 if (since == kNever || options_.decommission.contains(broker)) continue;
                 const int64_t seconds = wait_until(since + options_.repair_delay);
-                if (seconds == 0) {
+                if (seconds == 0 && is_outage) {
+                    status.blocked =
+                        "half of the brokers or more are down; decommission those that will not "
+                        "return";
+                } else if (seconds == 0) {
                     evacuate(Goal::repair, partition, broker);
                 } else if (status.waiting.empty()) {
                     status.waiting =
-                        fmt::format("the offline replicas of broker {} are replaced in {} s",
-                                    broker.value(), seconds);
+                        is_outage
+                            ? "half of the brokers or more are down"
+                            : fmt::format("the offline replicas of broker {} are replaced in {} s",
+                                          broker.value(), seconds);
                 }
             }
         }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The balancer under default producers and consumers. It prints the moves and the producer's latency."""
+"""The balancer under default producers and consumers."""
 
 import itertools
 import pathlib
@@ -91,15 +91,11 @@ class Balancer(unittest.TestCase):
         for _ in range(3):
             cluster.join()
         wait_until(lambda: len(load.received) > 500)
-        load.take_p99_ms()
-        wait_until(lambda: len(load.latencies) > 3000)
-        total, before = sum(replica_counts(cluster).values()), load.take_p99_ms()
+        total = sum(replica_counts(cluster).values())
 
-        for excluded, moved in (("live,__*", "another topic"), ("", "its own partitions")):
+        for excluded in ("live,__*", ""):
             configure(cluster, "mode=full", f"excluded.topics={excluded}")
             wait_for_goals(cluster)
-            print(f"the producer's p99: {before} ms before, {load.take_p99_ms()} ms during the moves of {moved}")
-        print(f"{moves(cluster)} moves, at best {total // 2}")
         self.assertEqual(set(replica_counts(cluster).values()), {total // 6})
         self.assertLessEqual(moves(cluster), 1.2 * total / 2)
 

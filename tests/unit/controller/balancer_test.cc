@@ -142,6 +142,15 @@ TEST_F(BalancerTest, NothingIsRepairedIntoAnotherRackOrWithHalfOfTheBrokersDown)
     EXPECT_THAT(blocked(Goal::repair), HasSubstr("half of the brokers"));
 }
 
+TEST_F(BalancerTest, ARestartOfTheWholeClusterBlocksNothing) {
+    start("---");
+    create(assigned("t", {{0, {1, 2, 3}}}));
+    fence(1);
+    fence(2);
+    EXPECT_TRUE(pass(10).empty());
+    EXPECT_EQ(blocked(Goal::repair), "");
+}
+
 TEST_F(BalancerTest, ReplicasOfFailedDirectoriesAndUnregisteredBrokersAreReplaced) {
     start("-----");
     set("mode", "repair");
@@ -233,6 +242,7 @@ TEST_F(BalancerTest, TheThrottleIsSharedAndDoublesWithoutProgress) {
     const Uuid id = pass(1).at(1).topic;
     report(2, 10, {0, 10});
     pass(60);
+    EXPECT_THAT(balancer->status().goals.at(1).waiting, HasSubstr("t-0 made no progress"));
     broker::MoveThrottle throttle;
     throttle.follow(controller.image(), BrokerId{2}, 100, now);
     for (const int32_t index : {0, 1}) {
