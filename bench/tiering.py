@@ -45,16 +45,16 @@ def read_rate(options: argparse.Namespace, node: Any) -> float:
     fill(options, node, options.megabytes)
     cli(node, "config", "alter", "topic", "t", "--set", "local.retention.ms=1")
     tiered.wait_until_remote(node, "t")
-    return statistics.median(
-        load(options, node, "fetch t --once --seconds 3000")["mb_per_s"] for _ in range(options.rounds)
-    )
+    rounds = [load(options, node, "fetch t --once --in-flight 1 --seconds 3000") for _ in range(options.rounds)]
+    assert {one["records"] for one in rounds} == {tiered.offset(node, "t", tiered.LOG_END)}, rounds
+    return statistics.median(one["mb_per_s"] for one in rounds)
 
 
-def plain_get_rate(urls: list[str]) -> float:
+def plain_get_rate(sizes_by_url: dict[str, int]) -> float:
     """As many ranges at once as one consumer's read-ahead has."""
     words: list[str] = []
-    for url in urls:
-        for start in range(0, 60 << 20, RANGE_BYTES):
+    for url, size in sizes_by_url.items():
+        for start in range(0, size, RANGE_BYTES):
             words += [
                 "--next",
                 *seaweed.CURL_OPTIONS,
@@ -81,10 +81,9 @@ def s3_read(options: argparse.Namespace) -> str:
         Broker(*tiered.FAST, *seaweed.settings(proxy.url, "bench")) as node,
     ):
         ours = read_rate(options, node)
-        full_segments = [f"{proxy.url}/{seaweed.BUCKET}/{key}" for key in s3.keys("bench/t-") if key.endswith(".log")][
-            :-1
-        ]
-        plain = statistics.median(plain_get_rate(full_segments) for _ in range(options.rounds))
+        segments = [key for key in s3.keys("bench/t-") if key.endswith(".log")]
+        sizes = {f"{proxy.url}/{seaweed.BUCKET}/{key}": len(s3.get(key)) for key in segments}
+        plain = statistics.median(plain_get_rate(sizes) for _ in range(options.rounds))
     return (
         f"one consumer {ours:.0f} MB/s, {PARALLEL_GETS} parallel GETs {plain:.0f} MB/s: {ours / plain:.0%} (goal: 80%)"
     )

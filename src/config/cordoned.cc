@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "base/settings/logs.h"
+#include "config/log_dirs.h"
 
 namespace ottla::broker {
 
@@ -28,8 +29,7 @@ bool is_cordoned(const Settings& settings, std::string_view log_dir) {
 }
 
 Status check_cordoned(const Settings& settings) {
-    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
-    const auto directories = settings.list(old_name ? setting::kLogDir : setting::kLogDirs);
+    const auto directories = configured_log_dirs(settings);
     const auto entries = settings.list(setting::kCordonedLogDirs);
     for (const std::string& entry : entries) {
         const auto is_entry = [&entry](const auto& one) { return is_same_directory(one, entry); };

@@ -171,14 +171,32 @@ class Restore(unittest.TestCase):
     def test_an_empty_mount_point_is_not_taken_for_a_new_store(self):
         node = self.broker()
         self.fill(node)
+        self.assertIn("no failure of its store", doctor(node))
+        wait_until_remote(node, "events")
         empty = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (empty / "NOT_MOUNTED").touch()
         node.overrides.append(f"ottla.remote.storage={empty}")
         node.restart("stop")
         wait_until(lambda: "Check that it is mounted" in doctor(node))
+        unread = cli(node, "consume", "events", "--from-beginning", "--idle-ms=1", "--timeout-ms=2000", check=False)
+        self.assertEqual((unread.returncode, b"events-0 has more records" in unread.stderr), (1, True))
+        findings = cli(node, "doctor", check=False)
+        self.assertEqual((findings.returncode, findings.stdout.count(b"Check that it is mounted")), (1, 1))
         self.assertEqual(list(empty.iterdir()), [empty / "NOT_MOUNTED"])
         (empty / "ottla-store").touch()
         wait_until((empty / ".ottla").exists)
+
+    def test_config_check_names_a_folder_that_cannot_be_the_store(self):
+        file = self.store / "server.properties"
+        for folder, code, text in (
+            ("./logs/t", 1, "must be outside"),
+            (file.name, 0, "not a folder"),
+            ("", 0, "valid"),
+        ):
+            file.write_text(f"log.dirs={self.store}/logs/\nottla.remote.storage={self.store}/{folder}\n")
+            done = run(OTTLA, "config", "check", str(file), check=False)
+            self.assertEqual(done.returncode, code, folder)
+            self.assertIn(text, done.stderr.decode())
 
     def test_damage_stops_a_restore_until_its_loss_is_accepted(self):
         node = self.broker()
@@ -193,7 +211,8 @@ class Restore(unittest.TestCase):
         oldest.unlink()
         self.assert_refused(node, oldest.name)
         report = report_of(restore(node, "--accept-loss", "--force"))
-        self.assertTrue(report["events", 0]["damage"] and report["table", 0]["damage"])
+        self.assertTrue(report["table", 0]["damage"])
+        self.assertIn(f"offsets 0 to {int(following.name[:20]) - 1} are given up", report["events", 0]["damage"])
         node.start()
         self.assertTrue(consume(node, "events") == LINES[int(following.name[:20]) :])
         self.assertLess(set(consume(node, "table")), set(LINES))

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "app/cli/cli.h"
 #include "app/cli/usage.h"
@@ -19,6 +20,7 @@
 #include "config/tls_settings.h"
 #include "io/backend.h"
 #include "ottla/broker.h"
+#include "remote/store/store_config.h"
 
 namespace ottla::app {
 namespace config_check {
@@ -110,6 +112,13 @@ Status check_node(const Settings& settings, Logger& log) {
     TRY(const ObjectStores stores, open_broker_stores(backend, settings));
     for (const auto& store : stores) parts.object_stores.push_back(store.get());
     TRY_STATUS(make_broker(std::move(parts)));
+    if (stores.empty()) return {};
+    TRY(const auto store, remote::read_store_config(settings, environment_variables()));
+    if (std::error_code ignored;
+        !store->s3 && !std::filesystem::is_directory(store->folder, ignored))
+        log.write(
+            LogLevel::warning,
+            fmt::format("the remote store {} is not a folder on this machine", store->folder));
     return {};
 }
 

@@ -15,7 +15,9 @@ Finding finding_of(const health::Check& check) {
 }
 
 Finding finding_of(const health::Condition& condition) {
-    const bool is_broken = health::severity_of(condition) == health::Verdict::broken;
+    // The cluster serves without its store, but old records cannot be read and the disks fill.
+    const bool is_broken = health::severity_of(condition) == health::Verdict::broken ||
+                           condition.kind == "remote storage";
     return {is_broken ? Finding::State::problem : Finding::State::warning, condition.kind,
             condition.text, condition.advice};
 }

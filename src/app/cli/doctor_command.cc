@@ -105,6 +105,9 @@ private:
         for (const auto* view : cluster->survey.views()) {
             if (std::ranges::count(view->ottla_conditions, "disk", &health::Condition::kind) > 0)
                 with_disk_conditions_.insert(view->ottla_node_id);
+            if (std::ranges::count(view->ottla_conditions, "remote storage",
+                                   &health::Condition::kind) == 0)
+                without_store_conditions_.insert(view->ottla_node_id);
         }
         const health::Quorum* const quorum = cluster->known_quorum();
         for (const auto& broker : cluster->survey.cluster.brokers) {
@@ -234,6 +237,10 @@ private:
             const int64_t limit = whole_number<int64_t>(entry.value.value_or("")).value_or(0);
             if (entry.name == "ottla.open.files" && limit > 0)
                 findings_.push_back(judge_file_limit(broker, limit, replicas));
+            if (entry.name == "remote.log.storage.system.enable" && entry.value == "true" &&
+                without_store_conditions_.contains(broker))
+                add(State::ok, "remote storage",
+                    fmt::format("broker {} reports no failure of its store", broker));
         }
     }
 
@@ -281,6 +288,7 @@ private:
     std::set<Endpoint> certificates_seen_;
     /// These brokers have judged their disks themselves, and know their own reserve.
     std::set<int32_t> with_disk_conditions_;
+    std::set<int32_t> without_store_conditions_;
     size_t reported_voters_ = 0;
 };
 

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "app/daemon/object_stores.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <utility>
 
@@ -10,6 +13,7 @@
 #include "app/common/java_web_options.h"
 #include "app/common/text_file.h"
 #include "base/settings/process.h"
+#include "config/log_dirs.h"
 #include "config/store_connections.h"
 #include "io/curl_client.h"
 #include "io/folder_store.h"
@@ -17,12 +21,35 @@
 
 namespace ottla::app {
 
+namespace {
+
+/// By the names alone, since the folder may be a mount that hangs.
+Status check_outside_log_dirs(const std::string& folder, const Settings& settings) {
+    const auto full_name = [](const std::string& path) {
+        std::error_code ignored;
+        return std::filesystem::absolute(path + '/', ignored).lexically_normal().string();
+    };
+    for (const std::string& log_dir : broker::configured_log_dirs(settings)) {
+        if (full_name(log_dir).empty() || !full_name(folder).starts_with(full_name(log_dir)))
+            continue;
+        return fail(ErrorCode::invalid_config,
+                    fmt::format("the remote store {} must be outside the log directory {}", folder,
+                                log_dir));
+    }
+    return {};
+}
+
+}  // namespace
+
 Result<ObjectStores> open_object_stores(io::Backend& backend, const Settings& settings) {
     const remote::Environment environment = environment_variables();
     TRY(const auto config, remote::read_store_config(settings, environment));
     if (!config) return ObjectStores();
     const std::vector<io::IoHome*> shards = backend.data_shard_homes();
-    if (!config->s3) return io::make_folder_stores(shards, config->folder, config->prefix);
+    if (!config->s3) {
+        TRY_STATUS(check_outside_log_dirs(config->folder, settings));
+        return io::make_folder_stores(shards, config->folder, config->prefix);
+    }
     io::WebDefaults web = java_web_options();
     if (const std::string bundle = remote::first_variable(environment, {"AWS_CA_BUNDLE"});
         !bundle.empty())

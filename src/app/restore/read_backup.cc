@@ -89,7 +89,10 @@ public:
             CO_TRY_STATUS(note_damage(loaded.error()));
             partition_.segments.pop_back();
         }
+        const remote::PartitionHead listed = partition_.head;
         keep_last_contiguous_range();
+        note_lost_offsets(listed.log_start, partition_.head.log_start);
+        note_lost_offsets(partition_.head.end, listed.end);
         co_return Status();
     }
 
@@ -99,6 +102,13 @@ private:
         partition_.damage = error.detail;
         return context_.tolerate(
             fmt::format("{}-{}", partition_.name.topic, partition_.name.index.value()), error);
+    }
+
+    void note_lost_offsets(Offset from, Offset end) {
+        if (from < end)
+            partition_.damage +=
+                fmt::format("{}offsets {} to {} are given up",
+                            partition_.damage.empty() ? "" : "; ", from.value(), end.value() - 1);
     }
 
     Task<Status> drop_missing_segments() {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/background.h"
 #include "base/settings/object_store.h"
 #include "base/settings/remote_storage.h"
 #include "base/time_slice.h"
@@ -72,8 +73,7 @@ public:
           pending_(services.metrics.gauge(
               "ottla_backup_pending_partitions",
               "Compacted partitions that the current round of the backup has not copied yet.")),
-          stopping_(runtime()),
-          running_(runtime()) {
+          background_(runtime()) {
         if (runtime().shard().value() >= services.node.object_stores.size()) return;
         objects_ = services.node.object_stores[runtime().shard().value()];
         store_.emplace(runtime(), *objects_, 1);
@@ -82,22 +82,21 @@ public:
     }
 
     void on_metadata(const metadata::MetadataImage& /*image*/) override {
-        if (!store_ || is_stopping_ || std::exchange(has_started_, true)) return;
-        if (ownership_) runtime().spawn(back_up_metadata(running_.enter()));
-        runtime().spawn(copy_logs(CopyClass::offsets, running_.enter()));
-        runtime().spawn(copy_logs(CopyClass::topics, running_.enter()));
+        if (!store_ || background_.is_stopped() || std::exchange(has_started_, true)) return;
+        if (ownership_) background_.spawn(back_up_metadata());
+        background_.spawn(copy_logs(CopyClass::offsets));
+        background_.spawn(copy_logs(CopyClass::topics));
     }
 
     Task<> resign() override {
-        is_stopping_ = true;
-        stopping_.notify_all();
+        background_.stop();
         if (objects_ != nullptr) objects_->close();
         co_return;
     }
 
     Task<> stop() override {
         co_await resign();
-        co_await running_.close();
+        co_await background_.close();
     }
 
     Task<Status> check_owner() override {
@@ -145,11 +144,6 @@ private:
         return {current, static_cast<uint32_t>(epoch.value()), ++serial_};
     }
 
-    Task<> pause(Duration span) {
-        if (!is_stopping_)
-            (void)co_await with_deadline(runtime(), stopping_.wait(), runtime().now() + span);
-    }
-
     void report(std::string_view what, const Error& error) {
         const ErrorCode code = error.code;
         if (code == ErrorCode::cancelled || code == ErrorCode::would_block ||
@@ -163,16 +157,16 @@ private:
                                         what, error.detail));
     }
 
-    Task<> back_up_metadata(Gate::Pass /*pass*/) {
+    Task<> back_up_metadata() {
         MetadataBackup backup(services_, *store_);
-        while (!is_stopping_) {
+        while (!background_.is_stopped()) {
             if (is_first_broker(services_.metadata.image(), services_.node.id)) {
                 const Status updated = co_await update_metadata(backup);
                 if (!updated) report("the metadata", updated.error());
             } else {
                 backup.forget();
             }
-            co_await pause(backup.pause());
+            (void)co_await background_.sleep_for(backup.pause());
         }
     }
 
@@ -181,9 +175,9 @@ private:
         co_return co_await backup.update(current);
     }
 
-    Task<> copy_logs(CopyClass which, Gate::Pass /*pass*/) {
+    Task<> copy_logs(CopyClass which) {
         LogMarks verified;
-        while (!is_stopping_) {
+        while (!background_.is_stopped()) {
             const Result<uint32_t> current = co_await generation();
             if (current &&
                 (which == CopyClass::offsets ||
@@ -199,7 +193,7 @@ private:
             const NumberKey key = settings.is_set(setting::kOttlaBackupIntervalMs)
                                       ? setting::kOttlaBackupIntervalMs
                                       : setting::kRemoteLogManagerTaskIntervalMs;
-            co_await pause(
+            (void)co_await background_.sleep_for(
                 std::chrono::milliseconds(std::min<int64_t>(settings.number(key), INT32_MAX)));
         }
     }
@@ -236,7 +230,7 @@ private:
     Task<Status> copy_log(broker::PartitionKey key, LogMark mark, LogMarks& verified) {
         const Result<uint32_t> current = co_await generation();
         const metadata::TopicPtr topic = services_.metadata.image().topic(key.topic_id);
-        if (current == mark.generation && topic && !is_stopping_) {
+        if (current == mark.generation && topic && !background_.is_stopped()) {
             PartitionBackup backup(services_, *store_, key, next_version(*current, mark.epoch));
             const Result<bool> has_written = co_await backup.copy_records();
             if (!has_written)
@@ -258,9 +252,7 @@ private:
     uint64_t serial_ = 0;
     Instant next_warning_;
     bool has_started_ = false;
-    bool is_stopping_ = false;
-    Event stopping_;
-    Gate running_;
+    Background background_;
 };
 
 }  // namespace

@@ -93,9 +93,12 @@ std::vector<std::string> TieringStatus::problems() const {
     const Instant now = services_.ports.runtime.now();
     std::vector<std::string> found;
     for (const Failures& one : failures_) {
-        if (!one.last.empty() && one.last_at >= one.problem_from &&
-            now - one.last_at <= kProblemLifetime)
-            found.push_back(one.last);
+        if (one.last.empty() || one.last_at < one.problem_from ||
+            now - one.last_at > kProblemLifetime)
+            continue;
+        found.push_back(one.last);
+        // A store that cannot be used explains the failures of all other operations.
+        if (&one == &failures_[static_cast<size_t>(Operation::access)]) break;
     }
     return found;
 }

@@ -10,6 +10,7 @@
 
 #include "base/ip_address.h"
 #include "base/java_text.h"
+#include "base/uri.h"
 #include "remote/store/s3_responses.h"
 #include "remote/store/s3_signature.h"
 #include "storage/segment/atomic_file.h"

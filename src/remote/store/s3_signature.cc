@@ -8,6 +8,7 @@
 #include <array>
 #include <chrono>
 
+#include "base/uri.h"
 #include "security/crypto.h"
 
 namespace ottla::remote {
@@ -35,19 +36,6 @@ std::string amz_date(WallTime now) {
 }
 
 }  // namespace
-
-std::string uri_encoded(std::string_view text, std::string_view keep) {
-    std::string encoded;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (std::isalnum(byte) != 0 || std::string_view("-._~").contains(c) || keep.contains(c)) {
-            encoded += c;
-        } else {
-            encoded += fmt::format("%{:02X}", byte);
-        }
-    }
-    return encoded;
-}
 
 std::string canonical_query(const std::map<std::string, std::string>& parameters) {
     std::string query;

@@ -11,8 +11,6 @@
 
 namespace ottla::remote {
 
-/// Percent-encodes all but RFC 3986's unreserved characters and those in `keep`.
-std::string uri_encoded(std::string_view text, std::string_view keep = "");
 /// "a=1&b=2", in the form that is signed.
 std::string canonical_query(const std::map<std::string, std::string>& parameters);
 

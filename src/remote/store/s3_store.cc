@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/base64.h"
+#include "base/uri.h"
 #include "ottla/workers.h"
 #include "remote/store/credential_chain.h"
 #include "remote/store/s3_responses.h"

@@ -40,6 +40,9 @@ std::string without_final_slashes(std::string_view text) {
 
 Result<StoreConfig> parse_location(std::string_view text) {
     StoreConfig config;
+    if (text.find_first_of("\"'~") == 0)
+        return bad_setting(setting::kOttlaRemoteStorage,
+                           "quotes and ~ are not interpreted; write the plain location");
     if (ascii_lower(text).starts_with("s3://")) {
         const std::string rest = without_final_slashes(text.substr(5)) + '/';
         config.s3.emplace().bucket = rest.substr(0, rest.find('/'));

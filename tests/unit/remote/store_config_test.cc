@@ -37,6 +37,8 @@ TEST(StoreConfig, WhatIsNotServedIsRefusedByNameAndWithoutSecrets) {
     const std::string s3 = "ottla.remote.storage=s3://b\n";
     for (const auto& [text, named] : KeyValues{
              {"remote.log.storage.system.enable=true", "needs a store"},
+             {"ottla.remote.storage='/mnt/t'", "quotes"},
+             {"ottla.remote.storage=~/t", "~ are not"},
              {"ottla.remote.storage=gs://b", "s3://BUCKET"},
              {"ottla.remote.storage=s3://key:SECRET@b", "s3://BUCKET"},
              {std::string(kAivenSettings) + "gcs.GcsStorage", "GcsStorage is not supported"},

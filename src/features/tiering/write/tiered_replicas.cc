@@ -55,9 +55,14 @@ Task<> TieredReplicas::run() {
 
 Task<> TieredReplicas::schedule_all() {
     ++round_;
-    for (const auto& entry : entries_) due_.emplace(entry.first, Instant());
-    const auto& partitions = context_.services.partitions.all();
     TimeSlice slice(context_.runtime);
+    for (auto at = entries_.begin(); at != entries_.end();) {
+        const PartitionKey key = at->first;
+        due_.emplace(key, Instant());
+        if (slice.is_over()) co_await slice.yield();
+        at = entries_.upper_bound(key);
+    }
+    const auto& partitions = context_.services.partitions.all();
     for (auto at = partitions.begin(); at != partitions.end();) {
         const PartitionKey key = at->first;
         if (at->second->remote_tier() != nullptr || !context_.metadata.of(key).segments().empty())
