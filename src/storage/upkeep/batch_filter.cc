@@ -153,11 +153,11 @@ BatchFilter::Judgement BatchFilter::judge(const BatchView& batch) {
     return judgement;
 }
 
-bool BatchFilter::stays(const BatchView& batch, const Record& record) {
+bool BatchFilter::stays(const BatchView& batch, const HashedRecord& record) {
     const Offset offset = batch.base_offset() + record.offset_delta;
     if (batch.is_control() || offset >= rules_.map_end) return true;
     if (!record.key) return false;
-    const auto newest = newest_.find(*record.key);
+    const auto newest = newest_.find(record.hash);
     if (newest && offset < *newest) return false;
     if (record.value || !is_expired(batch)) return true;
     purged_end_ = batch.offset_end();
@@ -168,10 +168,10 @@ Status BatchFilter::keep_records(const BatchView& batch,
                                  std::span<const std::byte> plain,
                                  std::optional<WallTime> horizon,
                                  Kept& kept) {
-    RecordIterator records(batch, plain);
-    Record record;
+    HashedRecords records(batch, plain, newest_);
     size_t position = 0;
-    while (records.next(record)) {
+    while (const HashedRecord* const next = records.next()) {
+        const HashedRecord& record = *next;
         const std::span<const std::byte> stored = plain.subspan(position, record.size);
         position += record.size;
         ++kept.seen;

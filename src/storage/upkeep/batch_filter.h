@@ -30,6 +30,7 @@
 #include "records/batch.h"
 #include "records/records.h"
 #include "storage/segment/transaction_index.h"
+#include "storage/upkeep/hashed_records.h"
 #include "storage/upkeep/offset_map.h"
 
 namespace ottla::storage {
@@ -117,7 +118,7 @@ private:
     [[nodiscard]] Judgement judge(const BatchView& batch);
     [[nodiscard]] bool is_last_of_producer(const BatchView& batch) const;
     [[nodiscard]] bool is_expired(const BatchView& batch) const;
-    [[nodiscard]] bool stays(const BatchView& batch, const Record& record);
+    [[nodiscard]] bool stays(const BatchView& batch, const HashedRecord& record);
     Status keep_records(const BatchView& batch,
                         std::span<const std::byte> plain,
                         std::optional<WallTime> horizon,

@@ -108,4 +108,24 @@ std::vector<SegmentGroup> group_segments(const LogConfig& rules,
     return groups;
 }
 
+CleaningStep next_step(const LogConfig& rules,
+                       std::span<const CleanerSegment> segments,
+                       SegmentGroup group) {
+    const auto max_bytes = static_cast<uint64_t>(rules.segment_bytes);
+    for (;;) {
+        uint64_t total = 0;
+        size_t largest = group.first;
+        for (size_t i = group.first; i < group.last; ++i) {
+            total += segments[i].bytes;
+            if (segments[i].bytes > segments[largest].bytes) largest = i;
+        }
+        const bool dominates = segments[largest].bytes > std::max(total / 2, max_bytes / 1000);
+        if (!dominates || largest == group.first) {
+            const bool is_alone = group.last - group.first == 1;
+            return {group, is_alone || dominates || segments[group.first].bytes >= max_bytes / 8};
+        }
+        group.last = largest;
+    }
+}
+
 }  // namespace ottla::storage

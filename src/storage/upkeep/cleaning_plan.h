@@ -74,4 +74,17 @@ std::vector<SegmentGroup> group_segments(const LogConfig& rules,
                                          Offset end,
                                          Offset first_uncleanable);
 
+struct CleaningStep {
+    /// Begins where the group does.
+    SegmentGroup merged;
+    /// If nothing is removed from the first segment, it stays as it is and the step ends there.
+    bool may_keep_first = false;
+};
+
+/// What to do next with the rest of a group. Merging is no reason to copy a segment that is larger than the others
+/// together, nor a first one with an eighth of segment.bytes. One below a thousandth of segment.bytes is always merged.
+CleaningStep next_step(const LogConfig& rules,
+                       std::span<const CleanerSegment> segments,
+                       SegmentGroup group);
+
 }  // namespace ottla::storage

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/upkeep/offset_map.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 #include <utility>
 
+#include "base/prefetch.h"
 #include "ottla/check.h"
 
 namespace ottla::storage {
@@ -60,55 +62,89 @@ KeyHash siphash128(KeyHash secret, std::span<const std::byte> bytes) {
     return hash;
 }
 
+OffsetMap::OffsetMap(size_t max_bytes, KeyHash secret, std::pmr::memory_resource& memory)
+    : most_slots_(max_bytes / kSlotBytes), secret_(secret) {
+    tables_.reserve(kTables);
+    while (tables_.size() < kTables) tables_.push_back({std::pmr::vector<Slot>(&memory), 0});
+}
+
+size_t OffsetMap::bytes_for(uint64_t keys) {
+    return (std::min<uint64_t>(keys, kEmpty) * 4 / 3 + kTables * 2 * kFirstSlots) * kSlotBytes;
+}
+
+size_t OffsetMap::table_of(const KeyHash& hash) const {
+    CHECK(!is_discarded(), "a discarded map is not used");
+    return hash.high >> 56U;
+}
+
+size_t OffsetMap::first_slot_of(const Table& table, const Words& hash) {
+    return uint64_t{hash.back()} * table.slots.size() >> 32U;
+}
+
 /// Where the hash is, or the free slot where it would go. The table is not full.
-size_t OffsetMap::slot_of(const Table& table, const KeyHash& hash) {
-    const size_t mask = table.slots.size() - 1;
-    size_t at = static_cast<size_t>(hash.low) & mask;
-    while (table.slots[at].offset != kEmpty && table.slots[at].hash != hash) at = (at + 1) & mask;
+size_t OffsetMap::slot_of(const Table& table, const Words& hash) {
+    size_t at = first_slot_of(table, hash);
+    while (table.slots[at].offset != kEmpty && table.slots[at].hash != hash) {
+        if (++at == table.slots.size()) at = 0;
+    }
     return at;
 }
 
-bool OffsetMap::put(std::span<const std::byte> key, Offset offset) {
+void OffsetMap::prefetch(const KeyHash& hash) const {
+    const Table& table = tables_[table_of(hash)];
+    const size_t first = first_slot_of(table, std::bit_cast<Words>(hash));
+    prefetch_bytes(table.slots.data() + first,
+                   std::min(table.slots.size() - first, 6UZ) * kSlotBytes);
+}
+
+bool OffsetMap::put(const KeyHash& hash, Offset offset) {
     CHECK(offset >= Offset{0}, "offsets are not negative");
-    const KeyHash hash = siphash128(secret_, key);
-    Table& table = tables_[hash.high >> 56U];
-    if (!table.slots.empty()) {
-        Slot& known = table.slots[slot_of(table, hash)];
-        if (known.offset != kEmpty) {
-            known.offset = offset.value();
-            return true;
-        }
+    if (size_ == 0) base_ = offset;
+    if (offset < base_ || offset - base_ >= int64_t{kEmpty}) return false;
+    const Slot entry{std::bit_cast<Words>(hash), static_cast<uint32_t>(offset - base_)};
+    Table& table = tables_[table_of(hash)];
+    const size_t slots = table.slots.size();
+    size_t at = slots == 0 ? 0 : slot_of(table, entry.hash);
+    if (slots == 0 || table.slots[at].offset == kEmpty) {
+        if (!make_room(table)) return false;
+        if (table.slots.size() != slots) at = slot_of(table, entry.hash);
+        ++table.used;
+        ++size_;
     }
-    if (!make_room(table)) return false;
-    table.slots[slot_of(table, hash)] = {hash, offset.value()};
-    ++table.used;
-    ++size_;
+    table.slots[at] = entry;
     return true;
 }
 
-std::optional<Offset> OffsetMap::find(std::span<const std::byte> key) const {
-    const KeyHash hash = siphash128(secret_, key);
-    const Table& table = tables_[hash.high >> 56U];
+std::optional<Offset> OffsetMap::find(const KeyHash& hash) const {
+    const Table& table = tables_[table_of(hash)];
     if (table.slots.empty()) return std::nullopt;
-    const Slot& slot = table.slots[slot_of(table, hash)];
+    const Slot& slot = table.slots[slot_of(table, std::bit_cast<Words>(hash))];
     if (slot.offset == kEmpty) return std::nullopt;
-    return Offset{slot.offset};
+    return base_ + int64_t{slot.offset};
+}
+
+void OffsetMap::discard(size_t bytes) {
+    const size_t before = memory_bytes();
+    while (!tables_.empty() && before - memory_bytes() < bytes) {
+        slots_ -= tables_.back().slots.size();
+        tables_.pop_back();
+    }
 }
 
 bool OffsetMap::make_room(Table& table) {
     const size_t slots = table.slots.size();
     if ((table.used + 1) * 4 <= slots * 3) return true;
-    const size_t wanted = slots == 0 ? kFirstSlots : slots * 2;
-    if (slots_ + wanted - slots <= most_slots_) {
-        grow(table, wanted);
-        return true;
-    }
-    return (table.used + 1) * 10 <= slots * 9;
+    // The first full table ends the map, so all get the same share. A small last step is not worth a copy.
+    const size_t share = most_slots_ / kTables;
+    const size_t wanted = std::max(slots * 3 > share ? share : slots * 2, kFirstSlots);
+    if (wanted > slots && slots_ + wanted - slots <= most_slots_) grow(table, wanted);
+    return (table.used + 1) * 10 <= table.slots.size() * 9;
 }
 
 void OffsetMap::grow(Table& table, size_t slots) {
     slots_ += slots - table.slots.size();
-    const std::vector<Slot> old = std::exchange(table.slots, std::vector<Slot>(slots));
+    std::pmr::vector<Slot> old(slots, table.slots.get_allocator());
+    old.swap(table.slots);
     for (const Slot& slot : old) {
         if (slot.offset != kEmpty) table.slots[slot_of(table, slot.hash)] = slot;
     }

@@ -13,8 +13,11 @@ namespace ottla::storage {
 
 class UpkeepWorkers {
 public:
-    explicit UpkeepWorkers(LogHost& host)
-        : runtime_(host.context().runtime()), retention_(host), cleaner_(host), scrubber_(host) {}
+    UpkeepWorkers(LogHost& host, CleanerPool& pool, uint64_t cleaners)
+        : runtime_(host.context().runtime()),
+          retention_(host),
+          cleaner_(host, pool, cleaners),
+          scrubber_(host) {}
 
     /// They run until the directory closes or fails.
     void start() {

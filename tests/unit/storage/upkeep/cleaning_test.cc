@@ -44,11 +44,34 @@ TEST(OffsetMap, MemoryFollowsTheKeysAndEndsAtTheBound) {
     int64_t keys = 0;
     while (map.put(as_bytes(fmt::format("key {}", keys)), Offset{keys})) ++keys;
     EXPECT_LE(map.memory_bytes(), kBound);
-    EXPECT_GT(keys, 4000) << "of 10922 slots";
+    EXPECT_GT(keys, 6000) << "of 13107 slots";
     EXPECT_TRUE(map.put(as_bytes("key 7"), Offset{keys + 1})) << "a known key needs no room";
     for (int64_t i = 8; i < keys; ++i) {
         ASSERT_EQ(map.find(as_bytes(fmt::format("key {}", i))), Offset{i});
     }
+}
+
+TEST(OffsetMap, UsesMostOfAnyLimitAndGoesOnWhenItIsRaised) {
+    OffsetMap map(0, kSecret);
+    int64_t keys = 0;
+    for (const size_t limit : {2'000'000UZ, 3'000'000UZ}) {
+        map.set_max_bytes(limit);
+        while (map.put(as_bytes(fmt::to_string(keys)), Offset{keys})) ++keys;
+        EXPECT_LE(map.memory_bytes(), limit);
+        EXPECT_GT(map.size() * 28, limit);
+    }
+    for (int64_t i = 0; i < keys; ++i) ASSERT_EQ(map.find(as_bytes(fmt::to_string(i))), Offset{i});
+}
+
+TEST(OffsetMap, IsFullWhereRelativeOffsetsEnd) {
+    OffsetMap map(1UZ << 20U, kSecret);
+    const Offset first{7'000'000'000'000};
+    const Offset last = first + (int64_t{UINT32_MAX} - 1);
+    ASSERT_TRUE(map.put(as_bytes("a"), first));
+    EXPECT_TRUE(map.put(as_bytes("b"), last));
+    EXPECT_FALSE(map.put(as_bytes("a"), last + 1));
+    EXPECT_EQ(map.find(as_bytes("a")), first);
+    EXPECT_EQ(map.find(as_bytes("b")), last);
 }
 
 /// Five segments of 100 bytes and 10 records; the last is active.

@@ -136,6 +136,19 @@ TEST(LogCleaner, ACleanStopWritesKafkasCheckpointAndReadsIt) {
     EXPECT_EQ(text, fmt::format("0\n1\nt 0 {}\n", cleaned.value()));
 }
 
+TEST(LogCleaner, TheCheckpointFileForgetsTheLastCompactedLogWhenItIsDeleted) {
+    CleanerBench bench;
+    bench.start();
+    bench.fill(bench.create("t"), 200, 10);
+    bench.wait();
+    bench.clean_stop();
+    bench.start();
+    ASSERT_TRUE(bench.bench.run(bench.store->delete_log(*bench.find("t"))));
+    bench.clean_stop();
+    const std::string path = join_path(kDirectory, kCleanerOffsetFile);
+    EXPECT_EQ(bench.bench.run(read_file_of(bench, path)), "0\n0\n");
+}
+
 TEST(LogCleaner, TombstonesAreSeenForTheirTimeAndThenGone) {
     CleanerBench bench;
     bench.config.delete_retention_ms = 10'000;
