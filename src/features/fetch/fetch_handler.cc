@@ -7,6 +7,7 @@
 #include "features/fetch/fetch.h"
 #include "features/fetch/fetch_wire.h"
 #include "features/fetch/follower_fetch.h"
+#include "features/fetch/kept_watches.h"
 #include "features/fetch/portable_session.h"
 #include "features/fetch/sharded_fetch.h"
 #include "features/fetch/standing_poll.h"
@@ -286,6 +287,7 @@ Task<Fetched> fetch_in_session(FetchContext context,
                                FetchRequest request,
                                broker::FetchCaller caller,
                                Instant arrived) {
+    if (KeptWatches* const kept = KeptWatches::of(context.session)) co_await kept->catch_up();
     Fetched fetched;
     const RequestClass request_class = class_of(context, caller);
     const auto current = context.feature().sessions().begin(

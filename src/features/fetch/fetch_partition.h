@@ -35,11 +35,15 @@ struct FetchPosition {
     LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
     /// Of the last record that the reader has.
     LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
+
+    bool operator==(const FetchPosition&) const = default;
 };
 
 struct FetchPartition {
     PartitionKey key;
     FetchPosition position;
+
+    bool operator==(const FetchPartition&) const = default;
 };
 
 }  // namespace ottla::broker

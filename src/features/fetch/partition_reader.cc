@@ -12,6 +12,12 @@ namespace {
 
 /// A response counts as full once so many batches did not fit. Each attempt may be a read from the disk.
 constexpr size_t kMaxMisfits = 2;
+/// How many partitions of a fetch are looked at for reads that can run in parallel.
+constexpr size_t kPrefetchWindow = 16;
+
+storage::ReadUse use_of(const FetchCaller& caller) {
+    return caller.is_plaintext ? storage::ReadUse::fetch_unread : storage::ReadUse::fetch;
+}
 
 replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& position) {
     return {.from = position.from,
@@ -24,7 +30,7 @@ replication::FetchAsk params_of(const FetchCaller& caller, const FetchPosition& 
             .from_any = caller.from_any,
             .rack = caller.rack,
             .committed = caller.committed,
-            .use = caller.is_plaintext ? storage::ReadUse::fetch_unread : storage::ReadUse::fetch,
+            .use = use_of(caller),
             .may_defer = true};
 }
 
@@ -48,6 +54,23 @@ Task<replication::FetchAnswer> PartitionReader::read_one(replication::Partition&
                                 : partition.fetch(std::move(params));
 }
 
+void PartitionReader::prefetch(const FetchCaller& caller,
+                               std::span<const FetchPartition> wanted,
+                               size_t max_bytes) const {
+    // A follower may be throttled, which only its read finds out.
+    if (caller.is_follower() || wanted.size() < 2) return;
+    for (const auto& [key, position] : wanted.first(std::min(wanted.size(), kPrefetchWindow))) {
+        replication::Partition* const partition = partitions_.find(key);
+        if (partition == nullptr || position.max_bytes == 0) continue;
+        const replication::FetchAnswer view = partition->look(params_of(caller, position));
+        if (view.has_other_word() || position.from >= view.readable_end) continue;
+        if (position.max_bytes > max_bytes) return;
+        max_bytes -= position.max_bytes;
+        partition->log().prefetch_cold(position.from, position.max_bytes, view.readable_end,
+                                       use_of(caller));
+    }
+}
+
 Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
     FetchCaller caller, std::vector<FetchPartition> wanted, size_t max_bytes, bool may_exceed) {
     std::vector<replication::FetchAnswer> results;
@@ -63,6 +86,8 @@ Task<std::vector<replication::FetchAnswer>> PartitionReader::read(
             continue;
         }
         const size_t left = misfits == kMaxMisfits ? 0 : max_bytes - std::min(total, max_bytes);
+        if (left != 0 && partition->log().is_cold(position.from))
+            prefetch(caller, std::span(wanted).subspan(results.size()), left);
         auto reading = read_one(*partition, caller, position, left, total == 0 && may_exceed);
         replication::FetchAnswer result = co_await std::move(reading);
         total += result.records.size();

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "features/fetch/fetch_partition.h"
@@ -40,7 +41,7 @@ public:
                                             size_t max_bytes,
                                             bool at_least_one);
     /// Reads in order, at most `max_bytes` together. With `may_exceed`, the first batch found comes whatever
-    /// its size.
+    /// its size. While one partition waits for the disk, the reads of the next ones are started.
     Task<std::vector<replication::FetchAnswer>> read(FetchCaller caller,
                                                      std::vector<FetchPartition> wanted,
                                                      size_t max_bytes,
@@ -61,6 +62,11 @@ public:
     void remove_waiter(uint64_t ticket) { waiters_.erase(ticket); }
 
 private:
+    /// Starts the disk reads of the first partitions, as many as are sure to fit in `max_bytes`.
+    void prefetch(const FetchCaller& caller,
+                  std::span<const FetchPartition> wanted,
+                  size_t max_bytes) const;
+
     PartitionTable& partitions_;
     ReplicaStatus& replicas_;
     std::map<uint64_t, replication::FetchWaiter*> waiters_;

@@ -5,18 +5,25 @@
 
 namespace ottla::broker {
 
-namespace {
+class ShardWatch::Waiter final : public replication::FetchWaiter {
+public:
+    explicit Waiter(ShardWatch& of) : FetchWaiter(of.reader_.runtime()), of_(of) {}
 
-struct StateChangeWaiter final : replication::FetchWaiter {
-    using FetchWaiter::FetchWaiter;
+    void gained(replication::FetchWatch& watch, size_t bytes) override {
+        of_.outdate();
+        FetchWaiter::gained(watch, bytes);
+    }
     void stirred(replication::FetchWatch& /*watch*/) override {
-        has_state_change = true;
+        of_.outdate();
+        has_state_change_ = true;
         stir();
     }
-    bool has_state_change = false;
-};
+    [[nodiscard]] bool has_state_change() const { return has_state_change_; }
 
-}  // namespace
+private:
+    ShardWatch& of_;
+    bool has_state_change_ = false;
+};
 
 ShardWatch::ShardWatch(PartitionReader& origin,
                        ShardIndex owner,
@@ -46,13 +53,15 @@ void ShardWatch::send(Runtime& from, ShardIndex to, Message& message, bool wakes
 }
 
 void ShardWatch::cancel() {
-    if (has_reported_) return;
-    CHECK(!std::exchange(is_cancelling_, true), "a watch is cancelled once");
+    if (has_reported_ || std::exchange(is_cancelled_, true)) return;
+    is_cancelling_ = true;
     send(origin_, owner_, cancel_, /*wakes=*/reported_ != nullptr);
     origin_.spawn(keep_until_finished(shared_from_this()));
 }
 
 void ShardWatch::abandon() {
+    if (has_reported_) return;
+    CHECK(!is_cancelled_, "the owner may be reading reported_");
     reported_ = nullptr;
     cancel();
 }
@@ -89,6 +98,11 @@ void ShardWatch::on_cancel() {
     send(reader_.runtime(), origin_.shard(), cancel_returned_, /*wakes=*/false);
 }
 
+void ShardWatch::outdate() {
+    if (!options_.may_read || std::exchange(has_sent_outdate_, true)) return;
+    send(reader_.runtime(), origin_.shard(), outdate_, /*wakes=*/false);
+}
+
 Task<> ShardWatch::serve() {
     if (reader_.take_first_views(caller_, partitions_, first_views_)) {
         co_await wait_for_update();
@@ -99,10 +113,21 @@ Task<> ShardWatch::serve() {
 }
 
 Task<> ShardWatch::wait_for_update() {
-    StateChangeWaiter waiter(reader_.runtime());
+    Waiter waiter(*this);
     waiter.set_missing(options_.missing_bytes);
     const auto watches = reader_.watch(partitions_, waiter);
     if (waiter.is_due()) co_return;
+    // A read_committed consumer does not wait for the high watermark, but its next fetch is told of it.
+    Waiter uncommitted(*this);
+    std::vector<replication::FetchWatch> uncommitted_watches;
+    if (caller_.committed && options_.may_read) {
+        for (WatchedPartition& one : partitions_) {
+            one.seen->isolation = replication::FetchIsolation::high_watermark;
+            one.seen->readable_end = one.seen->high_watermark;
+        }
+        uncommitted_watches = reader_.watch(partitions_, uncommitted);
+        if (uncommitted.is_due()) outdate();
+    }
     send(reader_.runtime(), origin_.shard(), confirm_, /*wakes=*/false);
     const bool reads = options_.may_read && owner_ != origin_.shard();
     if (!reads) partitions_ = std::vector<WatchedPartition>();
@@ -110,7 +135,7 @@ Task<> ShardWatch::wait_for_update() {
     co_await waiter.park(options_.deadline);
     waiter_ = nullptr;
     has_update_ = waiter.has_news();
-    has_state_change_ = waiter.has_state_change;
+    has_state_change_ = waiter.has_state_change();
     if (reads && has_update_ && !has_state_change_ && is_report_awaited_) co_await read_if_small();
 }
 

@@ -4,6 +4,7 @@
 //
 //   start       origin -> owner  wakes
 //   confirm     owner -> origin  lazy: the partitions are as the reader has seen them
+//   outdate     owner -> origin  lazy: no longer; sent in the step of the change, so before its acknowledgement
 //   cancel      origin -> owner  wakes, unless the watch is abandoned; comes back lazily
 //   report      owner -> origin  wakes, unless the watch is abandoned; may bring a few records
 //
@@ -44,8 +45,15 @@ public:
     void cancel();
     /// Nobody waits for the report any more.
     void abandon();
+    /// For another holder. It is not cancelled.
+    void report_to(Event& reported) { reported_ = &reported; }
 
     [[nodiscard]] ShardIndex owner() const { return owner_; }
+    [[nodiscard]] Instant deadline() const { return options_.deadline; }
+    /// With `may_read`: as far as the owner's messages have arrived, it still watches and nothing has changed.
+    [[nodiscard]] bool is_quiet() const {
+        return is_confirmed_ && !is_outdated_ && !has_reported_ && !is_cancelled_;
+    }
     [[nodiscard]] bool has_reported() const { return has_reported_; }
     /// The owner has looked at the partitions since the start.
     [[nodiscard]] bool is_confirmed() const { return is_confirmed_ || has_reported_; }
@@ -67,14 +75,18 @@ private:
         ShardWatch& watch;
     };
 
+    class Waiter;
+
     static void send(Runtime& from, ShardIndex to, Message& message, bool wakes);
     static Task<> keep_until_finished(std::shared_ptr<ShardWatch> watch);
     void on_confirm() { is_confirmed_ = true; }
+    void on_outdate() { is_outdated_ = true; }
     void on_report();
     void on_cancel_returned();
     // On the owner.
     void on_start() { reader_.runtime().spawn(serve()); }
     void on_cancel();
+    void outdate();
     Task<> serve();
     Task<> wait_for_update();
     Task<> read_if_small();
@@ -86,6 +98,8 @@ private:
     Event message_arrived_;
     bool is_confirmed_ = false;
     bool has_reported_ = false;
+    bool is_outdated_ = false;
+    bool is_cancelled_ = false;
     bool is_cancelling_ = false;
 
     // The owner's.
@@ -94,6 +108,7 @@ private:
     const WatchOptions options_;
     std::vector<WatchedPartition> partitions_;
     replication::FetchWaiter* waiter_ = nullptr;
+    bool has_sent_outdate_ = false;
     bool is_report_awaited_ = true;
 
     // Written by the owner before the message that announces them.
@@ -104,6 +119,7 @@ private:
 
     Step<&ShardWatch::on_start> start_{*this};
     Step<&ShardWatch::on_confirm> confirm_{*this};
+    Step<&ShardWatch::on_outdate> outdate_{*this};
     Step<&ShardWatch::on_cancel> cancel_{*this};
     Step<&ShardWatch::on_cancel_returned> cancel_returned_{*this};
     Step<&ShardWatch::on_report> report_{*this};

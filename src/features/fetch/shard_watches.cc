@@ -7,13 +7,19 @@ namespace ottla::server {
 
 using broker::ShardWatch;
 
+void ShardWatches::adopt(Shard shard) {
+    shard.watch->report_to(changed_);
+    shards_.push_back(std::move(shard));
+}
+
 void ShardWatches::arm(const broker::FetchCaller& caller,
                        Watched watched,
                        broker::WatchOptions options) {
     const size_t count = watched.groups().size();
-    CHECK(shards_.empty() && count != 0, "something is watched, once");
+    CHECK(count != 0, "something is watched");
     // Once all shards have gained what is missing together, one of them has gained this much.
     options.missing_bytes = (options.missing_bytes + count - 1) / count;
+    for (const Shard& adopted : shards_) watched.groups().erase(adopted.watch->owner());
     shards_.reserve(count);
     for (auto& [owner, group] : watched.groups()) {
         auto watch = std::make_shared<ShardWatch>(reader_, owner, caller, std::move(group.items),
@@ -27,12 +33,24 @@ Task<> ShardWatches::disarm() {
     while (is_armed()) (void)co_await changed_.wait();
 }
 
-bool ShardWatches::try_abandon() {
+Task<> ShardWatches::confirm() {
+    std::vector<const ShardWatch*> cancelled;
+    for (const Shard& shard : shards_) {
+        if (shard.watch->is_confirmed()) continue;
+        shard.watch->cancel();
+        cancelled.push_back(shard.watch.get());
+    }
+    while (!std::ranges::all_of(cancelled, &ShardWatch::has_reported))
+        (void)co_await changed_.wait();
     // Such a change usually reaches the other shards too.
-    if (std::ranges::any_of(shards_, &ShardWatch::has_state_change, &Shard::watch)) return false;
-    if (!std::ranges::all_of(shards_, &ShardWatch::is_confirmed, &Shard::watch)) return false;
-    for (const Shard& shard : shards_) shard.watch->abandon();
-    return true;
+    if (std::ranges::any_of(shards_, &ShardWatch::has_state_change, &Shard::watch))
+        co_await disarm();
+}
+
+bool ShardWatches::has_ended_before(Instant deadline) const {
+    return std::ranges::any_of(shards_, [deadline](const Shard& shard) {
+        return shard.watch->has_reported() && shard.watch->deadline() < deadline;
+    });
 }
 
 bool ShardWatches::is_armed() const {

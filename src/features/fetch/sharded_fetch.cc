@@ -5,6 +5,7 @@
 #include <numeric>
 #include <span>
 
+#include "features/fetch/kept_watches.h"
 #include "server/response_memory.h"
 
 namespace ottla::server {
@@ -24,11 +25,14 @@ ShardedFetch::ShardedFetch(const Context& context,
     : context_(context),
       reader_(reader),
       caller_(std::move(caller)),
+      image_end_(context.image().end),
       items_(std::move(items)),
       needs_read_(start == Start::unknown),
       has_results_(start == Start::at_end) {
     CHECK(needs_read_ || (!items_.empty() && std::ranges::all_of(items_, &Item::is_readable)),
           "only a fetch without errors waits");
+    if (KeptWatches* const kept = KeptWatches::of(context_.session))
+        kept->reuse(caller_, image_end_, items_);
 }
 
 std::vector<size_t> ShardedFetch::wanted_by_shard(size_t max_bytes) const {
@@ -175,17 +179,36 @@ Task<bool> ShardedFetch::park(size_t missing_bytes, Instant deadline) {
     const bool reads_all = had_records || caller_.is_follower();
     // Otherwise the shards that have not reported may have records that count towards min_bytes.
     const bool takes_first_update = missing_bytes <= 1 && !reads_all;
-    watches.arm(caller_, watched(), {missing_bytes, deadline, takes_first_update});
-    while (watches.is_armed() && !watches.has_update() && !context_.session.is_gone) {
+    const broker::WatchOptions options{missing_bytes, deadline, takes_first_update};
+    Session& session = context_.session;
+    if (!session.kept_watches) session.kept_watches = std::make_unique<KeptWatches>(reader_);
+    KeptWatches& kept = *KeptWatches::of(session);
+    kept.hand_over(watches, options);
+    watches.arm(caller_, watched(), options);
+    co_await wait_for_report(watches, deadline);
+    if (takes_first_update && watches.has_update()) {
+        co_await watches.confirm();
+    } else {
+        co_await watches.disarm();
+    }
+    const size_t first_views = take_reports(watches, reads_all);
+    was_at_end_ = has_results_ ? !had_records : first_views == items_.size();
+    has_results_ = true;
+    const bool has_changed = watches.has_update() || had_records;
+    const bool is_early = watches.has_ended_before(deadline) && !session.is_gone;
+    kept.keep(caller_, image_end_, watches.release(), items_);
+    // No watch is kept in that case, so the second wait lasts until the deadline.
+    if (is_early && !has_changed) co_return co_await park(missing_bytes, deadline);
+    co_return has_changed;
+}
+
+Task<> ShardedFetch::wait_for_report(ShardWatches& watches, Instant deadline) {
+    while (watches.is_armed() && !watches.has_update() && !watches.has_ended_before(deadline) &&
+           !context_.session.is_gone) {
         auto report = watches.wait();
         auto gone = context_.session.gone.wait();
         (void)co_await when_any(report, gone);
     }
-    if (!takes_first_update || !watches.try_abandon()) co_await watches.disarm();
-    const size_t first_views = take_reports(watches, reads_all);
-    was_at_end_ = has_results_ ? !had_records : first_views == items_.size();
-    has_results_ = true;
-    co_return watches.has_update() || had_records;
 }
 
 size_t ShardedFetch::take_reports(const ShardWatches& watches, bool reads_all) {
@@ -193,7 +216,8 @@ size_t ShardedFetch::take_reports(const ShardWatches& watches, bool reads_all) {
     for (const auto& [watch, places] : watches.shards()) {
         auto views = watch->take_first_views();
         auto results = watch->take_results();
-        first_views += views.size();
+        if (!views.empty() || items_[places.front().partition].is_current)
+            first_views += places.size();
         if (!results.empty()) context_.session.affinity.note_call(watch->owner());
         for (size_t i = 0; i < places.size(); ++i) {
             const size_t index = places[i].partition;

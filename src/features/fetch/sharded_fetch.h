@@ -2,7 +2,8 @@
 // ShardedFetch: the FetchSet of one request whose partitions may lie on any shard. A read goes to every
 // owning shard once, to all at the same time. A parked fetch waits on every shard for its share of the
 // missing bytes; the first report ends all waits, and only the shards that reported are read again,
-// unless the report has brought the records (shard_watch.h).
+// unless the report has brought the records (shard_watch.h). Quiet shards stay watched for the next fetch
+// (kept_watches.h).
 //
 // It holds no records while it is parked. Belongs to the shard of the connection.
 #pragma once
@@ -64,7 +65,9 @@ private:
                           std::vector<size_t> max_bytes_by_shard,
                           bool may_exceed);
     Task<> read_first_batch();
-    /// Returns the number of first views.
+    /// Until an update or the deadline, or until an adopted watch ends.
+    Task<> wait_for_report(ShardWatches& watches, Instant deadline);
+    /// Returns the number of items that were at their end when their watch began.
     size_t take_reports(const ShardWatches& watches, bool reads_all);
     [[nodiscard]] bool has_more(const Item& item) const;
     [[nodiscard]] ShardIndex owner_of(const Item& item) const {
@@ -74,6 +77,8 @@ private:
     const Context context_;
     broker::PartitionReader& reader_;
     const broker::FetchCaller caller_;
+    /// Of the metadata that the items were resolved with.
+    const Offset image_end_;
     std::vector<Item> items_;
     /// Results that came with reports, by item, for the next read.
     std::vector<std::pair<size_t, replication::FetchAnswer>> reported_;

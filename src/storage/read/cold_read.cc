@@ -16,7 +16,7 @@ constexpr size_t kLeastRead = 64UZ * 1024;
 constexpr size_t kMostRead = 8UZ * 1024 * 1024;
 
 /// What one piece of sound batches has for a reader.
-struct Piece {
+struct PickedBatches {
     size_t begin = 0;  ///< of the wanted batches in the piece
     size_t end = 0;
     Offset next{0};
@@ -24,8 +24,8 @@ struct Piece {
     bool too_large = false;  ///< the first of them, for max_bytes
 };
 
-Piece pick_batches(std::span<const std::byte> bytes, const Wanted& wanted) {
-    Piece piece;
+PickedBatches pick_batches(std::span<const std::byte> bytes, const Wanted& wanted) {
+    PickedBatches piece;
     piece.next = wanted.from;
     BatchCursor cursor(bytes);
     while (cursor.next() == BatchStep::batch) {
@@ -46,7 +46,7 @@ Piece pick_batches(std::span<const std::byte> bytes, const Wanted& wanted) {
     return piece;
 }
 
-LogSlice slice_of(const Buffer& bytes, const Piece& piece, const Wanted& wanted) {
+LogSlice slice_of(const Buffer& bytes, const PickedBatches& piece, const Wanted& wanted) {
     LogSlice slice;
     slice.next = piece.next;
     slice.first_too_large = piece.end == piece.begin && piece.too_large;
@@ -64,6 +64,10 @@ std::string wrong_entry(const OffsetIndex::Entry& entry) {
 }
 
 }  // namespace
+
+LogSlice select_batches(const Buffer& batches, const Wanted& wanted) {
+    return slice_of(batches, pick_batches(batches.span(), wanted), wanted);
+}
 
 Task<Result<bool>> leads_right(const LogView& log,
                                SealedSegment segment,
@@ -109,7 +113,6 @@ bool ColdRead::is_current(const VerifiedRange& range) const {
 const VerifiedRange* ColdRead::find_reusable_range() {
     if (!wanted_.can_send_file || !earlier_.containing) return nullptr;
     const VerifiedRange& range = *earlier_.containing;
-    log_.verified_ranges.note_reread(log_.view.instance(), log_.directory.runtime().now());
     if (!range.is_cached || log_.directory.damage_counts().batches != 0 || !is_current(range)) {
         return nullptr;
     }
@@ -120,13 +123,17 @@ const VerifiedRange* ColdRead::find_reusable_range() {
     return range.next <= wanted_.upper && range.bytes <= wanted_.max_bytes ? &range : nullptr;
 }
 
-Task<std::optional<Buffer>> ColdRead::map(VerifiedRange range) {
+Task<std::optional<LogSlice>> ColdRead::map_verified() {
+    const VerifiedRange* const found = find_reusable_range();
+    if (found == nullptr || !log_.view.usable() || wanted_.from < log_.view.start())
+        co_return std::nullopt;
+    const VerifiedRange& range = *found;
     const SealedSegment segment = log_.view.segment(log_.view.index_of(range.segment_base));
     const auto file = co_await segment.source()->local_file();
     if (!file || !log_.view.usable() || !is_current(range)) co_return std::nullopt;
     Result<Buffer> bytes = (*file)->map_cached(range.position, range.bytes);
     if (!bytes) co_return std::nullopt;
-    co_return *std::move(bytes);
+    co_return LogSlice{*std::move(bytes), range.next, false};
 }
 
 Task<Result<LogSlice>> ColdRead::run() {
@@ -166,16 +173,12 @@ Task<Result<LogSlice>> ColdRead::run() {
         const bool whole = bytes->size() == length;
         auto taking = take(*std::move(bytes), room, whole);
         CO_TRY(auto answer, co_await std::move(taking));
-        const std::optional<VerifiedRange> range = std::exchange(verified_, std::nullopt);
-        if (range && fills_cache_) {
-            std::optional<Buffer> mapped = co_await map(*range);
-            if (mapped) answer->bytes = *std::move(mapped);
-        }
         if (answer && generation_ == log_.view.generation()) co_return *std::move(answer);
     }
 }
 
 Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
+    CHECK(placed_ && position_ + length <= segment_->size(), "a read stays within its segment");
     const auto walk = std::make_shared<CrcWalk>();
     walk->fills_cache = fills_cache_;
     Budget& buffers = log_.buffers;
@@ -190,15 +193,15 @@ Task<Result<Buffer>> ColdRead::read_piece(size_t length) {
 
 void ColdRead::note_verified(uint64_t position, size_t bytes, Offset next) {
     if (bytes < log_.directory.settings().send_file_min_bytes) return;
-    verified_ = VerifiedRange{.from = wanted_.from,
+    const VerifiedRange range{.from = wanted_.from,
                               .next = next,
                               .segment_base = segment_->base(),
                               .generation = generation_,
                               .position = position,
                               .bytes = bytes,
                               .verified_at = log_.directory.runtime().now(),
-                              .is_cached = !came_from_disk_ || fills_cache_};
-    log_.verified_ranges.add(log_.view.instance(), *verified_);
+                              .is_cached = is_in_page_cache()};
+    log_.verified_ranges.add(log_.view.instance(), range);
 }
 
 Task<Status> ColdRead::find_place() {
@@ -238,6 +241,7 @@ void ColdRead::continue_earlier_read() {
         return;
     }
     position_ = earlier->position + earlier->bytes;
+    piece_bytes_ = std::clamp(wanted_.max_bytes, kLeastRead, kMostRead);  // Nothing is skipped.
     floor_ = wanted_.from;
     entry_.reset();
 }
@@ -249,6 +253,7 @@ void ColdRead::step_back_to_chunk() {
 }
 
 Task<Status> ColdRead::next_segment() {
+    CHECK(generation_ == log_.view.generation(), "a segment index is valid for one generation");
     segment_ = log_.view.segment(++index_);
     pin_ = IndexPin(segment_->source());
     position_ = 0;
@@ -302,7 +307,7 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
     }
     if (!whole && !verdict.damage) verdict.damage = "the file is shorter than expected";
     check_doubt(verdict);
-    const Piece piece = pick_batches(bytes.span().first(verdict.sound), wanted_);
+    const PickedBatches piece = pick_batches(bytes.span().first(verdict.sound), wanted_);
     if (piece.found) {
         // The batch of the entry cannot lie behind one that ends higher.
         if (doubted_ && entry_) log_.indexes.distrust(segment_->source(), wrong_entry(*entry_));
@@ -328,6 +333,7 @@ Task<Result<std::optional<LogSlice>>> ColdRead::take(Buffer bytes, uint64_t room
 }
 
 Task<Status> ColdRead::doubt_index() {
+    CHECK(entry_ && !doubted_, "an index entry is rejected once");
     const OffsetIndex& index = pin_.offsets();
     const OffsetIndex::Entry before = entry_->offset > segment_->base()
                                           ? index.lookup(entry_->offset - 1)

@@ -21,22 +21,25 @@ namespace ottla::storage {
 /// Whether a valid batch lies where `entry` of the segment's offset index says.
 Task<Result<bool>> leads_right(const LogView& log, SealedSegment segment, OffsetIndex::Entry entry);
 
+/// What a read of `wanted` returns of `batches`, which are whole and verified.
+LogSlice select_batches(const Buffer& batches, const Wanted& wanted);
+
 class ColdRead {
 public:
     ColdRead(const ReadContext& log, const Wanted& wanted);
     /// For a consumer that can use sendfile, before `run`: the verified range that starts where it wants to, if that
-    /// fits and was cached. If the consumer is inside a range, `run` ends with it, so that the next read starts with
+    /// fits and is cached. If the consumer is inside a range, `run` ends with it, so that the next read starts with
     /// the next range.
-    const VerifiedRange* find_reusable_range();
-    /// Its bytes in the page cache, from where the socket can take them; nothing if they are not there any more.
-    Task<std::optional<Buffer>> map(VerifiedRange range);
+    Task<std::optional<LogSlice>> map_verified();
     Task<Result<LogSlice>> run();
     /// Of a run that failed: a file that cannot be read is reported, once.
     void report_unreadable(const Error& why) const;
     /// The last piece was not in the page cache before.
     [[nodiscard]] bool came_from_disk() const { return came_from_disk_; }
+    [[nodiscard]] bool is_in_page_cache() const { return !came_from_disk_ || fills_cache_; }
 
 private:
+    const VerifiedRange* find_reusable_range();
     Task<Status> find_place();
     /// To where the sums of the segment, if it needs any, can be compared.
     void step_back_to_chunk();
@@ -74,8 +77,6 @@ private:
     bool came_from_disk_ = false;
     /// The log is shared (verified_ranges.h).
     bool fills_cache_ = false;
-    /// The slice that is about to be returned, if it is large enough for sendfile.
-    std::optional<VerifiedRange> verified_;
     Offset floor_{0};
     size_t piece_bytes_ = 0;
     /// Where an index led to; with `doubted_` it is on trial.

@@ -38,38 +38,34 @@ LogReader::LogReader(DirectoryContext& directory,
                      Gate& users)
     : damage_(directory, view),
       log_{directory, caches.verified_ranges, caches.buffers, view, indexes, damage_, users},
-      read_ahead_(caches.read_ahead) {}
+      read_cache_(caches.read_cache) {}
 
 /// Records are taken to be of equal size.
 void LogReader::note_missed_tail(Offset from) const {
     const std::optional<Offset> in_memory = log_.view.memory_start();
     if (!in_memory || from >= *in_memory) return;
     const auto held = static_cast<double>(log_.view.end() - *in_memory);
-    log_.directory.journal().note_missed_tail(static_cast<double>(log_.view.end() - from) / held);
+    Journal& journal = log_.directory.journal();
+    journal.tail_policy().note_miss(journal.memory_bytes(),
+                                    static_cast<double>(log_.view.end() - from) / held);
 }
 
 Task<Result<LogSlice>> LogReader::read_cold(Wanted wanted, bool is_fetch) {
     CHECK(is_fetch || !wanted.can_send_file, "only a fetch leaves mapped bytes unread");
     const Gate::Pass pass = log_.users.enter();
-    is_fetch = is_fetch && log_.view.usable() && wanted.from >= log_.view.start();
-    bool is_sequential = false;
-    if (is_fetch) {
+    if (is_fetch && log_.view.usable() && log_.view.is_cold(wanted.from)) {
         note_missed_tail(wanted.from);
-        std::optional<LogSlice> slice = co_await read_ahead_.take(log_, wanted, is_sequential);
-        if (slice) co_return *std::move(slice);
+        co_return co_await read_cache_.read(log_, wanted);
     }
     ColdRead reading(log_, wanted);
-    const VerifiedRange* const range = is_fetch ? reading.find_reusable_range() : nullptr;
-    if (range != nullptr) {
-        std::optional<Buffer> mapped = co_await reading.map(*range);
-        if (mapped) co_return LogSlice{*std::move(mapped), range->next, false};
-    }
     auto slice = co_await reading.run();
     if (!slice) reading.report_unreadable(slice.error());
-    if (is_fetch && slice && reading.came_from_disk()) {
-        read_ahead_.expect(log_, wanted.continued_at(slice->next), is_sequential);
-    }
     co_return slice;
+}
+
+void LogReader::prefetch(const Wanted& wanted) {
+    if (wanted.from < wanted.upper && log_.view.usable() && log_.view.is_cold(wanted.from))
+        read_cache_.prefetch(log_, wanted);
 }
 
 Task<Result<LogSlice>> LogReader::read_any(Offset from) {

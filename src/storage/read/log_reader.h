@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/read/read_ahead.h"
+#include "storage/read/read_cache.h"
 #include "storage/read/read_context.h"
 #include "storage/segment/segment_scan.h"
 
@@ -23,11 +23,11 @@ Result<std::optional<TimestampedOffset>> first_record_at(const BatchView& batch,
 /// What the readers of all logs in one directory share.
 struct ReadCaches {
     explicit ReadCaches(DirectoryContext& directory)
-        : read_ahead(directory),
+        : read_cache(directory),
           buffers(directory.runtime(), static_cast<int64_t>(directory.settings().cold_read_bytes)) {
     }
 
-    ReadAhead read_ahead;
+    ReadCache read_cache;
     VerifiedRanges verified_ranges;
     Budget buffers;
 };
@@ -43,8 +43,9 @@ public:
     LogReader(const LogReader&) = delete;
     LogReader& operator=(const LogReader&) = delete;
 
-    /// `is_fetch`: the following records are read ahead, and the journal's cache may grow for this reader.
+    /// `is_fetch`: the read goes through the ReadCache, and the journal's cache may grow for this reader.
     Task<Result<LogSlice>> read_cold(Wanted wanted, bool is_fetch);
+    void prefetch(const Wanted& wanted);
     /// Visits the batches of [from, end), in segments and in memory, and passes over corrupt ones.
     Task<Status> visit_batches(Offset from, Offset end, BatchVisitor& visitor);
     [[nodiscard]] SoundWalk walk(SealedSegment segment,
@@ -59,6 +60,7 @@ public:
     Task<Result<std::optional<TimestampedOffset>>> max_timestamp();
 
     [[nodiscard]] LogDamage& damage() { return damage_; }
+    [[nodiscard]] const ReadCache& cache() const { return read_cache_; }
     [[nodiscard]] const ReadContext& context() const { return log_; }
 
 private:
@@ -68,7 +70,7 @@ private:
 
     LogDamage damage_;
     const ReadContext log_;
-    ReadAhead& read_ahead_;
+    ReadCache& read_cache_;
 };
 
 }  // namespace ottla::storage

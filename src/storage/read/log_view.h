@@ -49,6 +49,10 @@ public:
     /// would_block: the records are only in segments. offset_out_of_range: outside [start, end].
     [[nodiscard]] virtual Result<LogSlice> read_memory(const Wanted& wanted) const = 0;
 
+    /// The log has the offset, but only in a segment.
+    [[nodiscard]] bool is_cold(Offset offset) const {
+        return offset < memory_start().value_or(end()) && offset >= start();
+    }
     [[nodiscard]] bool holds(const SealedSegment& one) const {
         return segment(index_of(one.base())).source() == one.source();
     }

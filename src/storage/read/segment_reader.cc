@@ -32,6 +32,8 @@ Task<Result<Buffer>> SegmentReader::next() {
 }
 
 Status SegmentReader::compare_sums() {
+    CHECK(sums_ != nullptr && !walk_.met_damage(),
+          "checksums are compared once, after a whole read");
     const std::shared_ptr<const SegmentSums> sums = std::exchange(sums_, nullptr);
     const auto [known, found] = std::pair{sums->chunks, heads_.finish()};
     const auto wrong = std::ranges::mismatch(known, found).in1;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // A consumer with a fetch session (KIP-227) at a whole broker: what travels, what waits, and what wakes it.
 // covers features/fetch/standing_poll features/fetch/shard_watch features/fetch/shard_watches
+// covers features/fetch/kept_watches
+#include <algorithm>
+
 #include "protocol/delete_records.h"
 #include "protocol/delete_topics.h"
 #include "tests/unit/broker/broker_world.h"
@@ -86,6 +89,42 @@ protected:
     int32_t session_ = 0;
     int32_t epoch_ = 0;
 };
+
+TEST_F(FetchSessionTest, ColdPartitionsAreReadInParallelAndWithinTheLimit) {
+    constexpr int32_t kPartitions = 12;
+    id_ = create_topic(*raw_, "cold", kPartitions);
+    std::vector<std::pair<int32_t, int64_t>> from;
+    std::map<int32_t, Values> expected;
+    for (int32_t i = 0; i < kPartitions; ++i) {
+        from.emplace_back(i, 0);
+        produce(i, expected[i].emplace_back(300'000, static_cast<char>('a' + i)));
+    }
+    world_.run_for(20s);  // The journal is idle, and retention has not started.
+    sim::DiskFaults& disk = server_machine_.disk().faults;
+    disk.cache_miss = disk.cache_bypass = 1'000'000;
+    disk.slow_under = "/data/cold-";
+    FetchRequest request = fetch_request(13, "cold", id_, from);
+    const Instant began = laptop_.runtime(0).now();
+    EXPECT_TRUE(records_of(ask(*raw_, 13, request)) == expected);
+    const Duration took = laptop_.runtime(0).now() - began;
+    EXPECT_GE(took, disk.slow_by);
+    EXPECT_LT(took, 3 * disk.slow_by);
+
+    request.max_bytes = 2'200'000;
+    for (int32_t i = 7; i < kPartitions; ++i) expected[i].clear();
+    EXPECT_TRUE(records_of(ask(*raw_, 13, request)) == expected);
+}
+
+TEST_F(FetchSessionTest, RecordsStayInMemoryForAConsumerThatHasPaused) {
+    open({0, 0, 0, 0});
+    const Values values(3, std::string(100'000, 'x'));
+    for (const std::string& value : values) produce(0, value);
+    world_.run_for(20s);
+    server_machine_.disk().faults.cache_miss = 1'000'000;
+    const auto read_before = server_machine_.disk().read_bytes;
+    EXPECT_TRUE(records_of(ask(*raw_, 13, next(0)))[0] == values);
+    EXPECT_EQ(server_machine_.disk().read_bytes, read_before);
+}
 
 TEST_F(FetchSessionTest, AnIdleConsumerWaitsAndIsToldNothing) {
     EXPECT_EQ(open({0, 0, 0, 0}).responses.at(0).partitions.size(), 4U);
@@ -226,7 +265,8 @@ protected:
         (void)ask(*raw_, 13, from({0, 0, 0, 0}, 10));
     }
     FetchRequest from(const std::array<int64_t, 4>& at, int32_t wait_ms = 60'000) {
-        return fetch_request(13, "t", id_, {{0, at[0]}, {1, at[1]}, {2, at[2]}, {3, at[3]}}, wait_ms);
+        return fetch_request(13, "t", id_, {{0, at[0]}, {1, at[1]}, {2, at[2]}, {3, at[3]}},
+                             wait_ms);
     }
     static std::array<int64_t, 4> ends_of(const FetchResponse& response) {
         std::array<int64_t, 4> ends{};
@@ -272,6 +312,83 @@ TEST_F(TailingTest, AFetchHasTheRecordsOfEveryShardThatWereAcknowledgedBeforeIt)
     }
 }
 
+/// Fetches whose wait is short enough for their watches to be kept.
+class KeptWatchTest : public TailingTest {
+protected:
+    FetchRequest at_ends(int32_t wait_ms = 5000) {
+        FetchRequest request = from(ends_, wait_ms);
+        request.isolation_level = isolation_;
+        std::ranges::rotate(request.topics[0].partitions,
+                            request.topics[0].partitions.begin() + ++epoch_ % 4);
+        return request;
+    }
+    void append(int32_t partition) {
+        produce(partition, "v");
+        ++ends_.at(static_cast<size_t>(partition));
+    }
+    void receive_from(int32_t partition, int32_t wait_ms = 5000) {
+        const Duration before = world_.now();
+        const FetchResponse response = ask_during(13, at_ends(wait_ms), [&] { append(partition); });
+        EXPECT_LT(world_.now() - before, 300ms);
+        EXPECT_EQ(ends_of(response), ends_);
+        EXPECT_EQ(records_of(response).at(partition), Values{"v"});
+    }
+
+    std::array<int64_t, 4> ends_{};
+    int8_t isolation_ = 0;
+};
+
+TEST_F(KeptWatchTest, QuietShardsCostNoMessages) {
+    const auto messages = [this](int32_t wait_ms) {
+        const uint64_t before = server_.runtime(0).incarnation().messages;
+        for (int32_t i = 0; i < 20; ++i) receive_from(i / 10, wait_ms);
+        return server_.runtime(0).incarnation().messages - before;
+    };
+    const uint64_t without = messages(60'000);
+    EXPECT_LT(messages(5000) + 30, without);
+}
+
+TEST_F(KeptWatchTest, ARecordOnAQuietShardEndsALaterWait) {
+    for (int32_t i = 0; i < 48; ++i) {
+        isolation_ = static_cast<int8_t>(i / 24);
+        receive_from(i / 3 % 4, 450);
+    }
+}
+
+TEST_F(KeptWatchTest, NoRecordIsMissedThatCameBetweenTwoFetches) {
+    for (int32_t i = 0; i < 32; ++i) {
+        receive_from(i % 4);
+        const FetchRequest request = at_ends(i < 16 ? 5000 : 0);
+        append(i % 4);
+        append(i / 4 % 4);
+        EXPECT_EQ(ends_of(ask(*raw_, 13, request)), ends_);
+    }
+}
+
+TEST_F(KeptWatchTest, AFetchWaitsForItsOwnTime) {
+    for (const int32_t wait_ms : {200, 1000, 3000}) {
+        receive_from(0, 1000);
+        const Duration due = world_.now() + std::chrono::milliseconds(wait_ms);
+        EXPECT_EQ(ends_of(ask(*raw_, 13, at_ends(wait_ms))), ends_);
+        EXPECT_GE(world_.now(), due);
+        EXPECT_LT(world_.now(), due + 50ms);
+    }
+}
+
+TEST_F(KeptWatchTest, ASeekOnAQuietShardIsObeyed) {
+    receive_from(1);
+    receive_from(0);
+    EXPECT_EQ(records_of(ask(*raw_, 13, from({1, 0, 0, 0}, 5000))).at(1), Values{"v"});
+}
+
+TEST_F(KeptWatchTest, TheyDoNotHoldAStopUp) {
+    receive_from(0, 9000);
+    const Duration before = world_.now();
+    stop();
+    EXPECT_LT(world_.now() - before, 5s);
+    ASSERT_TRUE(start());
+}
+
 TEST_F(TailingTest, BatchesOfAnySizeEndTheWaitWithinMaxBytes) {
     std::array<int64_t, 4> ends{};
     for (const size_t bytes : {10UZ, 1900UZ, 3000UZ, 50'000UZ}) {
@@ -288,7 +405,8 @@ TEST_F(TailingTest, BatchesOfAnySizeEndTheWaitWithinMaxBytes) {
                 });
                 ends.at(static_cast<size_t>(partition)) += 2;
                 EXPECT_EQ(ends_of(response), ends);
-                EXPECT_EQ(records_of(response).at(partition), Values(max_bytes == 1 ? 1 : 2, value));
+                EXPECT_EQ(records_of(response).at(partition),
+                          Values(max_bytes == 1 ? 1 : 2, value));
             }
         }
     }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What fetches get besides a cold read: read-ahead, verified ranges, and a hot tail that grows.
+// What fetches get besides a cold read: the read cache, verified ranges, and a hot tail that grows.
+// covers storage/read/read_cache storage/read/reader_positions storage/journal/tail_policy
 #include <gtest/gtest.h>
+
+#include <array>
+#include <vector>
 
 #include "storage/directory/shard_directory.h"
 #include "storage/log/log_instance.h"
@@ -16,7 +20,8 @@ using namespace std::chrono_literals;
 constexpr size_t kFetchBytes = 300'000;
 
 struct Fetching : StoreBench {
-    explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes) {
+    explicit Fetching(size_t read_ahead_bytes = 4 * kHugePageBytes, size_t shared_read_bytes = 0) {
+        settings.shared_read_bytes = shared_read_bytes;
         settings.read_ahead_bytes = read_ahead_bytes;
         settings.max_tail_bytes = 8 * settings.chunk_budget_bytes;
         bench.disk().faults.cache_miss = 0;
@@ -41,6 +46,7 @@ struct Fetching : StoreBench {
         return bench.disk()
             .read_bytes[kDirectory + "/topic-0/" + offset_file_name(Offset{0}, kLogSuffix)];
     }
+    size_t cached_bytes() { return log->instance().reader().cache().memory_bytes(); }
 
     Log* log = nullptr;
 };
@@ -77,7 +83,7 @@ TEST(ReadAhead, EndsWhereThePageCacheHasTheRecords) {
     EXPECT_EQ(fetching.bytes_read(), before);
 }
 
-TEST(ReadAhead, APieceThatWasReadForSendfileIsNotGivenToATlsConsumer) {
+TEST(ReadAhead, APieceServesATlsConsumerToo) {
     Fetching fetching;
     fetching.bench.disk().faults.cache_bypass = 1'000'000;
     fetching.write(100);
@@ -85,7 +91,7 @@ TEST(ReadAhead, APieceThatWasReadForSendfileIsNotGivenToATlsConsumer) {
     fetching.run_for(10ms);
     const uint64_t before = fetching.bytes_read();
     fetching.fetch(third, ReadUse::fetch);
-    EXPECT_GT(fetching.bytes_read(), before);
+    EXPECT_EQ(fetching.bytes_read(), before);
 }
 
 TEST(ReadAhead, WhatATruncationTookIsNotServed) {
@@ -99,6 +105,106 @@ TEST(ReadAhead, WhatATruncationTookIsNotServed) {
     const Buffer bytes = fetching.fetch(next).bytes.flatten();
     EXPECT_TRUE(bytes.text().contains("zzzz"));
     EXPECT_FALSE(bytes.text().contains("aaaa"));
+}
+
+/// A log of 300 batches that are only on the disk.
+struct ColdLog : Fetching {
+    static constexpr size_t kBytes = 300UZ * 30'000;
+
+    explicit ColdLog(size_t shared_read_bytes = 2 * kHugePageBytes)
+        : Fetching(4 * kHugePageBytes, shared_read_bytes) {
+        bench.disk().faults.cache_bypass = 1'000'000;
+        write(300);
+        run_for(20s);
+    }
+};
+
+TEST(ReadCache, ConcurrentFetchesShareOneReadAndKeepTheirOwnLimits) {
+    ColdLog cold;
+    const Offset end = cold.log->log_end();
+    std::vector<Task<Result<LogSlice>>> reads;
+    reads.push_back(cold.log->read_cold(Offset{0}, kFetchBytes, end, true, ReadUse::fetch_unread));
+    reads.push_back(cold.log->read_cold(Offset{0}, 100'000, end, true, ReadUse::fetch));
+    reads.push_back(cold.log->read_cold(Offset{0}, kFetchBytes, Offset{2}, true, ReadUse::fetch));
+    reads.push_back(cold.log->read_cold(Offset{0}, 100, end, true, ReadUse::fetch));
+    reads.push_back(cold.log->read_cold(Offset{0}, 100, end, false, ReadUse::fetch));
+    Runtime& runtime = cold.log->instance().directory().runtime();
+    const auto slices = cold.bench.run(when_all(runtime, std::move(reads)));
+    std::vector<int64_t> ends;
+    ends.reserve(slices.size());
+    for (const auto& slice : slices) ends.push_back(slice.value().next.value());
+    EXPECT_EQ(ends, (std::vector<int64_t>{9, 3, 2, 1, 0}));
+    EXPECT_TRUE(slices.back()->first_too_large);
+    EXPECT_LT(cold.bytes_read(), 2 * kFetchBytes);
+}
+
+TEST(ReadCache, WithoutMemoryOfItsOwnConcurrentConsumersFillThePageCache) {
+    ColdLog cold(0);
+    LogInstance& log = cold.log->instance();
+    Runtime& runtime = log.directory().runtime();
+    Offset next{0};
+    for (const int consumers : {1, 1, 1, 2}) {
+        std::vector<Task<Result<LogSlice>>> reads;
+        reads.reserve(2);
+        for (int i = 0; i < consumers; ++i)
+            reads.push_back(cold.log->read_cold(next, kFetchBytes, cold.log->log_end(), true,
+                                                ReadUse::fetch_unread));
+        next = cold.bench.run(when_all(runtime, std::move(reads))).front()->next;
+        EXPECT_EQ(
+            log.reader().context().verified_ranges.is_shared(log.view().instance(), runtime.now()),
+            consumers > 1);
+    }
+}
+
+TEST(ReadCache, ConsumersThatTrailAnotherDoNotReadTheDiskAgain) {
+    ColdLog cold;
+    std::array<Offset, 3> next{Offset{0}, Offset{0}, Offset{0}};
+    for (size_t round = 0; next.back() < cold.log->log_end(); ++round) {
+        for (size_t i = 0; i < next.size() && i <= round; ++i)
+            next.at(i) = cold.fetch(next.at(i), ReadUse::fetch).next;
+    }
+    EXPECT_LT(cold.bytes_read(), ColdLog::kBytes * 7 / 4);
+    EXPECT_EQ(cold.cached_bytes(), 0U);
+}
+
+TEST(ReadCache, KeepsNothingBehindASingleConsumer) {
+    ColdLog cold;
+    for (Offset next{0}; next < cold.log->log_end();) {
+        next = cold.fetch(next).next;
+        cold.run_for(20ms);
+        ASSERT_LT(cold.cached_bytes(), 2 * kFetchBytes);
+    }
+}
+
+TEST(ReadCache, StaysInItsBudgetWhenAConsumerStopsAndIsEmptyLater) {
+    constexpr size_t kBudget = 4 * kFetchBytes;
+    ColdLog cold(kBudget);
+    Offset next = cold.fetch(Offset{0}).next;
+    next = cold.fetch(next).next;
+    cold.fetch(Offset{0});
+    size_t peak = 0;
+    for (int i = 0; i < 20; ++i) {
+        next = cold.fetch(next).next;
+        cold.run_for(20ms);
+        peak = std::max(peak, cold.cached_bytes());
+    }
+    EXPECT_GT(peak, 3 * kFetchBytes);
+    EXPECT_LT(peak, kBudget + 2 * kFetchBytes);
+    cold.run_for(2 * cold.settings.checkpoint_interval);
+    EXPECT_EQ(cold.cached_bytes(), 0U);
+}
+
+TEST(ReadCache, PrefetchesWithinItsBudget) {
+    ColdLog cold;
+    for (int64_t from = 0; from < 300; from += 20)
+        cold.log->prefetch_cold(Offset{from}, kFetchBytes, cold.log->log_end(), ReadUse::fetch);
+    EXPECT_EQ(cold.cached_bytes(), cold.settings.read_ahead_bytes);
+    cold.run_for(50ms);
+    const uint64_t before = cold.bytes_read();
+    EXPECT_EQ(cold.fetch(Offset{60}).next, Offset{69});
+    EXPECT_EQ(cold.bytes_read(), before);
+    cold.fetch(Offset{80});
+    EXPECT_GT(cold.bytes_read(), before);
 }
 
 TEST(VerifiedRanges, ARangeInThePageCacheIsReadOnceAMinute) {
@@ -193,6 +299,47 @@ TEST(VerifiedRanges, ScansThatAreFarApartBypassThePageCache) {
     EXPECT_GT(fetching.bytes_read(), before);
 }
 
+TEST(HotTail, KeepsRecentRecordsForAConsumerThatHasPaused) {
+    Fetching fetching;
+    const Journal& journal = fetching.log->instance().directory().journal();
+    fetching.log->note_consumer();
+    fetching.write(static_cast<int>(4 * fetching.settings.chunk_budget_bytes / 30'000));
+    fetching.run_for(TailPolicy::kRetention / 2);
+    EXPECT_FALSE(fetching.log->is_cold(Offset{0}));
+    fetching.write(300);
+    EXPECT_TRUE(fetching.log->is_cold(Offset{0}));
+    EXPECT_LE(journal.memory_bytes(), fetching.settings.max_tail_bytes);
+    fetching.run_for(TailPolicy::kRetention + 2 * fetching.settings.checkpoint_interval);
+    EXPECT_EQ(journal.memory_bytes(), 0U);
+
+    fetching.run_for(TailPolicy::kConsumerTimeout);
+    fetching.write(300);
+    EXPECT_LE(journal.memory_bytes(), fetching.settings.chunk_budget_bytes);
+}
+
+TEST(HotTail, DoesNotGrowForAConsumerThatKeepsUp) {
+    Fetching fetching;
+    for (int i = 0; i < 100; ++i) {
+        fetching.log->note_consumer();
+        fetching.write(3);
+    }
+    EXPECT_LE(fetching.log->instance().directory().journal().memory_bytes(),
+              fetching.settings.chunk_budget_bytes);
+}
+
+TEST(HotTail, HardlyGrowsIfMostRecordsHaveNoConsumers) {
+    Fetching fetching;
+    Log& unread = *fetching.log;
+    Log& read = fetching.create("other");
+    read.note_consumer();
+    for (int i = 0; i < 300; ++i) {
+        fetching.log = i % 10 == 0 ? &read : &unread;
+        fetching.write(1);
+    }
+    EXPECT_LE(read.instance().directory().journal().memory_bytes(),
+              fetching.settings.chunk_budget_bytes * 3 / 2);
+}
+
 TEST(HotTail, GrowsForAConsumerThatLagsAndNotForOneThatIsFarBehind) {
     Fetching fetching;
     const size_t budget = fetching.settings.chunk_budget_bytes;
@@ -213,6 +360,8 @@ TEST(HotTail, GrowsForAConsumerThatLagsAndNotForOneThatIsFarBehind) {
         fetching.log->read(fetching.log->log_end() - kLag, 1, fetching.log->log_end(), true));
     EXPECT_LE(journal.memory_bytes(), fetching.settings.max_tail_bytes);
     fetching.run_for(20s);
+    EXPECT_FALSE(fetching.log->is_cold(fetching.log->log_end() - kLag));
+    fetching.run_for(TailPolicy::kRetention);
     EXPECT_EQ(journal.memory_bytes(), 0U);
 }
 
