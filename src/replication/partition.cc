@@ -169,16 +169,21 @@ std::expected<void, AppendRefusal> Partition::check_append(int16_t acks) const {
     return {};
 }
 
+void Partition::note_refused(const Buffer& records) {
+    if (!gate_.is_closed()) keep_its_turn(log_, records);
+}
+
 std::expected<Appended, AppendRefusal> Partition::append_as_leader(const AppendAsk& ask,
                                                                    WallTime now,
                                                                    Codecs& codecs) {
     if (auto possible = check_append(ask.acks); !possible) {
-        if (ask.records && !gate_.is_closed()) keep_its_turn(log_, *ask.records);
+        if (ask.records) note_refused(*ask.records);
         return std::unexpected(std::move(possible).error());
     }
     ProduceRules rules = config_.rules;
     rules.zstd_allowed = ask.zstd_allowed;
     rules.origin = ask.origin;
+    rules.check = ask.check;
     const Buffer none;
     auto batch = validate_produced(ask.records ? *ask.records : none, rules, now, codecs);
     if (!batch) {

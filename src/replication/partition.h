@@ -82,6 +82,7 @@ struct AppendAsk {
     AppendOrigin origin = AppendOrigin::client;
     /// transaction.partition.verification.enable: who begins a transaction here was admitted before.
     bool must_be_admitted = true;
+    RecordCheck* check = nullptr;
 };
 
 struct Appended {
@@ -225,6 +226,8 @@ public:
     std::expected<Appended, AppendRefusal> append_as_leader(const AppendAsk& ask,
                                                             WallTime now,
                                                             Codecs& codecs);
+    /// The caller refuses these records with a retriable error: the producer's later batches must not pass them.
+    void note_refused(const Buffer& records);
     /// The end of a transaction, as its coordinator orders it. Refusals are those of
     /// ProducerState::check_marker, and the log's.
     std::expected<Appended, AppendRefusal> append_marker(const TransactionMarker& marker,

@@ -64,7 +64,6 @@ private:
     size_t expected_ = 0;
 };
 
-/// Not a part of `ask`, because GCC 14 crashes on this loop in a coroutine template.
 template <class Answer, class Service, class Item, class Work>
 std::vector<Task<std::vector<Answer>>> calls_to_owners(const Context& context,
                                                        Service& local,
@@ -101,7 +100,11 @@ Task<std::vector<std::pair<Place, Answer>>> ask(Context context,
 /// The same on the feature that serves the request.
 template <class Answer, class Feature, class Item, class Work>
 auto ask(const FeatureContext<Feature>& context, ByOwner<Item> asked, Work call) {
-    return ask<Answer>(context, context.feature(), std::move(asked), std::move(call));
+    // In a unity build, GCC 14 crashes on a coroutine that holds a pointer to a function with private types.
+    auto work = [held = std::move(call)](Feature& there, std::vector<Item> items) {
+        return held(there, std::move(items));
+    };
+    return ask<Answer>(context, context.feature(), std::move(asked), std::move(work));
 }
 
 }  // namespace ottla::server

@@ -312,6 +312,11 @@ Task<Status> Connection::start(Buffer frame, std::span<const Buffer> following) 
     const int16_t key = request->header.request_api_key;
     if (key != static_cast<int16_t>(protocol::ApiKey::api_versions)) has_asked_ = true;
     if (is_between_nodes(request->request_class)) is_node_ = true;
+    if (!session_.client && !session_.is_stranger()) {
+        const ClientKey client = session_.client_key(request->header.client_id.value_or(""));
+        pool_waiter_.set_client(client);
+        arriving_.set_client(client);
+    }
     if (entry_gate_ != nullptr && !session_.is_stranger() &&
         key != static_cast<int16_t>(protocol::ApiKey::api_versions)) {
         CO_TRY_STATUS(co_await pass_entry_gate());

@@ -72,14 +72,15 @@ Task<Duration> Dispatch::charge(Session& session, const Request& request) {
     Duration pause{};
     auto bytes = quota_of(context, metadata::QuotaType::produced_bytes);
     if (bytes && request.api->key == protocol::ApiKey::produce) {
-        pause = co_await server::charge(context, metadata::QuotaType::produced_bytes, *std::move(bytes),
-                                        static_cast<double>(request.body.size()));
+        pause =
+            co_await server::charge(context, metadata::QuotaType::produced_bytes, *std::move(bytes),
+                                    static_cast<double>(request.body.size()));
     }
     // Its own time is not known yet, but a client that is over the quota gets no whole pipeline for each pause.
     auto time = request_quota_of(context);
     if (time && request.pipeline != Pipeline::produce_without_acks) {
-        const Duration owed =
-            co_await server::charge(context, metadata::QuotaType::request_time, *std::move(time), 0);
+        const Duration owed = co_await server::charge(context, metadata::QuotaType::request_time,
+                                                      *std::move(time), 0);
         pause = std::max(pause, owed);
     }
     co_return pause;
@@ -114,6 +115,7 @@ void Dispatch::left(const Session& session) {
 
 Task<> Dispatch::forget(Session& session) {
     if (session.idle_fetch) co_await session.idle_fetch->end();
+    if (session.kept_watches) co_await session.kept_watches->end();
 }
 
 }  // namespace ottla::server

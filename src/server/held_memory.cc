@@ -2,6 +2,8 @@
 #include "server/held_memory.h"
 
 #include <algorithm>
+#include <optional>
+#include <span>
 #include <unordered_map>
 
 namespace ottla::server {
@@ -16,14 +18,26 @@ bool is_worth_copying(const Block& block, size_t used) {
     return !is_mapped && used * 3 < block.capacity() && used + kMinSavedBytes < block.capacity();
 }
 
+/// What a chain of a few pieces holds, if each has its own block and is not worth copying. That is the usual response.
+std::optional<size_t> held_by_short_chain(std::span<const Buffer> pieces) {
+    constexpr size_t kMaxPieces = 8;
+    if (pieces.size() > kMaxPieces) return std::nullopt;
+    const auto block_of = [](const Buffer& piece) { return piece.block().get(); };
+    size_t held = 0;
+    for (const Buffer& piece : pieces) {
+        const Block* const block = block_of(piece);
+        if (is_worth_copying(*block, piece.size()) ||
+            std::ranges::count(pieces, block, block_of) > 1)
+            return std::nullopt;
+        held += block->capacity();
+    }
+    return held;
+}
+
 }  // namespace
 
 size_t limit_held_memory(Chain& chain, size_t max_unused) {
-    if (chain.empty()) return 0;
-    if (chain.pieces().size() == 1) {
-        const Block& only = *chain.pieces().front().block().get();
-        if (!is_worth_copying(only, chain.size())) return only.capacity();
-    }
+    if (const auto held = held_by_short_chain(chain.pieces())) return *held;
     std::unordered_map<const Block*, size_t> used;
     size_t held = 0;
     for (const Buffer& piece : chain.pieces()) {

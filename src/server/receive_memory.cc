@@ -33,8 +33,14 @@ bool ReceiveMemory::is_crowded(size_t more) const {
     return waiting != 0 && more > kSmallFrame && queued_bytes_ + more > allowed;
 }
 
+bool ReceiveMemory::can_grant_front() const {
+    const size_t overdraft =
+        queue_.is_front_behind() ? FairQueue<Receiver>::overdraft_of(limit()) : 0;
+    return held() < limit() + overdraft || granted_bytes_ * 4 < limit() + overdraft * 4;
+}
+
 void ReceiveMemory::released() {
-    while (!queue_.empty() && (!is_full() || granted_bytes_ * 4 < limit())) grant(queue_);
+    while (!queue_.empty() && can_grant_front()) grant(queue_);
     if (!oversized_queue_.empty() && oversized_ == nullptr) grant(oversized_queue_);
 }
 

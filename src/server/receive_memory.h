@@ -14,8 +14,8 @@
 // while every second grant goes to the end of the queue: a new frame does not wait for all of them.
 #pragma once
 
+#include "base/fair_queue.h"
 #include "server/client_bytes.h"
-#include "server/fair_queue.h"
 
 namespace ottla::broker {
 
@@ -46,6 +46,8 @@ public:
         void end_frame();
         /// Ends the current wait and all later ones.
         void cancel();
+        /// Not during a wait.
+        void set_client(ClientKey client) { account_.client = client; }
 
         [[nodiscard]] size_t bytes() const { return arrived_; }
         [[nodiscard]] bool has_grant() const { return grant_ != 0; }
@@ -62,7 +64,7 @@ public:
         size_t grant_ = 0;
         FairQueue<Receiver>* queue_ = nullptr;  // while it waits
         FairQueue<Receiver>::Position position_;
-        FairQueue<Receiver>::Account account_;
+        FairAccount account_;
         bool is_cancelled_ = false;
     };
 
@@ -71,6 +73,7 @@ public:
 private:
     void released() override;
     void grant(FairQueue<Receiver>& queue);
+    [[nodiscard]] bool can_grant_front() const;
     [[nodiscard]] bool is_oversized(size_t frame_size) const;
     [[nodiscard]] bool is_crowded(size_t more) const;
 

@@ -15,6 +15,8 @@
 #include <string>
 #include <vector>
 
+#include <optional>
+#include "base/client_key.h"
 #include "ottla/buffer.h"
 #include "ottla/sync.h"
 #include "ottla/transport.h"
@@ -81,15 +83,21 @@ struct Session {
     }
     /// Whom access rules judge.
     [[nodiscard]] security::Actor actor() const { return {identity, peer.host}; }
+    /// Fixed by the first call, so that the requests of a connection stay in one queue. Not for a stranger.
+    ClientKey client_key(std::string_view client_id) {
+        if (!client) client = ClientKey::of(identity, client_id);
+        return *client;
+    }
 
+    std::optional<ClientKey> client;
     std::string listener;
     /// The listener is one that other nodes of the cluster connect to.
     bool is_on_node_listener = true;
     bool has_tls = false;
     Endpoint local;  ///< what the client dialled
     Endpoint peer;
-    std::string principal;  ///< of type User
-    std::string identity;   ///< the same with its type: User:alice
+    std::string principal;     ///< of type User
+    std::string identity;      ///< the same with its type: User:alice
     bool is_by_token = false;  ///< a delegation token stands for him
     /// Null where nobody has to prove who he is.
     std::unique_ptr<Authentication> authentication;
@@ -109,6 +117,8 @@ struct Session {
     bool reads_at_end = false;
     /// Belongs to the fetch feature: the last fetch, if it found nothing.
     std::unique_ptr<SessionState> idle_fetch;
+    /// Belongs to the fetch feature: the watches that the last fetch has left on quiet shards.
+    std::unique_ptr<SessionState> kept_watches;
     /// Belongs to the fetch feature: the fetch session that the client used last.
     std::unique_ptr<PortableState> fetch_session;
     /// Belongs to the share feature: ends the share sessions that were opened on this connection.

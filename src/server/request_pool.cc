@@ -60,8 +60,14 @@ void RequestPool::give_back(size_t bytes) {
     admit_waiters();
 }
 
+bool RequestPool::can_admit_front() const {
+    if (used_ < capacity_) return true;
+    return used_ < capacity_ + FairQueue<Waiter>::overdraft_of(capacity_) &&
+           queue_.is_front_behind();
+}
+
 void RequestPool::admit_waiters() {
-    while (!queue_.empty() && used_ < capacity_ && pacer_ == nullptr) {
+    while (!queue_.empty() && can_admit_front() && pacer_ == nullptr) {
         if (burst_ >= kMaxBurst) {
             pacer_ = &queue_.front();
             pacer_->changed_.notify_all();

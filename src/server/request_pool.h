@@ -3,15 +3,15 @@
 //
 // Invariants: a request is admitted whenever any capacity is free, so one that is larger than the
 // pool neither waits for the pool to drain nor blocks the queue, and usage exceeds the capacity by
-// less than one admission. Waiters are served in FairQueue order. At most kMaxBurst bytes are
-// admitted before the shard's other work gets to run: this bounds one iteration of the event loop,
-// which also serves heartbeats. Belongs to one shard.
+// less than one admission and the FairQueue's overdraft. Waiters are served in its order. At most
+// kMaxBurst bytes are admitted before the shard's other work gets to run: this bounds one iteration
+// of the event loop, which also serves heartbeats. Belongs to one shard.
 #pragma once
 
 #include <optional>
 
+#include "base/fair_queue.h"
 #include "ottla/sync.h"
-#include "server/fair_queue.h"
 #include "shard/limit_log.h"
 
 namespace ottla::broker {
@@ -30,6 +30,8 @@ public:
 
         /// Ends the current wait and all later ones.
         void cancel();
+        /// Not during a wait.
+        void set_client(ClientKey client) { account_.client = client; }
 
     private:
         friend class RequestPool;
@@ -38,7 +40,7 @@ public:
         Event changed_;
         RequestPool* pool_ = nullptr;  // while it is queued
         FairQueue<Waiter>::Position position_;
-        FairQueue<Waiter>::Account account_;
+        FairAccount account_;
         size_t bytes_ = 0;
         bool is_cancelled_ = false;
     };
@@ -59,6 +61,7 @@ public:
     [[nodiscard]] bool is_crowded() const { return used_ * 2 > capacity_; }
 
 private:
+    [[nodiscard]] bool can_admit_front() const;
     void admit_waiters();
 
     Runtime& runtime_;

@@ -69,13 +69,20 @@ replication::Partition* ReplicaFetcher::find(const PartitionKey& key) const {
     return is_ours ? partition : nullptr;
 }
 
-void ReplicaFetcher::take(FetchResponse response) {
+Task<> ReplicaFetcher::take(FetchResponse response) {
+    std::vector<Task<Status>> queued;
     std::vector<Parting> partings;
     for (auto& topic : response.responses) {
         for (Data& data : topic.partitions) {
             const PartitionKey key{topic.topic_id, PartitionIndex{data.partition_index}};
             const bool parts = data.error_code == 0 && data.diverging_epoch.end_offset >= 0;
             const ReplicaSession::Position* const asked = session_.asked(key);
+            const size_t bytes = data.records && !parts ? data.records->size() : 0;
+            replication::Partition* const partition = bytes > 0 ? find(key) : nullptr;
+            if (partition != nullptr && !partition->log().admission().try_enter(bytes)) {
+                queued.push_back(take_when_admitted(partition->log().admission(), key, data));
+                continue;
+            }
             if (!parts || asked == nullptr) {
                 take_one(key, data);
                 continue;
@@ -86,8 +93,19 @@ void ReplicaFetcher::take(FetchResponse response) {
             session_.rests(key);
         }
     }
-    session_.answered(response);
     if (!partings.empty()) runtime_.spawn(part(std::move(partings)));
+    if (!queued.empty()) (void)co_await when_all(runtime_, std::move(queued));
+    session_.answered(response);
+}
+
+/// Each leader gets the share of one principal. To the partition, the response has only arrived later.
+Task<Status> ReplicaFetcher::take_when_admitted(storage::JournalAdmission& admission,
+                                                PartitionKey key,
+                                                Data& data) {
+    FairAccount account{.client = {.principal = static_cast<uint64_t>(leader_.value())}};
+    co_await admission.wait(account, data.records->size());
+    if (!is_closing_) take_one(key, data);
+    co_return Status();
 }
 
 void ReplicaFetcher::take_one(const PartitionKey& key, Data& data) {

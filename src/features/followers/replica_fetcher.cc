@@ -328,7 +328,7 @@ Task<Status> ReplicaFetcher::fetch_once() {
     // A full answer left something behind: the others go on while this is synced.
     const bool is_full = bytes >= static_cast<size_t>(std::max(most, 0)) / 2;
     patience_ = runtime_.now() + (is_full ? Duration{} : kSyncPatience);
-    take(std::move(response));
+    co_await take(std::move(response));
     // After a full response, partitions are waiting for their turn and would lose it.
     if (!is_full && runtime_.now() >= repeat_at_) repeat_out_of_sync();
     if (strays_.empty()) co_return Status();

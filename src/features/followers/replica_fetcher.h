@@ -27,6 +27,7 @@
 #include "ottla/sync.h"
 #include "replication/purges.h"
 #include "shard/services.h"
+#include "storage/disk/journal_admission.h"
 #include "storage/segment/leader_epochs.h"
 
 namespace ottla::replication {
@@ -105,7 +106,10 @@ private:
     Task<> fail_for_now(Error why);
 
     // replica_answers.cc
-    void take(protocol::FetchResponse response);
+    Task<> take(protocol::FetchResponse response);
+    Task<Status> take_when_admitted(storage::JournalAdmission& admission,
+                                    PartitionKey key,
+                                    Data& data);
     void take_one(const PartitionKey& key, Data& data);
     /// False if the records do not continue the log.
     bool take_records(const PartitionKey& key, replication::Partition& partition, Data& data);

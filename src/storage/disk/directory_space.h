@@ -41,6 +41,8 @@ public:
     /// Nothing that waiting helps against: room, a full disk that refuses, a lost one.
     [[nodiscard]] bool has_room();
     Task<> wait_for_room();
+    /// An append had to wait, and none has been admitted since.
+    [[nodiscard]] bool is_contended() const { return refused_bytes_ > 0; }
     /// May `bytes` of a copy be appended now? Nobody else waits for it.
     [[nodiscard]] bool has_room_for_copy(size_t bytes);
 

@@ -18,6 +18,9 @@ namespace ottla::storage {
 inline constexpr Duration kMinCommitTimeToDelay = std::chrono::microseconds(1500);
 inline constexpr Duration kMaxCommitDelay = std::chrono::milliseconds(2);
 
+/// Nobody waits for the commit of relaxed batches, so they gather this long, or until they fill the commit window.
+inline constexpr Duration kRelaxedCommitInterval = std::chrono::milliseconds(10);
+
 /// After a commit of replicated records that took `commit_time`, if another group is already open.
 constexpr Duration commit_delay(Duration commit_time) {
     if (commit_time < kMinCommitTimeToDelay) return {};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// covers server/client_bytes server/fair_queue shard/limit_log server/receive_memory server/request_pool
+// covers server/client_bytes base/fair_queue shard/limit_log server/receive_memory server/request_pool
 #include "server/connection_memory.h"
 
 #include <gtest/gtest.h>
@@ -63,6 +63,20 @@ protected:
         runtime_.run();
         return taker;
     }
+    static Task<> take_forever(RequestPool& pool, Taker& taker, size_t& admitted) {
+        while (true) {
+            const bool is_admitted = co_await pool.take(taker.waiter, 10);
+            if (!is_admitted) co_return;
+            admitted += 10;
+        }
+    }
+    /// A connection that always has a next request.
+    void keep_taking(uint64_t client_id, size_t& admitted) {
+        Taker& taker = takers_.emplace_back(runtime_);
+        taker.waiter.set_client({.client_id = client_id});
+        runtime_.spawn(take_forever(pool_, taker, admitted));
+        runtime_.run();
+    }
     void give_back(size_t bytes) {
         pool_.give_back(bytes);
         runtime_.run();
@@ -95,6 +109,19 @@ TEST_F(RequestPoolTest, SmallRequestsOvertakeALargeOneByAtMostItsSize) {
         overtaken += small.taken ? 1 : 0;
     }
     EXPECT_EQ(overtaken, 9);
+}
+
+TEST_F(RequestPoolTest, OneConnectionGetsTheShareOfAClientWithMany) {
+    std::array<size_t, 2> admitted{};
+    for (int i = 0; i < 100; ++i) keep_taking(1, admitted[1]);
+    keep_taking(0, admitted[0]);
+    admitted = {};
+    for (int commit = 0; commit < 100; ++commit) {
+        give_back(200);
+        ASSERT_LT(pool_.used(), 1000U + 125 + 10);
+    }
+    EXPECT_GT(admitted[0], admitted[1] * 9 / 10);
+    EXPECT_GT(admitted[1], admitted[0] * 9 / 10);
 }
 
 TEST_F(RequestPoolTest, ACancelledWaiterTakesNothingEvenIfItWasAdmitted) {
@@ -191,6 +218,23 @@ TEST_F(ReceiveMemoryTest, CompleteFramesThatAreNotServedYetKeepFurtherOnesOut) {
         finish(senders_[i]);
     }
     EXPECT_EQ(memory_.held(), 0U);
+}
+
+TEST_F(ReceiveMemoryTest, AClientThatIsBehindItsShareDoesNotWaitForTheNextRelease) {
+    Sender& filler = begin(kMiB, 0);
+    filler.receiver.hold(8 * kMiB);
+    for (int i = 0; i < 100; ++i) begin(128 * kKiB, 0);
+    Sender& single = senders_.emplace_back(memory_);
+    single.receiver.set_client({.client_id = 1});
+    runtime_.spawn(grow(memory_, single, 64 * kKiB));
+    finish(filler);
+    int frames = 0;
+    for (; single.may_read && frames < 100; ++frames) {
+        finish(single);
+        runtime_.spawn(grow(memory_, single, 64 * kKiB));
+        runtime_.run();
+    }
+    EXPECT_EQ(frames, 16) << "it makes up for a mebibyte";
 }
 
 TEST_F(ReceiveMemoryTest, StalledAndOversizedFramesDoNotKeepOthersOut) {
