@@ -74,6 +74,8 @@ struct OpenOptions {
     bool truncate = false;   ///< to zero bytes
     bool direct = false;     ///< bypass the page cache (contract 7)
     IoLane lane = IoLane::bulk;
+    bool stays_dirty =
+        false;  ///< it is overwritten all the time, so write-back is not started early
 };
 
 class File;

@@ -104,6 +104,7 @@ public:
     /// The granularity is a millisecond, never early.
     virtual void start_timer(Op& op, Instant deadline) = 0;
     /// Runs `message` on another shard (or this one), in a later turn. Bounded only by the callers.
+    /// One to this shard runs after all that other shards have submitted to it so far, also lazily.
     virtual void submit(ShardIndex target, Message& message) = 0;
     /// The same, and in the same order, but a sleeping shard is not woken for it. Nothing urgent may wait for it.
     virtual void submit_lazily(ShardIndex target, Message& message) { submit(target, message); }

@@ -47,10 +47,20 @@ struct TestFaults {
     OTTLA_FAULT forget_log_start = false;
     /// A cleaned segment takes the place of older ones before it is synced.
     OTTLA_FAULT swap_before_sync = false;
+    /// The cleaner keeps a segment as it is if its first batch loses nothing.
+    OTTLA_FAULT keep_segment_unchecked = false;
+    /// Not a bug: the cleaner treats a log of a few keys as one that needs the whole dedupe buffer.
+    bool cleaner_borrows_all = false;
     /// What a checkpoint said about a deleted log is taken for the new one of its name.
     OTTLA_FAULT recreate_inherits = false;
     /// A group that is written is acknowledged for every log that is in it with a relaxed one.
     OTTLA_FAULT relax_whole_group = false;
+    /// The pending file reuses the place of entries that are not committed yet.
+    OTTLA_FAULT overwrite_pending_entries = false;
+    /// Replay drops a torn direct write although the pending file has its batches.
+    OTTLA_FAULT drop_pending_of_torn_write = false;
+    /// A batch enters the journal while an earlier one of its client waits for admission.
+    OTTLA_FAULT overtake_queued_batch = false;
     /// A read_committed reader's list of aborted transactions is made some time after its records.
     OTTLA_FAULT list_aborted_later = false;
     /// A catalogue does not say which files have reserved room behind their batches.
@@ -71,6 +81,8 @@ struct TestFaults {
     OTTLA_FAULT direct_write_unannounced = false;
     /// A range that was verified stays verified when its segment is truncated or replaced.
     OTTLA_FAULT keep_verified_range = false;
+    /// The read cache serves records that it read before their segment was truncated or replaced.
+    OTTLA_FAULT serve_stale_piece = false;
     /// A connection that moves to another shard loses the first request that it had already read.
     OTTLA_FAULT move_drops_request = false;
     /// A coordinator answers when its records are in the log, not when they are committed.
@@ -105,6 +117,12 @@ struct TestFaults {
     OTTLA_FAULT serve_unchecked_object = false;
     /// A read_committed fetch looks for aborted transactions only in the remote segment that it reads.
     OTTLA_FAULT ignore_later_remote_aborts = false;
+    /// The schema registry responds to a change before its records are committed.
+    OTTLA_FAULT confirm_schema_early = false;
+    /// The schema registry appends a change although the log has records that its decision did not see.
+    OTTLA_FAULT append_schema_unfenced = false;
+    /// The schema registry responds from its own copy without catching up with the leader.
+    OTTLA_FAULT read_stale_schemas = false;
     /// A follower fetches from its log end, which acknowledges records that it has not synced.
     OTTLA_FAULT fetch_before_sync = false;
     /// A leader does not compare the epoch of a follower's last record with its own.

@@ -44,10 +44,14 @@ Result<CURL*> CurlTransfer::open(const WebDefaults& defaults, const std::string&
     if (request_.bypasses_proxy) handle.set(CURLOPT_PROXY, "");
     if (address.is_https) {
         WebRequest tls;
-        tls.trusted = trusted;
+        const TlsProfile own = request_.tls ? *request_.tls : TlsProfile();
+        tls.trusted = own.trusted.empty() ? trusted : own.trusted;
+        tls.client_certificates = own.certificates;
+        tls.client_key = own.key;
         handle.set_tls(tls);
         handle.set(CURLOPT_SSL_VERIFYPEER, request_.verifies_certificate ? 1L : 0L);
-        handle.set(CURLOPT_SSL_VERIFYHOST, request_.verifies_certificate ? 2L : 0L);
+        handle.set(CURLOPT_SSL_VERIFYHOST,
+                   request_.verifies_certificate && own.checks_host ? 2L : 0L);
     }
     // Throughput comes from parallel connections, which HTTP/2 would merge into one.
     handle.set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});

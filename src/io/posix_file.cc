@@ -193,7 +193,7 @@ Status PosixFile::attempt(FileOp& op, IoScratch& scratch) {
             if (written && op.then_sync) written = sync();
             if (op.syncs_only_itself) queues_.priority.end_commit();
             // Without commits, as during recovery, nobody would wait behind the sync.
-            if (written && !direct_ && !op.then_sync &&
+            if (written && !direct_ && !stays_dirty_ && !op.then_sync &&
                 queues_.priority.is_busy(std::chrono::steady_clock::now())) {
                 start_write_back(descriptor_, op.position, op.length);
             }

@@ -87,6 +87,7 @@ public:
         uint64_t size = 0;
         bool direct = false;
         bool is_journal = false;
+        bool stays_dirty = false;
     };
     PosixFile(Opened opened, std::string path, Queues queues, IoHome& home, ProcessFiles& process)
         : owned_(std::move(opened.descriptor)),
@@ -96,6 +97,7 @@ public:
           opened_size_(opened.size),
           direct_(opened.direct),
           is_journal_(opened.is_journal),
+          stays_dirty_(opened.stays_dirty),
           queues_(queues),
           home_(home),
           process_(process) {}
@@ -146,6 +148,7 @@ private:
     const uint64_t opened_size_;
     std::atomic<bool> direct_;
     const bool is_journal_;
+    const bool stays_dirty_;
     /// As last seen by lies_within_file.
     uint64_t known_size_ = 0;
     Queues queues_;

@@ -27,6 +27,8 @@ constexpr BlockPool::Shape kReadBlocks{
     .block_bytes = 1152UZ * 1024, .alignment = kDirectAlignment, .kept = 4};
 constexpr BlockPool::Shape kHugeReadBlocks{
     .block_bytes = kHugePageBytes, .kept = 16, .is_huge = true};
+/// Enough for a full read cache: unlike the heap, the pool returns its blocks to the system.
+constexpr size_t kMaxHugeReadBlocks = 64;
 /// The journal keeps its own spare blocks.
 constexpr BlockPool::Shape kWriteBlocks{.block_bytes = kHugePageBytes, .kept = 0, .is_huge = true};
 
@@ -219,7 +221,7 @@ BlockRef PosixFileSystem::write_block(size_t bytes) {
 
 BlockRef PosixFileSystem::read_block(size_t bytes) {
     const bool fits = bytes <= kReadBlocks.block_bytes && bytes >= kReadBlocks.block_bytes / 4 * 3;
-    const bool is_exhausted = uses_huge_pages_ && read_blocks_->in_use() >= kHugeReadBlocks.kept;
+    const bool is_exhausted = uses_huge_pages_ && read_blocks_->in_use() >= kMaxHugeReadBlocks;
     return fits && !is_exhausted ? read_blocks_->take() : make_block(bytes);
 }
 
@@ -295,7 +297,8 @@ Status PosixFileSystem::open(FileSystemOp& op) {
                            .identity = {about.st_dev, about.st_ino},
                            .size = static_cast<uint64_t>(about.st_size),
                            .direct = direct,
-                           .is_journal = options.lane == IoLane::journal};
+                           .is_journal = options.lane == IoLane::journal,
+                           .stays_dirty = options.stays_dirty};
     const PosixFile::Queues queues{lane, reading, threads_.bulk(), threads_.priority(),
                                    journal ? ring_.get() : nullptr, reads_yield_, uses_huge_pages_};
     op.file = std::make_unique<PosixFile>(std::move(file), op.path, queues, home_, *process_);

@@ -19,6 +19,8 @@ constexpr Duration kTick = std::chrono::milliseconds(1);
 /// Batches of ready Ops between two looks at the sockets: code that waits for its neighbours gets
 /// ahead without a system call each time, and sockets are not forgotten.
 constexpr int kBatchesPerTurn = 8;
+/// A wait that ends sooner found its event ready.
+constexpr Duration kShortestSleep = std::chrono::microseconds(20);
 
 uint64_t floor_tick(Instant when) { return static_cast<uint64_t>(when.since_start / kTick); }
 uint64_t ceil_tick(Instant when) {
@@ -105,12 +107,14 @@ void RuntimeLoop::submit(ShardIndex target, Message& message) {
     if (target == shard_) {
         own_messages_.push_back(message);
     } else {
+        ++stats_.messages;
         shards_[target.value()]->deliver(message);
     }
 }
 
 void RuntimeLoop::submit_lazily(ShardIndex target, Message& message) {
     if (target == shard_) return submit(target, message);
+    ++stats_.messages;
     shards_[target.value()]->mailbox_.push_lazily(message);
 }
 
@@ -130,9 +134,9 @@ void RuntimeLoop::step(Duration at_most) {
 }
 
 void RuntimeLoop::run_turn() {
-    mailbox_.drain([this](Message& message) { run_message(message); });
     LinkList<Message> mine;
     mine.splice(own_messages_);
+    mailbox_.drain([this](Message& message) { run_message(message); });
     while (!mine.empty()) run_message(mine.pop_front());
     wheel_.advance(floor_tick(now_), [this](Op& op) { ready(op); });
     for (int i = 0; i < kBatchesPerTurn && !ready_[filling_].empty(); ++i) run_batch();
@@ -172,13 +176,19 @@ void RuntimeLoop::wait(Duration at_most) {
     }
     const Instant until = sleeps ? std::max(wake_time(at_most), idle_from) : idle_from;
     if (until > idle_from) {
+        ++stats_.wakeups;
         clear_vector_registers();
         reactor_->sleep_until(until == kNever ? Clock::time_point::max()
                                               : origin_ + until.since_start);
+        read_clock();
     }
-    reactor_->poll();
+    // A shard that slept was woken by one event, and looking for more costs a system call. Any others
+    // end its next wait at once. Timeouts are only handled after all sockets have been read.
+    if (now_ - idle_from < kShortestSleep || now_ >= until) {
+        reactor_->poll();
+        read_clock();
+    }
     steps_.end_step(/*has_slept=*/true);
-    read_clock();
     // A late wake-up means that the process was paused or got no CPU.
     if (until != kNever) note_delay(now_ - until);
 }

@@ -16,9 +16,11 @@
 #include <optional>
 #include <vector>
 
+#include "base/page_memory.h"
 #include "base/process_stats.h"
 #include "io/entropy.h"
 #include "io/mailbox.h"
+#include "io/page_allocator.h"
 #include "io/step_monitor.h"
 #include "io/timer_wheel.h"
 #include "ottla/precise_clock.h"
@@ -33,7 +35,11 @@ class RuntimeLoop;
 /// Every shard of the process, by index; complete before the first `step`.
 using Shards = std::vector<RuntimeLoop*>;
 
-class RuntimeLoop final : public Runtime, public PreciseClock, public ProcessStats, public OpOwner {
+class RuntimeLoop final : public Runtime,
+                          public PreciseClock,
+                          public ProcessStats,
+                          public PageMemory,
+                          public OpOwner {
 public:
     using Clock = std::chrono::steady_clock;
     /// `origin` is common to the process, so that Instants of its shards compare. Without a seed `random` is the
@@ -50,6 +56,7 @@ public:
     LoopStats loop_stats() const override;
     ProcessUsage process_usage() const override;
     [[nodiscard]] uint64_t reserved_disk_bytes(const std::string& path) const override;
+    std::pmr::memory_resource& pages() override { return pages_; }
     WallTime wall_time() const override;
     uint64_t random() override;
     ShardIndex shard() const override { return shard_; }
@@ -99,6 +106,7 @@ private:
     bool has_stepped_ = false;
     std::optional<uint64_t> seed_;
     Entropy entropy_;
+    PageAllocator pages_;
     const std::unique_ptr<Reactor> reactor_;
     Mailbox mailbox_;
     LinkList<Message> own_messages_;

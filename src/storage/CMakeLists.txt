@@ -7,9 +7,11 @@ ottla_module(storage
         segment/segment_scan.cc segment/segment_source.cc segment/segment_sums.cc segment/time_index.cc
         segment/transaction_index.cc
     UNIT journal/direct_group.cc journal/disk_room.cc journal/journal.cc journal/journal_files.cc
-        journal/journal_format.cc journal/journal_replay.cc disk/directory_context.cc disk/directory_space.cc
-    UNIT disk/offset_checkpoint.cc
-        read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_ahead.cc read/segment_reader.cc
+        journal/journal_format.cc journal/journal_replay.cc journal/pending_format.cc journal/pending_replay.cc
+        journal/pending_writer.cc disk/directory_context.cc disk/directory_space.cc disk/journal_admission.cc
+    UNIT disk/offset_checkpoint.cc journal/tail_policy.cc
+        read/cold_read.cc read/log_damage.cc read/log_reader.cc read/read_cache.cc read/reader_positions.cc
+        read/segment_reader.cc
         state/file_effects.cc state/flush_state.cc state/local_log_view.cc state/log_journal.cc state/log_state.cc
         state/log_sums.cc state/log_tail.cc state/producer_batches.cc state/producer_snapshots.cc state/segment_list.cc
     UNIT flush/catalogue_entry.cc flush/checkpointer.cc flush/direct_segment.cc flush/direct_writer.cc flush/flusher.cc
@@ -17,8 +19,10 @@ ottla_module(storage
     UNIT log/log.cc log/log_erase.cc log/log_indexes.cc log/log_instance.cc log/log_search.cc log/log_truncate.cc
         log/local_start.cc log/producer_recovery.cc load/log_catalogue.cc load/log_load.cc
     UNIT directory/interrupted_moves.cc
-    UNIT move/log_move.cc move/move_count.cc upkeep/batch_filter.cc upkeep/cleaning_plan.cc upkeep/log_cleaner.cc
-        upkeep/offset_map.cc upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc
+    UNIT move/log_move.cc move/move_count.cc
+        upkeep/retention.cc upkeep/retention_worker.cc upkeep/scrubber.cc upkeep/segment_access.cc
+    UNIT upkeep/batch_filter.cc upkeep/cleaner_lease.cc upkeep/cleaner_pool.cc upkeep/cleaning.cc upkeep/cleaning_plan.cc
+        upkeep/log_cleaner.cc upkeep/offset_map.cc
     UNIT directory/close_directories.cc directory/direct_check.cc directory/directory_sums.cc directory/found_logs.cc
         directory/known_logs.cc directory/log_directory.cc directory/log_store.cc
         directory/meta_properties.cc directory/recovery.cc directory/recovery_apply.cc directory/replayed_file.cc

@@ -2,9 +2,11 @@
 // A start that finds a journal, hurt or made up: the first bytes choose what the group's header
 // says, the rest is what it holds, with its checksum made right. A directory is replayed and
 // recovered on a simulated disk: it starts, or says by name why not, and touches nothing outside.
+#include "base/crc32c.h"
 #include "base/endian.h"
 #include "storage/directory/log_directory.h"
 #include "storage/journal/journal_format.h"
+#include "storage/journal/pending_format.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 #include "tests/fuzz/fuzzers.h"
@@ -40,6 +42,19 @@ std::string journal(std::span<const std::byte> input) {
     return group;
 }
 
+/// The same entries as the next group in a pending file, and then as they are.
+std::string pending(std::span<const std::byte> input) {
+    const std::span<const std::byte> entries = input.subspan(kChoices);
+    const PendingHeader header{.journal_id = 7, .group = std::to_integer<uint64_t>(input[1]) + 1};
+    std::string piece(encode_pending_header(header, {}).text());
+    piece += as_text(entries);
+    const std::span<std::byte> bytes = std::as_writable_bytes(std::span(piece));
+    store_be(bytes.data() + 12, static_cast<uint32_t>(entries.size()));
+    store_be(bytes.data() + 8, crc32c(0, bytes.subspan(12)));
+    piece.resize(round_up_to_block(piece.size()));
+    return piece.append(as_text(entries));
+}
+
 Task<Status> put(FileSystem& files, std::string path, std::string text) {
     co_return co_await replace_file(files, path, Buffer::copy_of(text));
 }
@@ -65,6 +80,11 @@ void fuzz_journal(std::span<const std::byte> input) {
     sim::Bench bench(1);
     bench.disk().prepare_directory("/data");
     CHECK(bench.run(prepare(bench.process.ports(0), journal(input))).has_value(), "there is room");
+    if (input.size() % 2 == 1) {
+        const std::string path = join_path(kDirectory, pending_file_name(ShardIndex{0}));
+        CHECK(bench.run(put(bench.files(), path, pending(input))).has_value(),
+              "the disk has space");
+    }
     const auto started =
         sim::try_run(bench.world, bench.runtime(), start(bench.process.ports(0)), kMostEvents);
     CHECK(started.has_value(), "a start comes to its end");

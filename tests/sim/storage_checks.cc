@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "records/control.h"
 #include "records/records.h"
+#include "storage/log/log_instance.h"
 #include "tests/sim/storage_driver.h"
 #include "tests/sim/transaction_model.h"
 
@@ -25,6 +27,18 @@ BatchFact::Kind kind_of(const BatchView& batch) {
     const auto control = parse_control(record);
     const bool aborted = control && control->type == ControlType::abort;
     return aborted ? BatchFact::Kind::abort : BatchFact::Kind::commit;
+}
+
+/// The first record below `end` that repeats a key.
+std::optional<Offset> repeated_key(const LogState& log, Offset end) {
+    std::set<uint64_t> keys;
+    for (const BatchFact& batch : log.batches) {
+        for (const RecordFact& record : batch.keyed) {
+            if (record.offset < log.start || record.offset >= end) continue;
+            if (!keys.insert(record.key).second) return record.offset;
+        }
+    }
+    return std::nullopt;
 }
 
 }  // namespace
@@ -173,6 +187,7 @@ Task<> LogDriver::read_as_consumer() {
     // The driver may have waited since it last looked.
     follow_retention();
     check_stable_end();
+    const Offset cleaned_end = log_->instance().state().cleaned_end();
     const auto found = co_await read_all();
     if (!found) {
         read_failed(found.error());
@@ -187,6 +202,8 @@ Task<> LogDriver::read_as_consumer() {
         co_return;
     }
     check_transactions(readable);
+    if (const auto at = repeated_key(readable, cleaned_end))
+        failed(fmt::format("the compacted part repeats a key at {}", at->value()));
 }
 
 Task<> LogDriver::read_something() {
@@ -205,6 +222,7 @@ Task<> LogDriver::read_something() {
         if (batch->end() <= from) break;
         written.emplace(batch->base, *batch);
     }
+    if (how == 3) log_->note_consumer();
     auto slice = log_->read(from, most, now.end, true);
     if (!slice && slice.error().code == ErrorCode::would_block) {
         slice = co_await log_->read_cold(from, most, now.end, true, storage::ReadUse::fetch_unread);
@@ -214,6 +232,8 @@ Task<> LogDriver::read_something() {
         co_return;
     }
     read_next_ = slice->next;
+    // As for a later partition of a fetch, but the log may change before the piece is used.
+    log_->prefetch_cold(how == 0 ? from : read_next_, 9000, now.end, storage::ReadUse::fetch);
     const Buffer bytes = slice->bytes.flatten();
     BatchCursor cursor(bytes.span(), BatchCursor::Crc::check);
     auto expected = written.begin();

@@ -147,6 +147,8 @@ private:
 
     /// Is there something that such a flip can be told by?
     bool is_covered(const Flip& flip, const std::string& kind) {
+        // Like the newest group, it cannot be told from what a power cut leaves.
+        if (kind.starts_with(storage::kPendingPrefix)) return false;
         if (kind == ".ottla-journal-") return !is_newest_group(flip);
         if (kind == storage::kTimeIndexSuffix || kind == storage::kTransactionIndexSuffix) {
             return has_sums(flip.path);

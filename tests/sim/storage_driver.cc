@@ -249,9 +249,15 @@ Buffer LogDriver::make_batch(ProducerId producer, int32_t sequence, bool transac
             builder.append(ports_.runtime.wall_time(), std::nullopt, as_bytes(value));
             continue;
         }
-        const std::string key = fmt::format("key {}", tested_.random.below(6));
+        uint64_t number = tested_.random.below(6);
         OptionalBytes content;
         if (tested_.random.below(6) != 0) content = as_bytes(value);
+        // With odd seeds a key gets one value, and perhaps a tombstone later. So maps fill up,
+        // some segments lose nothing, and no newer value hides one that outlives its tombstone.
+        const auto label = static_cast<uint64_t>(tested_.next_label);
+        if (world_.options.seed % 2 == 1)
+            number = content ? label : label - tested_.random.below(std::min<uint64_t>(label, 40));
+        const std::string key = fmt::format("key {}", number);
         builder.append(ports_.runtime.wall_time(), as_bytes(key), content);
     }
     Result<Buffer> batch = builder.finish();

@@ -67,6 +67,7 @@ void draw_direct_writes(StorageWorld& storage) {
     storage::StorageSettings& settings = storage.settings;
     settings.send_file_min_bytes = 1;
     settings.read_ahead_bytes = random.below(3) * 2 * kHugePageBytes;
+    settings.shared_read_bytes = settings.read_ahead_bytes / 32;
     settings.max_tail_bytes = random.below(2) * 4 * settings.chunk_budget_bytes;
     if (random.below(4) == 0) return;
     settings.direct_write_min_bytes = random.between(1, 3000);
@@ -106,6 +107,16 @@ void draw_durability(TestedLog& tested) {
     const uint64_t how = tested.durability.below(6);
     tested.switches_durability = how < 2;
     if (how == 1 || how == 2) tested.config.durability = storage::Durability::relaxed;
+}
+
+/// Half of the cleaners have to borrow memory, and some lose it again at any point of a cleaning.
+void draw_cleaner(StorageWorld& storage) {
+    Random random = storage.world.random_for("cleaner");
+    if (random.below(2) == 0) return;
+    storage.settings.cleaner_map_bytes = random.between(1600, 8000);
+    if (random.below(2) == 0)
+        storage.settings.cleaner_stall_timeout =
+            std::chrono::microseconds(random.between(200, 2000));
 }
 
 /// Half of the logs reserve room for each new segment.
@@ -181,6 +192,7 @@ StorageWorld::StorageWorld(const StorageOptions& wanted)
     draw_direct(*this);
     draw_direct_writes(*this);
     draw_indexes(*this);
+    draw_cleaner(*this);
     draw_preallocation(*this);
 }
 

@@ -108,7 +108,6 @@ Task<Status> LogDirectory::read_checkpoints(std::vector<FoundLog*> unknown) {
     CO_TRY(const auto starts, co_await read_checkpoint(kLogStartFile));
     CO_TRY(const auto watermarks, co_await read_checkpoint(kHighWatermarkFile));
     CO_TRY(const auto cleaned, co_await read_checkpoint(kCleanerOffsetFile));
-    has_cleaner_offsets_ = has_cleaner_offsets_ || !cleaned.empty();
     // After a clean stop only the sums vouch for the catalogues, and for the sums the clean-shutdown file.
     const auto is_damaged = [this](std::string_view name) {
         return std::ranges::count(damage_, file(name), &Damage::path) != 0;

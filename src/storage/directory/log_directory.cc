@@ -97,6 +97,7 @@ Task<Status> LogDirectory::read_state() {
     CO_TRY(const auto entries, co_await ports_.files.list(path_));
     for (const DirectoryEntry& entry : entries) {
         guarded_ = guarded_ || (entry.is_directory && entry.name == kGuardFolder);
+        has_cleaner_offsets_ = has_cleaner_offsets_ || entry.name == kCleanerOffsetFile;
     }
     empty_ = std::ranges::none_of(entries, tells_of_logs);
     only_lock_ = entries.size() == 1 && entries.front().name == kLockFile;

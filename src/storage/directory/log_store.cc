@@ -12,6 +12,7 @@
 #include "storage/move/log_move.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
+#include "storage/upkeep/cleaner_pool.h"
 
 namespace ottla::storage {
 
@@ -22,6 +23,8 @@ struct StoreParts {
     IndexCache index_cache{settings.index_cache_bytes, observer};
     std::shared_ptr<ProducerBudget> producer_budget =
         std::make_shared<ProducerBudget>(settings.producer_state_bytes, observer);
+    CleanerPool own_cleaner_pool{ports.runtime, settings};
+    CleanerPool* cleaner_pool = &own_cleaner_pool;
     std::map<std::string, std::unique_ptr<ShardDirectory>> directories;
     std::map<TopicPartition, std::unique_ptr<Log>> logs;
     std::map<TopicPartition, std::unique_ptr<LogMove>> moves;
@@ -100,6 +103,11 @@ LogStore::LogStore(Ports ports, StorageSettings settings, StoreObserver* observe
     : parts_(std::make_unique<StoreParts>(ports, settings, observer)) {}
 LogStore::~LogStore() { parts_->producer_budget->stop_reporting(); }
 
+void LogStore::use_cleaner_pool_of(LogStore& owner) {
+    CHECK(parts_->directories.empty(), "the pool is chosen before the cleaners exist");
+    parts_->cleaner_pool = &owner.parts_->own_cleaner_pool;
+}
+
 void LogStore::configure(const StorageSettings& settings) {
     StorageSettings& own = parts_->settings;
     own.cleaner_backoff = settings.cleaner_backoff;
@@ -131,7 +139,8 @@ Task<Status> LogStore::prepare(std::vector<ServedDirectory> directories) {
     for (const ServedDirectory& served : directories) {
         const ShardResources shard{parts_->ports, parts_->settings, parts_->observer,
                                    parts_->index_cache, parts_->producer_budget};
-        auto directory = std::make_unique<ShardDirectory>(shard, served, sharing);
+        auto directory =
+            std::make_unique<ShardDirectory>(shard, served, sharing, *parts_->cleaner_pool);
         ShardDirectory& opened = *directory;
         parts_->directories.emplace(served.path, std::move(directory));
         CO_TRY_STATUS(co_await opened.open());

@@ -9,6 +9,7 @@
 #include "records/batch.h"
 #include "storage/directory/direct_check.h"
 #include "storage/disk/offset_checkpoint.h"
+#include "storage/journal/pending_replay.h"
 #include "storage/segment/atomic_file.h"
 #include "storage/segment/file_names.h"
 
@@ -102,14 +103,20 @@ bool Recovery::forget_one() {
 
 Task<Status> Recovery::first_pass(size_t index) {
     JournalChain& chain = chains_[index];
+    CO_TRY(const std::vector<PendingPiece> pending, co_await recover_pending_pieces(files_, chain));
+    const size_t committed = chain.groups.size();
+    const uint64_t newest = chain.groups.back().header.sequence;
+    const bool is_newest_durable = newest <= known_.durable_through(chain.journal_id) ||
+                                   (!pending.empty() && pending.front().header.group > newest);
+    std::set<uint64_t> torn_logs;
     uint64_t ordinal = 0;
     GroupReader reader(files_, chain);
-    for (;;) {
+    for (size_t read = 0;; ++read) {
+        if (read == committed) CO_TRY_STATUS(append_pending_pieces(chain, pending, torn_logs));
         CO_TRY(const std::optional<Buffer> bytes, co_await reader.next());
         if (!bytes) break;
         const uint64_t group = reader.group().header.sequence;
-        const bool is_settled = &reader.group() != &chain.groups.back() ||
-                                group <= known_.durable_through(chain.journal_id);
+        const bool is_settled = read + 1 != committed || is_newest_durable;
         EntryCursor entries(bytes->span().subspan(kGroupHeaderBytes));
         for (;;) {
             CO_TRY(const auto entry, entries.next());
@@ -117,6 +124,7 @@ Task<Status> Recovery::first_pass(size_t index) {
             const Stand stand{chain.journal_id, group, ordinal++, is_settled};
             if (entry->kind == EntryKind::direct && !is_settled) {
                 CO_TRY(const bool torn, co_await is_torn(*entry, stand));
+                if (torn && !faults_.drop_pending_of_torn_write) torn_logs.insert(entry->instance);
                 if (torn) continue;
             }
             CO_TRY_STATUS(note(*entry, stand));

@@ -11,7 +11,7 @@
 //
 // Of a direct write only the last, partial block is applied; the rest is in the segment already. Files are cut
 // only where the logs finally end, so an old truncation never cuts newer direct bytes. A direct write of the
-// newest group that is torn (direct_check.h) is left out.
+// newest group that is torn (direct_check.h) is left out. The entries of a pending file (pending_replay.h) follow the newest group.
 //
 // A log that a catalogue knows (known_logs.h) keeps its picture, if nothing in the journal takes back
 // or exchanges what the picture shows; `grown` says what the replay put behind it.

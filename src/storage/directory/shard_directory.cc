@@ -7,15 +7,19 @@
 
 namespace ottla::storage {
 
-ShardDirectory::ShardDirectory(ShardResources shard, ServedDirectory served, uint64_t sharing)
+ShardDirectory::ShardDirectory(ShardResources shard,
+                               ServedDirectory served,
+                               uint64_t sharing,
+                               CleanerPool& pool)
     : direct_writer_(context_, log_files_, flusher_),
       context_(std::move(shard), std::move(served), *this, direct_writer_),
       space_(context_, sharing),
+      admission_(context_, space_),
       read_caches_(context_),
       checkpoints_(context_.runtime()),
       flusher_(context_, log_files_, checkpoints_),
-      checkpointer_(context_, space_, log_files_, checkpoints_, flusher_, read_caches_.read_ahead),
-      upkeep_(*this) {}
+      checkpointer_(context_, space_, log_files_, checkpoints_, flusher_, read_caches_.read_cache),
+      upkeep_(*this, pool, sharing) {}
 
 // Life.
 
@@ -148,15 +152,8 @@ void ShardDirectory::on_pressure() {
 
 // The journal's news.
 
-bool ShardDirectory::acts_when_written(const JournalGroup& group) const {
-    return std::ranges::any_of(group.marks, [this](const GroupMark& mark) {
-        const LogInstance* log = logs_.find(mark.instance);
-        return log != nullptr && log->state().config().durability == Durability::relaxed;
-    });
-}
-
-void ShardDirectory::group_written(const JournalGroup& group) {
-    for (const GroupMark& mark : group.marks) {
+void ShardDirectory::entries_written(std::span<const GroupMark> marks) {
+    for (const GroupMark& mark : marks) {
         LogInstance* log = logs_.find(mark.instance);
         if (log == nullptr) continue;
         const bool relaxed = log->state().config().durability == Durability::relaxed;

@@ -4,6 +4,7 @@
 //
 //   DirectoryContext  disk/directory_context.h   online or not, and the journal
 //   DirectorySpace    disk/directory_space.h     whether the disk has space for an append
+//   JournalAdmission  disk/journal_admission.h   whose append is next when the disk is the limit
 //   DirectWriter      flush/direct_writer.h      large batches of a journal group go straight to their segments
 //   Flusher           flush/flusher.h            the other batches follow from journal memory
 //   Checkpointer      flush/checkpointer.h       syncs the files, so that the journal can drop its oldest groups
@@ -24,7 +25,10 @@ namespace ottla::storage {
 class ShardDirectory final : public LogHost, private DirectoryListener {
 public:
     /// `sharing`: the shards and directories that may write to the same disk.
-    ShardDirectory(ShardResources shard, ServedDirectory served, uint64_t sharing);
+    ShardDirectory(ShardResources shard,
+                   ServedDirectory served,
+                   uint64_t sharing,
+                   CleanerPool& pool);
 
     /// Logs can be opened, read and appended to, but nothing becomes durable or reaches a file.
     /// A directory that has failed at startup is offline from here on.
@@ -42,6 +46,7 @@ public:
 
     DirectoryContext& context() override { return context_; }
     DirectorySpace& space() override { return space_; }
+    JournalAdmission& admission() override { return admission_; }
     ReadCaches& read_caches() override { return read_caches_; }
     CheckpointQueue& checkpoints() override { return checkpoints_; }
     DirectSegment::Listener& direct_writer() override { return direct_writer_; }
@@ -58,8 +63,7 @@ private:
         upkeep_.scrubber().note(instance, base);
     }
 
-    [[nodiscard]] bool acts_when_written(const JournalGroup& group) const override;
-    void group_written(const JournalGroup& group) override;
+    void entries_written(std::span<const GroupMark> marks) override;
     void group_durable(const JournalGroup& group) override;
     void group_took(size_t bytes, Duration took) override {
         if (context_.observer() != nullptr) context_.observer()->journal_synced(bytes, took);
@@ -78,6 +82,7 @@ private:
     DirectWriter direct_writer_;
     DirectoryContext context_;
     DirectorySpace space_;
+    JournalAdmission admission_;
     ReadCaches read_caches_;
     CheckpointQueue checkpoints_;
     Flusher flusher_;

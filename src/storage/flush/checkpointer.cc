@@ -39,13 +39,13 @@ Checkpointer::Checkpointer(DirectoryContext& home,
                            const LogRegistry<LogFiles>& logs,
                            CheckpointQueue& queue,
                            Flusher& flusher,
-                           ReadAhead& read_ahead)
+                           ReadCache& read_cache)
     : home_(home),
       space_(space),
       logs_(logs),
       queue_(queue),
       flusher_(flusher),
-      read_ahead_(read_ahead),
+      read_cache_(read_cache),
       turn_(home.runtime(), 1) {
     CHECK(turn_.try_take(1), "nobody makes a checkpoint before that is allowed");
 }
@@ -65,12 +65,12 @@ Task<> Checkpointer::run() {
         auto hurry = queue_.urgent().wait();
         co_await when_any(sleep, hurry);
         if (home_.is_ending()) co_return;
-        if (home_.runtime().now() - shrunk_at >= home_.settings().checkpoint_interval) {
+        const bool is_idle = !appended_since_tick_ && queue_.empty();
+        if (is_idle || home_.runtime().now() - shrunk_at >= home_.settings().checkpoint_interval) {
             shrunk_at = home_.runtime().now();
-            journal.shrink_tail();
-            read_ahead_.drop_stale();
+            journal.shrink_tail(is_idle);
+            read_cache_.drop_stale();
         }
-        if (!appended_since_tick_ && queue_.empty()) journal.trim();
         appended_since_tick_ = false;
         const bool full = journal.wants_full_flush();
         const Status done = co_await checkpoint(full);
@@ -111,6 +111,7 @@ Task<Status> Checkpointer::checkpoint(bool all) {
 }
 
 Task<Status> Checkpointer::flush_all() {
+    CHECK(turn_.free() == 0, "one checkpoint runs at a time");
     Journal& journal = home_.journal();
     CO_TRY_STATUS(co_await journal.wait_durable(journal.newest_group()));
     std::vector<uint64_t> instances;
@@ -148,6 +149,7 @@ Task<Status> Checkpointer::flush_one_of_all(uint64_t instance, Status& all) {
 }
 
 Task<Status> Checkpointer::sync_dirty() {
+    CHECK(allowed_, "no checkpoint runs before the journals of the previous run are released");
     const std::vector<uint64_t> instances = queue_.begin_sync();
     TimeSlice slice(home_.runtime());
     for (const uint64_t instance : instances) {

@@ -16,7 +16,7 @@
 #include "ottla/sync.h"
 #include "storage/flush/checkpoint_queue.h"
 #include "storage/flush/flusher.h"
-#include "storage/read/read_ahead.h"
+#include "storage/read/read_cache.h"
 #include "storage/segment/atomic_file.h"
 
 namespace ottla::storage {
@@ -28,7 +28,7 @@ public:
                  const LogRegistry<LogFiles>& logs,
                  CheckpointQueue& queue,
                  Flusher& flusher,
-                 ReadAhead& read_ahead);
+                 ReadCache& read_cache);
 
     /// From here on there may be one; also said when the directory failed before, since somebody
     /// may wait for it.
@@ -67,7 +67,7 @@ private:
     const LogRegistry<LogFiles>& logs_;
     CheckpointQueue& queue_;
     Flusher& flusher_;
-    ReadAhead& read_ahead_;
+    ReadCache& read_cache_;
     /// It has to be written, though no log has anything to be synced.
     bool catalogue_outdated_ = false;
     /// The journal has forgotten its groups up to here.

@@ -34,6 +34,17 @@ bool DirectSegment::note_large_group() {
     return is_recent;
 }
 
+bool DirectSegment::can_open() const {
+    return is_requested_ && !is_ready() && log_.effects().empty() &&
+           log_.segments().active().file().exists();
+}
+
+bool DirectSegment::expects_write() const {
+    const DirectoryContext& directory = log_.directory();
+    return covers_backlog_ && is_ready() && log_.effects().empty() &&
+           directory.runtime().now() - large_group_at_ < directory.settings().flush_delay / 8;
+}
+
 bool DirectSegment::should_trim() const {
     return is_open() && open_->segment == log_.segments().back() &&
            open_->segment->file().has_tail() && !log_.config().preallocate &&
@@ -64,6 +75,7 @@ void DirectSegment::announce(uint64_t file) {
 }
 
 void DirectSegment::note_written(const JournalGroup& group) {
+    CHECK(is_open(), "the segment stays open until its group is durable");
     if (open_->announced_file > group.file_sequence) return;
     open_->announced_file = group.file_sequence;
     open_->announced_group = group.sequence;
@@ -82,6 +94,7 @@ Task<Status> DirectSegment::maintain() {
 }
 
 Task<Status> DirectSegment::open() {
+    CHECK(!is_ready(), "a segment is opened for direct writes once");
     DirectoryContext& directory = log_.directory();
     const std::shared_ptr<Segment> segment = log_.segments().back();
     // A log that has moved here gets its name in the journal before its folder does.
@@ -126,6 +139,7 @@ Task<Status> DirectSegment::write(FlushRun run, Chain bytes) {
 
 /// As much again as the burst has written so far.
 Task<Status> DirectSegment::reserve_for(FlushRun run, std::shared_ptr<File> file) {
+    CHECK(can_reserve_, "a file system without reservations is not asked again");
     DirectorySpace& space = log_.space();
     const auto segment_bytes = static_cast<uint64_t>(log_.config().segment_bytes);
     const uint64_t ahead =

@@ -39,6 +39,12 @@ public:
     bool note_large_group();
     /// The next `maintain` opens the active segment.
     void request() { is_requested_ = true; }
+    /// That was requested, and needs no further flush.
+    [[nodiscard]] bool can_open() const;
+    /// Whether a direct write of the last large group could cover all that is not flushed.
+    void note_covers_backlog(bool covers) { covers_backlog_ = covers; }
+    /// Another such group is likely to come soon.
+    [[nodiscard]] bool expects_write() const;
     /// The log should be flushed completely, followed by `maintain`.
     [[nodiscard]] bool needs_maintenance() const;
 
@@ -79,6 +85,7 @@ private:
     std::unique_ptr<Open> open_;
     Instant large_group_at_ = kNever;
     bool is_requested_ = false;
+    bool covers_backlog_ = false;
     bool can_reserve_ = true;
 };
 

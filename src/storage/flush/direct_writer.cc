@@ -12,10 +12,13 @@ namespace {
 constexpr size_t kMaxRunsPerGroup = 8;
 /// Each holds a descriptor and is announced in every journal file.
 constexpr size_t kMaxOpenLogs = 1024;
+/// A direct write also takes the unflushed bytes of about this many earlier groups.
+constexpr size_t kMaxBacklogGroups = 16;
 
 }  // namespace
 
 std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group, uint64_t durable_file) {
+    CHECK(chosen_.empty(), "the previous group is finished");
     const std::optional<size_t> min_bytes = directory_.settings().direct_write_min_bytes;
     if (!min_bytes || !directory_.takes_direct() || directory_.is_ending()) return {};
     group_ = &group;
@@ -47,19 +50,21 @@ std::vector<DirectRun> DirectWriter::begin(const JournalGroup& group, uint64_t d
 void DirectWriter::consider(LogFiles& log, const GroupMark& mark, uint64_t durable_file) {
     if (log.state().is_deleted() || log.state().is_copy() || log.state().is_moving()) return;
     const bool is_recurring = log.direct().note_large_group();
+    log.direct().note_covers_backlog(false);
     if (chosen_.size() == kMaxRunsPerGroup) return;
     if (!log.direct().is_ready() || !log.state().effects().empty()) {
         if (is_recurring) request_preparation(log);
         return;
     }
+    const std::optional<FlushRun> run = log.state().flush().run_through(*group_, kDirectAlignment);
+    const bool is_current =
+        run && log.state().flush().next()->segment_base == log.state().segments().active().base() &&
+        run->size() <= kMaxBacklogGroups * mark.bytes + directory_.settings().flush_piece_bytes;
+    log.direct().note_covers_backlog(is_current);
     if (!log.direct().is_announced(*group_, durable_file)) {
         return log.direct().announce(group_->file_sequence);
     }
     if (log.queue().is_taken()) return;
-    const std::optional<FlushRun> run = log.state().flush().run_through(*group_, kDirectAlignment);
-    const bool is_current =
-        run && log.state().flush().next()->segment_base == log.state().segments().active().base() &&
-        run->size() <= mark.bytes + directory_.settings().flush_piece_bytes;
     if (!is_current) return request_preparation(log);
     if (!log.queue().try_take()) return;
     log.folder().request_sync();
@@ -99,6 +104,7 @@ Task<Status> DirectWriter::write() {
 void DirectWriter::finish(bool is_durable) {
     for (const Chosen& one : std::exchange(chosen_, {})) {
         LogFiles& log = *one.log;
+        CHECK(log.queue().is_taken(), "a direct write is the only writer of the log's files");
         if (is_durable) {
             log.state().finish_run(one.run);
             log.direct().note_written(*group_);
@@ -113,6 +119,7 @@ void DirectWriter::finish(bool is_durable) {
 }
 
 void DirectWriter::note_opened(uint64_t instance, DirectSegment& segment) {
+    CHECK(segment.is_open(), "only open segments are announced");
     open_logs_.insert(instance);
     segment.announce(std::max<uint64_t>(announced_file_, 1));
     if (!std::exchange(is_watching_, true)) directory_.runtime().spawn(watch_idle_logs());

@@ -3,7 +3,7 @@
 // while the journal writes the rest (docs/adr/0107). Such batches reach the disk once.
 //
 // A log is chosen if it brings StorageSettings::direct_write_min_bytes, its lane is free, and its files lag by
-// little more than this group. Any other log's batches go into the journal, so this never waits for a lane; it
+// only a few groups. Any other log's batches go into the journal, so this never waits for a lane; it
 // asks the flusher to get the log ready for a later group.
 //
 // Invariant: the lanes of the chosen logs are held from `begin` to `finish`, and their bytes count as flushed

@@ -8,6 +8,16 @@
 
 namespace ottla::storage {
 
+namespace {
+
+/// Then `note_work` is still to be called for it.
+bool has_uncommitted(const LogFiles& log) {
+    return !log.state().space().is_journal_stalled() &&
+           log.state().marked_group() > log.state().directory().journal().durable_through();
+}
+
+}  // namespace
+
 Flusher::Flusher(DirectoryContext& home,
                  const LogRegistry<LogFiles>& logs,
                  CheckpointQueue& checkpoints)
@@ -56,7 +66,9 @@ Instant Flusher::next_due_time() const {
 void Flusher::note_work(LogFiles& log) {
     if (log.state().is_deleted()) return;
     const size_t piece = home_.settings().flush_piece_bytes;
-    if (home_.writes_direct() && log.state().flush().has_work(piece, log.state().ends().durable()))
+    if (home_.writes_direct() &&
+        log.state().flush().has_work(piece, log.state().ends().durable()) &&
+        !yields_to_direct_write(log))
         flush_soon(log);
     if (std::exchange(log.lists().is_queued_, true)) return;
     queue_.push_back({log.state().identity().instance, next_due_time()});
@@ -111,6 +123,12 @@ Task<> Flusher::run() {
     }
 }
 
+/// While a flush holds the lane, the log's next batches go through the journal and have to be flushed in turn. Under load
+/// that would never end.
+bool Flusher::yields_to_direct_write(LogFiles& log) const {
+    return log.direct().expects_write() && (has_uncommitted(log) || !is_pressed());
+}
+
 Task<Status> Flusher::flush_log(Turn turn) {
     LogFiles* const log = logs_.find(turn.instance);
     if (log == nullptr) co_return Status();
@@ -128,20 +146,26 @@ Task<Status> Flusher::flush_log(Turn turn) {
         log->queue().has_work(settings.direct_least_bytes)) {
         least = settings.direct_least_bytes;
     }
-    const bool maintains = log->direct().needs_maintenance();
-    if (maintains) least = 0;
-    Status done = co_await log->queue().run(least);
-    if (done && maintains) done = co_await log->direct().maintain();
+    if (log->direct().needs_maintenance()) least = 0;
+    const bool may_yield = turn.depth != Depth::forced;
+    Status done;
+    while (done && log->queue().can_step(least) && !(may_yield && yields_to_direct_write(*log))) {
+        done = co_await log->queue().step();
+        if (may_yield && log->direct().can_open()) break;
+    }
+    if (done && log->direct().needs_maintenance()) done = co_await log->direct().maintain();
     log->folder().request_sync();
     log->queue().give_back();
     if (home_.open_files().is_crowded()) checkpoints_.hurry();
-    if (done && least > 0 && log->queue().has_work()) note_work(*log);
+    const bool waits_for_commit = has_uncommitted(*log) && log->direct().expects_write();
+    if (done && !waits_for_commit && log->queue().has_work()) note_work(*log);
     if (done) end_stall(*log);
     if (!done && done.error().code == ErrorCode::no_space) stall(*log, done.error());
     co_return done;
 }
 
 void Flusher::stall(LogFiles& log, const Error& why) {
+    CHECK(why.code == ErrorCode::no_space, "any other error takes the directory offline");
     const LogState& state = log.state();
     if (state.is_deleted()) return;
     if (!std::exchange(log.lists().is_stalled_, true)) state.space().log_stalled();

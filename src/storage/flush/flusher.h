@@ -42,7 +42,7 @@ public:
     /// Flushes and checkpoints are behind.
     [[nodiscard]] bool is_pressed() const;
     /// Everything that the log's lane has to do, now.
-    Task<Status> flush_now(uint64_t instance) { return flush_log({instance, Depth::everything}); }
+    Task<Status> flush_now(uint64_t instance) { return flush_log({instance, Depth::forced}); }
     /// Logs that met a full disk are tried again.
     void retry_stalled();
     /// The log was flushed, or is gone.
@@ -55,6 +55,7 @@ private:
     };
     /// How much of a log's bytes is flushed.
     enum class Depth : uint8_t {
+        forced,  ///< everything, also what a direct write would take
         everything,
         pieces,  ///< what is whole pieces
         large,   ///< what is worth a direct write; everything if nothing is
@@ -69,6 +70,7 @@ private:
     [[nodiscard]] uint64_t round_bytes() const;
     [[nodiscard]] std::optional<Turn> next_turn();
     Task<Status> flush_log(Turn turn);
+    [[nodiscard]] bool yields_to_direct_write(LogFiles& log) const;
     void stall(LogFiles& log, const Error& why);
 
     DirectoryContext& home_;

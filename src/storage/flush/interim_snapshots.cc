@@ -37,6 +37,7 @@ Task<Status> InterimSnapshots::write(const LogRegistry<LogFiles>& logs) {
 }
 
 Task<Status> InterimSnapshots::write_one(LogFiles& log, Planned planned) {
+    CHECK(log.queue().is_taken(), "a log's files have one writer");
     const bool is_settled =
         log.state().usable() && log.state().effects().empty() && !log.state().is_moving();
     if (!is_settled || !log.state().snapshots().add_planned(planned.segment_size))

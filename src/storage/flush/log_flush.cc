@@ -17,6 +17,7 @@ FlushRules rules_of(const DirectoryContext& home) {
 }  // namespace
 
 Task<Status> LogFlush::flush_piece() {
+    CHECK(log_.effects().empty(), "batches are written after the file effects before them");
     FlushState& flush = log_.flush();
     const FlushRun run = flush.next_run(rules_of(log_.directory()));
     const Offset base = flush.tail().at(run.first).segment_base;

@@ -18,25 +18,32 @@ bool LogLane::has_work(size_t least) const {
     return log_.flush().has_work(least, log_.ends().durable());
 }
 
+bool LogLane::can_step(size_t min_bytes) const {
+    return !log_.is_deleted() && !log_.directory().error() && has_work(min_bytes);
+}
+
 Task<Status> LogLane::run(size_t least) {
-    while (!log_.is_deleted() && !log_.directory().error() && has_work(least)) {
-        if (log_.effects().empty()) {
-            CO_TRY_STATUS(co_await flush_.flush_piece());
-            CO_TRY_STATUS(co_await finish_segments());
-            continue;
-        }
-        FileEffect effect = log_.effects().take_first();
-        const Status done = co_await perform(effect);
-        if (!done && done.error().code == ErrorCode::no_space) {
-            put_back(std::move(effect));
-            co_return done;
-        }
-        // Undone stays counted: the journal must not forget an entry whose effect failed.
-        CO_TRY_STATUS(done);
-        if (effect.group != nullptr) log_.directory().journal().effect_done(*effect.group);
-        // Closed segments have waited for it, and no flush may follow.
-        if (effect.kind == FileEffect::Kind::truncate) CO_TRY_STATUS(co_await finish_segments());
+    while (can_step(least)) CO_TRY_STATUS(co_await step());
+    co_return Status();
+}
+
+Task<Status> LogLane::step() {
+    CHECK(!log_.is_deleted(), "the files of a deleted log are not written");
+    if (log_.effects().empty()) {
+        CO_TRY_STATUS(co_await flush_.flush_piece());
+        co_return co_await finish_segments();
     }
+    FileEffect effect = log_.effects().take_first();
+    const Status done = co_await perform(effect);
+    if (!done && done.error().code == ErrorCode::no_space) {
+        put_back(std::move(effect));
+        co_return done;
+    }
+    // Undone stays counted: the journal must not forget an entry whose effect failed.
+    CO_TRY_STATUS(done);
+    if (effect.group != nullptr) log_.directory().journal().effect_done(*effect.group);
+    // Closed segments have waited for it, and no flush may follow.
+    if (effect.kind == FileEffect::Kind::truncate) CO_TRY_STATUS(co_await finish_segments());
     co_return Status();
 }
 
@@ -69,6 +76,7 @@ Task<Status> LogLane::perform(FileEffect& effect) {
 }
 
 Task<Status> LogLane::truncate_files(FileEffect& effect) {
+    CHECK(effect.segment != nullptr, "a truncation ends in a segment");
     close_direct_file();
     for (auto& segment : effect.removed) CO_TRY_STATUS(co_await segment->remove_files());
     effect.removed.clear();
@@ -111,6 +119,7 @@ Task<Status> LogLane::remove_head(Offset start) {
 
 Task<Status> LogLane::replace_segments(std::vector<std::shared_ptr<Segment>> old,
                                        std::shared_ptr<Segment> fresh) {
+    CHECK(is_taken(), "a log's files have one writer");
     const Offset base = fresh->base();
     log_.replace_segments(old, std::move(fresh));
     log_.directory().listener().on_segment_finished(log_.identity().instance, base);

@@ -40,6 +40,9 @@ public:
     // The caller of all below holds the lane.
     /// What has_work says, until there is no more of it.
     Task<Status> run(size_t least = 0);
+    /// One effect or piece of that, while `can_step`.
+    Task<Status> step();
+    [[nodiscard]] bool can_step(size_t min_bytes) const;
     /// `fresh` takes the place of `old`, whose files it has replaced (segment_swap.h). The caller
     /// also holds the log's shape.
     Task<Status> replace_segments(std::vector<std::shared_ptr<Segment>> old,

@@ -121,6 +121,8 @@ Task<Status> swap_segments(FileSystem& files,
                            std::string directory,
                            std::vector<std::shared_ptr<Segment>> old,
                            std::shared_ptr<Segment> fresh) {
+    CHECK(!old.empty() && old.front()->base() == fresh->base(),
+          "a cleaned segment takes the name of the first one that it replaces");
     const Offset base = fresh->base();
     const std::string cleaned(kCleanedSuffix);
     const std::string swap(kSwapSuffix);

@@ -8,6 +8,7 @@
 
 #include "storage/journal/commit_delay.h"
 #include "storage/journal/journal_replay.h"
+#include "storage/segment/file_names.h"
 
 namespace ottla::storage {
 namespace {
@@ -22,8 +23,14 @@ constexpr FileOp::WriteMode kSyncedWrite{.then_sync = true, .syncs_only_itself =
 bool is_followed_by_huge_page(const Chunk& last, Instant now) {
     constexpr size_t kLargeGroupBytes = 3 * kJournalBlockBytes;
     constexpr Duration kMaxFillTime = std::chrono::milliseconds(250);
-    return last.capacity >= kHugePageBytes || (now - last.begun <= kMaxFillTime &&
-                                               last.used >= last.groups.size() * kLargeGroupBytes);
+    return last.capacity >= kHugePageBytes ||
+           (now - last.begun <= kMaxFillTime && last.used >= last.groups.size() * kLargeGroupBytes);
+}
+
+/// A group ends with its chunk. A rest that is much smaller than the groups before it would cost a commit of its own.
+bool takes_next_group(const Chunk& chunk, size_t entry_bytes) {
+    const size_t rest = chunk.capacity - chunk.used;
+    return rest >= kGroupHeaderBytes + entry_bytes && rest * 3 * chunk.groups.size() >= chunk.used;
 }
 
 /// Zeros up to the next whole block; returns where that is.
@@ -48,8 +55,17 @@ Journal::Journal(Runtime& runtime,
       direct_(direct),
       files_(runtime, files, identity_.directory, settings),
       id_(runtime.random()),
+      pending_(runtime,
+               files,
+               join_path(identity_.directory, pending_file_name(runtime.shard())),
+               id_,
+               settings,
+               *this),
+      window_(settings.commit_window_bytes.value_or(settings.chunk_bytes / 4),
+              settings.commit_window_bytes.value_or(settings.chunk_bytes)),
       wake_(runtime),
-      progress_(runtime) {}
+      progress_(runtime),
+      commit_changed_(runtime) {}
 
 Task<Status> Journal::open() {
     CO_TRY_STATUS(co_await files_.open());
@@ -65,11 +81,13 @@ Task<Status> Journal::close() {
         const Status woken = co_await progress_.wait();
         if (!woken) break;
     }
+    co_await pending_.stop();
     co_await files_.stop();
     if (error_) co_return std::unexpected(*error_);
     // Whatever of the files a crash leaves from here on, replay will not take it.
     CO_TRY_STATUS(
         co_await retire_journal(file_system_, identity_.directory, runtime_.shard(), id_));
+    CO_TRY_STATUS(co_await pending_.remove());
     co_return co_await files_.remove_all();
 }
 
@@ -99,14 +117,23 @@ size_t Journal::pinned_bytes() {
     return memory_bytes_ - done_chunk_bytes_;
 }
 
-void Journal::note_missed_tail(double factor) {
-    const double needed = static_cast<double>(memory_bytes_) * factor;
-    if (needed > static_cast<double>(settings_.max_tail_bytes)) return;
-    // A consumer that catches up passes every lag once. Only one that stays behind keeps missing.
-    const size_t limit = std::min(2 * memory_bytes_, settings_.max_tail_bytes);
-    const size_t wanted = std::min(static_cast<size_t>(needed * 1.25), limit);
-    if (wanted <= settings_.chunk_budget_bytes) return;
-    extra_tail_bytes_ = std::max(extra_tail_bytes_, wanted - settings_.chunk_budget_bytes);
+size_t Journal::evict_for(size_t added) {
+    for (; !chunks_.empty(); evict_front()) {
+        const size_t extra = tail_policy_.extra_bytes(*chunks_.front(), runtime_.now());
+        if (memory_bytes_ + added <= settings_.chunk_budget_bytes + extra || !may_evict_front())
+            return extra;
+    }
+    return 0;
+}
+
+void Journal::shrink_tail(bool is_idle) {
+    tail_policy_.decay(is_idle);
+    if (evict_for(0) != 0 || !is_idle) return;
+    // A tail that may not grow beyond the budget keeps records for consumers too.
+    const auto is_wanted = [now = runtime_.now()](const std::unique_ptr<Chunk>& chunk) {
+        return chunk->wanted_bytes != 0 && now - chunk->begun < TailPolicy::kRetention;
+    };
+    if (std::ranges::none_of(chunks_, is_wanted)) trim();
 }
 
 bool Journal::may_evict_front() const {
@@ -136,8 +163,7 @@ bool Journal::fits_within(size_t bytes, size_t extra_memory) {
     if (open_ != nullptr && open_->chunk->capacity - open_->end >= entry) return true;
     const size_t wanted = chunk_size_for(entry);
     const size_t budget = settings_.chunk_budget_bytes;
-    while (memory_bytes_ + wanted > budget + extra_tail_bytes_ && may_evict_front()) evict_front();
-    const size_t counted = extra_tail_bytes_ == 0 ? memory_bytes_ : pinned_bytes();
+    const size_t counted = evict_for(wanted) == 0 ? memory_bytes_ : pinned_bytes();
     if (counted + wanted <= budget + extra_memory || chunks_.empty()) return true;
     return chunks_.back()->is_done() && open_ == nullptr && counted == chunks_.back()->capacity;
 }
@@ -199,6 +225,7 @@ void Journal::evict_front() {
         for (const GroupMark& mark : group->marks) listener_.chunk_evicted(mark.instance, chunk);
     }
     memory_bytes_ -= chunk.capacity;
+    tail_policy_.note_evicted(chunk);
     if (done_chunks_ > 0) {
         --done_chunks_;
         done_chunk_bytes_ -= chunk.capacity;
@@ -212,7 +239,6 @@ void Journal::trim() {
     while (may_evict_front()) evict_front();
     spare_ = {};
     image_ = {};
-    extra_tail_bytes_ = 0;
 }
 
 JournalGroup& Journal::begin_group(Chunk& chunk) {
@@ -232,6 +258,7 @@ JournalGroup& Journal::begin_group(Chunk& chunk) {
     group->end = chunk.used + kGroupHeaderBytes;
     open_ = group.get();
     chunk.groups.push_back(std::move(group));
+    if (unwritten_.empty()) progress_time_ = runtime_.now();
     unwritten_.push_back(open_);
     undone_.push_back(open_);
     wake_.notify_all();
@@ -244,7 +271,7 @@ JournalGroup& Journal::open_group(size_t entry_bytes) {
         seal(*open_);
     }
     Chunk* chunk = chunks_.empty() ? nullptr : chunks_.back().get();
-    if (chunk == nullptr || chunk->capacity - chunk->used < kGroupHeaderBytes + entry_bytes) {
+    if (chunk == nullptr || !takes_next_group(*chunk, entry_bytes)) {
         chunk = &add_chunk(chunk_size_for(entry_bytes));
     }
     return begin_group(*chunk);
@@ -255,6 +282,7 @@ uint64_t Journal::file_of_next(size_t bytes) { return open_group(bytes).file_seq
 std::byte* Journal::extend(JournalGroup& group, size_t bytes) {
     std::byte* at = group.chunk->block->data() + group.end;
     group.end += bytes;
+    waiting_bytes_ += bytes;
     return at;
 }
 
@@ -284,10 +312,27 @@ JournalGroup& Journal::add_entry(const JournalEntry& entry) {
     if (entry.kind != EntryKind::declare && entry.kind != EntryKind::intent)
         ++group.pending_effects;
     if (entry.kind == EntryKind::local_start) group.has_local_start = true;
+    if (entry.kind != EntryKind::declare && !std::exchange(group.is_urgent, true))
+        wake_.notify_all();
     return group;
 }
 
+void Journal::note_append(JournalGroup& group, size_t bytes, Durability durability) {
+    if (durability == Durability::relaxed) {
+        pending_.request(group);
+    } else {
+        group.is_urgent = true;
+        window_.note_write(bytes);
+    }
+    if (!may_defer(group)) wake_.notify_all();
+}
+
+void Journal::entries_written(std::span<const GroupMark> marks) {
+    if (!error_) listener_.entries_written(marks);
+}
+
 void Journal::lower_marks(uint64_t instance, Offset end) {
+    pending_.lower_marks(instance, end);
     for (JournalGroup* group : unwritten_) {
         for (GroupMark& mark : group->marks) {
             if (mark.instance == instance) mark.end = std::min(mark.end, end);
@@ -334,7 +379,7 @@ void Journal::seal(JournalGroup& group) {
 
 GroupHeader Journal::header_of(JournalGroup& group) const {
     GroupHeader header;
-    if (group.has_local_start) header.version = kJournalVersion;
+    if (group.has_local_start || pending_.is_started()) header.version = kJournalVersion;
     header.journal_id = id_;
     header.file_sequence = group.file_sequence;
     header.sequence = group.sequence;
@@ -346,6 +391,20 @@ GroupHeader Journal::header_of(JournalGroup& group) const {
     return header;
 }
 
+bool Journal::may_defer(const JournalGroup& group) const {
+    return !group.is_urgent && !group.sealed && waiting_bytes_ < window_.bytes() &&
+           pending_.is_keeping_up() && !closing_ && !error_;
+}
+
+Task<> Journal::defer(const JournalGroup& group) {
+    const Instant due = progress_time_ + kRelaxedCommitInterval;
+    while (may_defer(group) && runtime_.now() < due) {
+        auto woken = wake_.wait();
+        auto timeout = runtime_.sleep_until(due);
+        co_await when_any(woken, timeout);
+    }
+}
+
 Task<> Journal::run() {
     while (!error_) {
         if (unwritten_.empty()) {
@@ -355,8 +414,13 @@ Task<> Journal::run() {
             continue;
         }
         JournalGroup& group = *unwritten_.front();
+        if (may_defer(group)) co_await defer(group);
+        if (error_) break;
         if (!group.sealed) seal(group);
-        const Instant begun = runtime_.now();
+        const Instant begun = progress_time_ = runtime_.now();
+        running_bytes_ = group.entry_bytes();
+        waiting_bytes_ -= running_bytes_;
+        commit_changed_.notify_all();
         bool is_direct = false;
         const Result<size_t> written = co_await commit(group, is_direct);
         if (!written) fail_with(written.error());
@@ -373,6 +437,9 @@ Task<> Journal::run() {
         files_.needed_from(group.oldest_needed);
         const Duration took = runtime_.now() - begun;
         const Duration delay = group.has_replicated ? commit_delay(took) : Duration();
+        window_.note_commit(std::exchange(running_bytes_, 0), took);
+        commit_changed_.notify_all();
+        pending_.note_commit();
         listener_.group_took(*written, took);
         listener_.group_durable(group);
         advance_done();
@@ -436,7 +503,7 @@ Task<Result<size_t>> Journal::write_with_direct_runs(JournalGroup& group,
     const Buffer blocks{image_, 0, pad_to_block(image.data(), size)};
     std::vector<Task<Status>> writes;
     writes.push_back(direct_.write());
-    writes.push_back(write_blocks(group, blocks, false));
+    writes.push_back(write_blocks(group, blocks));
     auto all = when_all(runtime_, std::move(writes));
     const std::vector<Status> results = co_await std::move(all);
     for (const Status& result : results) {
@@ -453,7 +520,7 @@ Task<Result<size_t>> Journal::write_when_possible(JournalGroup& group, GroupHead
     previous_crc_ = seal_group(bytes, header, BatchCrcs::verified);
     while (true) {
         writing_since_ = runtime_.now();
-        const Status done = co_await write_blocks(group, blocks, true);
+        const Status done = co_await write_blocks(group, blocks);
         writing_since_ = kNever;
         if (done) co_return blocks.size();
         if (done.error().code != ErrorCode::no_space || error_ || !patient_) CO_TRY_STATUS(done);
@@ -462,23 +529,12 @@ Task<Result<size_t>> Journal::write_when_possible(JournalGroup& group, GroupHead
     }
 }
 
-Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks, bool tells_written) {
+Task<Status> Journal::write_blocks(JournalGroup& group, Buffer blocks) {
     CO_TRY(File * file, co_await files_.file_for(group.file_sequence, group.sequence,
                                                  group.file_position + blocks.size()));
-    if (!tells_written || !listener_.acts_when_written(group)) {
-        const auto done = co_await file->write(group.file_position, blocks, kSyncedWrite);
-        if (!done && settings_.faults.retry_failed_sync) {
-            CO_TRY([[maybe_unused]] size_t again, co_await file->sync());
-            co_return Status();
-        }
-        if (!done) co_return std::unexpected(done.error());
-        co_return Status();
-    }
-    CO_TRY([[maybe_unused]] size_t written, co_await file->write(group.file_position, blocks));
-    if (!error_) listener_.group_written(group);
-    const auto synced = co_await file->sync();
-    // Whatever the reason: it must not look like one that may be tried again.
-    if (!synced) co_return fail(ErrorCode::io_error, synced.error().detail);
+    auto done = co_await file->write(group.file_position, blocks, kSyncedWrite);
+    if (!done && settings_.faults.retry_failed_sync) done = co_await file->sync();
+    CO_TRY_STATUS(done);
     co_return Status();
 }
 
@@ -494,6 +550,7 @@ void Journal::fail_with(const Error& why) {
     if (error_) return;
     error_ = Error{ErrorCode::kafka_storage_error, why.detail};
     listener_.journal_failed(*error_);
+    commit_changed_.notify_all();
     wake_.notify_all();
     progress_.notify_all();
 }

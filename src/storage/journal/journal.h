@@ -5,6 +5,7 @@
 // chunk memory at once; a group is what gathered since the last write. One group at a time is on
 // its way: one direct write of whole blocks, one sync; what arrives meanwhile is the next group.
 // Large runs of one log's batches go to their segment instead, at the same time (direct_group.h).
+// Relaxed logs do not wait for any of that (pending_writer.h).
 //
 // Invariants: groups are written in order, N+1 only after N is synced; nothing is told to be
 // durable before that; after a failed write or sync the journal is dead (the error is kept, nothing
@@ -28,19 +29,21 @@
 #include "ottla/file.h"
 #include "ottla/runtime.h"
 #include "ottla/sync.h"
+#include "storage/journal/commit_window.h"
 #include "storage/journal/direct_group.h"
 #include "storage/journal/journal_files.h"
 #include "storage/journal/journal_format.h"
 #include "storage/journal/journal_memory.h"
+#include "storage/journal/pending_writer.h"
+#include "storage/journal/tail_policy.h"
 
 namespace ottla::storage {
 
 /// What the journal tells the logs of its directory.
 class JournalListener {
 public:
-    /// Does anybody act on `group` being written but not synced? If not, both are one trip.
-    [[nodiscard]] virtual bool acts_when_written(const JournalGroup& group) const = 0;
-    virtual void group_written(const JournalGroup& group) = 0;
+    /// The logs survive the process up to these marks, but not yet a power cut.
+    virtual void entries_written(std::span<const GroupMark> marks) = 0;
     virtual void group_durable(const JournalGroup& group) = 0;
     /// Its write and sync, `bytes` long, took so long.
     virtual void group_took(size_t /*bytes*/, Duration /*took*/) {}
@@ -59,7 +62,7 @@ struct JournalIdentity {
     Uuid directory_id;
 };
 
-class Journal {
+class Journal final : private PendingWriter::Source {
 public:
     Journal(Runtime& runtime,
             FileSystem& files,
@@ -94,6 +97,8 @@ public:
     [[nodiscard]] size_t max_append_size(size_t batch_bytes) const;
     /// Any other entry. Counts one pending effect unless it is a declaration or an intent.
     JournalGroup& add_entry(const JournalEntry& entry);
+    /// The batch of `add_append` is filled in, and the group is marked.
+    void note_append(JournalGroup& group, size_t bytes, Durability durability);
     /// The file sequence that an entry of `bytes` would go to: a log declares itself once in each.
     uint64_t file_of_next(size_t bytes);
 
@@ -120,6 +125,16 @@ public:
     /// Of groups whose effects are not done.
     [[nodiscard]] size_t undone_bytes() const { return undone_bytes_; }
 
+    /// Of the entries whose commit has not begun, and how many those should be at most.
+    [[nodiscard]] size_t waiting_bytes() const { return waiting_bytes_; }
+    [[nodiscard]] const CommitWindow& window() const { return window_; }
+    /// Of the entries whose commit is running.
+    [[nodiscard]] size_t running_bytes() const { return running_bytes_; }
+    /// When the last commit began, or an idle journal got an entry.
+    [[nodiscard]] Instant progress_time() const { return progress_time_; }
+    /// A commit has begun or ended, or the journal has failed.
+    [[nodiscard]] Event& commit_changed() { return commit_changed_; }
+
     /// When the write began that the disk has now; kNever: it has none.
     [[nodiscard]] Instant writing_since() const { return writing_since_; }
 
@@ -140,22 +155,30 @@ public:
     /// Another shard or the flusher saw the directory fail.
     void fail_with(const Error& why);
 
-    /// A reader missed the hot tail, which would have to be `factor` times as large to serve it. The tail
-    /// grows if StorageSettings::max_tail_bytes allow that much, but for one miss to at most twice its size.
-    void note_missed_tail(double factor);
-    /// Called at intervals: a tail that has grown gives back a part.
-    void shrink_tail() { extra_tail_bytes_ = extra_tail_bytes_ / 8 * 7; }
-    /// Gives up memory that nobody needs: called when idle.
+    [[nodiscard]] TailPolicy& tail_policy() { return tail_policy_; }
+    /// Called at intervals: gives up the memory that neither writes nor readers need any more.
+    void shrink_tail(bool is_idle);
+    /// Gives up all memory that is not waiting for the disk.
     void trim();
     [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
 
 private:
+    [[nodiscard]] const std::deque<JournalGroup*>& uncommitted() const override {
+        return unwritten_;
+    }
+    [[nodiscard]] bool has_spare_space() const override { return files_.is_growing(); }
+    void entries_written(std::span<const GroupMark> marks) override;
+
+    [[nodiscard]] bool may_defer(const JournalGroup& group) const;
+    Task<> defer(const JournalGroup& group);
     [[nodiscard]] bool fits_within(size_t bytes, size_t extra_memory);
     JournalGroup& open_group(size_t entry_bytes);
     JournalGroup& begin_group(Chunk& chunk);
     Chunk& add_chunk(size_t at_least);
     void seal(JournalGroup& group);
     void evict_front();
+    /// Until `added` more bytes fit in the budget and what the TailPolicy allows. Returns that allowance.
+    size_t evict_for(size_t added);
     std::byte* extend(JournalGroup& group, size_t bytes);
     [[nodiscard]] bool may_evict_front() const;
     [[nodiscard]] size_t chunk_size_for(size_t entry_bytes) const;
@@ -171,7 +194,7 @@ private:
                                                 GroupHeader header,
                                                 std::vector<DirectRun> runs);
     Task<Result<size_t>> write_when_possible(JournalGroup& group, GroupHeader header);
-    Task<Status> write_blocks(JournalGroup& group, Buffer blocks, bool tells_written);
+    Task<Status> write_blocks(JournalGroup& group, Buffer blocks);
     void note_saved(const JournalGroup& group, size_t bytes);
 
     Runtime& runtime_;
@@ -182,6 +205,11 @@ private:
     DirectWrites& direct_;
     JournalFiles files_;
     const uint64_t id_;
+    PendingWriter pending_;
+    CommitWindow window_;
+    size_t waiting_bytes_ = 0;
+    size_t running_bytes_ = 0;
+    Instant progress_time_{};
 
     std::deque<std::unique_ptr<Chunk>> chunks_;
     std::vector<BlockRef> spare_;
@@ -189,8 +217,7 @@ private:
     /// Chunks at the front that are known to be done.
     size_t done_chunks_ = 0;
     size_t done_chunk_bytes_ = 0;
-    /// Kept for readers beyond the budget.
-    size_t extra_tail_bytes_ = 0;
+    TailPolicy tail_policy_{settings_};
     /// Where a group with direct runs is put together.
     BlockRef image_;
     /// Of groups after synced_through_, what went directly to segments.
@@ -220,6 +247,7 @@ private:
     bool running_ = false;
     Event wake_;
     Event progress_;
+    Event commit_changed_;
 };
 
 }  // namespace ottla::storage

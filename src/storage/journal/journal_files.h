@@ -41,6 +41,7 @@ public:
     Task<Result<File*>> file_for(uint64_t sequence, uint64_t group, uint64_t end);
     /// Is there space for large files? At first there is not.
     void may_grow(bool yes) { growing_ = yes; }
+    [[nodiscard]] bool is_growing() const { return growing_; }
     /// Will file `sequence` be there, as long as `end`, without taking space that is short? The next
     /// group gives back files whose groups end at `synced_through` or before.
     [[nodiscard]] bool can_take(uint64_t sequence, uint64_t end, uint64_t synced_through) const;

@@ -24,21 +24,10 @@ constexpr size_t kMinCombinedBytes = 4096;
 uint32_t crc_of(std::span<const std::byte> group, uint64_t file_sequence, BatchCrcs crcs) {
     std::array<std::byte, 8> seed{};
     store_be(seed.data(), file_sequence);
-    uint32_t crc = crc32c(0, seed);
-    size_t covered = kCrcCoversFrom;
-    for (size_t at = kGroupHeaderBytes; crcs == BatchCrcs::verified && at < group.size();) {
-        const std::byte* const entry = group.data() + at;
-        const size_t end = at + kEntryHeaderBytes + load_be<uint32_t>(entry + 4);
-        const bool appends = static_cast<EntryKind>(*entry) == EntryKind::append;
-        if (appends && end - at >= kMinCombinedBytes) {
-            const size_t batch = at + kAppendHeaderBytes + load_be<uint32_t>(entry + 28);
-            crc = crc32c(crc, group.subspan(covered, batch - covered));
-            crc = extend_crc_by_batch(crc, group.subspan(batch, end - batch));
-            covered = end;
-        }
-        at = end;
-    }
-    return crc32c(crc, group.subspan(covered));
+    const uint32_t crc =
+        crc32c(crc32c(0, seed), group.first(kGroupHeaderBytes).subspan(kCrcCoversFrom));
+    const std::span<const std::byte> entries = group.subspan(kGroupHeaderBytes);
+    return crcs == BatchCrcs::verified ? extend_crc_by_entries(crc, entries) : crc32c(crc, entries);
 }
 
 /// Reads numbers off the front of a body; `ok` turns false when it is too short.
@@ -87,6 +76,23 @@ uint32_t extend_crc_by_batch(uint32_t previous, std::span<const std::byte> batch
                           static_cast<uint32_t>(batch.size() - batch_layout::kAttributes));
 }
 
+uint32_t extend_crc_by_entries(uint32_t crc, std::span<const std::byte> entries) {
+    size_t covered = 0;
+    for (size_t at = 0; at < entries.size();) {
+        const std::byte* const entry = entries.data() + at;
+        const size_t end = at + kEntryHeaderBytes + load_be<uint32_t>(entry + 4);
+        const bool appends = static_cast<EntryKind>(*entry) == EntryKind::append;
+        if (appends && end - at >= kMinCombinedBytes) {
+            const size_t batch = at + kAppendHeaderBytes + load_be<uint32_t>(entry + 28);
+            crc = crc32c(crc, entries.subspan(covered, batch - covered));
+            crc = extend_crc_by_batch(crc, entries.subspan(batch, end - batch));
+            covered = end;
+        }
+        at = end;
+    }
+    return crc32c(crc, entries.subspan(covered));
+}
+
 uint32_t seal_group(std::span<std::byte> group, const GroupHeader& header, BatchCrcs crcs) {
     std::byte* at = group.data();
     std::memset(at, 0, kGroupHeaderBytes);
@@ -132,7 +138,9 @@ bool group_is_intact(std::span<const std::byte> group, const GroupHeader& header
 }
 
 std::string encode_entry(const JournalEntry& entry) {
+    constexpr size_t kFixedFieldBytes = 64;
     std::string body;
+    body.reserve(kFixedFieldBytes + entry.batch.size());
     switch (entry.kind) {
         case EntryKind::declare:
             body.append(reinterpret_cast<const char*>(entry.topic_id.bytes.data()), 16);
@@ -170,7 +178,8 @@ std::string encode_entry(const JournalEntry& entry) {
     out.append(3, '\0');
     put(out, static_cast<uint32_t>(body.size()));
     put(out, entry.instance);
-    return out + body;
+    body.insert(0, out);
+    return body;
 }
 
 void write_append_header(std::span<std::byte, kAppendHeaderBytes> at,

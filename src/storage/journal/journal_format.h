@@ -9,7 +9,7 @@
 //           24 file sequence u64  how often this journal had changed files
 //           32 group sequence u64 one more than the group before
 //           40 previous crc u32   of the group before: N+1 is issued after N is synced, names it
-//           44 version u16        2, or 3 with a local_start entry; 0 in version 1, whose readers take more for a wrong shard
+//           44 version u16        2, or 3 with a local_start entry or a pending file; 0 in version 1, whose readers take more for a wrong shard
 //           46 shard u16
 //           48 oldest needed u64  replay starts at this group
 //           56 directory id 16
@@ -56,7 +56,7 @@
 namespace ottla::storage {
 
 inline constexpr uint16_t kJournalVersion = 3;
-/// Of a group that needs nothing newer, so that a node without tiered logs can go back to an older release.
+/// Of a group that needs nothing newer, so that a node without tiered or relaxed logs can go back to an older release.
 inline constexpr uint16_t kUntieredJournalVersion = 2;
 inline constexpr size_t kJournalBlockBytes = 4096;
 inline constexpr size_t kGroupHeaderBytes = 80;
@@ -89,6 +89,8 @@ enum class BatchCrcs : uint8_t { unknown, verified };
 
 /// crc32c(previous, batch), for a batch whose own CRC is known to be right.
 uint32_t extend_crc_by_batch(uint32_t previous, std::span<const std::byte> batch);
+/// The same for well-formed entries with such batches.
+uint32_t extend_crc_by_entries(uint32_t crc, std::span<const std::byte> entries);
 
 /// Writes the header over the first bytes of `group` (header and payload, without padding); returns
 /// its CRC.

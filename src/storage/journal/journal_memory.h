@@ -19,6 +19,7 @@
 
 #include "ottla/buffer.h"
 #include "ottla/types.h"
+#include "storage/journal/journal_format.h"
 
 namespace ottla::storage {
 
@@ -38,8 +39,8 @@ struct JournalGroup {
     uint64_t file_position = 0;
     uint64_t oldest_needed = 0;  ///< as its header says, once it is being written
     Chunk* chunk = nullptr;
-    size_t begin = 0;  ///< in the chunk
-    size_t end = 0;    ///< where the next entry goes; whole blocks once sealed
+    size_t begin = 0;    ///< in the chunk
+    size_t end = 0;      ///< where the next entry goes; whole blocks once sealed
     size_t padding = 0;  ///< in front of `end`, once sealed
     /// Appends and other file effects of this group that are not done yet.
     uint32_t pending_effects = 0;
@@ -47,11 +48,14 @@ struct JournalGroup {
     size_t reserve_bytes = 0;
     /// It has records that a follower fetched.
     bool has_replicated = false;
+    /// It has more than batches of relaxed logs, so a request may wait for its commit.
+    bool is_urgent = false;
     bool has_local_start = false;
     bool sealed = false;
     bool durable = false;
     std::vector<GroupMark> marks;
 
+    [[nodiscard]] size_t entry_bytes() const { return end - padding - begin - kGroupHeaderBytes; }
     [[nodiscard]] bool is_done() const { return durable && pending_effects == 0; }
 };
 
@@ -60,6 +64,8 @@ struct Chunk {
     size_t capacity = 0;
     size_t used = 0;  ///< behind the last sealed group
     Instant begun{};
+    /// Of its batches that consumers are likely to fetch (tail_policy.h).
+    size_t wanted_bytes = 0;
     std::vector<std::unique_ptr<JournalGroup>> groups;
 
     [[nodiscard]] bool is_done() const {

@@ -400,6 +400,9 @@ private:
         if (const auto file = parse_journal_file(name)) {
             of(file->shard).chain.paths.push_back(path);
             found.paths.push_back(path);
+        } else if (const auto owner = parse_pending_file(name)) {
+            of(*owner).chain.pending_path = path;
+            found.paths.push_back(path);
         } else if (name.starts_with(kRetiredPrefix)) {
             const std::string_view digits = std::string_view(name).substr(kRetiredPrefix.size());
             const auto shard = whole_number<uint32_t>(digits);

@@ -52,6 +52,8 @@ struct JournalChain {
     uint64_t journal_id = 0;
     std::vector<std::string> paths;
     std::vector<ReplayGroup> groups;  ///< to be replayed, in order
+    /// Empty if it has no pending file (pending_replay.h).
+    std::string pending_path{};
 };
 
 struct FoundJournals {

@@ -114,6 +114,8 @@ Task<Result<Offset>> load_catalogued(LoadingLog& log,
 }  // namespace
 
 Task<Status> load_from_catalogue(LoadingLog& log, FoundLog found) {
+    CHECK(found.entry != nullptr, "the log has a catalogue entry");
+    CHECK(log.segments.empty(), "a log is loaded once");
     const std::shared_ptr<const CatalogueEntry> held = found.entry;
     const CatalogueEntry& entry = *held;
     if (found.tiered_start && found.log_start > entry.end)

@@ -157,6 +157,7 @@ public:
     [[nodiscard]] Offset end() const { return end_; }
 
     Task<Status> load_all() {
+        CHECK(!log_.segments.empty(), "a log without segment files is not scanned");
         for (size_t i = 0; i < log_.segments.size(); ++i) {
             const bool last = i + 1 == log_.segments.size();
             // With the recovery point at its end its bytes are synced, but perhaps not its indexes,
@@ -186,6 +187,7 @@ private:
     }
 
     Task<Status> recover(size_t index) {
+        CHECK(!damaged_, "no segment after a torn batch is loaded");
         const LeaderEpochs before = log_.epochs.table();
         EpochFeeder epochs(log_.epochs.loading(), true, log_start_, verified_epochs_end_);
         // What preallocation left behind them: where the next segment goes on, or the log was known to
@@ -305,6 +307,8 @@ private:
 
     /// Behind a torn batch nothing can follow: those segments were never acknowledged.
     Task<Status> drop_behind(size_t index) {
+        CHECK(damaged_ && index < log_.segments.size(),
+              "segments are removed only after a torn batch");
         while (log_.segments.size() > index + 1) {
             CO_TRY_STATUS(co_await log_.segments.back()->remove_files());
             log_.segments.take_last();
@@ -370,6 +374,7 @@ Task<Status> rebuild_epochs(LoadingLog& log) {
 /// One of an end that a crash took back would describe other records once the log has grown there
 /// again. Of the rest, those at the start of a segment and the newest stay, as Kafka keeps them.
 Task<Status> sort_out_snapshots(LoadingLog& log, std::vector<Offset> found) {
+    CHECK(std::ranges::is_sorted(found), "the newest snapshot is the last");
     FileSystem& files = log.directory.files();
     const Offset log_end = log.ends.end();
     log.state.snapshots().clear();
@@ -395,6 +400,8 @@ Task<Status> sort_out_snapshots(LoadingLog& log, std::vector<Offset> found) {
 Task<Result<Offset>> load_segments(LoadingLog& log,
                                    std::shared_ptr<const ListedFiles> files,
                                    FoundLog found) {
+    CHECK(log.segments.empty(), "nothing is left of a catalogue entry that did not fit");
+    CHECK(std::ranges::is_sorted(files->bases), "segments are loaded in order");
     const std::vector<Offset>& bases = files->bases;
     for (size_t i = 0; i < bases.size(); ++i) {
         log.state.add_segment(bases[i]);

@@ -38,6 +38,7 @@ void Log::configure(const LogConfig& config) { instance_->state().configure(conf
 Result<AppendResult> Log::append(const AppendRequest& request) {
     return instance_->state().append(request);
 }
+JournalAdmission& Log::admission() const { return instance_->host().admission(); }
 Status Log::delete_before(Offset offset) { return instance_->state().delete_before(offset); }
 void Log::note_high_watermark(Offset high_watermark) {
     instance_->state().note_high_watermark(high_watermark);
@@ -180,6 +181,14 @@ Task<Result<LogSlice>> Log::read_cold(
     const Wanted wanted{from, upper, max_bytes, at_least_one, use == ReadUse::fetch_unread};
     co_return co_await instance_->reader().read_cold(wanted, use != ReadUse::internal);
 }
+
+bool Log::is_cold(Offset from) const { return instance_->view().is_cold(from); }
+
+void Log::prefetch_cold(Offset from, size_t max_bytes, Offset upper, ReadUse use) {
+    instance_->reader().prefetch({from, upper, max_bytes, true, use == ReadUse::fetch_unread});
+}
+
+void Log::note_consumer() { instance_->state().note_consumer(); }
 
 Task<Result<std::vector<AbortedTransaction>>> Log::aborted_transactions(Offset from, Offset to) {
     co_return co_await instance_->reader().aborted_transactions(from, to);

@@ -9,7 +9,7 @@
 //   log_start <= local_log_start ... synced_end <= flushed_end ... log_end, durable_end <= log_end
 //
 //   log_end      assigned, in memory: sequence checks, what followers may read
-//   durable_end  its journal group is synced (relaxed: written): high watermark, acks, ISR entry
+//   durable_end  its journal group is synced (relaxed: in the pending file): high watermark, acks, ISR entry
 //   flushed_end  in the segment file: chunks above it are pinned
 //   synced_end   segment synced and checkpointed: where replay starts
 //
@@ -44,6 +44,7 @@
 
 namespace ottla::storage {
 
+class JournalAdmission;
 class LogInstance;
 class ProducerState;
 
@@ -79,6 +80,8 @@ public:
     /// batches is answered with the original offsets and nothing is appended (trap 34): it may
     /// still be on its way to the disk, so await durable_end for it as for any other.
     Result<AppendResult> append(const AppendRequest& request);
+    /// What bulk writers pass before they append. It lives as long as the store.
+    [[nodiscard]] JournalAdmission& admission() const;
     /// Only a hint (base/prefetch.h).
     static void prefetch_for_append(std::span<const Log* const> logs);
 
@@ -102,6 +105,12 @@ public:
                                                 Offset upper,
                                                 bool at_least_one,
                                                 ReadUse use = ReadUse::internal);
+    /// A read from there needs the segment files.
+    [[nodiscard]] bool is_cold(Offset from) const;
+    /// A hint that a fetch is about to call read_cold with these arguments, so the disk can start.
+    void prefetch_cold(Offset from, size_t max_bytes, Offset upper, ReadUse use);
+    /// A consumer has fetched, so the next records stay in memory longer (tail_policy.h).
+    void note_consumer();
 
     /// Of the batches behind `from` that end at or before `to`. The largest number if some of them are
     /// not in memory any more: so many that nobody counts them.

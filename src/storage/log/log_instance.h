@@ -5,6 +5,7 @@
 // A task that needs both takes `shape` before the lane.
 #pragma once
 
+#include "storage/disk/journal_admission.h"
 #include "storage/disk/log_registry.h"
 #include "storage/flush/checkpoint_queue.h"
 #include "storage/flush/flusher.h"
@@ -23,6 +24,7 @@ class LogHost {
 public:
     virtual DirectoryContext& context() = 0;
     virtual DirectorySpace& space() = 0;
+    virtual JournalAdmission& admission() = 0;
     virtual ReadCaches& read_caches() = 0;
     virtual CheckpointQueue& checkpoints() = 0;
     virtual DirectSegment::Listener& direct_writer() = 0;

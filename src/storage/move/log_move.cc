@@ -37,6 +37,7 @@ LogMove::LogMove(Log& log, std::unique_ptr<Log> copy, NewMove wanted)
       permitted_(wanted_.observer == nullptr),
       changed_(copy_->instance().directory().runtime()),
       released_(copy_->instance().directory().runtime()) {
+    CHECK(&from().directory() != &to().directory(), "a log moves to another directory");
     from().set_move(this);
     to().observe(this);
 }
@@ -106,6 +107,7 @@ Task<Status> LogMove::begin() {
 
 /// Until the copy is nearly level and the swap is permitted.
 Task<Status> LogMove::catch_up() {
+    CHECK(!holds_ && !swapped_, "the copy catches up while the log takes appends");
     for (;;) {
         CO_TRY_STATUS(may_go_on());
         CO_TRY_STATUS(co_await follow());
@@ -126,6 +128,7 @@ Task<Status> LogMove::catch_up() {
 
 /// Not while appends are held: what is copied then is counted if the swap has to be tried again.
 Task<Status> LogMove::obey_throttle() {
+    CHECK(!holds_, "appends never wait for the throttle");
     size_t bytes = std::exchange(unthrottled_bytes_, 0);
     if (bytes == 0 || wanted_.observer == nullptr) co_return Status();
     while (true) {
@@ -141,6 +144,7 @@ Task<Status> LogMove::obey_throttle() {
 
 /// The log's truncations, its start and its high watermark.
 Task<Status> LogMove::follow() {
+    CHECK(!swapped_, "only the copy follows the log");
     while (cut_) {
         const Offset end = *std::exchange(cut_, std::nullopt);
         if (end < to().state().ends().end())
@@ -169,6 +173,9 @@ Task<bool> LogMove::has_room(size_t bytes) {
         co_await pause(kGiveWay);
         co_return false;
     }
+    FairAccount account{.client = ClientKey::of("moves", "")};
+    JournalAdmission& admission = to().host().admission();
+    if (!admission.try_enter(bytes)) co_await admission.wait(account, bytes);
     if (to().host().space().has_room_for_copy(bytes)) co_return true;
     co_await pause(kGiveWay);
     co_return false;
@@ -205,6 +212,7 @@ Task<Status> LogMove::copy_piece(Offset upper) {
 }
 
 Status LogMove::append_all(const LogSlice& slice) {
+    CHECK(!cut_, "nothing that was read before a truncation is appended after it");
     for (const Buffer& piece : slice.bytes.pieces()) {
         BatchCursor cursor(piece.span());
         while (cursor.next() == BatchStep::batch) {
@@ -225,6 +233,7 @@ Status LogMove::append_all(const LogSlice& slice) {
 // The swap.
 
 void LogMove::release() {
+    CHECK(holds_, "appends are released once");
     if (!swapped_) from().state().set_move_role(MoveRole::source);
     holds_ = false;
     released_.notify_all();
@@ -232,6 +241,7 @@ void LogMove::release() {
 
 /// would_block: not now, try again.
 Task<Status> LogMove::swap() {
+    CHECK(permitted_ && !swapped_, "the copy takes over once, and only with permission");
     LogInstance& old = from();
     CO_TRY_STATUS(co_await sync_copy());
     CO_TRY_STATUS(co_await old.shape().take(1));
@@ -298,6 +308,7 @@ Task<Status> LogMove::level() {
 
 /// What no record says is level too, and everything is in synced files: the copy may get another name.
 Task<Status> LogMove::finish_copy() {
+    CHECK(holds_, "the log does not grow while its state is copied");
     LogInstance& own = to();
     to().state().copy_state_of(from().state());
     Journal& journal = own.directory().journal();
@@ -322,6 +333,7 @@ Status LogMove::target_failed(const Error& why) {
 }
 
 Task<Status> LogMove::finish_files(uint64_t moves) {
+    CHECK(to().files().queue().is_taken(), "the copy's files have one writer");
     LogInstance& own = to();
     FileSystem& files = own.directory().files();
     CO_TRY_STATUS(co_await own.files().queue().run());
@@ -349,6 +361,7 @@ Task<Status> LogMove::finish_files(uint64_t moves) {
 
 /// There is no way back from the entry on.
 Task<Status> LogMove::commit() {
+    CHECK(holds_ && is_level(), "the copy is committed only with all records of the log");
     LogInstance& own = to();
     JournalGroup& entry = own.state().commit_rename(log_directory_name(log_.name()));
     Status durable = co_await own.directory().journal().wait_durable(entry.sequence);
@@ -410,6 +423,7 @@ Task<Status> LogMove::erase_copy() {
 
 /// Of the two the one that nobody needs any more goes.
 Task<Status> LogMove::finish(Status how) {
+    CHECK(!holds_, "a move that ends holds no appends");
     // Whoever finds the copy, Kafka say, finds nothing in it that the log has not.
     if (!swapped_ && stop_ == Stop::leave && from().state().usable() && to().state().usable()) {
         static_cast<void>(co_await follow());

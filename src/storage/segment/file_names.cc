@@ -97,4 +97,15 @@ std::optional<JournalFileName> parse_journal_file(std::string_view name) {
     return JournalFileName{ShardIndex{*shard}, *number};
 }
 
+std::string pending_file_name(ShardIndex shard) {
+    return fmt::format("{}{}", kPendingPrefix, shard.value());
+}
+
+std::optional<ShardIndex> parse_pending_file(std::string_view name) {
+    if (!name.starts_with(kPendingPrefix)) return std::nullopt;
+    const auto shard = parse_number<uint32_t>(name.substr(kPendingPrefix.size()));
+    if (!shard) return std::nullopt;
+    return ShardIndex{*shard};
+}
+
 }  // namespace ottla::storage

@@ -33,6 +33,7 @@ inline constexpr std::string_view kHighWatermarkFile = "replication-offset-check
 inline constexpr std::string_view kCleanerOffsetFile = "cleaner-offset-checkpoint";
 /// Of journal files that nobody needs: removed when there is time.
 inline constexpr std::string_view kDroppedPrefix = ".ottla-dropped-";
+inline constexpr std::string_view kPendingPrefix = ".ottla-pending-";
 inline constexpr std::string_view kJournalPrefix = ".ottla-journal-";
 /// In the folder of a log that came from another directory (interrupted_moves.h).
 inline constexpr std::string_view kMovedFile = ".ottla-moved";
@@ -67,5 +68,8 @@ struct JournalFileName {
     uint64_t number = 0;
 };
 std::optional<JournalFileName> parse_journal_file(std::string_view name);
+
+std::string pending_file_name(ShardIndex shard);
+std::optional<ShardIndex> parse_pending_file(std::string_view name);
 
 }  // namespace ottla::storage

@@ -17,7 +17,7 @@ namespace ottla::storage {
 
 enum class Durability : uint8_t {
     strict,   ///< durable_end moves when the journal group is synced
-    relaxed,  ///< ... when it is written: survives kill -9, not a power cut
+    relaxed,  ///< ... when it is in the pending file: survives kill -9, not a power cut
 };
 
 struct TieringConfig {
@@ -62,9 +62,11 @@ struct StorageSettings {
     /// Journal chunks of this shard: the hot tail. Appends are pushed back when it is full of
     /// unflushed bytes.
     size_t chunk_budget_bytes = 32UZ * 1024 * 1024;
-    /// For readers that lag, the hot tail grows up to this size.
+    /// For readers, the hot tail grows up to this size (tail_policy.h).
     size_t max_tail_bytes = 0;
     size_t chunk_bytes = 1024UZ * 1024;
+    /// A fixed commit window (commit_window.h). Nothing: it follows the disk, from a quarter of a chunk to a whole one.
+    std::optional<size_t> commit_window_bytes;
     /// From this size on, a batch is aligned with its position in the segment (journal_memory.h). That takes
     /// half a block of padding on average.
     size_t aligned_batch_min_bytes = 32UZ * 1024;
@@ -73,8 +75,10 @@ struct StorageSettings {
     std::optional<size_t> direct_write_min_bytes;
     /// The most that a busy log reserves ahead of its direct writes.
     uint64_t direct_reserve_bytes = 16ULL * 1024 * 1024;
-    /// For records that consumers are about to fetch from the disk (read_ahead.h).
+    /// For records that consumers are about to fetch from the disk (read_cache.h).
     size_t read_ahead_bytes = 0;
+    /// For records that one consumer has fetched from the disk and others are about to.
+    size_t shared_read_bytes = 0;
     /// Buffers of the segment reads that are in progress in one log directory. Further reads wait.
     size_t cold_read_bytes = 32UZ * 1024 * 1024;
     /// A verified range of this size or more is sent from the page cache (verified_ranges.h).
@@ -113,13 +117,15 @@ struct StorageSettings {
     uint64_t snapshot_bytes_per_producer = 2048;
     /// log.retention.check.interval.ms.
     Duration retention_check_interval = std::chrono::minutes(5);
-    /// log.cleaner.enable, .backoff.ms, .dedupe.buffer.size (a shard's, used only while a log is
-    /// being cleaned), .io.buffer.size, .io.max.bytes.per.second.
+    /// log.cleaner.enable, .backoff.ms, .dedupe.buffer.size, .io.buffer.size, .io.max.bytes.per.second.
+    /// The dedupe buffer and the rate are those of the whole node (cleaner_pool.h).
     bool cleaner_enabled = true;
     Duration cleaner_backoff = std::chrono::seconds(15);
     size_t cleaner_map_bytes = 128UZ * 1024 * 1024;
     size_t cleaner_io_bytes = 512UZ * 1024;
     uint64_t cleaner_bytes_per_second = std::numeric_limits<uint64_t>::max();
+    /// A cleaning that makes no progress for this long loses the memory that it has borrowed.
+    Duration cleaner_stall_timeout = std::chrono::minutes(2);
     /// ottla.scrub.bytes.per.second (this shard's share; 0: never), .interval.ms.
     uint64_t scrub_bytes_per_second = 8ULL * 1024 * 1024;
     Duration scrub_interval = std::chrono::hours(7 * 24);

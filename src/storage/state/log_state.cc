@@ -251,6 +251,12 @@ Result<AppendResult> LogState::append(const AppendRequest& request) {
     return store(request, base, now, {.in_segment = reserved, .in_journal = from_reserve});
 }
 
+bool LogState::is_wanted(Offset base, size_t bytes) const {
+    if (bytes < TailPolicy::kMinBatchBytes || !consumed_) return false;
+    const Offset memory_start = flush_.tail().empty() ? base : flush_.tail().front().base;
+    return consumed_->is_falling_behind(memory_start, base, directory_.runtime().now());
+}
+
 AppendResult LogState::store(const AppendRequest& request,
                              Offset base,
                              WallTime now,
@@ -263,6 +269,8 @@ AppendResult LogState::store(const AppendRequest& request,
     const Journal::Place place = journal_.add_append(segment, sent.size());
     if (reserved.in_journal) directory_.journal().charge_reserve(*place.group, sent.size());
     if (!leads) place.group->has_replicated = true;
+    if (is_wanted(base, sent.size()))
+        directory_.journal().tail_policy().note_wanted(*place.group->chunk, sent.size());
     std::memcpy(place.batch.data(), request.batch.data(), request.batch.size());
     if (leads) assign_offsets(place.batch, base, request.leader_epoch, request.restamp);
 
@@ -283,6 +291,7 @@ AppendResult LogState::store(const AppendRequest& request,
     effects_.snapshot_follows(*place.group);
     log_.ends.extend(last + 1);
     journal_.mark(*place.group, log_.ends.end(), stored.size());
+    directory_.journal().note_append(*place.group, stored.size(), config_.durability);
     if (directory_.settings().faults.acknowledge_before_durable) advance_durable(log_.ends.end());
     return AppendResult{AppendResult::Verdict::appended, base, last, stored.max_timestamp()};
 }

@@ -26,6 +26,8 @@ class Kill(unittest.TestCase):
         self.load.topic("idempotent", 3, {"idempotent": True}, {"idempotent": True, "acks": 1})
         self.load.topic("plain", 2, {"depth": 20}, {"acks": 1}, readers=2)
         self.load.topic("large", 1, {"makers": [load.Maker(0, 100, b"x" * 5000)]}, {"idempotent": True})
+        self.load.topic("relaxed", 2, {"depth": 4, "makers": [load.Maker(0, 64, b"x" * 1000)]}, {"idempotent": True},
+                        configs=load.RELAXED, readers=0)
 
     def soon(self, longest):
         time.sleep(self.chance.random() * longest)

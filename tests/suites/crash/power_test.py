@@ -52,6 +52,46 @@ class PowerCut(unittest.TestCase):
             broker.stop()
             work.check_files(broker.data)
 
+    def test_a_relaxed_topic_loses_only_a_tail_and_a_synced_one_beside_it_nothing(self):
+        with disks.disk(DISK_BYTES) as disk:
+            broker = Broker(*SETTINGS, directory=disk.folder)
+            broker.start()
+            self.addCleanup(broker.__exit__, None)
+            work = load.Load(broker)
+            work.topic("synced", 1, {"idempotent": True, "depth": 1})
+            work.topic("relaxed", 4, {"depth": 4, "makers": [load.Maker(0, 64, b"x" * 1000)]}, {},
+                       configs=load.RELAXED, readers=0)
+            lost = 0
+            for _ in range(ROUNDS):
+                work.start()
+                work.wait_until_written()
+                time.sleep(self.chance.random() / 2)
+                disk.cut_off()
+                broker.kill()
+                work.join()
+                disk.unmount()
+                disk.mount()
+                broker.overrides = [*SETTINGS, *load.flushing(self.chance)]
+                broker.lines.clear()
+                broker.start()
+                lost += sum(self.forget_tail(broker, one) for one in work.ledgers if one.topic == "relaxed")
+                work.check()
+                self.assertNotRegex("".join(broker.lines), "corrupt|damage|rebuil")
+            kept = work.check()
+            print(f"{kept} batches, {lost} relaxed ones were lost, seed {load.SEED}")
+            self.assertLess(lost, kept)
+            broker.stop()
+            work.check_files(broker.data)
+
+    def forget_tail(self, broker, ledger):
+        wire = load.Wire(broker.port)
+        end = wire.end_offset(ledger.topic, ledger.partition)
+        wire.close()
+        gone = [base for base in ledger.acknowledged if base >= end]
+        for base in gone:
+            del ledger.acknowledged[base]
+        return len(gone)
+
 
 class Several(unittest.TestCase):
     def test_a_directory_whose_disk_fails_goes_offline_alone_and_comes_back_whole(self):

@@ -592,6 +592,9 @@ Task<int> survives_exhaustion(Process& process) {
 }
 
 TEST(TcpListener, OutOfDescriptorsItPausesAndGoesOn) {
+#ifdef OTTLA_SANITIZED
+    GTEST_SKIP() << "without a free descriptor, UBSan reports every new virtual call as invalid";
+#endif
     Process process;
     process.run(survives_exhaustion(process));
 }

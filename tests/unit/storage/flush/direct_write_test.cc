@@ -78,6 +78,22 @@ TEST(DirectWrite, LargeBatchesBypassTheJournalAndSurviveAPowerCut) {
     EXPECT_EQ(writing.file_size(), writing.log->size_bytes());
 }
 
+TEST(DirectWrite, ALogThatSaturatesTheJournalFromItsFirstBatchIsWrittenOnce) {
+    DirectWriting writing;
+    writing.bench.disk().faults.per_mebibyte = 10ms;
+    FairAccount producer;
+    JournalAdmission& admission = writing.log->admission();
+    for (int i = 0; i < 600; ++i) {
+        if (!admission.try_enter(kLarge)) writing.bench.run(admission.wait(producer, kLarge));
+        writing.send();
+    }
+    writing.wait_until_durable(*writing.log);
+    EXPECT_GT(writing.direct_bytes, 600 * kLarge * 3 / 4);
+    writing.power_cut(kNothingUnsynced);
+    writing.restart();
+    EXPECT_TRUE(writing.values(*writing.log) == writing.sent);
+}
+
 TEST(DirectWrite, SmallBatchesStayInTheJournalAlsoBetweenLargeOnes) {
     DirectWriting writing;
     writing.write(30, 500);

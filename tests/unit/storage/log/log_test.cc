@@ -348,9 +348,12 @@ TEST(Log, DurableEndWaitsForTheSyncOrOnlyForTheWriteWhenRelaxed) {
     for (const Durability durability : {Durability::strict, Durability::relaxed}) {
         StoreBench bench;
         bench.config.durability = durability;
-        bench.bench.disk().faults.sync = std::chrono::seconds(10);
         bench.start();
         Log& log = bench.create("t");
+        // The first relaxed batch of a journal waits for its commit.
+        ASSERT_TRUE(bench.append(bench.create("other"), "u"));
+        bench.run_for(std::chrono::milliseconds(500));
+        bench.bench.disk().faults.sync = std::chrono::seconds(10);
         ASSERT_TRUE(bench.append(log, "v"));
         bench.run_for(std::chrono::milliseconds(500));
         EXPECT_EQ(log.durable_end(), Offset{durability == Durability::relaxed ? 1 : 0});
