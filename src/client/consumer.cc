@@ -7,6 +7,7 @@
 #include <deque>
 #include <set>
 
+#include "client/abort_filter.h"
 #include "client/offsets.h"
 #include "client/retry.h"
 
@@ -27,31 +28,6 @@ std::optional<std::string> text_of(const OptionalBytes& bytes) {
     if (!bytes) return std::nullopt;
     return std::string(as_text(*bytes));
 }
-
-/// Tells which batches of one partition of a Fetch response belong to aborted transactions.
-class AbortFilter {
-public:
-    explicit AbortFilter(const protocol::FetchResponse::PartitionData& data) {
-        if (!data.aborted_transactions) return;
-        for (const auto& aborted : *data.aborted_transactions) {
-            later_.emplace(Offset{aborted.first_offset}, ProducerId{aborted.producer_id});
-        }
-    }
-
-    /// To be called for every batch, in order.
-    bool is_aborted(const BatchView& batch) {
-        while (!later_.empty() && later_.begin()->first < batch.offset_end()) {
-            open_.insert(later_.begin()->second);
-            later_.erase(later_.begin());
-        }
-        if (batch.is_control()) open_.erase(batch.producer_id());
-        return batch.is_transactional() && open_.contains(batch.producer_id());
-    }
-
-private:
-    std::multimap<Offset, ProducerId> later_;
-    std::set<ProducerId> open_;
-};
 
 /// Sets the outcome of the records that the response covers, and removes them from `open`, which is
 /// in offset order. Returns whether there were any.
@@ -128,6 +104,7 @@ Task<Result<std::vector<ConsumedRecord>>> Consumer::poll(Duration wait) {
     Runtime& runtime = client_.runtime();
     const Instant until = runtime.now() + wait;
     trouble_.reset();
+    unread_.reset();
     if (failure_) co_return std::unexpected(*std::exchange(failure_, std::nullopt));
     std::vector<ConsumedRecord> records = co_await poll_leaders(wait);
     if (!lost_.empty()) {
@@ -305,6 +282,12 @@ Status Consumer::take(const protocol::FetchResponse::PartitionData& data,
         lost_.push_back(data.partition_index);
         return {};
     }
+    const Offset end{isolation_ == Isolation::read_committed ? data.last_stable_offset
+                                                             : data.high_watermark};
+    const bool is_behind = code == ErrorCode::none && positions_.at(data.partition_index) < end;
+    if (code == ErrorCode::kafka_storage_error ||
+        (is_behind && (!data.records || data.records->empty())))
+        unread_ = data.partition_index;
     if (code != ErrorCode::none) {
         return fail(code, fmt::format("{}-{}: {}", topic_, data.partition_index, name_of(code)));
     }

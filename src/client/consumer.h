@@ -73,6 +73,8 @@ public:
     [[nodiscard]] const std::map<int32_t, Offset>& positions() const { return positions_; }
     /// What kept the last poll from reading everything, while it may pass.
     [[nodiscard]] const std::optional<Error>& trouble() const { return trouble_; }
+    /// A partition that has further records, of which its leader returned none in the last poll.
+    [[nodiscard]] std::optional<int32_t> unread_partition() const { return unread_; }
     /// Since the last call.
     std::vector<Gap> take_gaps() { return std::exchange(gaps_, {}); }
 
@@ -112,6 +114,7 @@ private:
     std::map<int32_t, Offset> positions_;
     std::vector<int32_t> lost_;  ///< partitions whose position is out of range
     std::vector<Gap> gaps_;
+    std::optional<int32_t> unread_;
     std::optional<Error> trouble_;
     std::optional<Error> failure_;
 };

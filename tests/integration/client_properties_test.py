@@ -70,7 +70,7 @@ class Properties(CommandCase):
 
     def test_an_applications_file_serves_every_command(self):
         text = f"bootstrap.servers=PLAINTEXT://{self.broker.address}\nacks=all\nsession.timeout.ms=45000\n"
-        text += "client.dns.lookup=use_all_dns_ips\nlog.dirs=/none\nschema.registry.url=x\nSECRET\n"
+        text += "client.dns.lookup=use_all_dns_ips\nlog.dirs=/none\nshop.region=x\nSECRET\nschema.registry.url=x\n"
         for line in ("kafka-topics --list", CONSUMER, PRODUCER, "ottla topic describe orders"):
             errors = self.do(f"{line} --command-config FILE", file=text, connects=False).stderr
             self.assertEqual(re.findall(r"warning: FILE: line (\d)", errors), ["6", "7"])

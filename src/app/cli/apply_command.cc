@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// ottla apply FILE: compares topics, ACLs and quotas with a file, prints the differences and removes
-// them. The brokers validate the whole plan before the first change. It never deletes a topic.
+// ottla apply FILE: compares topics, schemas, ACLs and quotas with a file, prints the differences and
+// removes them. The brokers validate the whole plan before the first change. It never deletes a topic.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,7 +10,9 @@
 #include "app/cli/acl_changes.h"
 #include "app/cli/acl_words.h"
 #include "app/cli/apply_file.h"
+#include "app/cli/apply_schemas.h"
 #include "app/cli/partition_states.h"
+#include "app/cli/registry_connection.h"
 #include "app/cli/retention_change.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
@@ -47,11 +49,19 @@ std::string quota_text(std::optional<double> value) {
 class Apply final : public Command {
 public:
     DesiredState desired;
+    SchemaPlan schemas;
+    std::optional<std::string> registry_urls;
     bool is_dry_run = false;
     bool prunes = false;
 
     Task<Status> run(Session session) override {
         CO_TRY_STATUS(co_await plan_topics(session));
+        std::unique_ptr<client::SchemaClient> registry;
+        if (!desired.schemas.empty()) {
+            CO_TRY(registry, co_await connect_registry(session, registry_urls));
+            CO_TRY(const auto changes, co_await schemas.plan(*registry));
+            for (const auto& one : changes) note(one.action, "schema", one.subject, one.detail);
+        }
         CO_TRY_STATUS(co_await plan_acls(session));
         CO_TRY_STATUS(co_await plan_quotas(session));
         const Status valid = co_await change(session, true);
@@ -63,7 +73,10 @@ public:
         } else if (is_dry_run) {
             notice("dry run, nothing was changed");
         } else {
-            const Status done = co_await change(session, false);
+            // Schemas come first, because a topic may validate its records against them.
+            Status done;
+            if (registry) done = co_await schemas.apply(*registry);
+            if (done) done = co_await change(session, false);
             if (!done) {
                 co_return fail(done.error().code, error_text(done.error()) +
                                                       "; part of the plan may have been applied, "
@@ -365,12 +378,14 @@ Result<std::unique_ptr<Command>> read_apply(Arguments& arguments) {
     auto apply = std::make_unique<Apply>();
     apply->is_dry_run = arguments.flag("--dry-run");
     apply->prunes = arguments.flag("--prune");
+    TRY(apply->registry_urls, arguments.option(kRegistryOption));
     const auto file = arguments.word();
     if (!file) return usage_error(kApplyUsage);
     TRY(const std::string text, read_text_file(*file == "-" ? "/dev/stdin" : *file));
     auto state = parse_apply_file(text);
     if (!state) return fail(state.error().code, fmt::format("{}: {}", *file, state.error().detail));
     apply->desired = *std::move(state);
+    TRY_STATUS(apply->schemas.load(apply->desired.schemas, *file));
     return apply;
 }
 

@@ -10,6 +10,7 @@
 #include "app/cli/quota_words.h"
 #include "app/common/spelling.h"
 #include "app/common/yaml_tree.h"
+#include "base/java_text.h"
 #include "base/numbers.h"
 #include "ottla/settings.h"
 
@@ -125,6 +126,57 @@ Status read_topic(const YamlNode& node, DesiredState& state) {
     return {};
 }
 
+Result<std::optional<std::string>> optional_scalar_of(const YamlNode* node) {
+    if (node == nullptr) return std::nullopt;
+    return scalar_of(*node);
+}
+
+Result<DesiredSchema::Reference> read_reference(const YamlNode& node) {
+    TRY(YamlFields fields, fields_of(node, {"name", "subject", "version"}));
+    TRY(const auto name, optional_scalar_of(fields["name"]));
+    TRY(const auto subject, optional_scalar_of(fields["subject"]));
+    TRY(const auto version, count_of(fields["version"], INT32_MAX));
+    if (!name || !subject) return invalid_at(node, "a reference requires name and subject");
+    return DesiredSchema::Reference{*name, *subject, version};
+}
+
+Status read_schema(const YamlNode& node, DesiredState& state) {
+    constexpr std::string_view kLevels[] = {
+        "NONE", "BACKWARD",       "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE",
+        "FULL", "FULL_TRANSITIVE"};
+    TRY(YamlFields fields, fields_of(node, {"subject", "file", "schema", "type", "compatibility",
+                                            "normalize", "references"}));
+    TRY(const auto subject, optional_scalar_of(fields["subject"]));
+    DesiredSchema& schema =
+        state.schemas.emplace_back(DesiredSchema{node.line, subject.value_or("")});
+    TRY(schema.file, optional_scalar_of(fields["file"]));
+    if (fields["schema"] != nullptr && fields["schema"]->kind != NodeKind::scalar)
+        return invalid_at(*fields["schema"], "schema must be a text: put it in quotes, or after |");
+    TRY(schema.text, optional_scalar_of(fields["schema"]));
+    TRY(schema.type, optional_scalar_of(fields["type"]));
+    if (schema.subject.empty() || schema.file.has_value() == schema.text.has_value())
+        return invalid_at(node, "a schema requires subject, and either file or schema");
+    if (const YamlNode* const level = fields["compatibility"]) {
+        schema.compatibility = ascii_upper(level->text);
+        if (std::ranges::count(kLevels, *schema.compatibility) == 0)
+            return invalid_at(
+                *level, fmt::format("compatibility must be one of {}", fmt::join(kLevels, ", ")));
+    }
+    if (const YamlNode* const flag = fields["normalize"]) {
+        schema.normalizes = ascii_lower(flag->text) == "true";
+        if (!schema.normalizes && ascii_lower(flag->text) != "false")
+            return invalid_at(*flag, "normalize must be true or false");
+    }
+    const YamlNode* const references = fields["references"];
+    if (references == nullptr) return {};
+    if (references->kind != NodeKind::list)
+        return invalid_at(*references, "references must be a list");
+    for (const YamlNode& item : references->items) {
+        TRY(schema.references.emplace_back(), read_reference(item));
+    }
+    return {};
+}
+
 Status add_acls(const security::Acl& shared,
                 const std::vector<std::string>& words,
                 const std::string& resource,
@@ -208,14 +260,17 @@ Status read_quota(const YamlNode& node, DesiredState& state) {
 Result<DesiredState> parse_apply_file(const std::string& text) {
     TRY(const YamlNode root, parse_yaml_tree(text));
     if (root.kind == NodeKind::null) return fail(ErrorCode::invalid_config, "the file is empty");
-    TRY(const YamlFields sections, fields_of(root, {"topics", "acls", "quotas"}));
+    TRY(const YamlFields sections, fields_of(root, {"topics", "acls", "quotas", "schemas"}));
     DesiredState state;
     for (const auto& [name, section] : sections) {
         const bool is_topic_map = name == "topics" && section->kind == NodeKind::map;
         if (section->kind != NodeKind::list && section->kind != NodeKind::null && !is_topic_map) {
             return invalid_at(*section, name + " must be a list");
         }
-        const auto read = name == "topics" ? read_topic : name == "acls" ? read_acl : read_quota;
+        const auto read = name == "topics"    ? read_topic
+                          : name == "schemas" ? read_schema
+                          : name == "acls"    ? read_acl
+                                              : read_quota;
         for (const YamlNode& item : section->items) TRY_STATUS(read(item, state));
     }
     return state;

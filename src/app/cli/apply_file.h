@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The file of `ottla apply`: the topics, ACLs and quotas that a cluster should have.
+// The file of `ottla apply`: the topics, schemas, ACLs and quotas that a cluster should have.
 // docs/COMMANDS.md describes the format. pure
 #pragma once
 
@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "security/acl.h"
 
@@ -20,11 +21,30 @@ struct DesiredTopic {
     std::map<std::string, std::optional<std::string>> configs;
 };
 
+struct DesiredSchema {
+    struct Reference {
+        std::string name;
+        std::string subject;
+        std::optional<int32_t> version;
+    };
+
+    int line = 0;
+    std::string subject;
+    /// Exactly one of these two is set.
+    std::optional<std::string> file;
+    std::optional<std::string> text;
+    std::optional<std::string> type;
+    std::optional<std::string> compatibility;
+    bool normalizes = false;
+    std::vector<Reference> references;
+};
+
 struct DesiredState {
     /// As client::QuotaEntity: a null name is the default entity of its type.
     using Entity = std::map<std::string, std::optional<std::string>>;
 
     std::map<std::string, DesiredTopic> topics;
+    std::vector<DesiredSchema> schemas;
     std::set<security::Acl> acls;
     /// The line and the host of the first ACL with a CIDR range, which not every cluster supports.
     std::optional<std::pair<int, std::string>> first_range;

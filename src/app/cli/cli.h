@@ -100,6 +100,7 @@ int orphans_command(Arguments arguments);
 int restore_command(Arguments arguments);
 int inspect_command(Arguments arguments);
 int config_command(Arguments arguments);
+int schema_command(Arguments arguments);
 int quota_command(Arguments arguments);
 int acl_command(Arguments arguments);
 int user_command(Arguments arguments);

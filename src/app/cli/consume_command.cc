@@ -4,6 +4,7 @@
 
 #include "app/cli/consume_loop.h"
 #include "app/cli/date_time.h"
+#include "app/cli/record_schemas.h"
 #include "app/cli/record_text.h"
 #include "app/cli/usage.h"
 #include "base/numbers.h"
@@ -21,6 +22,7 @@ public:
     std::optional<std::string> isolation;
     std::optional<std::string> since;
     std::optional<std::string> until;
+    RecordDecoding decoding;
 
     Task<Status> run(Session session) override {
         if (session.format == OutputFormat::json) {
@@ -42,17 +44,33 @@ public:
         if (until) {
             CO_TRY(options.until, parse_time_bound("--until", *until, now));
         }
-        co_return co_await ConsumeLoop::run(session);
+        CO_TRY_STATUS(co_await decoding.open(session));
+        const Status done = co_await ConsumeLoop::run(session);
+        const Status decoded = decoding.close();
+        co_return done ? decoded : done;
     }
 
 private:
+    Task<Status> prepare(const std::string& topic,
+                         std::span<const client::ConsumedRecord> records) override {
+        return decoding.load(topic, records);
+    }
+
     Result<bool> deliver(const std::string& topic,
                          std::span<const client::ConsumedRecord> records) override {
         std::string text;
         for (const client::ConsumedRecord& record : records) {
-            const RecordView view{
-                topic,      record.partition, record.offset.value(), record.timestamp.value(),
-                record.key, record.value,     record.headers,        record.transaction};
+            const auto key = decoding.decode(topic, record, true);
+            const auto value = decoding.decode(topic, record, false);
+            const RecordView view{topic,
+                                  record.partition,
+                                  record.offset.value(),
+                                  record.timestamp.value(),
+                                  key ? key : record.key,
+                                  value ? value : record.value,
+                                  record.headers,
+                                  record.transaction,
+                                  {key.has_value(), value.has_value()}};
             warn_if_uncommitted(view);
             if (format) {
                 format->append(text, view, for_terminal_);
@@ -146,6 +164,7 @@ Result<std::unique_ptr<Command>> read_consume(Arguments& arguments) {
     consume->has_own_format = format.has_value();
     TRY(consume->format, RecordFormat::parse(format.value_or(columns + "%v\n")));
     if (arguments.flag("--share")) TRY_STATUS(take_share(arguments, options));
+    TRY_STATUS(consume->decoding.take_options(arguments));
     options.topics = arguments.words();
     if (options.topics.empty()) return usage_error(kConsumeUsage);
     return consume;

@@ -19,6 +19,7 @@ constexpr Duration kPollTimeout = std::chrono::milliseconds(500);
 constexpr Duration kPausePerTopic = std::chrono::milliseconds(20);
 /// An outage is reported once, and not at all if it ends within this many rounds.
 constexpr int kRoundsUntilReport = 3;
+constexpr Duration kUnreadNoticeDelay = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -203,15 +204,37 @@ Task<Status> ConsumeLoop::read(Session session) {
         if (member_ != nullptr) CO_TRY_STATUS(co_await commit());
         if (had_progress_) {
             last_progress_ = runtime.now();
-        } else if (options.idle_timeout &&
-                   runtime.now() - last_progress_ >= *options.idle_timeout) {
-            break;
-        } else if (consumers_.size() > 1) {
+            continue;
+        }
+        CO_TRY(const bool is_idle, has_idled_out(session));
+        if (is_idle) break;
+        if (consumers_.size() > 1) {
             (void)co_await runtime.sleep_for(
                 std::min(kPollTimeout, kPausePerTopic * std::ssize(consumers_)));
         }
     }
     co_return Status();
+}
+
+Result<bool> ConsumeLoop::has_idled_out(const Session& session) {
+    const Instant now = session.client.runtime().now();
+    const bool is_over = options.idle_timeout && now - last_progress_ >= *options.idle_timeout;
+    for (const auto& [topic, consumer] : consumers_) {
+        if (!consumer.unread_partition()) continue;
+        if (!unread_since_ || *unread_since_ < last_progress_) unread_since_ = now;
+        const std::string why = fmt::format(
+            "{}-{} has more records, but its leader does not return them (see `ottla doctor`)",
+            topic, *consumer.unread_partition());
+        if (is_over && now - *unread_since_ >= session.timeout)
+            return fail(ErrorCode::kafka_storage_error, why);
+        if (now >= std::max(*unread_since_ + kUnreadNoticeDelay, next_unread_notice_)) {
+            notice(why + "; retrying");
+            next_unread_notice_ = now + std::chrono::minutes(1);
+        }
+        return false;
+    }
+    unread_since_.reset();
+    return is_over;
 }
 
 Task<Result<bool>> ConsumeLoop::poll_topics() {
@@ -234,6 +257,7 @@ Task<Result<bool>> ConsumeLoop::poll_topics() {
         }
         trim(topic, records);
         delivered_ += std::ssize(records);
+        CO_TRY_STATUS(co_await prepare(topic, records));
         CO_TRY(const bool has_reader, deliver(topic, records));
         if (!has_reader) co_return false;
         if (!ends_) continue;

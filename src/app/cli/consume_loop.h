@@ -60,6 +60,11 @@ public:
     void interrupt() override;
 
 protected:
+    /// Called before `deliver`, which cannot wait.
+    virtual Task<Status> prepare(const std::string& /*topic*/,
+                                 std::span<const client::ConsumedRecord> /*records*/) {
+        co_return Status();
+    }
     /// Returns false if the reader of the output has left.
     virtual Result<bool> deliver(const std::string& topic,
                                  std::span<const client::ConsumedRecord> records) = 0;
@@ -95,6 +100,8 @@ private:
     /// Returns true if the group has assigned partitions anew.
     Task<Result<bool>> keep_up(Session session);
     Task<Status> commit();
+    /// After a round without progress. Waiting for records that exist, as in a remote store, is not being idle.
+    Result<bool> has_idled_out(const Session& session);
     void report_trouble(const std::optional<Error>& trouble);
 
     std::vector<TopicPartition> partitions_;
@@ -110,6 +117,8 @@ private:
     int troubled_rounds_ = 0;
     bool had_progress_ = false;
     Instant last_progress_;
+    std::optional<Instant> unread_since_;
+    Instant next_unread_notice_;
     Duration time_in_rebalances_{};
 };
 

@@ -40,6 +40,8 @@ Task<Status> ConsumeLoop::read_shared(Session session, client::ShareConsumer& co
             report_trouble(std::nullopt);
             for (const auto& [topic, records] : *polled) {
                 delivered_ += std::ssize(records);
+                const Status prepared = co_await prepare(topic, records);
+                if (!prepared) co_return prepared;
                 CO_TRY(const bool has_reader, deliver(topic, records));
                 if (!has_reader) co_return Status();
             }

@@ -62,6 +62,9 @@ Examples:
   --compression CODEC    default: none
   --deliver-at WHEN      for share groups: a span from now (15m) or a time (2026-01-31T12:00:00)
   --expires-at WHEN      from then on, share groups give the record up
+  --encode               convert values from JSON with the latest schema of TOPIC-value; each
+                         --value-* option implies it. --encode-key and --key-* do that for keys
+  --avro-json            a string for an Avro decimal is its bytes; by default it is an error
   A rejected record is reported with its line. The others are stored, and the exit code is 1.
 
 Examples:
@@ -86,6 +89,8 @@ Examples:
                     %v value, %h headers, %K and %V sizes, %% a percent sign.
                     {hex}, {base64} or {json} may follow %k, %v and %h, and {iso} may follow %d.
   --output json     an object for each record; bytes that are not UTF-8 are also in *_base64
+  --decode          print keys and values that have a schema id as JSON; see `ottla help schema`
+  --avro-json       name the branch of each union, and print decimals as bytes
   At a terminal, the control characters of records are escaped.
 
 Examples:
@@ -93,9 +98,23 @@ Examples:
   $ ottla consume orders --since 2h --until 1h --output json
   $ ottla consume orders --partition 0 --to-end --format '%o %d{iso} %v{hex}\n'
 )"},
+    {"schema", R"(
+  --schema-registry URL  default: schema.registry.url of --command-config, else the brokers' own
+  VERSION                a number, or latest (the default of get)
+  --type TYPE            default: by the extension of FILE (.avsc, .proto, .json)
+  --reference            NAME is the Avro type, the Protobuf import or the JSON $ref
+  check exits with 1 if the subject would not accept FILE. diff compares the last two versions
+  by default. Without --permanent, the records of a deleted version can still be decoded.
+
+Examples:
+  $ ottla schema register orders-value order.avsc
+  $ ottla schema check orders-value order.proto --reference money.proto=money@2
+  $ ottla schema diff orders-value 1 latest
+)"},
     {"apply", R"(
   FILE        YAML, or - for standard input:
                 topics: [{name: orders, partitions: 6, configs: {retention.ms: 86400000}}]
+                schemas: [{subject: orders-value, file: order.avsc, compatibility: FULL}]
                 acls: [{principal: billing, operations: [read], resources: ["topic:orders"]}]
                 quotas: [{user: billing, consumer_byte_rate: 10485760}]
   --dry-run   only print the plan; by default it is also carried out

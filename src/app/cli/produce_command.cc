@@ -4,6 +4,7 @@
 
 #include "app/cli/date_time.h"
 #include "app/cli/produce_loop.h"
+#include "app/cli/record_schemas.h"
 #include "app/cli/topics.h"
 #include "app/cli/usage.h"
 #include "base/settings/topic.h"
@@ -47,10 +48,12 @@ public:
     std::optional<std::string> key_separator;
     std::vector<client::Header> headers;
     std::vector<TimeHeader> time_headers;
+    RecordEncoding encoding;
 
     Task<Status> run(Session session) override {
         runtime_ = &session.client.runtime();
         if (!time_headers.empty()) CO_TRY_STATUS(co_await check_headers_enabled(session));
+        CO_TRY_STATUS(co_await encoding.load(session, topic));
         const Status done = co_await ProduceLoop::run(session);
         if (unsplit_ > 0)
             notice(fmt::format(
@@ -91,9 +94,10 @@ private:
     Result<std::optional<InputRecord>> parse(std::string line) override {
         InputRecord record;
         const size_t at = key_separator ? line.find(*key_separator) : std::string::npos;
+        if ((reads_json || encoding.parts().value) && without_blanks(line).empty())
+            return std::nullopt;
         if (reads_json) {
-            if (without_blanks(line).empty()) return std::nullopt;
-            TRY(record, parse_record_json(line));
+            TRY(record, parse_record_json(line, encoding.parts()));
             open_ += record.transaction == client::TransactionOutcome::open ? 1 : 0;
             if (record.transaction == client::TransactionOutcome::aborted) {
                 ++aborted_;
@@ -107,6 +111,7 @@ private:
             record.value = std::move(line);
         }
         if (!record.key) record.key = key;
+        TRY_STATUS(encoding.encode(record));
         if (partition || repartitions) record.partition = partition;
         record.headers.insert(record.headers.end(), headers.begin(), headers.end());
         for (const auto& [name, ms, is_relative] : time_headers) {
@@ -154,6 +159,7 @@ Result<std::unique_ptr<Command>> read_produce(Arguments& arguments) {
     produce->reads_json = input == "json";
     produce->sends_whole_files = input == "whole";
     produce->repartitions = arguments.flag("--repartition");
+    TRY_STATUS(produce->encoding.take_options(arguments));
     const auto topic = arguments.word();
     if (!topic) return usage_error(kProduceUsage);
     produce->topic = *topic;

@@ -18,6 +18,7 @@ namespace {
 
 constexpr PropertyUser kConsumers = kKafkaConsumer | kShareConsumer;
 constexpr PropertyUser kProducers = kConsoleProducer | kPerfProducer;
+constexpr PropertyUser kRegistryUsers = kAdminCommand | kOttlaConsume | kOttlaProduce;
 constexpr PropertyUser kEveryone = ~0U;
 
 constexpr std::string_view kAnyText;
@@ -43,6 +44,11 @@ constexpr Rule kClientRules[] = {
     {"sasl.jaas.config", kAnyText, kEveryone},
     {"sasl.mechanism", kAnyText, kEveryone},
     {"security.protocol", kAnyText, kEveryone},
+    {"schema.registry.url", kAnyText, kRegistryUsers},
+    {"basic.auth.credentials.source", kAnyText, kRegistryUsers},
+    {"basic.auth.user.info", kAnyText, kRegistryUsers},
+    {"bearer.auth.credentials.source", kAnyText, 0, kRegistryUsers, 0, "STATIC_TOKEN"},
+    {"bearer.auth.token", kAnyText, kRegistryUsers},
     {"security.providers", kAnyText, 0, kEveryone},
     {"interceptor.classes", kAnyText, 0, kOttlaConsume | kOttlaProduce, kConsumers | kProducers},
 
@@ -196,6 +202,10 @@ bool is_of_connection(std::string_view key) {
 /// The connection's settings are checked when they are read. A broker's file may serve as a client's.
 bool is_checked_elsewhere(std::string_view key, bool is_in_file) {
     if (key.starts_with("config.providers")) return true;
+    for (const std::string_view prefix :
+         {"schema.registry.ssl.", "schema.registry.basic.auth.", "schema.registry.bearer.auth."}) {
+        if (is_in_file && key.starts_with(prefix)) return true;
+    }
     if (!is_in_file && !is_of_connection(key)) return false;
     return find_broker_setting(key) != nullptr || find_listener_setting(key) != nullptr;
 }

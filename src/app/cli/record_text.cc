@@ -18,9 +18,12 @@ namespace {
 
 using Bytes = std::optional<std::string>;
 
-void write_bytes_field(const std::string& name, const Bytes& bytes, JsonWriter& out) {
-    if (!bytes) {
-        out.key(name).null();
+void write_bytes_field(const std::string& name,
+                       const Bytes& bytes,
+                       JsonWriter& out,
+                       bool is_json = false) {
+    if (!bytes || is_json) {
+        out.key(name).raw(bytes.value_or("null"));
         return;
     }
     out.key(name).text(*bytes);
@@ -122,8 +125,8 @@ std::string record_json(const RecordView& record) {
     JsonWriter out = JsonWriter::spaced();
     out.open('{').key("partition").number(record.partition).key("offset").number(record.offset);
     out.key("timestamp").number(record.timestamp);
-    write_bytes_field("key", record.key, out);
-    write_bytes_field("value", record.value, out);
+    write_bytes_field("key", record.key, out, record.json_parts.key);
+    write_bytes_field("value", record.value, out, record.json_parts.value);
     out.key("headers").raw(headers_json(record.headers)).key("topic").text(record.topic);
     if (record.transaction != client::TransactionOutcome::committed)
         out.key("transaction")
@@ -140,7 +143,7 @@ Status InputRecord::add_header(std::string name, std::optional<std::string> cont
     return {};
 }
 
-Result<InputRecord> parse_record_json(std::string_view line) {
+Result<InputRecord> parse_record_json(std::string_view line, JsonParts json_parts) {
     // "topic" and "offset" only say where a dumped record came from.
     constexpr std::string_view kFields[] = {
         "key",        "value",        "headers",     "timestamp", "partition",
@@ -153,6 +156,11 @@ Result<InputRecord> parse_record_json(std::string_view line) {
     InputRecord record;
     TRY(record.key, read_bytes(fields, "key", "key_base64"));
     TRY(record.value, read_bytes(fields, "value", "value_base64"));
+    if (json_parts.key && fields["key"].is_string()) record.key = json_string(*record.key);
+    if (json_parts.value && fields["value"].is_string()) record.value = json_string(*record.value);
+    if ((json_parts.key && !fields["key_base64"].is_null()) ||
+        (json_parts.value && !fields["value_base64"].is_null()))
+        return json.error("bytes in base64 cannot be encoded with a schema");
     TRY_STATUS(read_headers(fields["headers"], record));
     if (const Bytes outcome = nullable_text(fields["transaction"])) {
         if (outcome != "open" && outcome != "aborted")

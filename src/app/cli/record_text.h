@@ -17,6 +17,13 @@ namespace ottla::app {
 /// Replaces \n, \r, \t, \0, \\ and \xHH. Any other backslash stands for itself.
 std::string unescape(std::string_view text);
 
+/// Which of a record's parts are JSON texts that a schema converts. In a JSON line, such a part is a
+/// value of its own, and not the content of a string.
+struct JsonParts {
+    bool key = false;
+    bool value = false;
+};
+
 struct RecordView {
     std::string_view topic;
     int32_t partition;
@@ -26,6 +33,7 @@ struct RecordView {
     const std::optional<std::string>& value;
     const std::vector<client::Header>& headers;
     client::TransactionOutcome transaction = client::TransactionOutcome::committed;
+    JsonParts json_parts{};
 };
 
 /// One object, without a line end.
@@ -46,7 +54,7 @@ struct InputRecord {
 };
 /// Reads what record_json writes. Only "value" is required, and "headers" may be an object too.
 /// A key or value that is not a string is taken as it is written. An unknown field is an error.
-Result<InputRecord> parse_record_json(std::string_view line);
+Result<InputRecord> parse_record_json(std::string_view line, JsonParts json_parts = {});
 
 class RecordFormat {
 public:

@@ -74,14 +74,27 @@ inline constexpr std::string_view kProduceUsage =
     "usage: ottla produce TOPIC [--file PATH]... [--input lines|json|whole] [--key KEY]\n"
     "             [--key-separator TEXT] [--header KEY=VALUE]... [--partition N | --repartition]\n"
     "             [--compression none|gzip|snappy|lz4|zstd] [--deliver-at WHEN] [--expires-at "
-    "WHEN]";
+    "WHEN]\n"
+    "             [--encode] [--encode-key] [--avro-json] [--schema-registry URL]\n"
+    "             [--value-subject S] [--value-version N | --value-schema-id N]\n"
+    "             [--key-subject S] [--key-version N | --key-schema-id N]\n"
+    "             [--value-message NAME] [--key-message NAME]";
 inline constexpr std::string_view kConsumeUsage =
     "usage: ottla consume TOPIC... [--group GROUP | --partition N[,N]...]\n"
     "             [--from-beginning | --offset OFFSET | --since TIME] [--until TIME] [--to-end]\n"
     "             [--max-messages N] [--idle-ms N] [--keys] [--headers] [--format FORMAT]\n"
     "             [--isolation-level read_uncommitted|read_committed]\n"
-    "             [--share] [--release | --reject]";
-inline constexpr std::string_view kApplyUsage = "usage: ottla apply FILE [--dry-run] [--prune]";
+    "             [--share] [--release | --reject]\n"
+    "             [--decode [--avro-json] [--schema-registry URL]]";
+inline constexpr std::string_view kSchemaUsage =
+    "usage: ottla schema list [SUBJECT] [--deleted] [--schema-registry URL]\n"
+    "       ottla schema get SUBJECT [VERSION] [--deleted] | get --id ID\n"
+    "       ottla schema register|check SUBJECT FILE [--type avro|protobuf|json] [--normalize]\n"
+    "             [--reference NAME=SUBJECT[@VERSION]]...\n"
+    "       ottla schema diff SUBJECT [OLD] [NEW | --file FILE]\n"
+    "       ottla schema delete SUBJECT VERSION | --all-versions  [--permanent]";
+inline constexpr std::string_view kApplyUsage =
+    "usage: ottla apply FILE [--dry-run] [--prune] [--schema-registry URL]";
 inline constexpr std::string_view kQuotaUsage =
     "usage: ottla quota list [ENTITY] | set QUOTA=N... ENTITY | remove QUOTA... ENTITY\n"
     "       ENTITY: --user U | --default-user, --client-id C | --default-client-id,\n"

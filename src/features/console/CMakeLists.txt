@@ -1,7 +1,7 @@
 ottla_module(console SERVER COLD
     UNIT access.cc caller.cc calls.cc cluster_calls.cc console.cc logins.cc record_calls.cc
         change_log.cc produce_calls.cc record_filter.cc transaction_states.cc
-        traffic_history.cc)
+        schema_calls.cc traffic_history.cc)
 
 file(GLOB assets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/assets/*)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded_assets.cc)

@@ -4,8 +4,7 @@
 // Invariant: without a login, a call runs only on a node where no listener authenticates its clients.
 #pragma once
 
-#include <string>
-#include <vector>
+#include <cstdint>
 
 #include "contracts/node_view.h"
 #include "shard/services.h"
@@ -19,16 +18,10 @@ enum class Reach : uint8_t {
     write,
 };
 
-/// Whether a listener of this node has SASL or asks for a client certificate, or one of another node has SASL.
-bool requires_login(const broker::Services& services, const broker::NodeView& node_view);
-
 /// The rules that depend on the node's settings. Both the node with the browser and the node that runs a call apply them.
 Status check_node_access(const broker::Services& services,
                          const broker::NodeView& node_view,
                          Reach reach,
                          bool is_authenticated);
-
-/// The host names under which browsers may reach this node, besides IP addresses and localhost.
-std::vector<std::string> known_hosts(const broker::NodeFacts& node);
 
 }  // namespace ottla::console

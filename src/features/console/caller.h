@@ -10,6 +10,7 @@
 #include "contracts/console_calls.h"
 #include "protocol/message.h"
 #include "server/context.h"
+#include "web/local_client.h"
 
 namespace ottla::console {
 
@@ -20,7 +21,7 @@ public:
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] const broker::Services& services() const { return frontend_.services(); }
     [[nodiscard]] Runtime& runtime() const { return frontend_.runtime(); }
-    [[nodiscard]] security::Actor actor() const { return session_.actor(); }
+    [[nodiscard]] security::Actor actor() const { return client_.session().actor(); }
     /// The user, for requests to the active controller.
     [[nodiscard]] controller::Asker identity() const;
     /// For calls that only filter what they list, which the audit log does not record.
@@ -29,13 +30,15 @@ public:
     [[nodiscard]] Result<metadata::TopicPtr> topic_in(const Json& params) const;
 
     /// Takes the body of a request and returns that of the response.
-    Task<Result<Buffer>> send(protocol::ApiKey key, int16_t version, Buffer body);
+    Task<Result<Buffer>> send(protocol::ApiKey key, int16_t version, Buffer body) {
+        return client_.send(key, version, std::move(body));
+    }
     /// The same in JSON, with the field names of Kafka's message definitions.
     Task<Result<std::string>> send_json(protocol::ApiKey key, int16_t version, const Json& fields);
 
 private:
     server::Frontend& frontend_;
-    server::Session session_;
+    web::LocalClient client_;
 };
 
 }  // namespace ottla::console

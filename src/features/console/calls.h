@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "contracts/health_report.h"
+#include "contracts/schema_registry.h"
 #include "features/console/access.h"
 #include "features/console/caller.h"
 #include "features/console/traffic_history.h"
@@ -24,11 +25,13 @@ public:
     Calls(const broker::Services& services,
           server::Frontend& frontend,
           broker::HealthReporter& reporter,
-          const broker::NodeView& node_view)
+          const broker::NodeView& node_view,
+          broker::SchemaRegistry& registry)
         : Feature(services),
           frontend_(frontend),
           reporter_(reporter),
           node_view_(node_view),
+          registry_(registry),
           history_(frontend) {}
 
     Task<broker::ConsoleResult> serve_forwarded(broker::ConsoleCall call) override;
@@ -36,12 +39,14 @@ public:
 
     [[nodiscard]] server::Frontend& frontend() const { return frontend_; }
     [[nodiscard]] broker::HealthReporter& reporter() const { return reporter_; }
+    [[nodiscard]] broker::SchemaRegistry& registry() const { return registry_; }
     [[nodiscard]] TrafficHistory& history() { return history_; }
 
 private:
     server::Frontend& frontend_;
     broker::HealthReporter& reporter_;
     const broker::NodeView& node_view_;
+    broker::SchemaRegistry& registry_;
     TrafficHistory history_;
 };
 
@@ -71,6 +76,14 @@ JsonTask call_replicas(Calls& calls, Caller& caller, const Json& params);
 JsonTask call_records(Calls& calls, Caller& caller, const Json& params);
 /// The timestamps at some offsets. It needs only DESCRIBE, with which ListOffsets reveals them too.
 JsonTask call_timestamps(Calls& calls, Caller& caller, const Json& params);
+
+// schema_calls.cc
+/// The subjects that the user may see, or null if the cluster has no schema registry.
+JsonTask call_subjects(Calls& calls, Caller& caller, const Json& params);
+/// One `version` of `subject`, and the numbers of the others.
+JsonTask call_subject(Calls& calls, Caller& caller, const Json& params);
+/// Compares the version `old` of `subject` with the version `new`, or with the text `draft`.
+JsonTask call_schema_difference(Calls& calls, Caller& caller, const Json& params);
 
 // produce_calls.cc; bytes are in base64
 /// The partition of `topic` that Java's producer chooses for `key`.

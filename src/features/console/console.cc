@@ -92,7 +92,7 @@ Task<> Console::close_routes() {
 }
 
 std::optional<http::Response> Console::check_request(const http::Request& request) const {
-    if (!http::is_known_host(request, known_hosts(services_.node))) {
+    if (!http::is_known_host(request, web::known_hosts(services_.node))) {
         return secured(http::make_response(
             421, fmt::format(
                      "The console is not served under the host name {}, to prevent DNS rebinding. "
@@ -153,7 +153,7 @@ JsonTask Console::respond(const http::Request& request) {
 }
 
 Status Console::check_call(const http::Request& request, Reach reach, bool is_authenticated) const {
-    if (!is_authenticated && requires_login(services_, node_view_)) {
+    if (!is_authenticated && web::requires_login(services_, node_view_)) {
         return fail(ErrorCode::sasl_authentication_failed, "a login is required");
     }
     TRY_STATUS(check_node_access(services_, node_view_, reach, is_authenticated));
@@ -169,10 +169,10 @@ Status Console::check_call(const http::Request& request, Reach reach, bool is_au
 
 std::string Console::describe_session(const http::Request& request) const {
     const std::optional<std::string> user = logins_.user_of(request);
-    const LoginMethods methods = logins_.methods(request);
+    const web::LoginMethods methods = logins_.methods(request);
     JsonWriter out;
     out.open('{').key("version").text(version()).key("user").text(user.value_or(""));
-    out.key("needsLogin").flag(!user && requires_login(services_, node_view_));
+    out.key("needsLogin").flag(!user && web::requires_login(services_, node_view_));
     out.key("passwordLogin").flag(methods.password).key("tokenLogin").flag(methods.token);
     out.key("mayWrite").flag(check_call(request, Reach::write, user.has_value()).has_value());
     return out.close('}').take();

@@ -6,64 +6,34 @@
 // user's sessions end when its credential changes. Belongs to shard 0; close it before it is destroyed.
 #pragma once
 
-#include <memory>
-#include <vector>
+#include <optional>
+#include <string>
 
-#include "features/console/access.h"
-#include "http/authentication.h"
-#include "server/frontend.h"
-#include "server/token_keys.h"
+#include "web/credentials.h"
 
 namespace ottla::console {
-
-struct LoginMethods {
-    bool password = false;
-    bool token = false;
-};
 
 class Logins {
 public:
     Logins(server::Frontend& frontend, const broker::NodeView& node_view);
 
-    [[nodiscard]] LoginMethods methods(const http::Request& request) const;
+    [[nodiscard]] web::LoginMethods methods(const http::Request& request) const {
+        return credentials_.methods(request);
+    }
     /// Checks the Authorization header and returns the token of a new session. Errors: sasl_authentication_failed, and
     /// throttling_quota_exceeded if too many logins wait.
     Task<Result<std::string>> log_in(const http::Request& request);
     void log_out(const http::Request& request);
     /// Without "User:". Nothing if the request has neither a valid session nor a client certificate.
     [[nodiscard]] std::optional<std::string> user_of(const http::Request& request) const;
-    Task<> close();
+    Task<> close() { return credentials_.close(); }
 
 private:
-    struct Method {
-        std::string listener;
-        broker::ListenerProtectionPtr protection;
-        std::string mechanism;
-    };
-
-    [[nodiscard]] std::vector<Method> methods_for(const http::Request& request) const;
-    Task<Result<http::Sessions::Session>> authenticate(const Method& method,
-                                                       const http::Request& request);
-    server::TokenKeys* keys_of(const Method& method);
-    /// The mechanism, and for SCRAM the user's stored key.
-    [[nodiscard]] std::string credential_of(const std::string& user,
-                                            const std::string& mechanism) const;
-    void record(const http::Request& request,
-                const std::string& user,
-                const std::string& mechanism,
-                bool allowed);
-    std::string random_token();
-
     server::Frontend& frontend_;
-    const broker::Services& services_;
-    const broker::NodeView& node_view_;
+    web::Credentials credentials_;
     http::Sessions sessions_;
     Budget lock_;
     size_t waiting_ = 0;
-    bool is_closed_ = false;
-    /// With the listener whose rules they refer to.
-    std::vector<std::pair<broker::ListenerProtectionPtr, std::unique_ptr<server::TokenKeys>>>
-        token_keys_;
 };
 
 }  // namespace ottla::console

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The calls that read partitions. A call does a bounded amount of work and says how far it got; the page continues from
-// there. Keys, values and headers are sent as base64, so no byte is lost or interpreted.
+// there. Keys, values and headers are sent as base64, so no byte is lost or interpreted. Those that name a
+// schema are also sent as JSON, which is then what a search sees.
+#include "base/json_scan.h"
 #include "base/json_writer.h"
+#include "client/record_decoder.h"
 #include "features/console/calls.h"
 
 #include <fmt/format.h>
@@ -10,6 +13,7 @@
 
 #include "base/base64.h"
 #include "features/console/record_filter.h"
+#include "features/console/registry_client.h"
 #include "features/console/transaction_states.h"
 #include "ottla/workers.h"
 #include "protocol/fetch.h"
@@ -45,10 +49,44 @@ struct Range {
     WallTime last_timestamp = kNoTimestamp;
 };
 
+/// The key and the value.
+using DecodedRecord = std::array<std::optional<client::DecodedPart>, 2>;
+
+client::RecordPart part_of(std::string_view topic, const Record& record, bool is_key) {
+    client::RecordPart part{topic, is_key};
+    const OptionalBytes bytes = is_key ? record.key : record.value;
+    if (!bytes) return part;
+    part.framed.bytes = as_text(*bytes);
+    for (const RecordHeader& header : record.headers) {
+        if (header.key == part.header_name()) part.framed.header = header.value.transform(as_text);
+    }
+    return part;
+}
+
+/// A top-level string loses its quotes, so that `key = abc` finds it.
+RecordFilter::Match match_decoded(const RecordFilter& filter,
+                                  Record record,
+                                  const DecodedRecord& decoded) {
+    std::array<std::string, 2> strings;
+    for (size_t i = 0; i < decoded.size(); ++i) {
+        if (!decoded[i] || !decoded[i]->json) continue;
+        const std::string& json = *decoded[i]->json;
+        const bool is_string = json.starts_with('"') && !scan_json(json, &strings[i]);
+        (i == 0 ? record.key : record.value) = as_bytes(is_string ? strings[i] : json);
+    }
+    return filter.match(record);
+}
+
 class RecordScan {
 public:
-    RecordScan(Caller& caller, metadata::TopicPtr topic, RecordFilter filter, const Json& params)
+    RecordScan(Caller& caller,
+               RegistryClient& registry,
+               metadata::TopicPtr topic,
+               RecordFilter filter,
+               const Json& params)
         : caller_(caller),
+          has_registry_(registry.is_enabled()),
+          decoder_(registry, schemas::Unions::plain),
           topic_(std::move(topic)),
           filter_(std::move(filter)),
           is_committed_(params.text("isolation") == "read_committed"),
@@ -60,7 +98,8 @@ public:
     /// One Fetch request. It advances `range.next` unless the call's budget is used up.
     Task<Status> scan(Range& range);
     [[nodiscard]] bool is_full() const {
-        return scanned_bytes_ >= kMaxScannedBytes || records_.written().size() >= kMaxResultBytes;
+        return scanned_bytes_ >= kMaxScannedBytes || records_.written().size() >= kMaxResultBytes ||
+               is_done_decoding();
     }
     std::string take_records() { return records_.close(']').take(); }
 
@@ -68,10 +107,24 @@ private:
     Task<Result<FetchedPartition>> fetch(const Range& range);
     Task<Status> scan_batch(const BatchView& batch, Range& range);
     Status scan_records(const BatchView& batch, std::span<const std::byte> plain, Range& range);
-    void write_bytes(OptionalBytes bytes, size_t max_bytes);
-    void write_record(const BatchView& batch, const Record& record, int32_t partition);
+    /// Nothing if a schema has to be loaded first, which is then in `missing_`.
+    std::optional<DecodedRecord> decode(const Record& record);
+    [[nodiscard]] bool is_done_decoding() const {
+        return decoded_bytes_ >= kMaxScannedBytes || (decoded_bytes_ > 0 && decoder_.is_full());
+    }
+    void write_bytes(OptionalBytes bytes,
+                     size_t max_bytes,
+                     const std::optional<client::DecodedPart>& decoded = {});
+    void write_record(const BatchView& batch,
+                      const Record& record,
+                      const DecodedRecord& decoded,
+                      int32_t partition);
 
     Caller& caller_;
+    const bool has_registry_;
+    client::RecordDecoder decoder_;
+    std::optional<client::RecordPart> missing_;
+    size_t decoded_bytes_ = 0;
     const metadata::TopicPtr topic_;
     const RecordFilter filter_;
     const bool is_committed_;
@@ -139,47 +192,101 @@ Task<Status> RecordScan::scan(Range& range) {
 Task<Status> RecordScan::scan_batch(const BatchView& batch, Range& range) {
     CO_TRY(const auto plain, caller_.services().codecs.records_of(batch, kMaxBatchBytes));
     scanned_bytes_ += plain.size();
-    if (plain.size() <= kMaxInlineJsonBytes || !filter_.has_conditions())
-        co_return scan_records(batch, plain, range);
+    if (decoder_.is_empty() && (plain.size() <= kMaxInlineJsonBytes || !filter_.has_conditions())) {
+        const Status scanned = scan_records(batch, plain, range);
+        if (!missing_) co_return scanned;
+    }
     const std::vector<std::byte> copy(plain.begin(),
                                       plain.end());  // The codecs reuse their buffer.
     auto work = [&] { return scan_records(batch, copy, range); };
-    co_return co_await run_on_worker(caller_.runtime(), work);
+    while (true) {
+        const Status scanned = co_await run_on_worker(caller_.runtime(), work);
+        if (!missing_) co_return scanned;
+        (void)co_await decoder_.load(*missing_);  // Each record shows why it was not decoded.
+    }
+}
+
+std::optional<DecodedRecord> RecordScan::decode(const Record& record) {
+    DecodedRecord decoded;
+    if (!has_registry_) return decoded;
+    const std::array parts{part_of(topic_->name, record, true),
+                           part_of(topic_->name, record, false)};
+    for (const client::RecordPart& part : parts) {
+        if (decoder_.needs_load(part)) missing_ = part;
+    }
+    if (missing_) return std::nullopt;
+    for (size_t i = 0; i < parts.size(); ++i) {
+        decoded[i] = decoder_.decode(parts[i]);
+        if (!decoded[i]) continue;
+        // A record that fails in the decoder may have caused much work before.
+        const size_t failure_cost =
+            decoded[i]->entry == nullptr ? 1 : 4096 + 256 * parts[i].framed.bytes.size();
+        decoded_bytes_ += decoded[i]->json ? decoded[i]->json->size() : failure_cost;
+    }
+    return decoded;
 }
 
 Status RecordScan::scan_records(const BatchView& batch,
                                 std::span<const std::byte> plain,
                                 Range& range) {
+    missing_.reset();
     RecordIterator records(batch, plain);
     Record record;
     while (records.next(record)) {
         const int64_t offset = (batch.base_offset() + record.offset_delta).value();
         if (offset < range.next) continue;
-        if (offset >= range.end || records_.written().size() >= kMaxResultBytes) {
+        const bool stops = offset >= range.end || records_.written().size() >= kMaxResultBytes ||
+                           is_done_decoding();
+        const std::optional<DecodedRecord> decoded = stops ? std::nullopt : decode(record);
+        if (!decoded) {
             range.next = offset;
             return {};
         }
         if (range.scanned++ == 0) range.first_timestamp = record.timestamp;
         range.last_timestamp = record.timestamp;
-        const RecordFilter::Match match = filter_.match(record);
+        const RecordFilter::Match match = match_decoded(filter_, record, *decoded);
         if (match == RecordFilter::Match::unreadable) ++range.unreadable;
-        if (match == RecordFilter::Match::yes) write_record(batch, record, range.partition);
+        if (match == RecordFilter::Match::yes)
+            write_record(batch, record, *decoded, range.partition);
     }
     range.next = batch.offset_end().value();
     return records.finish();
 }
 
-/// Null, or the first bytes and the whole size.
-void RecordScan::write_bytes(OptionalBytes bytes, size_t max_bytes) {
+/// Null, or the first bytes, the whole size, and what a schema makes of them.
+void RecordScan::write_bytes(OptionalBytes bytes,
+                             size_t max_bytes,
+                             const std::optional<client::DecodedPart>& decoded) {
     if (!bytes) {
         records_.null();
         return;
     }
     records_.open('[').text(to_base64(as_text(*bytes).substr(0, max_bytes)));
-    records_.number(bytes->size()).close(']');
+    records_.number(bytes->size());
+    if (decoded && decoded->json) {
+        const client::SchemaEntry& entry = *decoded->entry;
+        records_.open('{').key("json").text(std::string_view(*decoded->json).substr(0, max_bytes));
+        records_.key("isCut")
+            .flag(decoded->json->size() > max_bytes)
+            .key("type")
+            .text(format_name(entry.format));
+        records_.key("id")
+            .number(entry.id)
+            .key("subject")
+            .text(entry.subject)
+            .key("version")
+            .number(entry.version)
+            .close('}');
+    } else if (decoded) {
+        records_.open('{').key("error").text(decoded->json.error().detail).close('}');
+    }
+    records_.close(']');
 }
 
-void RecordScan::write_record(const BatchView& batch, const Record& record, int32_t partition) {
+void RecordScan::write_record(const BatchView& batch,
+                              const Record& record,
+                              const DecodedRecord& decoded,
+                              int32_t partition) {
     JsonWriter& out = records_;
     out.open('{').key("partition").number(partition);
     out.key("offset").number((batch.base_offset() + record.offset_delta).value());
@@ -189,9 +296,9 @@ void RecordScan::write_record(const BatchView& batch, const Record& record, int3
     out.key("transactional").flag(batch.is_transactional());
     out.key("transaction").text(transactions_.of(batch));
     out.key("key");
-    write_bytes(record.key, field_bytes_);
+    write_bytes(record.key, field_bytes_, decoded[0]);
     out.key("value");
-    write_bytes(record.value, field_bytes_);
+    write_bytes(record.value, field_bytes_, decoded[1]);
     out.key("headerCount").number(record.headers.count()).key("headers").open('[');
     size_t written = 0;
     for (const RecordHeader& header : record.headers) {
@@ -244,11 +351,12 @@ int64_t offset_in(const Json& entry, std::string_view key) {
 
 }  // namespace
 
-JsonTask call_records(Calls& /*calls*/, Caller& caller, const Json& params) {
+JsonTask call_records(Calls& calls, Caller& caller, const Json& params) {
     CO_TRY(const std::span<const Json> wanted, ranges_in(params));
     CO_TRY(metadata::TopicPtr topic, caller.topic_in(params));
     CO_TRY(RecordFilter filter, RecordFilter::parse(params));
-    RecordScan scan(caller, std::move(topic), std::move(filter), params);
+    RegistryClient registry(calls.registry(), caller);
+    RecordScan scan(caller, registry, std::move(topic), std::move(filter), params);
     JsonWriter out;
     out.open('{').key("partitions").open('[');
     for (const Json& entry : wanted) {

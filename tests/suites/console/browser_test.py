@@ -8,14 +8,16 @@ import os
 import pathlib
 import re
 import shutil
+import tempfile
 import threading
 import time
 import unittest
 import urllib.parse
 
+import tiered
 from console_client import AUTHORIZER, Node, SecuredCluster
 from group_members import SETTINGS, ShareMember, StreamsMember, caller, counting_topology
-from harness import cli
+from harness import cli, free_port
 from local_cluster import LocalCluster, ask, is_ready, wait_until
 from messages import Connection
 from playwright.sync_api import expect, sync_playwright
@@ -101,6 +103,53 @@ class GroupTypes(BrowserTest):
                 self.screenshot(f"group-{group}-{size}")
 
 
+class Schemas(BrowserTest):
+    def test_records_are_decoded_and_searched_and_versions_are_compared_by_field(self):
+        node = self.enterContext(Node(f"schema.registry.listener=127.0.0.1:{free_port()}"))
+
+        def order(*address):
+            inner = {"type": "record", "name": "Address", "fields": [{"name": "city", "type": "string"}, *address]}
+            fields = [{"name": "total", "type": "long" if address else "int"}, {"name": "to", "type": ["null", inner]}]
+            return json.dumps({"type": "record", "name": "Order", "doc": MARKUP, "fields": fields})
+
+        zip_code = {"name": "zip", "type": "int"}
+        for subject, schema in ((MARKUP, order()), ("orders-value", order()),
+                                ("orders-value", order(zip_code | {"default": 0}))):
+            cli(node, "schema", "register", subject, "-", "--type=avro", stdin=schema.encode())
+        cli(node, "topic", "create", "orders")
+        lines = [json.dumps({"total": total, "to": {"city": MARKUP}}) for total in (7, 4711, 90)]
+        cli(node, "produce", "orders", "--encode", stdin="\n".join(lines).encode())
+        cli(node, "produce", "orders", stdin=b"\0\0\0\0\x63unknown")
+        for size in SIZES:
+            page = self.open(node, "schemas", size)
+            self.see(MARKUP, "orders-value")
+            self.screenshot(f"subjects-{size}")
+            self.go("topics", "orders", "records", "0", "3")
+            self.see("Cannot decode this with its schema", within="dialog")
+            page.get_by_role("button", name="Close").click()
+            page.get_by_label("JSON filter").fill("total > 100 and to.zip = 0")
+            page.get_by_label("JSON filter").press("Enter")
+            self.see("1 record · 4 searched")
+            page.locator("button.record").click()
+            self.see('"total": 4711', "Avro", within="dialog")
+            self.screenshot(f"decoded-{size}")
+            page.get_by_role("link", name="orders-value, version 2").click()
+            self.see("It is backward compatible", "It is not forward compatible", "total is int in the old schema")
+            expect(page.locator(".removed").first).to_contain_text('{"name": "total", "type": "int"}')
+            expect(page.locator(".added", has_text="zip")).to_have_count(1)
+            self.screenshot(f"subject-{size}")
+            page.get_by_role("button", name="Check a change").click()
+            page.get_by_label("New schema").fill(order(zip_code, {"name": "street", "type": "string"}))
+            page.get_by_role("button", name="Check", exact=True).click()
+            self.see("would reject this schema", "to.street has no default value", within="dialog")
+            self.screenshot(f"schema-check-{size}")
+            page.get_by_role("button", name="Close").click()
+            page.get_by_label("Show").select_option("1")
+            expect(page.locator("pre.schema")).to_have_count(1)
+        self.open(self.enterContext(Node()), "schemas")
+        self.see("The schema registry is off")
+
+
 class BalancerAndQueues(BrowserTest):
     def test_moves_and_waiting_records_are_shown_with_their_causes(self):
         cluster = self.enterContext(LocalCluster())
@@ -124,6 +173,23 @@ class BalancerAndQueues(BrowserTest):
             self.page.set_viewport_size(viewport)
             self.row("3 → 4").first.scroll_into_view_if_needed()
             self.screenshot(f"balancer-{size}")
+
+
+class Tiering(BrowserTest):
+    def test_a_topic_shows_both_tiers_and_the_overview_a_missing_store(self):
+        store = self.enterContext(tempfile.TemporaryDirectory())
+        node = self.enterContext(Node(*tiered.FAST, f"ottla.remote.storage={store}"))
+        tiered.create(node, "archive")
+        tiered.produce(node, "archive", ["x" * 1000] * 3000)
+        tiered.wait_until_remote(node, "archive")
+        for size in SIZES:
+            self.open(node, "topics", size).get_by_role("link", name="archive").click()
+            self.see("Local size", "Remote size", "2.9 MiB")
+            self.screenshot(f"tiered-{size}")
+        shutil.rmtree(store)
+        tiered.produce(node, "archive", ["x" * 1000] * 3000)
+        self.go("")
+        self.see("cannot use the remote store", "are not uploaded yet")
 
 
 class Pages(BrowserTest):

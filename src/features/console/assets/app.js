@@ -7,6 +7,7 @@ import { h, route } from "./dom.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { brokerPage, overviewPage } from "./overview.js";
 import { Page } from "./page.js";
+import { subjectPage, subjectsPage } from "./schemas.js";
 import { settingsPage } from "./settings.js";
 import { topicPage, topicsPage } from "./topics.js";
 import { transactionsPage } from "./transactions.js";
@@ -18,6 +19,7 @@ const THEME = "ottla.theme";
 const SECTIONS = /** @type {const} */ ([
   ["overview", "Overview"],
   ["topics", "Topics"],
+  ["schemas", "Schemas"],
   ["groups", "Groups"],
   ["transactions", "Transactions"],
   ["settings", "Settings"],
@@ -30,6 +32,10 @@ const ROUTES = {
   brokers: ["overview", brokerPage],
   topics: ["topics", (page, topic, ...rest) => (topic ? topicPage(page, topic, ...rest) : topicsPage(page, false))],
   "problem-topics": ["topics", (page) => topicsPage(page, true)],
+  schemas: [
+    "schemas",
+    (page, subject, ...rest) => (subject ? subjectPage(page, subject, ...rest) : subjectsPage(page)),
+  ],
   groups: ["groups", (page, id) => (id === undefined ? groupsPage(page) : groupPage(page, id))],
   transactions: ["transactions", transactionsPage],
   settings: ["settings", settingsPage],

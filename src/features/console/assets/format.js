@@ -2,7 +2,14 @@
 // Numbers, times and record bytes as text. A number that is not known is shown as a dash.
 
 /** @typedef {number | undefined} Amount */
-/** @typedef {[base64: string, size: number] | null} Field the first bytes of a key, value or header */
+/**
+ * What the schema of a key or value makes of it. It has either `error` or the other members.
+ * @typedef {{json: string, isCut: boolean, type: string, id: number, subject: string, version: number, error?: string}} Decoded
+ */
+/** @typedef {[base64: string, size: number, decoded?: Decoded] | null} Field the first bytes of a key, value or header */
+
+/** @type {Record<string, string>} */
+export const SCHEMA_TYPES = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
 
 const UNKNOWN = "–";
 const whole = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
@@ -76,8 +83,10 @@ export function sum(numbers) {
  * @param {string} format `text`, `integer` or `hex` where the bytes allow it. `auto` takes 4 or 8 bytes that are not
  *   text for an integer, and `small` does so only if the first byte is 00 or ff.
  */
-export function decode([base64, size], format = "small") {
+export function decode([base64, size, decoded], format = "small") {
   const raw = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  if (decoded?.json && (format === "small" || format === "auto"))
+    return { raw, isCut: decoded.isCut, kind: SCHEMA_TYPES[decoded.type], text: decoded.json };
   const isCut = raw.length < size;
   let text;
   try {

@@ -2,11 +2,11 @@
 // One record: its line in a list, and the dialog that shows all of it.
 
 import { ApiError, call } from "./api.js";
-import { h, route, show } from "./dom.js";
+import { h, link, route, show } from "./dom.js";
 import { bytes, decode, jsonTokens, time } from "./format.js";
 import { parseInteger } from "./input.js";
 import { attempt } from "./page.js";
-import { badge, button, definitions, openDialog, section } from "./widgets.js";
+import { badge, button, definitions, notice, openDialog, section } from "./widgets.js";
 
 /** @typedef {import("./scan.js").KafkaRecord} KafkaRecord */
 /** @typedef {import("./format.js").Field} Field */
@@ -19,7 +19,7 @@ const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
  */
 export function preview(content, format, length = 300) {
   if (!content) return [h("span", "muted", "null")];
-  if (content[1] === 0) return [h("span", "muted", "empty")];
+  if (content[1] === 0 && !content[2]) return [h("span", "muted", "empty")];
   const { text, kind, isCut } = decode(content, format);
   return [kind && badge("plain", kind), text.slice(0, length), (isCut || text.length > length) && "…"];
 }
@@ -29,6 +29,13 @@ function transactionBadge({ transaction }) {
   return transaction === "aborted" ? badge("bad", "Aborted") : transaction === "open" && badge("warn", "Open");
 }
 
+/** @param {import("./format.js").Decoded} decoded */
+function schemaNote({ error, id, subject, version }) {
+  if (error) return notice("warn", "Cannot decode this with its schema", error);
+  const name = subject && link(`${subject}, version ${version}`, "schemas", subject, version);
+  return h("p", "muted", id > 0 && `Schema id ${id} `, name);
+}
+
 /**
  * @param {string} title
  * @param {Field} content
@@ -36,15 +43,16 @@ function transactionBadge({ transaction }) {
  * @param {string} [format]
  */
 function fieldSection(title, content, fileName, format) {
-  if (!content?.[1]) return section(title, h("pre", {}, preview(content)));
+  if (!content || (!content[1] && !content[2])) return section(title, h("pre", {}, preview(content)));
   const { raw, text, kind, isCut } = decode(content, format);
-  const tokens = !kind && jsonTokens(text);
+  const schema = content[2];
+  const tokens = (!kind || text === schema?.json) && jsonTokens(text);
   const download = () => {
     const href = URL.createObjectURL(new Blob([raw], { type: "application/octet-stream" }));
     h("a", { href, download: fileName }).click();
     URL.revokeObjectURL(href);
   };
-  const size = isCut ? `first ${bytes(raw.length)} of ${bytes(content[1])}` : bytes(content[1]);
+  const size = raw.length < content[1] ? `first ${bytes(raw.length)} of ${bytes(content[1])}` : bytes(content[1]);
   const body = tokens ? tokens.map(([token, style]) => (style ? h("span", style, token) : token)) : text;
   const header = h(
     "header",
@@ -52,7 +60,7 @@ function fieldSection(title, content, fileName, format) {
     h("h2", {}, title, badge("plain", kind || (tokens ? "JSON" : "text")), h("span", "muted", ` ${size}`)),
     button("Download", download),
   );
-  return h("section", {}, header, h("pre", {}, body));
+  return h("section", {}, header, schema && schemaNote(schema), h("pre", {}, body, isCut && "…"));
 }
 
 /**
