@@ -42,6 +42,8 @@ x-settings: &settings
   KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: 2
   # Health and metrics (docs/monitoring) for the other containers.
   KAFKA_ADMIN_LISTENER: "0.0.0.0:9644"
+  # The schema registry: http://localhost:8081 on this machine, and port 8081 of every node for containers.
+  KAFKA_SCHEMA_REGISTRY_LISTENER: "0.0.0.0:8081"
 
 services:
   ottla-1:
@@ -51,7 +53,7 @@ services:
       <<: *settings
       KAFKA_NODE_ID: 1
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092,INTERNAL://ottla-1:19092
-    ports: ["127.0.0.1:9092:9092"]
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:8081:8081"]
     volumes: ["data-1:/var/lib/kafka/data"]
 
   ottla-2:

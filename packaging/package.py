@@ -21,7 +21,7 @@ HERE = Path(__file__).resolve().parent
 # Every system that can run apt has these, and their sonames do not change.
 BASE_LIBRARIES = re.compile(r"(ld-linux.*|lib(c|m|resolv|gcc_s|stdc\+\+))\.so")
 # These must be linked statically (cmake/static.cmake): newer distributions have other sonames.
-UNSTABLE_LIBRARIES = re.compile(r"lib(fmt|spdlog|yaml-cpp|re2|unistring|boost_\w+)\.so")
+UNSTABLE_LIBRARIES = re.compile(r"lib(fmt|spdlog|yaml-cpp|re2|protobuf|unistring|boost_\w+)\.so")
 # A file of each library that is compiled into the program, to find its licence.
 COMPILED_IN = [
     "boost/version.hpp",
@@ -29,6 +29,7 @@ COMPILED_IN = [
     "liburing.h",
     "protozero/version.hpp",
     "re2/re2.h",
+    "google/protobuf/descriptor.h",
     "snappy.h",
     "spdlog/spdlog.h",
     "unicase.h",

@@ -25,7 +25,8 @@ services:
       KAFKA_OTTLA_FIRST_USERS_FILE: /etc/kafka/secrets/first-users
       KAFKA_AUTHORIZER_CLASS_NAME: org.apache.kafka.metadata.authorizer.StandardAuthorizer
       KAFKA_SUPER_USERS: User:admin
-    ports: ["127.0.0.1:9092:9092"]
+      KAFKA_SCHEMA_REGISTRY_LISTENER: https://0.0.0.0:8081
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:8081:8081"]
     volumes:
       - data:/var/lib/kafka/data
       - ./secrets/broker.pem:/etc/kafka/secrets/broker.pem:ro

@@ -94,6 +94,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} does not upload {{ $value }} partition(s), so they fill the disks"
+      - alert: OttlaBalancerBlocked
+        expr: ottla_balancer_blocked > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The balancer cannot reach its goal {{ $labels.goal }}"
       - alert: OttlaCertificateEnds
         expr: (ottla_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}

@@ -45,7 +45,9 @@ std::string describe(const Decision& decision, const security::Authorizer* autho
     add(members, "host", decision.actor.host);
     add(members, "client_id", decision.client_id);
     add(members, "listener", decision.listener);
-    add(members, "api", protocol::find_api(static_cast<int16_t>(decision.api))->name);
+    add(members, "api",
+        decision.http_api.empty() ? protocol::find_api(static_cast<int16_t>(decision.api))->name
+                                  : decision.http_api);
     if (decision.operation != security::Operation::unknown) {
         add(members, "operation", name_of(decision.operation));
     }
@@ -71,7 +73,7 @@ std::string describe(const Login& login) {
 
 std::string describe(const ConsoleChange& change) {
     JsonWriter members;
-    add(members, "event", "console");
+    add(members, "event", change.event);
     add(members, "result", change.error.empty() ? "done" : "failed");
     add(members, "principal", change.actor.principal);
     add(members, "host", change.actor.host);

@@ -28,6 +28,7 @@ struct Decision {
     std::string_view resource{};
     std::string_view request{};  ///< what an administrative request asks for, without secrets
     bool allowed = false;
+    std::string_view http_api{};  ///< names the API instead of `api`
 };
 
 /// One attempt to authenticate, by SASL or in a TLS handshake.
@@ -41,12 +42,13 @@ struct Login {
     std::string_view reason{};  ///< of a failure
 };
 
-/// One change that a user has requested in the web console.
+/// One change that a user has requested in the web console or the schema registry.
 struct ConsoleChange {
     security::Actor actor;
     std::string_view api;
     std::string_view request;  ///< without the contents of records and the values of settings
     std::string_view error;    ///< empty if all of it was done
+    std::string_view event = "console";
 };
 
 /// `authorizer` tells which rule decided; null: the node has none.

@@ -99,14 +99,15 @@ bool Queue::admit(size_t limit) {
 
 /// The lengths keep two different decisions from having the same key.
 void Queue::make_key(const Decision& decision) {
-    const std::array<uint32_t, 6> numbers = {static_cast<uint32_t>(decision.api),
+    const std::array<uint32_t, 7> numbers = {static_cast<uint32_t>(decision.api),
+                                             static_cast<uint32_t>(decision.http_api.size()),
                                              static_cast<uint32_t>(decision.operation),
                                              static_cast<uint32_t>(decision.type),
                                              static_cast<uint32_t>(decision.allowed),
                                              static_cast<uint32_t>(decision.actor.principal.size()),
                                              static_cast<uint32_t>(decision.actor.host.size())};
     key_.assign(reinterpret_cast<const char*>(numbers.data()), sizeof(numbers));
-    key_.append(decision.actor.principal).append(decision.actor.host);
+    key_.append(decision.http_api).append(decision.actor.principal).append(decision.actor.host);
     key_.append(decision.resource.substr(0, kMaxValueBytes));
 }
 

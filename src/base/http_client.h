@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "base/tls_profile.h"
 #include "ottla/object_store.h"
 
 namespace ottla {
@@ -21,6 +22,8 @@ struct HttpRequest {
     size_t max_response_bytes = size_t{1} << 20U;
     bool bypasses_proxy = false;
     bool verifies_certificate = true;
+    /// A client certificate, and trusted certificates instead of the default ones.
+    TlsProfilePtr tls;
 };
 
 struct HttpResponse {

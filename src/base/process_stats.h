@@ -28,6 +28,9 @@ struct LoopStats {
     static constexpr Duration kStall = std::chrono::milliseconds(100);
 
     Duration busy{};
+    /// Sent to other shards.
+    uint64_t messages = 0;
+    uint64_t wakeups = 0;
     uint64_t stalls = 0;
     Duration stalled{};
     LongSteps long_steps;

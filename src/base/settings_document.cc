@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view kIntroduction = R"(# Settings
 
-Names and defaults are Kafka's, except for `ottla.*` and `admin.listener`. Ottla reads a file (`server.properties` or
+Names and defaults are Kafka's, except for `ottla.*`, `schema.*`, `confluent.*` and `admin.listener`. Ottla reads a file (`server.properties` or
 YAML), then `KAFKA_*` environment variables, then `--override key=value`; the last value wins.
 
 - **Needs a restart**: "no" means that `ottla config` or `kafka-configs` can change it on a running broker, and

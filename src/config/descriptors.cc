@@ -6,6 +6,8 @@
 #include "base/settings/logs.h"
 #include "base/settings/network.h"
 #include "base/settings/process.h"
+#include "config/http_listeners.h"
+#include "config/log_dirs.h"
 #include "config/store_connections.h"
 
 namespace ottla::broker {
@@ -30,14 +32,15 @@ constexpr int64_t kFewestProvisional = 4;
 }  // namespace
 
 size_t log_directory_count(const Settings& settings) {
-    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
-    return std::max<size_t>(settings.list(old_name ? setting::kLogDir : setting::kLogDirs).size(),
-                            1);
+    return std::max<size_t>(configured_log_dirs(settings).size(), 1);
 }
 
 Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
     Descriptors shares;
     const int64_t all = settings.number(setting::kOttlaOpenFiles);
+    const int64_t wanted_http =
+        (settings.number(setting::kOttlaHttpMaxConnections) - 1) / shards + 1;
+    shares.http_connections = static_cast<size_t>(wanted_http);
     if (all <= 0) return shares;
     const auto journals = static_cast<int64_t>(log_directory_count(settings)) * int64_t{shards};
     // While libcurl connects, it has a second descriptor for DNS or for another address.
@@ -66,6 +69,15 @@ Descriptors share_descriptors(const Settings& settings, uint32_t shards) {
     shares.files = static_cast<size_t>((segments + kForEachJournal) * journals + in_use);
     const int64_t connections = left - segments * journals - mapped - in_use;
     shares.connections = std::max<int64_t>(connections - std::min(uncounted, connections / 2), 1);
+    const int64_t third = shares.connections / 3 / shards;
+    shares.http_backlog = static_cast<int>(std::clamp<int64_t>(third / 8, 1, shares.http_backlog));
+    const int64_t http = std::clamp<int64_t>(third - shares.http_backlog, 1, wanted_http);
+    shares.http_connections = static_cast<size_t>(http);
+    for (const HttpListenerKey& key : {kRegistryListener, kRestListener}) {
+        if (has_listener(settings, key))
+            shares.connections -=
+                std::min((http + shares.http_backlog) * shards, shares.connections / 2);
+    }
     return shares;
 }
 

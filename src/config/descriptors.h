@@ -19,6 +19,9 @@ struct Descriptors {
     size_t mapped_files = 1024;
     int64_t connections = INT32_MAX;
     int64_t controller_connections = 1000;
+    /// Of each shard, for the schema registry's listener and as many for that of records over HTTP.
+    size_t http_connections = 10'000;
+    int http_backlog = 512;
     /// Of each shard: connections that are held without a slot (server/server.h).
     size_t provisional = 100;
 };

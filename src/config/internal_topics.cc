@@ -6,6 +6,7 @@
 #include "base/coordinator_topics.h"
 #include "base/settings/quorum.h"
 #include "controller/placement.h"
+#include "metadata/extensions.h"
 
 namespace ottla::broker {
 
@@ -28,12 +29,23 @@ Topic automatic_topic(const std::string& name,
     topic.name = name;
     topic.num_partitions = -1;
     topic.replication_factor = -1;
-    const CoordinatorTopic* const internal = find_system_topic(name);
-    if (internal == nullptr) return topic;
-    topic.num_partitions = static_cast<int32_t>(settings.number(internal->partitions));
     const auto usable = std::ranges::count_if(image.brokers, [&image](const auto& one) {
         return !controller::is_cordoned(image, one.first);
     });
+    if (metadata::is_registry_topic(image, name)) {
+        topic.num_partitions = 1;
+        topic.replication_factor = static_cast<int16_t>(
+            std::clamp(static_cast<size_t>(usable), 1UZ, metadata::kSchemasReplicas));
+        // Every broker reads it at its start, and only closed segments are compacted.
+        topic.configs = {{"cleanup.policy", "compact"},
+                         {"segment.bytes", "16777216"},
+                         {"delete.retention.ms", "86400000"},
+                         {"unclean.leader.election.enable", "false"}};
+        return topic;
+    }
+    const CoordinatorTopic* const internal = find_system_topic(name);
+    if (internal == nullptr) return topic;
+    topic.num_partitions = static_cast<int32_t>(settings.number(internal->partitions));
     topic.replication_factor = replicas(*internal, settings, static_cast<size_t>(usable));
     topic.configs = {{"cleanup.policy", internal->is_compacted ? "compact" : "delete"},
                      {"segment.bytes", settings.text(internal->segment_bytes)}};
@@ -53,9 +65,11 @@ bool expects_more_brokers(const std::string& name,
                           const Settings& settings,
                           const metadata::MetadataImage& image) {
     const CoordinatorTopic* const internal = find_system_topic(name);
-    if (internal == nullptr) return false;
+    if (internal == nullptr && !metadata::is_registry_topic(image, name)) return false;
     size_t voters = settings.list(setting::kControllerQuorumVoters).size();
     if (voters == 0) voters = settings.list(setting::kControllerQuorumBootstrapServers).size();
+    if (internal == nullptr)
+        return image.brokers.size() < std::min(voters, metadata::kSchemasReplicas);
     return replicas(*internal, settings, image.brokers.size()) <
            replicas(*internal, settings, voters);
 }

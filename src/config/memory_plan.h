@@ -6,8 +6,9 @@
 //   clients    frames that arrive, answers that nobody reads yet            a quarter
 //   indexes    of closed segments, until others need the room               1/32
 //   producers  sequences of idempotent producers                            1/8
-//   read-ahead for consumers that read from the disk                        1/16
+//   read cache for consumers that read from the disk                        1/16
 //   remote     downloads and their indexes, with tiered storage             1/8
+//   HTTP       bodies of requests and responses, for each such listener     1/8
 //   the rest   staging of the I/O threads, receive blocks, the cleaner's map while it cleans
 // A compressed batch is checked in as much memory as a shard's part of the requests, a few KiB of it can
 // claim any. What one read of a connection takes is counted only afterwards, so it is small where memory is.
@@ -26,10 +27,13 @@ namespace ottla::broker {
 
 struct MemoryPlan {
     size_t hot_tail_bytes = 0;
-    /// What the hot tail grows to while consumers lag behind it.
+    /// What the hot tail grows to for consumers.
     size_t max_tail_bytes = 0;
     size_t read_ahead_bytes = 0;
+    /// What read-ahead leaves of the read cache.
+    size_t shared_read_bytes = 0;
     size_t remote_bytes = 0;
+    size_t http_bytes = 0;
     /// For the journal and for large reads.
     bool uses_huge_pages = false;
     int64_t request_bytes = 0;
@@ -39,6 +43,8 @@ struct MemoryPlan {
     size_t producer_state_bytes = 0;
     /// For groups, and as much for transactional ids. Beside the budget.
     size_t coordinator_state_bytes = 0;
+    /// For the schema registry's state, of the whole process. Beside the budget.
+    size_t schema_bytes = 0;
     /// What the records of one compressed batch may grow to while they are checked.
     size_t decompressed_bytes = 0;
     /// At most, for one read of a connection; and the block that first parts of frames land in.

@@ -29,15 +29,12 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
     storage.faults = facts.faults;
     storage.cleaner_enabled = settings.flag(setting::kLogCleanerEnable);
     storage.cleaner_backoff = interval_of(settings.number(setting::kLogCleanerBackoffMs));
-    storage.cleaner_map_bytes =
-        static_cast<size_t>(
-            std::max<int64_t>(settings.number(setting::kLogCleanerDedupeBufferSize), 1 << 20)) /
-        facts.shard_count;
+    storage.cleaner_map_bytes = static_cast<size_t>(
+        std::max<int64_t>(settings.number(setting::kLogCleanerDedupeBufferSize), 1 << 20));
     storage.cleaner_io_bytes = static_cast<size_t>(
         std::max<int64_t>(settings.number(setting::kLogCleanerIoBufferSize), 64 * 1024));
-    const uint64_t rate = bytes_per_second(settings.text(setting::kLogCleanerIoMaxBytesPerSecond));
-    const bool limited = rate != std::numeric_limits<uint64_t>::max();
-    storage.cleaner_bytes_per_second = limited ? rate / facts.shard_count + 1 : rate;
+    storage.cleaner_bytes_per_second =
+        bytes_per_second(settings.text(setting::kLogCleanerIoMaxBytesPerSecond));
     storage.retention_check_interval =
         interval_of(settings.number(setting::kLogRetentionCheckIntervalMs));
     const auto scrub = static_cast<uint64_t>(settings.number(setting::kOttlaScrubBytesPerSecond));
@@ -56,13 +53,17 @@ storage::StorageSettings storage_settings(const Settings& settings, const NodeFa
         std::max(facts.memory.max_tail_bytes / directories, 2 * storage.chunk_bytes);
     storage.chunk_budget_bytes = std::min(facts.memory.hot_tail_bytes, storage.max_tail_bytes);
     storage.read_ahead_bytes = facts.memory.read_ahead_bytes / directories;
+    storage.shared_read_bytes = facts.memory.shared_read_bytes / directories;
     storage.cold_read_bytes = facts.memory.client_bytes / 2 / directories;
     const int64_t direct_min = settings.number(setting::kOttlaDirectWriteMinBytes);
     if (direct_min > 0) storage.direct_write_min_bytes = static_cast<size_t>(direct_min);
+    const int64_t window = settings.number(setting::kOttlaCommitWindowBytes);
+    if (window > 0) storage.commit_window_bytes = static_cast<size_t>(window);
     storage.journal_file_bytes = facts.memory.journal_file_bytes;
     storage.replay_bytes = facts.memory.replay_bytes;
     storage.direct_flush = true;
-    storage.cleaner_map_bytes = std::min(storage.cleaner_map_bytes, facts.memory.cleaner_map_bytes);
+    storage.cleaner_map_bytes =
+        std::min(storage.cleaner_map_bytes, facts.memory.cleaner_map_bytes * facts.shard_count);
     return storage;
 }
 

@@ -6,9 +6,9 @@
 #include <set>
 
 #include "base/listener_settings.h"
-#include "base/settings/admin.h"
 #include "base/settings/network.h"
 #include "base/settings/tls.h"
+#include "config/http_listeners.h"
 #include "config/node_facts.h"
 #include "security/key_store.h"
 
@@ -107,9 +107,7 @@ std::vector<std::string> key_files(const Settings& settings) {
     std::vector<std::string> all = {peer_listeners(settings).broker,
                                     peer_listeners(settings).controller};
     for (const ListenerConfig& listener : *listeners) all.push_back(listener.name);
-    if (!settings.text(setting::kOttlaHttpsListener).empty()) {
-        all.emplace_back(setting::kHttpsListenerName);
-    }
+    for (const auto& key : https_listeners(settings)) all.emplace_back(key.name);
     for (const std::string& listener : all) {
         for (const TextKey key : {kKeyStore, kTrustStore}) {
             names.insert(listener_text(settings, listener, key).value_or(""));

@@ -92,6 +92,16 @@ void add_tiering(storage::LogConfig& log,
         number_or(topic_setting::kRemoteCopyLagBytes, -1, tiering.local_retention_bytes);
 }
 
+SubjectStrategy subject_strategy(const Settings& settings,
+                                 const TopicOverrides& overrides,
+                                 TopicFlagKey validation,
+                                 TopicTextKey strategy) {
+    if (!topic_flag(settings, overrides, validation)) return SubjectStrategy::none;
+    const std::string name = topic_text(settings, overrides, strategy);
+    if (name.contains("TopicRecordName")) return SubjectStrategy::topic_record_name;
+    return name.contains("RecordName") ? SubjectStrategy::record_name : SubjectStrategy::topic_name;
+}
+
 }  // namespace
 
 replication::PartitionConfig partition_config(const Settings& settings,
@@ -129,6 +139,12 @@ replication::PartitionConfig partition_config(const Settings& settings,
         config.rules.max_delivery_delay_ms = std::min(
             number(topic_setting::kOttlaDeliveryMaxDelayMs), deletes ? retention : INT64_MAX);
     }
+    config.rules.key_subject =
+        subject_strategy(settings, overrides, topic_setting::kKeySchemaValidation,
+                         topic_setting::kKeySubjectNameStrategy);
+    config.rules.value_subject =
+        subject_strategy(settings, overrides, topic_setting::kValueSchemaValidation,
+                         topic_setting::kValueSubjectNameStrategy);
     config.rules.compression = compression(settings, overrides);
     config.min_in_sync = static_cast<int32_t>(number(topic_setting::kMinInsyncReplicas));
     return config;

@@ -2,12 +2,14 @@
 // GroupReporter: the groups of one shard, for metrics. Implemented by features/groups.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "contracts/share_state.h"
 #include "ottla/types.h"
+#include "shard/placement.h"
 
 namespace ottla::broker {
 
@@ -51,6 +53,8 @@ public:
     /// The share and streams groups of this shard, and the share partitions that it leads. If the
     /// share coordinators take more than a second, the positions are those of an earlier call.
     [[nodiscard]] virtual Task<GroupActivity> activity() const = 0;
+    /// Whether a classic group has members. `key` is its partition, on any shard. Nothing unless that is loaded here.
+    virtual Task<std::optional<bool>> has_members(PartitionKey key, std::string group) = 0;
 
 protected:
     ~GroupReporter() = default;

@@ -109,6 +109,10 @@ public:
         for (const auto& [name, value] : written_) {
             if (value && resource_.type != metadata::ResourceType::broker)
                 TRY_STATUS(metadata::check_extension_setting(image_, name));
+            if (resource_.type == metadata::ResourceType::topic && name == "cleanup.policy" &&
+                value != "compact")
+                TRY_STATUS(metadata::check_not_registry_topic(
+                    image_, resource_.name, "given another cleanup.policy than compact"));
         }
         MetadataRecords records;
         for (const auto& [name, value] : written_) {

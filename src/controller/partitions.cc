@@ -11,6 +11,7 @@
 #include "controller/placement.h"
 #include "controller/refusal.h"
 #include "metadata/delta.h"
+#include "metadata/extensions.h"
 
 namespace ottla::controller {
 namespace {
@@ -58,6 +59,7 @@ Result<int32_t> additional_partitions(const metadata::Topic& topic,
 Result<MetadataRecords> new_partitions(const metadata::MetadataImage& image,
                                        const CreatePartitionsRequest::CreatePartitionsTopic& wanted,
                                        size_t max_records) {
+    TRY_STATUS(metadata::check_not_registry_topic(image, wanted.name, "given more partitions"));
     const metadata::TopicPtr topic = image.topic(wanted.name);
     if (topic == nullptr) {
         return fail(ErrorCode::unknown_topic_or_partition,

@@ -287,6 +287,10 @@ Decision<DeleteTopicsResponse> Controller::delete_topics(const DeleteTopicsReque
                                         : ErrorCode::unknown_topic_id,
                                fmt::format("Topic {} does not exist.",
                                            in_quotes(one.name.value_or(to_string(one.topic_id))))});
+        } else if (const Status allowed =
+                       metadata::check_not_registry_topic(image_, topic->name, "deleted");
+                   !allowed) {
+            set_error(result, allowed.error());
         } else if (count > 1) {
             set_error(result, {ErrorCode::invalid_request,
                                fmt::format("Topic {} appears more than once in the request.",

@@ -6,10 +6,11 @@
 #include <set>
 #include <string_view>
 
+#include "base/coordinator_topics.h"
 #include "base/interval.h"
 #include "base/settings/replication.h"
 #include "controller/placement.h"
-#include "base/coordinator_topics.h"
+#include "metadata/extensions.h"
 
 namespace ottla::controller {
 namespace {
@@ -121,6 +122,9 @@ MetadataRecords grow_internal_topics(const ElectionView& view, const Settings& s
     };
     for (const CoordinatorTopic& one : kCoordinatorTopics) grow_topic(one);
     grow_topic(kRemoteMetadataTopic);
+    const metadata::TopicPtr schemas = view.image.topic(metadata::kSchemasTopic);
+    if (schemas && metadata::has_schema_registry(view.image))
+        grow(view, *schemas, std::min(metadata::kSchemasReplicas, active), records);
     return records;
 }
 

@@ -96,13 +96,13 @@ std::vector<Condition> NodeState::conditions() const {
     for (const Certificate& certificate : certificates) {
         if (auto condition = judge_certificate(certificate)) found.push_back(*std::move(condition));
     }
-    for (const std::string& problem : remote_problems) {
-        found.push_back(
-            make_condition("remote storage", Verdict::weak,
-                           fmt::format("{} ({:.1f} MiB are not uploaded yet)", problem,
-                                       static_cast<double>(pending_upload_bytes) / 1048576),
-                           "check the store and the node's log; segments stay on the local disk "
-                           "until they are uploaded"));
+    for (std::string problem : remote_problems) {
+        if (pending_upload_bytes > 0 && problem == remote_problems.front())
+            problem += fmt::format(" ({:.1f} MiB are not uploaded yet, and stay on the local disk)",
+                                   static_cast<double>(pending_upload_bytes) / 1048576);
+        found.push_back(make_condition("remote storage", Verdict::weak, std::move(problem),
+                                       "repair the store, or put back the object that this names; "
+                                       "the node retries by itself"));
     }
     const auto warn_if = [&found](int64_t count, std::string_view text, std::string advice) {
         if (count == 0) return;

@@ -4,12 +4,14 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "ottla/buffer.h"
+#include "ottla/types.h"
 
 namespace ottla::http {
 
@@ -39,6 +41,11 @@ struct Request {
     [[nodiscard]] std::optional<std::string_view> header(std::string_view name) const;
     /// The first query parameter of that name, decoded.
     [[nodiscard]] std::optional<std::string> parameter(std::string_view name) const;
+    /// The Content-Type in lower case, without its parameters.
+    [[nodiscard]] std::string media_type() const;
+    /// The one of `types` that Accept prefers, the first of equals. Nothing if it accepts none.
+    [[nodiscard]] std::optional<std::string_view> preferred(
+        std::span<const std::string_view> types) const;
 };
 
 inline constexpr std::string_view kPlainText = "text/plain; charset=utf-8";
@@ -49,6 +56,8 @@ struct Response {
     std::string_view type = kPlainText;  ///< a literal
     Chain body;
     Fields headers;
+    /// The server sends it so much later, and has released the request by then.
+    Duration delay{};
 };
 
 Response make_response(int status, std::string_view body, std::string_view type = kPlainText);
@@ -58,6 +67,9 @@ std::string response_head(const Response& response, bool keep_alive);
 
 /// Nothing if an escape is incomplete.
 std::optional<std::string> percent_decode(std::string_view text);
+
+/// The next parameter of that name, decoded. Removes it and what precedes it from `query`.
+std::optional<std::string> take_parameter(std::string_view& query, std::string_view name);
 
 /// Removes the text up to `separator`, and the separator, from `text`. Returns that text.
 std::string_view take_until(std::string_view& text, char separator);

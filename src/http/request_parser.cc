@@ -37,9 +37,10 @@ size_t head_end(std::string_view received) {
 
 std::string with_crlf(std::string_view head) {
     std::string text;
-    for (const char c : head) {
-        if (c == '\n' && !text.ends_with('\r')) text += '\r';
-        text += c;
+    text.reserve(head.size());
+    while (!head.empty()) {
+        const std::string_view line = take_until(head, '\n');
+        text.append(line).append(line.ends_with('\r') ? "\n" : "\r\n");
     }
     return text;
 }
@@ -71,6 +72,8 @@ private:
         std::string_view rest(target.data(), target.size());
         request.path = take_until(rest, '?');
         request.query = rest;
+        constexpr size_t kUsualHeaders = 8;
+        request.headers.reserve(kUsualHeaders);
     }
     void on_field_impl(beast::http::field /*field*/,
                        Text name,
@@ -94,8 +97,15 @@ private:
     void on_finish_impl(beast::error_code&) override {}
 };
 
-RequestParser::RequestParser(size_t max_body_bytes) : max_body_bytes_(max_body_bytes) {}
+RequestParser::RequestParser(size_t max_body_bytes, size_t max_head_bytes)
+    : max_body_bytes_(max_body_bytes), max_head_bytes_(max_head_bytes) {}
 RequestParser::~RequestParser() = default;
+
+size_t RequestParser::expected_body_bytes(size_t small) const {
+    if (!current_) return 0;
+    const size_t arrived = current_->request.body.size();
+    return current_->content_length().value_or(arrived > small ? max_body_bytes_ : arrived);
+}
 
 bool RequestParser::take_continue() { return std::exchange(expects_continue_, false); }
 
@@ -104,14 +114,14 @@ std::expected<bool, Response> RequestParser::parse_head() {
     received_.erase(0, std::min(received_.find_first_not_of("\r\n"), received_.size()));
     if (received_.starts_with('\x16')) return reject(400, "this port serves HTTP, not HTTPS");
     const size_t end = head_end(received_);
-    if (std::min(end, received_.size()) > kMaxHeadBytes) {
+    if (std::min(end, received_.size()) > max_head_bytes_) {
         return reject(431, "the request headers are too large");
     }
     if (end == std::string::npos) return false;
     const std::string head = with_crlf(std::string_view(received_).substr(0, end));
     received_.erase(0, end);
     current_ = std::make_unique<BeastParser>();
-    current_->header_limit(2 * kMaxHeadBytes);
+    current_->header_limit(static_cast<uint32_t>(2 * max_head_bytes_));
     current_->body_limit(max_body_bytes_);
     beast::error_code error;
     current_->consume(head, error);
@@ -145,8 +155,9 @@ std::expected<std::optional<Request>, Response> RequestParser::next() {
         if (used == 0) break;
     }
     received_.erase(0, received_.size() - rest.size());
+    if (received_.empty()) std::string().swap(received_);  // An idle connection holds nothing.
     if (!current_->is_done()) {
-        if (received_.size() > kMaxHeadBytes) return reject(431, "a chunk header is too large");
+        if (received_.size() > max_head_bytes_) return reject(431, "a chunk header is too large");
         return std::nullopt;
     }
     const std::unique_ptr<BeastParser> done = std::move(current_);

@@ -20,7 +20,7 @@ class RequestParser {
 public:
     static constexpr size_t kMaxHeadBytes = 8192;
 
-    explicit RequestParser(size_t max_body_bytes);
+    explicit RequestParser(size_t max_body_bytes, size_t max_head_bytes = kMaxHeadBytes);
     ~RequestParser();
     RequestParser(const RequestParser&) = delete;
     RequestParser& operator=(const RequestParser&) = delete;
@@ -30,6 +30,8 @@ public:
     std::expected<std::optional<Request>, Response> next();
     /// True once for a request that waits for "100 Continue" before it sends its body.
     bool take_continue();
+    /// The size of the body that is arriving. A chunked one beyond `small` counts with the limit.
+    [[nodiscard]] size_t expected_body_bytes(size_t small) const;
     /// No part of a request has arrived.
     [[nodiscard]] bool is_idle() const { return received_.empty() && !current_; }
 
@@ -39,6 +41,7 @@ private:
     std::expected<bool, Response> parse_head();
 
     const size_t max_body_bytes_;
+    const size_t max_head_bytes_;
     std::string received_;
     std::unique_ptr<BeastParser> current_;  // from the end of a head to the end of its body
     bool expects_continue_ = false;

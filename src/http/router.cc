@@ -7,9 +7,6 @@
 
 namespace ottla::http {
 
-namespace {
-
-/// The captures, if `path` matches.
 std::optional<std::vector<std::string>> match_path(std::string_view pattern,
                                                    std::string_view path) {
     if (std::ranges::count(pattern, '/') != std::ranges::count(path, '/')) return std::nullopt;
@@ -28,15 +25,13 @@ std::optional<std::vector<std::string>> match_path(std::string_view pattern,
     return captures;
 }
 
-}  // namespace
-
 size_t Router::max_body_bytes() const {
     size_t largest = 0;
     for (const Route& route : routes_) largest = std::max(largest, route.max_body_bytes);
     return largest;
 }
 
-Task<Response> Router::serve(Request request) const {
+Task<Response> Router::serve(Request request) {
     const std::string method = request.method == "HEAD" ? "GET" : request.method;
     std::string allowed;
     for (const Route& route : routes_) {

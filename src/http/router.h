@@ -11,25 +11,27 @@
 #include <string_view>
 #include <vector>
 
-#include "http/message.h"
-#include "ottla/task.h"
+#include "http/handler.h"
 
 namespace ottla::http {
 
-class Router {
+/// The decoded segments of `path` that match the `{}` of `pattern`. Nothing if the path does not match.
+std::optional<std::vector<std::string>> match_path(std::string_view pattern, std::string_view path);
+
+class Router final : public Handler {
 public:
-    /// `Handler` is a `Task<Response> (Owner::*)(Request)`. `owner` outlives the server.
-    template <auto Handler, class Owner>
+    /// `Member` is a `Task<Response> (Owner::*)(Request)`. `owner` outlives the server.
+    template <auto Member, class Owner>
     void add(Owner& owner, std::string_view method, std::string path, size_t max_body_bytes = 0) {
         const auto call = [](void* object, Request request) {
-            return (static_cast<Owner*>(object)->*Handler)(std::move(request));
+            return (static_cast<Owner*>(object)->*Member)(std::move(request));
         };
         routes_.push_back({method, std::move(path), max_body_bytes, &owner, call});
     }
 
-    Task<Response> serve(Request request) const;
+    Task<Response> serve(Request request) override;
     /// The largest body that any route takes.
-    [[nodiscard]] size_t max_body_bytes() const;
+    [[nodiscard]] size_t max_body_bytes() const override;
 
 private:
     struct Route {

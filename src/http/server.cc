@@ -5,24 +5,58 @@ namespace ottla::http {
 
 namespace {
 
-constexpr int kBacklog = 16;
 constexpr Duration kAcceptPause = std::chrono::milliseconds(100);
 constexpr size_t kWriteBytes = 256UZ * 1024;
+constexpr size_t kSmallBodyBytes = 16UZ * 1024;
+/// What a request that waits for memory is assumed to hold: its first read.
+constexpr size_t kWaitingBytes = 64UZ * 1024;
+
+Response busy_response() {
+    Response response = make_response(503, "too many large requests are in progress; try again\n");
+    response.headers.emplace_back("Retry-After", "1");
+    return response;
+}
 
 }  // namespace
 
-Server::Server(Ports ports, const Router& router, Limits limits)
-    : ports_(ports), router_(router), limits_(limits), inside_(ports.runtime) {}
+Server::Server(Ports ports, Handler& handler, Limits limits)
+    : ports_(ports),
+      handler_(handler),
+      limits_(limits),
+      request_memory_(ports.runtime, static_cast<int64_t>(limits.body_memory)),
+      closing_(ports.runtime),
+      connection_ended_(ports.runtime),
+      inside_(ports.runtime) {}
 
 Result<Endpoint> Server::listen(const Endpoint& at, TlsProfilePtr tls) {
+    TRY(Endpoint bound, bind(at, std::move(tls)));
+    serve();
+    return bound;
+}
+
+Result<Endpoint> Server::bind(const Endpoint& at, TlsProfilePtr tls) {
     has_tls_ = tls != nullptr;
-    TRY(listener_, ports_.transport.listen(at, kBacklog, std::move(tls)));
-    ports_.runtime.spawn(accept_loop());
+    TRY(listener_, ports_.transport.listen(at, limits_.backlog, std::move(tls)));
     return listener_->local();
+}
+
+Task<> Server::drain(Instant deadline) {
+    is_closing_ = true;
+    closing_.notify_all();
+    if (listener_) listener_->close();
+    for (auto& [id, connection] : connections_) {
+        if (connection.state < State::sending) connection.stream->close();
+    }
+    while (!connections_.empty() && ports_.runtime.now() < deadline) {
+        auto ended = connection_ended_.wait();
+        auto timed = with_deadline(ports_.runtime, ended, deadline);
+        (void)co_await timed;
+    }
 }
 
 Task<> Server::close() {
     is_closing_ = true;
+    closing_.notify_all();
     if (listener_) listener_->close();
     for (auto& [id, connection] : connections_) connection.stream->close();
     co_await inside_.close();
@@ -41,12 +75,14 @@ Task<> Server::accept_loop() {
         } else {
             const uint64_t id = next_id_++;
             connections_[id].stream = *std::move(stream);
+            handler_.on_connections(connections_.size());
             ports_.runtime.spawn(run_connection(id));
         }
     }
 }
 
 bool Server::make_capacity() {
+    if (connections_.size() < limits_.connections) return true;
     size_t open = 0;
     Connection* first = nullptr;
     for (auto& [id, connection] : connections_) {
@@ -55,6 +91,7 @@ bool Server::make_capacity() {
         if (first == nullptr || connection.state < first->state) first = &connection;
     }
     if (open < limits_.connections) return true;
+    handler_.on_limit(Handler::Resource::connections);
     if (first == nullptr || first->state == State::handling) return false;
     first->state = State::closing;
     first->stream->close();
@@ -66,29 +103,91 @@ Task<> Server::run_connection(uint64_t id) {
     Connection& connection = connections_.at(id);
     (void)co_await serve_requests(connection);
     connection.stream->close();
+    request_memory_.give_back(connection.reserved);
     connections_.erase(id);
+    handler_.on_connections(connections_.size());
+    connection_ended_.notify_all();
 }
 
 Task<Status> Server::serve_requests(Connection& connection) {
     Stream& stream = *connection.stream;
-    RequestParser parser(router_.max_body_bytes());
+    RequestParser parser(handler_.max_body_bytes(), limits_.head_bytes);
     while (!is_closing_ && connection.state != State::closing) {
         CO_TRY(Request request, co_await receive(connection, parser));
         request.peer = {stream.peer().host, stream.peer().port, has_tls_, stream.peer_principal()};
         const bool keep_alive = request.keep_alive;
-        const bool is_head = request.method == "HEAD";
-        connection.enter(State::handling);
-        auto handling = router_.serve(std::move(request));
-        Response response = co_await std::move(handling);
-        connection.enter(State::sending);
-        std::string head = response_head(response, keep_alive);
-        if (is_head) response.body = Chain();
-        CO_TRY_STATUS(co_await send(stream, std::move(head), std::move(response.body)));
+        CO_TRY_STATUS(co_await respond(connection, std::move(request)));
         if (!keep_alive) break;
         connection.enter(State::idle);
         co_await ports_.runtime.yield();  // Pipelined requests must not keep the shard busy.
     }
     co_return Status();
+}
+
+Task<Status> Server::respond(Connection& connection, Request request) {
+    const bool keep_alive = request.keep_alive;
+    const bool is_head = request.method == "HEAD";
+    const bool is_get = request.method == "GET";
+    connection.enter(State::handling);
+    Response response = co_await handler_.serve(std::move(request));
+    connection.enter(State::sending);
+    if (is_get && response.body.size() > kSmallBodyBytes &&
+        response_bytes_ >= limits_.body_memory) {
+        handler_.on_limit(Handler::Resource::memory);
+        response = busy_response();
+        handler_.format_error(response);
+    }
+    std::string head = response_head(response, keep_alive && !is_closing_);
+    if (is_head) response.body = Chain();
+    const size_t held = response.body.size();
+    // Any other request has had its effect, so a 503 would mislead. It ends as if the network had failed.
+    if (held > kSmallBodyBytes && response_bytes_ / 2 >= limits_.body_memory)
+        co_return fail(ErrorCode::would_block);
+    response_bytes_ += held;
+    if (response.delay > Duration() && !is_closing_) {
+        request_memory_.give_back(std::exchange(connection.reserved, 0));
+        auto closing = closing_.wait();
+        auto timed = with_deadline(ports_.runtime, closing, ports_.runtime.now() + response.delay);
+        (void)co_await timed;
+    }
+    Status sent = co_await send(*connection.stream, std::move(head), std::move(response.body));
+    response_bytes_ -= held;
+    request_memory_.give_back(std::exchange(connection.reserved, 0));
+    co_return sent;
+}
+
+/// If it fails, it has sent the error.
+Task<bool> Server::reserve(Connection& connection, size_t bytes) {
+    const auto amount = static_cast<int64_t>(bytes);
+    connection.enter(State::receiving);
+    bool is_granted = request_memory_.try_take(amount);
+    if (!is_granted) handler_.on_limit(Handler::Resource::memory);
+    if (!is_granted && waiting_for_memory_ * kWaitingBytes < limits_.body_memory) {
+        ++waiting_for_memory_;
+        auto take = request_memory_.take(amount);
+        auto timed = with_deadline(ports_.runtime, take,
+                                   ports_.runtime.now() + 2 * limits_.transfer_timeout);
+        const Status taken = co_await timed;
+        is_granted = taken.has_value();
+        --waiting_for_memory_;
+    }
+    connection.reserved = is_granted ? amount : 0;
+    if (!is_granted) co_await reject_request(*connection.stream, busy_response());
+    co_return is_granted;
+}
+
+Task<> Server::reject_request(Stream& stream, Response error) {
+    Runtime& runtime = ports_.runtime;
+    handler_.format_error(error);
+    (void)co_await send(stream, response_head(error, false), error.body);
+    const Instant deadline = runtime.now() + limits_.transfer_timeout;
+    while (limits_.linger > Duration() && runtime.now() < deadline) {
+        auto read = stream.read();
+        auto timed = with_deadline(runtime, read, runtime.now() + limits_.linger);
+        const Result<Buffer> dropped = co_await timed;
+        if (!dropped) break;
+        co_await runtime.yield();
+    }
 }
 
 Task<Result<Request>> Server::receive(Connection& connection, RequestParser& parser) {
@@ -99,8 +198,15 @@ Task<Result<Request>> Server::receive(Connection& connection, RequestParser& par
     while (true) {
         auto parsed = parser.next();
         if (!parsed) {
-            (void)co_await send(stream, response_head(parsed.error(), false), parsed.error().body);
+            co_await reject_request(stream, std::move(parsed).error());
             co_return fail(ErrorCode::malformed);
+        }
+        const size_t body_bytes =
+            *parsed ? (*parsed)->body.size() : parser.expected_body_bytes(kSmallBodyBytes);
+        if (body_bytes > kSmallBodyBytes && connection.reserved == 0) {
+            const bool has_memory = co_await reserve(connection, body_bytes);
+            if (!has_memory) co_return fail(ErrorCode::would_block);
+            deadline = runtime.now() + limits_.transfer_timeout;
         }
         if (*parsed) co_return **std::move(parsed);
         if (!parser.is_idle()) {

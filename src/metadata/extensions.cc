@@ -3,18 +3,41 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/printable.h"
 
 namespace ottla::metadata {
 
 namespace {
 
-constexpr std::string_view kExtensionPrefix = "ottla.";
+constexpr std::string_view kExtensionPrefixes[] = {"ottla.", "confluent.key.", "confluent.value."};
 
 }  // namespace
 
+bool has_schema_registry(const MetadataImage& image) {
+    return std::ranges::any_of(image.brokers, [](const auto& entry) {
+        return entry.second->features.contains(kSchemaRegistryFeature);
+    });
+}
+
+bool is_registry_topic(const MetadataImage& image, std::string_view topic) {
+    return topic == kSchemasTopic && has_schema_registry(image);
+}
+
+Status check_not_registry_topic(const MetadataImage& image,
+                                std::string_view topic,
+                                std::string_view change) {
+    if (!is_registry_topic(image, topic)) return {};
+    return fail(ErrorCode::policy_violation,
+                fmt::format("{} holds the schema registry's state, and cannot be {} while a broker "
+                            "has schema.registry.listener",
+                            topic, change));
+}
+
 Status check_extension_setting(const MetadataImage& image, std::string_view name) {
-    if (!name.starts_with(kExtensionPrefix)) return {};
+    const auto is_prefix = [name](std::string_view prefix) { return name.starts_with(prefix); };
+    if (std::ranges::none_of(kExtensionPrefixes, is_prefix)) return {};
     BrokerId node = first_without_extensions(image.brokers);
     if (node == kNoBroker) node = first_without_extensions(image.controllers);
     if (node == kNoBroker) return {};
@@ -28,10 +51,12 @@ std::string find_extension_setting(const MetadataImage& image) {
     for (const auto& [resource, values] : image.configs) {
         const bool is_topic = resource.type == ResourceType::topic;
         if (!is_topic && resource.type != ResourceType::group) continue;
-        const auto found = values->lower_bound(kExtensionPrefix);
-        if (found == values->end() || !found->first.starts_with(kExtensionPrefix)) continue;
-        return fmt::format("{} of {} {}", found->first, is_topic ? "topic" : "group",
-                           in_quotes(resource.name));
+        for (const std::string_view prefix : kExtensionPrefixes) {
+            const auto found = values->lower_bound(prefix);
+            if (found == values->end() || !found->first.starts_with(prefix)) continue;
+            return fmt::format("{} of {} {}", found->first, is_topic ? "topic" : "group",
+                               in_quotes(resource.name));
+        }
     }
     return {};
 }

@@ -13,6 +13,19 @@
 namespace ottla::metadata {
 
 inline constexpr std::string_view kOttlaVersion = "ottla.version";
+/// Registered in the same way by brokers that have schema.registry.listener.
+inline constexpr std::string_view kSchemaRegistryFeature = "ottla.schema.registry";
+inline constexpr std::string_view kSchemasTopic = "_schemas";
+inline constexpr size_t kSchemasReplicas = 3;
+
+/// Whether a registered broker, running or not, serves the schema registry.
+bool has_schema_registry(const MetadataImage& image);
+/// Whether the topic holds the state of that registry. Without one, `_schemas` is an ordinary topic.
+bool is_registry_topic(const MetadataImage& image, std::string_view topic);
+/// Refuses `change`, such as "deleted", for that topic.
+Status check_not_registry_topic(const MetadataImage& image,
+                                std::string_view topic,
+                                std::string_view change);
 
 /// The first of the registered brokers or controllers without that feature, or kNoBroker.
 template <class Nodes>

@@ -189,6 +189,7 @@ private:
         CO_TRY_STATUS(co_await on_control(node_->join_quorum()));
         // Not before: a client that connects while the others are looked for would wait with this node.
         CO_TRY_STATUS(co_await listeners_->open());
+        CO_TRY_STATUS(co_await shards_.front()->listen());
         std::vector<node::AdvertisedListener> bound = listeners_->bound();
         for (const auto& [name, endpoint] : controllers_bound_) bound.push_back({name, endpoint});
         co_await on_control(

@@ -10,6 +10,8 @@
 #include "features/groups/feature.h"
 #include "features/observability/admin.h"
 #include "features/produce/produce.h"
+#include "features/registry/registry.h"
+#include "features/rest/rest.h"
 #include "features/share/feature.h"
 #include "features/telemetry/telemetry.h"
 #include "features/tiering/tiering.h"
@@ -27,7 +29,22 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     broker::GroupsFeature groups =
         broker::make_groups(shard.services(), frontend, transactions, share.state, share.reporter);
     shard.add(std::move(groups.feature));
-    auto& produce = shard.add<broker::Produce>(frontend, replicas, transactions);
+    auto& forwarded = shard.add<web::ForwardedCalls>();
+    registry::RegistryFeature registry =
+        registry::make_registry(frontend, groups.reporter, forwarded);
+    rest::RestFeature rest = rest::make_rest(frontend, registry.schemas, forwarded);
+    // In this order, HTTP requests are drained while the registry runs, and their waits end before the listeners close.
+    shard.add(std::move(rest.feature));
+    const auto add_listener = [&](const broker::HttpListenerKey& key, web::Api& api) {
+        const broker::NodeFacts& config = shard.services().node;
+        if (config.is_broker && has_listener(config.settings, key))
+            shard.add(web::make_listener(frontend, node, key, api));
+    };
+    add_listener(broker::kRestListener, rest.api);
+    add_listener(broker::kRegistryListener, registry.api);
+    shard.add(std::move(registry.feature));
+    auto& produce =
+        shard.add<broker::Produce>(frontend, replicas, transactions, registry.validator);
     shard.add<broker::Fetch>(frontend, replicas);
     if (!shard.services().node.object_stores.empty()) {
         tiering::TieringFeature tiering = tiering::make_tiering(shard.services());
@@ -38,9 +55,10 @@ Features add_features(broker::Shard& shard, const broker::NodeView& node) {
     shard.add(std::move(clients.feature));
     auto& monitor = shard.add<admin::ShardMonitor>(clients.reporter, frontend, groups.reporter);
     auto& health = shard.add<admin::Admin>(monitor, node);
-    auto& calls = shard.add<console::Calls>(frontend, health, node);
+    auto& calls = shard.add<console::Calls>(frontend, health, node, registry.schemas);
     shard.add<console::Console>(calls, node);
-    shard.add<broker::Administration>(frontend, replicas, calls, health);
+    forwarded.add("", calls);
+    shard.add<broker::Administration>(frontend, replicas, forwarded, health);
     return {frontend, produce};
 }
 

@@ -117,6 +117,8 @@ public:
             refuse(index, fmt::format("the record has {} bytes, more than "
                                       "max.decompressed.message.bytes ({})",
                                       record.size, rules_.max_record_bytes));
+        } else if (rules_.check != nullptr && !rules_.check->accepts(record)) {
+            refuse(index, records_.size() < kMostRecordErrors ? rules_.check->reason() : "");
         } else if (!rules_.max_delivery_delay_ms || check_delivery_times(record, index)) {
             check_timestamp(record, index);
         }

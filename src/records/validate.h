@@ -32,6 +32,22 @@ namespace ottla {
 /// protect a log from its clients.
 enum class AppendOrigin : uint8_t { client, coordinator };
 
+struct Record;
+
+/// A rule about records that needs more than their bytes.
+class RecordCheck {
+public:
+    virtual bool accepts(const Record& record) = 0;
+    /// Why the last record was not accepted.
+    [[nodiscard]] virtual std::string reason() const = 0;
+
+protected:
+    ~RecordCheck() = default;
+};
+
+/// Under which subject the schema of a key or value must be registered. `none`: it is not validated.
+enum class SubjectStrategy : uint8_t { none, topic_name, record_name, topic_record_name };
+
 struct ProduceRules {
     AppendOrigin origin = AppendOrigin::client;
     /// Produce v7 and newer (KIP-110).
@@ -54,6 +70,11 @@ struct ProduceRules {
     size_t max_decompressed_bytes = 128UZ * 1024 * 1024;
     /// With ottla.delivery.headers.enable: the lower of ottla.delivery.max.delay.ms and retention.ms.
     std::optional<int64_t> max_delivery_delay_ms;
+    /// confluent.key.schema.validation and confluent.key.subject.name.strategy, and the same for values.
+    SubjectStrategy key_subject = SubjectStrategy::none;
+    SubjectStrategy value_subject = SubjectStrategy::none;
+    /// Applies those two. It is set for one append.
+    RecordCheck* check = nullptr;
 };
 
 /// A record of a refused batch, for the RecordErrors of Produce v8+ (KIP-467).

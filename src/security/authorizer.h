@@ -68,7 +68,8 @@ public:
                               Operation operation,
                               ResourceType type,
                               std::string_view name) const;
-    /// The operations that make sense for the type and are allowed, a bit each.
+    /// The operations that make sense for the type and are allowed, a bit each. It uses no cache, so several threads
+    /// may call it on a copy that nothing changes.
     [[nodiscard]] int32_t operations(const Actor& actor,
                                      ResourceType type,
                                      std::string_view name) const;

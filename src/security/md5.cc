@@ -9,14 +9,23 @@
 
 namespace ottla::security {
 
-struct Md5::State {
+namespace {
+
+/// Fetched once, because that takes locks, and longer than hashing a short text.
+const EVP_MD* md5_algorithm() {
     // "-fips" selects the default provider, if it is loaded, also on a system in FIPS mode.
-    std::unique_ptr<EVP_MD, Freed<EVP_MD_free>> algorithm{EVP_MD_fetch(nullptr, "MD5", "-fips")};
+    static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "MD5", "-fips");
+    return algorithm;
+}
+
+}  // namespace
+
+struct Md5::State {
     std::unique_ptr<EVP_MD_CTX, Freed<EVP_MD_CTX_free>> context{EVP_MD_CTX_new()};
 };
 
 Md5::Md5() : state_(std::make_shared<State>()) {
-    if (EVP_DigestInit_ex(state_->context.get(), state_->algorithm.get(), nullptr) == 1) return;
+    if (EVP_DigestInit_ex(state_->context.get(), md5_algorithm(), nullptr) == 1) return;
     ERR_clear_error();
     state_.reset();
 }

@@ -29,8 +29,10 @@ class Feature : public Sharded {
 public:
     explicit Feature(const Services& services) : Sharded(services.router) {}
 
-    /// Adds its HTTP routes, before the node starts. Like the next two, called on the first shard only.
+    /// Adds its HTTP routes, before the node starts. Like the next three, called on the first shard only.
     virtual void add_routes(http::Router& /*router*/) {}
+    /// Binds its own listeners, before the node joins the cluster. An error ends the start.
+    virtual Task<Status> listen() { co_return Status(); }
     /// The node has started, and serves clients.
     virtual void on_serving() {}
     /// The HTTP servers are about to close: end what the handlers of its routes wait for.

@@ -117,6 +117,16 @@ constexpr std::array<Row, kLimits> kRows = {{
      "some are dropped"},
     {telemetry_size, "telemetry_size", warning,
      "a push of client metrics is too large for telemetry.max.bytes={}, so it is rejected"},
+    {http_connections, "http_connections", warning,
+     "an HTTP listener has {} connections on a shard, so idle ones are closed "
+     "(ottla.http.max.connections, ulimit -n)"},
+    {http_memory, "http_memory", warning,
+     "large HTTP requests or responses hold {} bytes on a shard, so further ones wait or get "
+     "status 503 (ottla.memory.bytes)"},
+    {http_logins, "http_logins", warning,
+     "too many HTTP logins wait to be checked, so further ones get status 429"},
+    {schema_memory, "schema_memory", warning,
+     "the schema registry holds {} bytes, so new schemas are refused (ottla.memory.bytes)"},
     {external_logins, "external_logins", warning,
      "too many logins wait for Kerberos or saslauthd, so further ones fail"},
 }};

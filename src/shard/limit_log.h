@@ -50,6 +50,10 @@ enum class Limit : uint8_t {
     telemetry_clients,
     telemetry_memory,
     telemetry_size,
+    http_connections,
+    http_memory,
+    http_logins,
+    schema_memory,
     external_logins,
 };
 inline constexpr size_t kLimits = static_cast<size_t>(Limit::external_logins) + 1;

@@ -43,6 +43,7 @@ void Shard::join(std::span<Shard* const> shards,
     router().connect(std::move(routers));
     controller_.connect(controller);
     storage_events_.connect(watcher);
+    store_.use_cleaner_pool_of(shards.front()->store_);
 }
 
 std::span<const std::unique_ptr<Feature>> Shard::running_features() const {
@@ -86,6 +87,11 @@ Task<Status> Shard::stop_waiting_for_space() {
 
 void Shard::add_routes(http::Router& router) {
     for (const auto& feature : running_features()) feature->add_routes(router);
+}
+
+Task<Status> Shard::listen() {
+    for (const auto& feature : running_features()) CO_TRY_STATUS(co_await feature->listen());
+    co_return Status();
 }
 
 void Shard::on_serving() {

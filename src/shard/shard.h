@@ -65,6 +65,7 @@ public:
 
     // These call the functions of Feature with the same names.
     void add_routes(http::Router& router);
+    Task<Status> listen();
     void on_serving();
     Task<> close_routes();
     Task<> drain();

@@ -33,7 +33,8 @@ Status collect_records(const Services& services,
     for (Record record; records.next(record);) {
         const Offset offset = batch.base_offset() + record.offset_delta;
         if (offset >= from)
-            found.push_back({offset, owned_field(record.key), owned_field(record.value)});
+            found.push_back(
+                {offset, owned_field(record.key), owned_field(record.value), record.timestamp});
     }
     return records.finish();
 }
@@ -85,14 +86,14 @@ Task<> TopicFollower::follow(Source source) {
     followed_.erase(source);
 }
 
-Task<> TopicFollower::reset(Uuid topic_id) {
+Task<> TopicFollower::reset(Uuid topic_id, std::string_view why) {
+    fetched_at_ = services_.ports.runtime.now();
     ++resets_;
     positions_.clear();
     errors_.clear();
     if (std::exchange(topic_id_, topic_id).is_zero()) co_return;
-    services_.log.write(
-        LogLevel::error,
-        topic_ + " was deleted or has lost committed records: reading it again from its start");
+    services_.log.write(LogLevel::error,
+                        fmt::format("{} {}: reading it again from its start", topic_, why));
     co_await listener_.on_reset();
 }
 
@@ -110,6 +111,9 @@ Task<Status> TopicFollower::poll(std::vector<PartitionIndex> partitions) {
     }
     CO_TRY_STATUS(co_await applying_.take(1));
     if (topic_id != topic_id_) co_await reset(topic_id);
+    const Instant now = services_.ports.runtime.now();
+    if (now - fetched_at_ > max_gap_)
+        co_await reset(topic_id, "was not read for longer than it keeps tombstones");
     Status result;
     for (size_t i = 0; i < fetched->size() && resets == resets_; ++i) {
         const PartitionIndex index = (*fetched)[i].index;
@@ -119,6 +123,7 @@ Task<Status> TopicFollower::poll(std::vector<PartitionIndex> partitions) {
         errors_.emplace(index, applied.error());
         result = applied;
     }
+    if (result) fetched_at_ = now;
     applying_.give_back(1);
     co_return result;
 }

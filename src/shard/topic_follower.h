@@ -23,6 +23,7 @@ public:
         Offset offset;
         std::optional<Buffer> key;
         std::optional<Buffer> value;
+        WallTime timestamp{};
     };
     /// One call at a time.
     class Listener {
@@ -44,6 +45,10 @@ public:
 
     /// For each metadata image.
     void follow_leaders();
+    /// For a compacted topic: after so long without a fetch, tombstones may be gone, so everything is read again.
+    void reread_after(Duration gap) { max_gap_ = gap; }
+    /// Whether the listener's records are from this topic, and not from an earlier one of its name.
+    [[nodiscard]] bool follows(const Uuid& topic_id) const { return topic_id == topic_id_; }
     /// Returns when the listener has the records below `end`. Fails if no record arrives for some seconds.
     Task<Status> wait_for(PartitionKey key, Offset end);
 
@@ -55,7 +60,7 @@ private:
     Task<> follow(Source source);
     Task<Status> poll(std::vector<PartitionIndex> partitions);
     Task<Status> apply(TopicClient::Fetched fetched);
-    Task<> reset(Uuid topic_id);
+    Task<> reset(Uuid topic_id, std::string_view why = "was deleted or has lost committed records");
 
     const Services& services_;
     TopicClient& client_;
@@ -65,6 +70,8 @@ private:
     Uuid topic_id_;
     std::map<PartitionIndex, Offset> positions_;
     std::set<Source> followed_;
+    Duration max_gap_ = Duration::max();
+    Instant fetched_at_;
     uint64_t resets_ = 0;
     std::map<PartitionIndex, Error> errors_;
     /// Held while the listener is called.

@@ -32,9 +32,12 @@ ottla_fuzzer(metadata_snapshot base protocol records storage metadata raft)
 ottla_fuzzer(credentials base security)
 ottla_fuzzer(configuration base security)
 ottla_fuzzer(http_request base http)
+ottla_fuzzer(registry)
+ottla_fuzzer(rest_records)
 ottla_fuzzer(image)
 ottla_fuzzer(otlp)
 ottla_fuzzer(json_request base protocol)
+ottla_fuzzer(schemas base schemas)
 
 # What users give to commands.
 ottla_fuzzer(command_input)

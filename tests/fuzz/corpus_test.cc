@@ -51,9 +51,12 @@ TEST(FuzzCorpus, Credentials) { replay("credentials", fuzz_credentials); }
 TEST(FuzzCorpus, CommandInput) { replay("command_input", fuzz_command_input); }
 TEST(FuzzCorpus, Configuration) { replay("configuration", fuzz_configuration); }
 TEST(FuzzCorpus, HttpRequest) { replay("http_request", fuzz_http_request); }
+TEST(FuzzCorpus, Registry) { replay("registry", fuzz_registry); }
+TEST(FuzzCorpus, RestRecords) { replay("rest_records", fuzz_rest_records); }
 TEST(FuzzCorpus, Image) { replay("image", fuzz_image); }
 TEST(FuzzCorpus, JsonRequest) { replay("json_request", fuzz_json_request); }
 TEST(FuzzCorpus, Otlp) { replay("otlp", fuzz_otlp); }
+TEST(FuzzCorpus, Schemas) { replay("schemas", fuzz_schemas); }
 TEST(FuzzCorpus, MetadataSnapshot) { replay("metadata_snapshot", fuzz_metadata_snapshot); }
 
 }  // namespace

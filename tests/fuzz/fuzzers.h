@@ -28,8 +28,11 @@ void fuzz_credentials(std::span<const std::byte> input);
 void fuzz_command_input(std::span<const std::byte> input);
 void fuzz_configuration(std::span<const std::byte> input);
 void fuzz_http_request(std::span<const std::byte> input);
+void fuzz_registry(std::span<const std::byte> input);
+void fuzz_rest_records(std::span<const std::byte> input);
 void fuzz_image(std::span<const std::byte> input);
 void fuzz_json_request(std::span<const std::byte> input);
 void fuzz_otlp(std::span<const std::byte> input);
+void fuzz_schemas(std::span<const std::byte> input);
 
 }  // namespace ottla

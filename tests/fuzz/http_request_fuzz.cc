@@ -24,6 +24,8 @@ std::vector<std::string> http_requests_in(std::string_view bytes, size_t step) {
             CHECK(request.body.size() <= kMaxBody, "a body is within its limit");
             CHECK(request.path.starts_with('/'), "the target is a path");
             (void)request.parameter("x");
+            (void)request.media_type();
+            (void)request.preferred({&http::kJson, 1});
             (void)http::percent_decode(request.path);
             (void)http::basic_credentials(request);
             (void)http::is_known_host(request, names);

@@ -5,11 +5,11 @@ if(OTTLA_HARDENING AND OTTLA_USER_FLAGS MATCHES " -O[^0]" AND NOT OTTLA_SANITIZE
 endif()
 foreach(name ${hardening} extreme_requests extreme_settings large_decisions unread_log
         records_commands apply doctor help group_types kafka_tools moves share_delivery telemetry
-        kafka_format long_absence
+        kafka_format long_absence schema_tools
         command_input client_properties queues decommission
         kcat groups crash disk_full log_dirs wire cli admin_commands cluster_commands group_commands txn_commands kafka_names operator_log backpressure
-        start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path service metrics console
-        agreement restore
+        start partitions inspect dynamic_quorum docs configuration secure_cluster mounts data_path tailing service metrics console
+        agreement restore registry rest
         resources refused_calls stay_up
         health runbooks listeners placement free_ports)
     add_test(NAME integration_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)

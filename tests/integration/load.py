@@ -19,9 +19,13 @@ SILENCE_SECONDS = 30
 SMALL_MEMORY = "ottla.memory.bytes=67108864"
 
 
+RELAXED = ("flush.messages=9223372036854775807", "segment.bytes=16777216")
+
+
 def flushing(chance):
     """Settings for the next start: one of the ways in which records reach their segments."""
     return (chance.choice([[], [SMALL_MEMORY]]) + chance.choice([[], [], ["ottla.io.uring.enable=false"]]) +
+            chance.choice([[], [], ["ottla.commit.window.bytes=20000"]]) +
             chance.choice([[], [], ["ottla.direct.write.min.bytes=1"], ["ottla.direct.write.min.bytes=0"]]))
 
 

@@ -15,7 +15,7 @@ ottla_units(ottla_simulator
         workload_operator.cc workload_producer.cc workload_unclean.cc
     UNIT quorum_scenario.cc storage_program.cc workload_chain.cc workload_reader.cc workload_vandal.cc
     UNIT storage_points.cc storage_world.cc
-    UNIT workload_streams.cc
+    UNIT workload_registry.cc workload_streams.cc
     UNIT tiered_history.cc replica_comparison.cc workload_expiry.cc
     UNIT balancer_watch.cc share_history.cc workload_share.cc
     UNIT transaction_model.cc
@@ -51,7 +51,7 @@ foreach(scenario quorum quorum-expiry quorum-groups quorum-share quorum-streams 
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 60 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
-foreach(scenario quorum-balancer quorum-queue quorum-tiering)
+foreach(scenario quorum-balancer quorum-queue quorum-registry quorum-tiering)
     add_test(NAME sim_${scenario} COMMAND ottla_sim --scenario ${scenario} --seeds 15 --quiet)
     set_tests_properties(sim_${scenario} PROPERTIES LABELS sim TIMEOUT 1500)
 endforeach()
@@ -72,8 +72,9 @@ function(ottla_finds_bugs scenario)
     endforeach()
 endfunction()
 ottla_finds_bugs(cluster acknowledge-before-durable forget-last-journal-group accept-out-of-sequence
-    move-drops-request)
+    move-drops-request overtake-queued-batch)
 ottla_finds_bugs(quorum-streams assign-unreleased-task ignore-task-process commit-old-generation)
+ottla_finds_bugs(quorum-registry append-schema-unfenced confirm-schema-early read-stale-schemas)
 ottla_finds_bugs(quorum-expiry ignore-purges)
 ottla_finds_bugs(quorum-tiering drop-before-copy-finished trust-timed-out-upload serve-unchecked-object
     ignore-later-remote-aborts)
@@ -92,8 +93,8 @@ ottla_finds_bugs(storage acknowledge-before-durable forget-last-journal-group ac
     count-unwritten-rest keep-part-over-truncation
     keep-producers-over-truncation keep-snapshots-over-truncation retry-failed-sync
     count-flushes-during-sync free-journal-before-names believe-sync-all sync-active-segment-only
-    forget-log-start swap-before-sync recreate-inherits
-    relax-whole-group list-aborted-later forget-reserved-tail
+    relax-whole-group overwrite-pending-entries list-aborted-later forget-reserved-tail
+    forget-log-start swap-before-sync keep-segment-unchecked recreate-inherits
     forget-move-mark copy-ignores-truncation drop-journals-before-sweep
     trust-torn-direct-write journal-outruns-segment direct-write-before-name
-    keep-verified-range)
+    serve-stale-piece keep-verified-range)

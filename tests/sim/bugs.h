@@ -36,6 +36,7 @@ inline constexpr std::array kGroupBugs = {
 
 /// Of connections: the cluster scenario finds them.
 inline constexpr std::array kServerBugs = {
+    PlantedBug{"overtake-queued-batch", OTTLA_BUG_FLAG(overtake_queued_batch)},
     PlantedBug{"move-drops-request", OTTLA_BUG_FLAG(move_drops_request)},
 };
 
@@ -52,6 +53,14 @@ inline constexpr std::array kTieringBugs = {
 };
 inline constexpr std::array kTieringBugNames = {kTieringBugs[0].name, kTieringBugs[1].name,
                                                 kTieringBugs[2].name, kTieringBugs[3].name};
+
+inline constexpr std::array kRegistryBugs = {
+    PlantedBug{"append-schema-unfenced", OTTLA_BUG_FLAG(append_schema_unfenced)},
+    PlantedBug{"confirm-schema-early", OTTLA_BUG_FLAG(confirm_schema_early)},
+    PlantedBug{"read-stale-schemas", OTTLA_BUG_FLAG(read_stale_schemas)},
+};
+inline constexpr std::array kRegistryBugNames = {kRegistryBugs[0].name, kRegistryBugs[1].name,
+                                                 kRegistryBugs[2].name};
 
 /// Of replicas of compacted logs: the quorum-expiry scenario finds them.
 inline constexpr std::array kExpiryBugs = {
@@ -122,8 +131,10 @@ inline constexpr std::array kPlantedBugs = {
     PlantedBug{"sync-active-segment-only", OTTLA_BUG_FLAG(sync_active_segment_only)},
     PlantedBug{"forget-log-start", OTTLA_BUG_FLAG(forget_log_start)},
     PlantedBug{"swap-before-sync", OTTLA_BUG_FLAG(swap_before_sync)},
+    PlantedBug{"keep-segment-unchecked", OTTLA_BUG_FLAG(keep_segment_unchecked)},
     PlantedBug{"recreate-inherits", OTTLA_BUG_FLAG(recreate_inherits)},
     PlantedBug{"relax-whole-group", OTTLA_BUG_FLAG(relax_whole_group)},
+    PlantedBug{"overwrite-pending-entries", OTTLA_BUG_FLAG(overwrite_pending_entries)},
     PlantedBug{"list-aborted-later", OTTLA_BUG_FLAG(list_aborted_later)},
     PlantedBug{"forget-reserved-tail", OTTLA_BUG_FLAG(forget_reserved_tail)},
     PlantedBug{"forget-move-mark", OTTLA_BUG_FLAG(forget_move_mark)},
@@ -133,6 +144,7 @@ inline constexpr std::array kPlantedBugs = {
     PlantedBug{"journal-outruns-segment", OTTLA_BUG_FLAG(journal_outruns_segment)},
     PlantedBug{"direct-write-before-name", OTTLA_BUG_FLAG(direct_write_before_name)},
     PlantedBug{"keep-verified-range", OTTLA_BUG_FLAG(keep_verified_range)},
+    PlantedBug{"serve-stale-piece", OTTLA_BUG_FLAG(serve_stale_piece)},
 };
 
 /// The storage scenario does all that they need.
@@ -145,7 +157,7 @@ inline constexpr auto kBugNames = [] {
 /// Those that clients of one broker can notice soon. The others need journals that recycle their
 /// files, logs that are truncated or cleaned, or a disk that lies.
 inline constexpr std::array kBrokerBugs = {kBugNames[0], kBugNames[1], kBugNames[2],
-                                           kServerBugs[0].name};
+                                           kServerBugs[0].name, kServerBugs[1].name};
 
 inline constexpr std::array kStreamsBugNames = {kGroupBugs[1].name, kGroupBugs[2].name,
                                                 kGroupBugs[3].name};
@@ -192,6 +204,7 @@ inline void set_bug(TestFaults& faults, std::string_view name) {
     for (const PlantedBug& bug : kServerBugs) plant(bug);
     for (const PlantedBug& bug : kGroupBugs) plant(bug);
     for (const PlantedBug& bug : kShareBugs) plant(bug);
+    for (const PlantedBug& bug : kRegistryBugs) plant(bug);
     plant(kBalancerBug);
     for (const PlantedBug& bug : kTransactionBugs) plant(bug);
     for (const PlantedBug& bug : kReplicationBugs) plant(bug);

@@ -108,6 +108,10 @@ ClusterMood draw_mood(Random random) {
     if (random.below(5) == 0) draw_throttles(random, mood);
     if (random.below(3) == 0) draw_budgets(random, mood);
     if (random.below(3) == 0) draw_fetch_limits(random, mood);
+    if (random.below(3) == 0) {
+        const uint64_t bytes = random.below(3) == 0 ? 1 : random.between(1, 16 * mood.record_bytes);
+        mood.broker.emplace_back("ottla.commit.window.bytes", std::to_string(bytes));
+    }
     return mood;
 }
 

@@ -13,6 +13,7 @@
 #include "tests/sim/workload_chain.h"
 #include "tests/sim/workload_expiry.h"
 #include "tests/sim/workload_group.h"
+#include "tests/sim/workload_registry.h"
 #include "tests/sim/workload_share.h"
 #include "tests/sim/workload_streams.h"
 
@@ -70,6 +71,7 @@ ClusterOptions options_of(const ScenarioOptions& options) {
     set_bug(cluster.bugs, options.bug);
     cluster.bugs.small_metadata_batches =
         Random(options.seed).fork(hash_of("batches")).below(2) == 0;
+    cluster.bugs.cleaner_borrows_all = Random(options.seed).fork(hash_of("dedupe")).below(2) == 0;
     cluster.bugs.ignore_unchanged_isr = Random(options.seed).fork(hash_of("kafka")).below(2) == 0;
     for (const WrongSetting& wrong : kWrongSettings) {
         if (options.bug == wrong.bug) cluster.wrong_settings.emplace_back(wrong.name, wrong.value);
@@ -182,14 +184,18 @@ void read_everything(ClusterWorld& cluster) {
     }
 }
 
-/// All nodes end at one moment and come back; every record is read, sometimes without one of them.
-void crash_and_read(ClusterWorld& cluster) {
+void crash_all(ClusterWorld& cluster) {
     const bool power = cluster.mood.power_may_fail && cluster.random.below(2) == 0;
     for (const auto& node : cluster.nodes) {
         if (power) node->machine.power_cut();
         if (!power) node->process.kill();
     }
     for (const auto& node : cluster.nodes) node->start();
+}
+
+/// All nodes end at one moment and come back; every record is read, sometimes without one of them.
+void crash_and_read(ClusterWorld& cluster) {
+    crash_all(cluster);
     if (can_spare_a_node(cluster) && cluster.random.below(4) != 0) {
         wait_for_calm(cluster);
         const uint64_t missing = cluster.random.below(cluster.nodes.size());
@@ -268,6 +274,24 @@ ScenarioOutcome run_quorum_streams_scenario(const ScenarioOptions& options) {
     run_streams_workload(cluster, [&] { work_under_faults(cluster, faults); });
     if (cluster.failure().empty()) wait_for_calm(cluster);
     if (compacts_fast(options)) compare_replicas(cluster);
+    return outcome_of(cluster, faults);
+}
+
+ScenarioOutcome run_quorum_registry_scenario(const ScenarioOptions& options) {
+    RegistryHistory history;
+    ClusterOptions cluster_options = options_of(options);
+    add_registry_settings(cluster_options);
+    ClusterWorld cluster(cluster_options);
+    ClusterFaults faults(cluster);
+    cluster.start_brokers();
+    start_registry_clients(cluster, history);
+    work_under_faults(cluster, faults);
+    if (cluster.failure().empty()) wait_for_calm(cluster);
+    if (!cluster.failure().empty()) return outcome_of(cluster, faults);
+    crash_all(cluster);
+    start_registry_checker(cluster, history);
+    if (!cluster.run_to_end(std::chrono::seconds(600)))
+        cluster.history.fail("liveness: not every schema can be read at the end");
     return outcome_of(cluster, faults);
 }
 

@@ -42,6 +42,8 @@ inline constexpr std::array kRareBranches = {
                "the earlier records are in the remote store"},
     RareBranch{"retention moves the start of a tiered log", "the log start offset of both tiers"},
     RareBranch{"a download is corrupt", "is corrupt: at byte"},
+    RareBranch{"a cleaner waits for the dedupe buffer", "after waiting for the dedupe buffer"},
+    RareBranch{"a compaction keeps every segment", ", writing 0 bytes"},
     kRemotePart,
     kUncleanElection,
     kDiskLostInReassignment,

@@ -89,6 +89,7 @@ void SimRuntime::submit(ShardIndex target, Message& message) {
     CHECK(target.value() < home_.shards.size(), "no such shard");
     SimRuntime& there = *home_.shards[target.value()];
     there.inbox_[shard_.value()].push_back(message);
+    if (target != shard_) ++home_.messages;
     there.release_lazy_messages();
     schedule_delivery(there);
 }
@@ -99,6 +100,7 @@ void SimRuntime::submit_lazily(ShardIndex target, Message& message) {
     if (home_.dead || ++lazy_messages_ % 3 != 0) return submit(target, message);
     SimRuntime& there = *home_.shards[target.value()];
     there.inbox_[shard_.value()].push_back(message);
+    if (target != shard_) ++home_.messages;
     there.lazy_senders_.push_back(this);
     home_.world.schedule(home_.world.now() + kMaxSleep, EventKind::message,
                          [&there] { there.release_lazy_messages(); });
@@ -120,6 +122,12 @@ void SimRuntime::deliver(uint32_t from) {
         held_messages_.push_back(from);
         return;
     }
+    // A shard's message to itself follows those of the others.
+    for (uint32_t other = 0; from == shard_.value() && other < inbox_.size(); ++other) {
+        while (other != from && !home_.dead && !inbox_[other].empty())
+            inbox_[other].pop_front().run(*this);
+    }
+    if (home_.dead) return;
     home_.world.trace(trace_id(), from);
     inbox_[from].pop_front().run(*this);
 }

@@ -36,6 +36,8 @@ struct Incarnation {
     uint64_t process_id;
     Random random;
     Duration boot_offset{};
+    /// From one shard to another.
+    uint64_t messages = 0;
     bool dead = false;
     bool paused = false;
     std::vector<std::unique_ptr<SimRuntime>> shards;

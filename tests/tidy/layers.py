@@ -4,7 +4,7 @@
 from source import module_of, rule
 
 _CORES = {"base", "protocol", "records", "storage", "raft", "metadata", "controller", "replication", "security",
-          "client", "peers", "audit", "health", "remote"}
+          "client", "peers", "audit", "health", "remote", "schemas"}
 
 # module -> modules it may include besides itself and include/. A new module needs a row here.
 ALLOWED = {
@@ -13,11 +13,12 @@ ALLOWED = {
     "protocol": {"base"},
     "health": {"base", "protocol"},
     "records": {"base"},
+    "schemas": {"base"},
     "security": {"base"},
     "audit": {"base", "protocol", "security"},
     "storage": {"base", "records"},
     "metadata": {"base", "protocol"},
-    "client": {"base", "protocol", "records", "security"},
+    "client": {"base", "protocol", "records", "security", "schemas"},
     "raft": {"base", "protocol", "records"},
     "controller": {"base", "protocol", "records", "metadata", "security", "audit"},
     "peers": {"base", "protocol", "records", "metadata", "controller", "client"},
@@ -29,10 +30,11 @@ ALLOWED = {
     "server": _CORES | {"config", "shard"},
     "http": {"base"},
     "contracts": {"protocol", "records", "replication", "shard", "coordinator", "config", "controller", "health",
-                  "metadata", "remote"},
+                  "metadata", "remote", "schemas"},
+    "web": _CORES | {"config", "shard", "server", "http", "contracts"},
     # The row of every features/NAME.
-    "features": _CORES | {"config", "shard", "coordinator", "server", "http", "contracts"},
-    "node": _CORES | {"config", "shard", "server", "http", "contracts", "features"},
+    "features": _CORES | {"config", "shard", "coordinator", "server", "http", "contracts", "web"},
+    "node": _CORES | {"config", "shard", "server", "http", "contracts", "web", "features"},
     "io": {"base"},
     "app": _CORES | {"config", "coordinator", "features", "node", "io"},
 }
@@ -57,6 +59,7 @@ EXTRA = {
 THIRD_PARTY = {
     "boost/": ("src/base/json.cc", "src/http/request_parser.cc", "src/io/"),
     "liburing.h": ("src/io/write_ring",),
+    "google/protobuf/": ("src/schemas/protobuf/",),
     "protozero/": ("src/features/telemetry/otlp.cc",),
     "curl/": ("src/io/curl_",),
     "expat.h": ("src/remote/store/xml.cc",),
@@ -71,7 +74,8 @@ THIRD_PARTY = {
     "lz4": ("src/records/codec", "tests/unit/records/"),
     "snappy": ("src/records/codec", "src/records/snappy_framing", "tests/unit/records/"),
     "zlib.h": ("src/records/codec", "tests/unit/records/"),
-    "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/common/config_providers"),
+    "re2/": ("src/coordinator/topic_pattern", "src/security/principal_rules", "src/app/common/config_providers",
+             "src/schemas/json/patterns.cc"),
     "xxhash.h": ("src/features/groups/cluster_facts", "tests/sim/random.cc"),
     "gtest/": ("tests/",),
     "gmock/": ("tests/",),

@@ -57,6 +57,10 @@ auth:
   acls: false
   superUsers: [admin]
 
+schemaRegistry:
+  # Serves the schema registry on port 8081 of the bootstrap Service, with the TLS and the users above.
+  enabled: false
+
 external:
   # Creates one Service for each pod, and a listener for clients outside Kubernetes.
   enabled: false

@@ -23,7 +23,7 @@ constexpr Setting kLogsRows[] = {
     {kLogCleanerBackoffMs, int64, "15000", "0..", kDynamic,
      "How long the log cleaner sleeps when no log needs compaction."},
     {kLogCleanerDedupeBufferSize, int64, "134217728", "", kDynamic,
-     "The maximum memory for the log cleaner's offset maps, divided among the shards. A small "
+     "The maximum memory for the log cleaner's offset maps, shared by all shards. A small "
      "ottla.memory.bytes lowers it."},
     {"log.cleaner.delete.retention.ms", int64, "86400000", "0..", kDynamic,
      "How long compaction keeps tombstones and transaction markers after they become eligible for "
@@ -139,6 +139,11 @@ constexpr Setting kLogsRows[] = {
      kDynamic,
      {},
      "Startup loads logs from a catalogue, without recovery threads."},
+    {kOttlaCommitWindowBytes, int32, "0", "0..", kStatic,
+     "How many bytes of producers and followers may wait for a journal's next commit. Further "
+     "batches are queued fairly by principal and client id. A smaller value shortens the latency "
+     "of quiet clients on a saturated disk, and costs throughput. 0 chooses what the disk commits "
+     "in about 10 ms, from 256 KiB to 2 MiB."},
     {kOttlaDirectWriteMinBytes, int32, "49152", "0..", kStatic,
      "When one journal commit has at least this many bytes of a partition, they are written to its "
      "segment instead of the journal, and so reach the disk once instead of twice. That costs a "

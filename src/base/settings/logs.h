@@ -16,6 +16,7 @@ inline constexpr TextKey kLogCleanerIoMaxBytesPerSecond{"log.cleaner.io.max.byte
 inline constexpr ListKey kLogDir{"log.dir"};
 inline constexpr ListKey kLogDirs{"log.dirs"};
 inline constexpr NumberKey kLogRetentionCheckIntervalMs{"log.retention.check.interval.ms"};
+inline constexpr NumberKey kOttlaCommitWindowBytes{"ottla.commit.window.bytes"};
 inline constexpr NumberKey kOttlaDirectWriteMinBytes{"ottla.direct.write.min.bytes"};
 inline constexpr NumberKey kOttlaDiskReserveBytes{"ottla.disk.reserve.bytes"};
 inline constexpr NumberKey kOttlaDiskTimeoutMs{"ottla.disk.timeout.ms"};

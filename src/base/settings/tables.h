@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rows behind ottla/settings.h, one file for each subject. Names, types, bounds and defaults are Kafka 4.4's, except
-// for `ottla.*` and `admin.listener`. A row with a description has an effect; one without is accepted and reported only.
+// for `ottla.*`, `schema.*`, `confluent.*` and `admin.listener`. A row with a description has an effect; one without is accepted and reported only.
 // A setting that code reads has a typed key in the header of its subject.
 // pure
 #pragma once
@@ -27,6 +27,7 @@ std::span<const Setting> object_store_rows();
 std::span<const Setting> process_rows();
 std::span<const Setting> quorum_rows();
 std::span<const Setting> quotas_rows();
+std::span<const Setting> registry_rows();
 std::span<const Setting> remote_storage_rows();
 std::span<const Setting> replication_rows();
 std::span<const Setting> requests_rows();
@@ -61,6 +62,7 @@ inline constexpr Subject kSubjects[] = {
     {"Delivery to share groups", share_delivery_rows},
     {"Tiered storage", remote_storage_rows},
     {"The remote store", object_store_rows},
+    {"The schema registry and records over HTTP", registry_rows},
 };
 
 std::span<const Setting> topic();

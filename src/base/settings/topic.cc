@@ -8,6 +8,14 @@
 namespace ottla::setting {
 
 namespace {
+constexpr std::string_view kTopicNameStrategy =
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+constexpr std::string_view kNameStrategies =
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy|"
+    "io.confluent.kafka.serializers.subject.RecordNameStrategy|"
+    "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy|"
+    "TopicNameStrategy|RecordNameStrategy|TopicRecordNameStrategy";
+
 constexpr Setting kRows[] = {
     {topic_setting::kCleanupPolicy, list, "delete", "compact|delete", kDynamic,
      "delete removes the oldest segments by age and size; compact keeps the latest record for each "
@@ -21,6 +29,16 @@ constexpr Setting kRows[] = {
      "The compression type of stored batches; `producer` keeps the producer's compression."},
     {topic_setting::kCompressionZstdLevel, int32, "3", "-131072..22", kDynamic,
      "The zstd level used when the broker compresses a batch."},
+    {topic_setting::kKeySchemaValidation, boolean, "false", "", kDynamic,
+     "Whether a record's key must name a schema that is registered under its subject "
+     "(SCHEMA_REGISTRY.md)."},
+    {topic_setting::kKeySubjectNameStrategy, string, kTopicNameStrategy, kNameStrategies, kDynamic,
+     "The subject of a key: TOPIC-key, the name of its record type, or TOPIC-name."},
+    {topic_setting::kValueSchemaValidation, boolean, "false", "", kDynamic,
+     "Whether a record's value must name a schema that is registered under its subject "
+     "(SCHEMA_REGISTRY.md)."},
+    {topic_setting::kValueSubjectNameStrategy, string, kTopicNameStrategy, kNameStrategies,
+     kDynamic, "The subject of a value: TOPIC-value, the name of its record type, or TOPIC-name."},
     {topic_setting::kDeleteRetentionMs, int64, "86400000", "0..", kDynamic,
      "How long compaction keeps tombstones and transaction markers after they become eligible for "
      "removal."},

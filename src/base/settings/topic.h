@@ -12,6 +12,10 @@ inline constexpr TopicNumberKey kCompressionGzipLevel{"compression.gzip.level"};
 inline constexpr TopicNumberKey kCompressionLz4Level{"compression.lz4.level"};
 inline constexpr TopicTextKey kCompressionType{"compression.type"};
 inline constexpr TopicNumberKey kCompressionZstdLevel{"compression.zstd.level"};
+inline constexpr TopicFlagKey kKeySchemaValidation{"confluent.key.schema.validation"};
+inline constexpr TopicTextKey kKeySubjectNameStrategy{"confluent.key.subject.name.strategy"};
+inline constexpr TopicFlagKey kValueSchemaValidation{"confluent.value.schema.validation"};
+inline constexpr TopicTextKey kValueSubjectNameStrategy{"confluent.value.subject.name.strategy"};
 inline constexpr TopicNumberKey kDeleteRetentionMs{"delete.retention.ms"};
 inline constexpr TopicFlagKey kErrorsDeadletterqueueGroupEnable{
     "errors.deadletterqueue.group.enable"};

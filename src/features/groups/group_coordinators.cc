@@ -5,6 +5,7 @@
 #include "base/settings/groups.h"
 #include "base/settings/share_groups.h"
 #include "config/internal_topic_names.h"
+#include "features/groups/classic/classic_group.h"
 #include "features/groups/feature.h"
 #include "features/groups/group_settings.h"
 #include "features/groups/handlers/apis.h"
@@ -193,6 +194,17 @@ Task<const coordinator::Groups*> GroupCoordinators::readable(PartitionKey key) c
         if (!groups.is_on_worker()) co_return &groups;
         (void)co_await groups.returned().wait();
     }
+}
+
+Task<std::optional<bool>> GroupCoordinators::has_members(PartitionKey key, std::string group) {
+    if (const ShardIndex owner = router().owner_of(key); owner != runtime().shard()) {
+        auto work = [&](GroupCoordinators& there) { return there.has_members(key, group); };
+        co_return co_await on(owner, work);
+    }
+    const coordinator::Groups* const groups = co_await readable(key);
+    if (groups == nullptr) co_return std::nullopt;
+    const coordinator::ClassicGroup* const found = groups->find(group);
+    co_return found != nullptr && !found->members().empty();
 }
 
 Task<> GroupCoordinators::report(std::vector<GroupPosition>& positions,

@@ -42,6 +42,7 @@ public:
     Task<> report(std::vector<GroupPosition>& positions,
                   std::vector<GroupRebalances>& rebalances) const override;
     [[nodiscard]] Task<GroupActivity> activity() const override;
+    Task<std::optional<bool>> has_members(PartitionKey key, std::string group) override;
 
     [[nodiscard]] ShareStateDriver& share_state() const { return *share_state_; }
     [[nodiscard]] const ShareReporter& share_reporter() const { return share_reporter_; }

@@ -109,6 +109,10 @@ void add_loop(const std::string& shard, const LoopStats& loop, Exposition& out) 
     const std::string labels = label("shard", shard);
     out.counter("ottla_event_loop_busy_seconds_total", "Time that a shard worked, in seconds.",
                 seconds(loop.busy), labels);
+    out.counter("ottla_event_loop_messages_total", "Messages that a shard sent to other shards.",
+                static_cast<double>(loop.messages), labels);
+    out.counter("ottla_event_loop_wakeups_total", "Times that a shard ran out of work and resumed.",
+                static_cast<double>(loop.wakeups), labels);
     out.counter("ottla_event_loop_stalls_total", "Times that a shard served nothing for 100 ms.",
                 static_cast<double>(loop.stalls), labels);
     out.counter("ottla_event_loop_stall_seconds_total", "Duration of a shard's stalls, in seconds.",

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "base/prefetch.h"
+#include "config/node_facts.h"
 #include "features/produce/apis.h"
 #include "shard/limit_log.h"
 #include "shard/metadata_view.h"
@@ -35,6 +36,15 @@ void prefetch_partitions(const PartitionTable& table, std::span<const AppendItem
 
 AppendOutcome append_error(Error why) {
     return std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
+}
+
+AppendOutcome refuse_unchecked(const PartitionTable& partitions,
+                               const AppendItem& item,
+                               Error why) {
+    replication::Partition* const partition = partitions.find(item.key);
+    if (partition != nullptr && why.code == ErrorCode::not_enough_replicas)
+        partition->note_refused(*item.records);
+    return append_error(std::move(why));
 }
 
 bool is_idempotent(const AppendItem& item) {
@@ -84,7 +94,8 @@ Status check_first_sequence(const PartitionTable& partitions,
 Produce::Produce(const Services& services,
                  server::Frontend& frontend,
                  ReplicaStatus& replicas,
-                 TransactionAdmission& transactions)
+                 TransactionAdmission& transactions,
+                 SchemaValidator& schemas)
     : Feature(services),
       metadata_(services.metadata),
       partitions_(services.partitions),
@@ -93,17 +104,23 @@ Produce::Produce(const Services& services,
       limits_(services.limits),
       replicas_(replicas),
       transactions_(transactions),
+      schemas_(schemas),
       acknowledgements_(services, replicas.isolation()),
       pacing_(services),
+      ignores_queued_(services.node.faults.overtake_queued_batch),
       late_appends_(runtime()),
       entering_appends_(runtime()) {
     frontend.add_apis(*this, server::produce_apis());
 }
 
-AppendOutcome Produce::append_now(const AppendItem& item,
-                                  const AppendOptions& options,
-                                  WallTime now) {
-    replication::Partition* partition = partitions_.find(item.key);
+AppendOutcome Produce::append_now(AppendItem& item, const AppendOptions& options, WallTime now) {
+    return append_to(partitions_.find(item.key), item, options, now);
+}
+
+AppendOutcome Produce::append_to(replication::Partition* partition,
+                                 AppendItem& item,
+                                 const AppendOptions& options,
+                                 WallTime now) {
     if (partition == nullptr) {
         const bool soon = partitions_.is_opening(item.key);
         return append_error(soon ? Error{ErrorCode::would_block, {}}
@@ -119,7 +136,13 @@ AppendOutcome Produce::append_now(const AppendItem& item,
     }
     replication::AppendAsk params{item.records, options.acks, options.zstd_allowed};
     params.must_be_admitted = metadata_.verifies_transactions();
-    return partition->append_as_leader(params, now, codecs_);
+    if (!schemas_.applies_to(*partition)) return partition->append_as_leader(params, now, codecs_);
+    if (!item.check) item.check = schemas_.check_for(*partition);
+    params.check = item.check.get();
+    AppendOutcome outcome = partition->append_as_leader(params, now, codecs_);
+    if (!outcome && item.check->is_undecided()) return append_error({ErrorCode::would_block, {}});
+    if (outcome) item.check.reset();
+    return outcome;
 }
 
 Task<Status> Produce::append_late(LateAppends::Place place,
@@ -130,6 +153,12 @@ Task<Status> Produce::append_late(LateAppends::Place place,
     const Instant open_by = runtime().now() + PartitionTable::kOpenTimeout;
     outcome = append_now(item, options, runtime().wall_time());
     while (has_to_wait(outcome)) {
+        if (item.check && item.check->is_undecided()) {
+            const Status resolved = co_await item.check->resolve();
+            outcome = resolved ? append_now(item, options, runtime().wall_time())
+                               : refuse_unchecked(partitions_, item, resolved.error());
+            continue;
+        }
         replication::Partition* partition = partitions_.find(item.key);
         if (partition == nullptr)
             partition = co_await partitions_.find_when_open(item.key, open_by);
@@ -169,15 +198,30 @@ void Produce::refuse_entry(const EnteringItem& entering, ErrorCode code) const {
     entering.outcome = std::unexpected(replication::AppendRefusal{std::move(why), {}, kNoOffset});
 }
 
-Task<Status> Produce::append_in_order(AppendItem& item,
+std::optional<QueuedAppends::Ticket> Produce::enqueue(replication::Partition* partition,
+                                                      const AppendItem& item,
+                                                      ClientKey client) {
+    if (!item.records) return std::nullopt;
+    auto* const admission = partition == nullptr ? nullptr : &partition->log().admission();
+    const bool is_first = ignores_queued_ || !queued_appends_.has(client, item.key);
+    if (is_first && (admission == nullptr || admission->try_enter(item.records->size())))
+        return std::nullopt;
+    limits_.reached(Limit::journal);
+    return queued_appends_.join(client, item.key, admission);
+}
+
+Task<Status> Produce::append_in_order(std::optional<QueuedAppends::Ticket> ticket,
+                                      AppendItem& item,
                                       AppendOptions options,
                                       AppendOutcome& outcome) {
+    if (ticket) co_await queued_appends_.wait(*ticket, item.records->size());
     const bool queues = late_appends_.has(item.key);
     if (!queues) outcome = append_now(item, options, runtime().wall_time());
     if (queues || has_to_wait(outcome)) {
         auto late = append_late(late_appends_.join(item.key), item, options, outcome);
         (void)co_await std::move(late);
     }
+    item.records.reset();
     co_return Status();
 }
 
@@ -213,7 +257,8 @@ Task<Status> Produce::append_entering(EnteringAppends::Place place,
             one.outcome = std::unexpected(
                 replication::AppendRefusal{std::move(in_order).error(), {}, log_start});
         } else {
-            auto appending = append_in_order(one.item, options, one.outcome);
+            const auto ticket = enqueue(partitions_.find(one.item.key), one.item, options.client);
+            auto appending = append_in_order(ticket, one.item, options, one.outcome);
             (void)co_await std::move(appending);
         }
         one.item.records.reset();
@@ -238,8 +283,13 @@ Task<std::vector<AppendOutcome>> Produce::append(std::vector<AppendItem> items,
             entering.push_back({item, outcomes[i]});
             continue;
         }
+        replication::Partition* const partition = partitions_.find(item.key);
+        if (const auto ticket = enqueue(partition, item, options.client)) {
+            late.push_back(append_in_order(ticket, item, options, outcomes[i]));
+            continue;
+        }
         const bool queues = late_appends_.has(item.key);
-        if (!queues) outcomes[i] = append_now(item, options, now);
+        if (!queues) outcomes[i] = append_to(partition, item, options, now);
         if (queues || has_to_wait(outcomes[i])) {
             late.push_back(append_late(late_appends_.join(item.key), item, options, outcomes[i]));
             continue;

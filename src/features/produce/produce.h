@@ -2,7 +2,7 @@
 // Produce: the feature that appends producers' batches. The handler runs on the shard of the connection
 // and sends each owning shard its partitions in one call, `append`.
 //
-// Invariant: the appends of one connection to a partition keep their order (late_appends.h).
+// Invariant: the appends of one connection to a partition keep their order (queued_appends.h, then late_appends.h).
 #pragma once
 
 #include <expected>
@@ -10,10 +10,12 @@
 #include <vector>
 
 #include "contracts/replica_status.h"
+#include "contracts/schema_validation.h"
 #include "contracts/transaction_entry.h"
 #include "features/produce/acknowledgements.h"
 #include "features/produce/follower_pacing.h"
 #include "features/produce/late_appends.h"
+#include "features/produce/queued_appends.h"
 #include "shard/feature.h"
 
 namespace ottla::server {
@@ -25,6 +27,8 @@ namespace ottla::broker {
 struct AppendItem {
     PartitionKey key;
     std::optional<Buffer> records;
+    /// Made at the first attempt to append, if the topic needs one.
+    std::shared_ptr<SchemaCheck> check{};
 };
 
 struct AppendOptions {
@@ -32,6 +36,7 @@ struct AppendOptions {
     bool zstd_allowed = true;
     Duration timeout{};
     TransactionTermsPtr transaction;
+    ClientKey client{};
 };
 
 using AppendOutcome = std::expected<replication::Appended, replication::AppendRefusal>;
@@ -41,7 +46,8 @@ public:
     Produce(const Services& services,
             server::Frontend& frontend,
             ReplicaStatus& replicas,
-            TransactionAdmission& transactions);
+            TransactionAdmission& transactions,
+            SchemaValidator& schemas);
 
     /// On the shard that owns the items: appends them in order, then waits for what `acks` demands. The
     /// outcomes are in the order of the items.
@@ -62,15 +68,26 @@ private:
         AppendOutcome& outcome;
     };
 
-    /// would_block if the log is not open yet or the journal is full; nothing has happened then.
-    AppendOutcome append_now(const AppendItem& item, const AppendOptions& options, WallTime now);
-    /// Waits for the earlier appends to this partition, and then for the log and the journal.
+    /// would_block if the log is not open yet, the journal is full or the schema check is undecided; nothing has happened then.
+    AppendOutcome append_now(AppendItem& item, const AppendOptions& options, WallTime now);
+    AppendOutcome append_to(replication::Partition* partition,
+                            AppendItem& item,
+                            const AppendOptions& options,
+                            WallTime now);
+    /// Nothing if the journal admits the batch at once.
+    std::optional<QueuedAppends::Ticket> enqueue(replication::Partition* partition,
+                                                 const AppendItem& item,
+                                                 ClientKey client);
+    /// Waits for the earlier appends to this partition, and then for the log, the journal and the schema registry.
     Task<Status> append_late(LateAppends::Place place,
                              AppendItem& item,
                              AppendOptions options,
                              AppendOutcome& outcome);
-    /// At once, or behind the late appends of its partition.
-    Task<Status> append_in_order(AppendItem& item, AppendOptions options, AppendOutcome& outcome);
+    /// Waits for the admission of `ticket`, if any, and behind the late appends of its partition.
+    Task<Status> append_in_order(std::optional<QueuedAppends::Ticket> ticket,
+                                 AppendItem& item,
+                                 AppendOptions options,
+                                 AppendOutcome& outcome);
     [[nodiscard]] bool enters_transaction(const AppendItem& item,
                                           const AppendOptions& options) const;
     Task<Status> append_entering(EnteringAppends::Place place,
@@ -85,8 +102,11 @@ private:
     LimitLog& limits_;
     ReplicaStatus& replicas_;
     TransactionAdmission& transactions_;
+    SchemaValidator& schemas_;
     Acknowledgements acknowledgements_;
     FollowerPacing pacing_;
+    const bool ignores_queued_;
+    QueuedAppends queued_appends_;
     LateAppends late_appends_;
     EnteringAppends entering_appends_;
 };

@@ -221,7 +221,8 @@ Task<ProduceResponse> handle_produce(ProduceContext context, ProduceRequest requ
     // Its records say in which transaction it is: before they are taken out of it.
     const broker::AppendOptions terms{request.acks, context.version() >= kFirstWithZstd,
                                       std::chrono::milliseconds(std::max(request.timeout_ms, 0)),
-                                      transaction_of(context, request)};
+                                      transaction_of(context, request),
+                                      context.session.client_key(context.client_id())};
     Appends appends = place_answers(context, request, response);
     std::span<uint8_t> has_failed_on;
     if (terms.acks == 0) {

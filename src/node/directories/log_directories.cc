@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "base/settings/logs.h"
 #include "base/settings/quorum.h"
+#include "config/log_dirs.h"
 #include "metadata/delta.h"
 #include "storage/directory/interrupted_moves.h"
 #include "storage/segment/atomic_file.h"
@@ -14,14 +15,9 @@ namespace ottla::node {
 
 namespace {
 
-std::vector<std::string> data_paths_of(const Settings& settings) {
-    const bool old_name = !settings.is_set(setting::kLogDirs) && settings.is_set(setting::kLogDir);
-    return settings.list(old_name ? setting::kLogDir : setting::kLogDirs);
-}
-
 /// log.dirs, or log.dir, with the directory of the metadata log in front.
 std::vector<std::string> paths_of(const Settings& settings) {
-    std::vector<std::string> paths = data_paths_of(settings);
+    std::vector<std::string> paths = broker::configured_log_dirs(settings);
     if (const auto metadata = settings.find(setting::kMetadataLogDir);
         metadata && !metadata->empty()) {
         std::erase(paths, *metadata);
@@ -82,7 +78,7 @@ Status LogDirectories::note_offline(storage::ServedDirectory directory, const Er
     const bool is_of_disk = why.code == ErrorCode::io_error || why.code == ErrorCode::no_space ||
                             why.code == ErrorCode::corrupt;
     const bool has_metadata = directory.path == paths_of(facts_.settings).front();
-    const bool is_last = offline_.size() + 1 >= data_paths_of(facts_.settings).size();
+    const bool is_last = offline_.size() + 1 >= broker::configured_log_dirs(facts_.settings).size();
     if (!is_of_disk || has_metadata || is_last) return std::unexpected(why);
     directory.failure = why;
     if (why.code == ErrorCode::no_space) {

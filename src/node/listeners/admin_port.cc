@@ -5,6 +5,7 @@
 
 #include "base/settings/admin.h"
 #include "base/settings/network.h"
+#include "config/http_listeners.h"
 #include "config/node_facts.h"
 #include "ottla/log.h"
 
@@ -27,6 +28,9 @@ Status AdminPort::check_addresses(const broker::NodeFacts& node) {
     for (const TextKey key : {setting::kAdminListener, setting::kOttlaHttpsListener}) {
         const std::string text = node.settings.text(key);
         if (!text.empty()) TRY_STATUS(parse_http_address(key, text));
+    }
+    for (const auto& key : {broker::kRegistryListener, broker::kRestListener}) {
+        if (has_listener(node.settings, key)) TRY_STATUS(parse_http_listener(node.settings, key));
     }
     return {};
 }

@@ -14,7 +14,7 @@ class AdminPort {
 public:
     explicit AdminPort(const broker::Services& services);
 
-    /// Checks the syntax of both settings, without binding a port.
+    /// Checks the syntax of all HTTP addresses, without binding a port.
     static Status check_addresses(const broker::NodeFacts& node);
 
     /// For adding routes, before `listen`.

@@ -9,11 +9,11 @@
 #include "base/external_auth.h"
 #include "base/listener_settings.h"
 #include "base/settings/access.h"
-#include "base/settings/admin.h"
 #include "base/settings/network.h"
 #include "base/settings/quorum.h"
 #include "base/settings/sasl.h"
 #include "base/settings/tls.h"
+#include "config/http_listeners.h"
 #include "controller/access_rules.h"
 #include "controller/scram_credentials.h"
 #include "ottla/log.h"
@@ -24,13 +24,15 @@ namespace ottla::node {
 
 namespace {
 
-/// The keys of ottla.https.listener are kept with those of the Kafka listeners, so they are reloaded in the same way.
-Status read_https_keys(broker::NodeFacts& facts, const broker::KeyFiles& files) {
-    if (facts.settings.text(setting::kOttlaHttpsListener).empty()) return {};
-    const std::string name(setting::kHttpsListenerName);
+/// The keys of an HTTPS listener are kept with those of the Kafka listeners, so they are reloaded in the same way.
+Status read_https_keys(broker::NodeFacts& facts,
+                       const broker::KeyFiles& files,
+                       const broker::HttpListenerKey& key) {
+    const std::string name(key.name);
     if (facts.protections.contains(name)) {
         return fail(ErrorCode::invalid_config,
-                    "ottla.https.listener uses the listener name HTTPS; rename that listener");
+                    fmt::format("{} uses the listener name {}; rename that listener",
+                                key.address.name, name));
     }
     auto protection = std::make_shared<broker::ListenerProtection>();
     protection->protocol = metadata::SecurityProtocol::sasl_ssl;
@@ -141,9 +143,7 @@ std::vector<std::string> listeners_in_use(const Settings& settings) {
     for (const std::string& name : {peers.broker, peers.controller}) {
         if (!name.empty() && std::ranges::find(names, name) == names.end()) names.push_back(name);
     }
-    if (!settings.text(setting::kOttlaHttpsListener).empty()) {
-        names.emplace_back(setting::kHttpsListenerName);
-    }
+    for (const auto& key : broker::https_listeners(settings)) names.emplace_back(key.name);
     return names;
 }
 
@@ -257,7 +257,8 @@ Status read_protection(broker::NodeFacts& facts, const broker::KeyFiles& files) 
         facts.protections[listener.name] =
             std::make_shared<const broker::ListenerProtection>(std::move(protection));
     }
-    TRY_STATUS(read_https_keys(facts, files));
+    for (const auto& key : broker::https_listeners(facts.settings))
+        TRY_STATUS(read_https_keys(facts, files, key));
     const broker::PeerListeners peers = broker::peer_listeners(settings);
     TRY(facts.to_brokers, identity_at(facts, peers.broker, kToBrokers, files));
     if (!peers.controller.empty()) {
@@ -319,7 +320,7 @@ bool tunes_protection(std::string_view name) {
 
 std::vector<std::string> tuned_protection(const Settings& settings) {
     const bool has_authorizer = !settings.text(setting::kAuthorizerClassName).empty();
-    bool has_tls = !settings.text(setting::kOttlaHttpsListener).empty();
+    bool has_tls = !broker::https_listeners(settings).empty();
     bool has_sasl = false;
     for (const std::string& listener : listeners_in_use(settings)) {
         const auto protocol = broker::protocol_of(settings, listener);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/settings/process.h"
+#include "config/http_listeners.h"
 #include "metadata/extensions.h"
 #include "metadata/features.h"
 #include "node/directories/log_directories.h"
@@ -58,6 +59,8 @@ protocol::BrokerRegistrationRequest broker_registration(const broker::NodeFacts&
                                      listener.endpoint.port, protocol});
     }
     add_feature_ranges(request, image);
+    if (has_listener(facts.settings, broker::kRegistryListener))
+        request.features.push_back({std::string(metadata::kSchemaRegistryFeature), 0, 1});
     request.rack = facts.settings.find(setting::kBrokerRack);
     return request;
 }

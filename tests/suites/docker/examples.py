@@ -3,10 +3,13 @@
 
 import contextlib
 import json
+import os
 import pathlib
 import shutil
+import ssl
 import tempfile
 import unittest
+import urllib.error
 import urllib.request
 
 from engine import IMAGE, PREFIX, ROOT, Project, container, inspect, ottla, run, wait_healthy, wait_until, warnings_in
@@ -71,6 +74,13 @@ class ThreeNodes(unittest.TestCase):
             addresses = sorted(row["address"] for row in json.loads(listed))
             self.assertEqual(addresses, ["localhost:9092", "localhost:9093", "localhost:9094"])
 
+    def test_the_schema_registry_serves_this_machine_and_containers(self):
+        registry = ["--schema-registry", "http://localhost:8081"]
+        ottla("schema", "register", "s", "-", "--type", "avro", *registry, stdin='"int"')
+        for node in NODES:
+            found = self.inside("schema", "get", "s", "--schema-registry", f"http://{node}:8081")
+            self.assertEqual(found.stdout, '"int"\n')
+
     def test_prometheus_scrapes_every_node(self):
         """Debian's Prometheus stands in for its image, which cannot be pulled. Debian has no Grafana."""
         run(ROOT / "dev", "install", "prometheus", timeout=900)
@@ -93,6 +103,30 @@ class ThreeNodes(unittest.TestCase):
         wait_until(lambda: nodes_up() == 3, lambda: monitored("logs", "prometheus").stdout)
 
 
+class Tiered(unittest.TestCase):
+    def test_the_cluster_is_restored_after_the_loss_of_its_data_volumes(self):
+        os.environ.pop("OTTLA_STORE", None)
+        project = Project("tiered", ROOT / "docker/compose.yaml", ROOT / "docker/tiered/compose.yaml")
+        self.addCleanup(project, "down", "-v")
+        project("up", "-d", "--no-build")
+        wait_healthy(*project.containers().values())
+        ottla("topic", "create", "t", "--config=remote.storage.enable=true", "--config=local.retention.ms=1")
+        ottla("produce", "t", stdin="a\n")
+
+        def backup():
+            return project("exec", "-T", NODES[0], "ottla", "restore", "--dry-run", check=False)
+
+        wait_until(lambda: "segments" in backup().stdout, backup)
+        mounts = [mount for name in project.containers().values() for mount in inspect(name)["Mounts"]]
+        project("down")
+        run("docker", "volume", "rm", *(one["Name"] for one in mounts if not one["Name"].endswith("_remote")))
+        for node in NODES:
+            project("run", "--rm", "-T", node, "ottla", "restore")
+        project("up", "-d", "--no-build")
+        wait_healthy(*project.containers().values())
+        self.assertEqual(ottla("consume", "t", "--to-end").stdout, "a\n")
+
+
 class Secure(unittest.TestCase):
     def test_it_serves_its_user_and_nobody_else(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "docker/secure")
@@ -107,3 +141,9 @@ class Secure(unittest.TestCase):
         ottla("produce", "t", *login, stdin="a\n")
         self.assertEqual(ottla("consume", "t", "--from-beginning", "--max-messages", "1", *login).stdout, "a\n")
         self.assertEqual(ottla("topic", "list", "--timeout-ms", "2000", check=False).returncode, 1)
+
+        ottla("schema", "register", "s", "-", "--type", "avro", *login, stdin='"int"')
+        self.assertEqual(ottla("schema", "get", "s", *login).stdout, '"int"\n')
+        tls = ssl.create_default_context(cafile=folder / "secrets/ca.pem")
+        with self.assertRaisesRegex(urllib.error.HTTPError, "401"):
+            urllib.request.urlopen("https://localhost:8081/subjects", timeout=30, context=tls)

@@ -53,6 +53,8 @@ class Rendering(unittest.TestCase):
     VARIANTS = [
         {},
         {"replicas": 1},
+        {"schemaRegistry": {"enabled": True}},
+        {"remoteStorage": {"location": "s3://b/p", "secretName": "s3"}, "recovery": {"restore": True}},
         {"replicas": 7, "controllers": 5, "allowNewCluster": False, "persistence": {"storageClass": "fast"}},
         SECURE | {"external": {"enabled": True}, "rack": {"kubectlImage": "kubectl"}},
         {
@@ -506,6 +508,35 @@ class Security(Release):
         self.wait_logged("ottla-2", "from their leaders")
         self.wait_ready()
         self.assert_complete()
+
+    def registry(self, pod, scheme, *options):
+        """Registers a schema from inside a pod. Returns its id, or the error code."""
+        url = f"{scheme}://{pod}.{self.domain}:8081/subjects/s/versions"
+        body = json.dumps({"schema": '"int"'})
+        curl = ["curl", "-sS", "--noproxy", "*", "--cacert", "/etc/ottla/tls/ca.crt", "--json", body, *options, url]
+        response = json.loads(run("docker", "exec", self.container("ottla-0").name, *curl).stdout)
+        return response.get("id", response.get("error_code"))
+
+    def test_the_schema_registry_is_behind_the_bootstrap_service(self):
+        self.deploy("--wait", schemaRegistry={"enabled": True})
+        self.assertEqual([self.registry(pod, "http") for pod in PODS], [1, 1, 1])
+        port = 'jsonpath={.items[*].ports[?(@.name=="registry")].port}'
+        routed = self.kubectl("get", "endpointslices", "-l", "kubernetes.io/service-name=ottla", "-o", port)
+        self.assertEqual(routed.stdout, b"8081")
+
+    def test_the_schema_registry_needs_no_login_with_tls_alone(self):
+        self.issue_certificate(1)
+        self.deploy("--wait", replicas=1, tls=SECURE["tls"], schemaRegistry={"enabled": True})
+        self.assertEqual(self.registry("ottla-0", "https"), 1)
+
+    def test_the_schema_registry_has_the_users_and_acls(self):
+        self.issue_certificate(1)
+        self.put_secret("users", admin="secret", billing="other")
+        self.deploy("--wait", schemaRegistry={"enabled": True}, **SECURE)
+        for pod in PODS:
+            self.wait(lambda pod=pod: self.registry(pod, "https", "--user", "admin:secret") == 1)
+            self.assertEqual(self.registry(pod, "https", "--user", "billing:other"), 40301)
+            self.assertEqual(self.registry(pod, "https"), 401)
 
     def test_users_without_tls_and_clients_outside(self):
         self.put_secret("users", admin="secret")

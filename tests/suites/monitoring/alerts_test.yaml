@@ -88,3 +88,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations: {summary: "a does not upload 3 partition(s), so they fill the disks"}
+  - interval: 1m
+    input_series:
+      - series: 'ottla_balancer_blocked{instance="a",goal="repair"}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 31m
+        alertname: OttlaBalancerBlocked
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, goal: repair}
+            exp_annotations: {summary: "The balancer cannot reach its goal repair"}

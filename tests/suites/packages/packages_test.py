@@ -81,7 +81,7 @@ class Tarball(InContainer):
     def test_it_serves_a_record_on_debian_12_without_the_libraries_of_tls_and_kerberos(self):
         loaded = self.serve(BOOKWORM, "rm -f /usr/lib/*/lib{ssl,crypto,sasl2,krb5,k5crypto,gssapi,keyutils}*.so*")
         self.assertRegex(loaded, r"libssl\.so\.3 => /opt/.*/fallback/")
-        self.assertNotRegex(loaded, "lib(fmt|spdlog|yaml|re2)")
+        self.assertNotRegex(loaded, "lib(fmt|spdlog|yaml|re2|protobuf)")
 
     def test_it_serves_a_record_on_debian_13_and_prefers_the_systems_libraries(self):
         import_trixie()
@@ -214,6 +214,7 @@ class Contents(unittest.TestCase):
                 "fish/*/ottla.fish",
                 "doc/ottla/LICENSE",
                 "doc/ottla/licenses/libre2.txt",
+                "doc/ottla/licenses/libprotobuf.txt",
             ):
                 self.assertTrue(list(prefix.glob(f"share/{pattern}")), f"{prefix} lacks {pattern}")
 

@@ -23,7 +23,9 @@ TEST(SettingTables, AreSortedWithoutDoublesAndEveryDefaultFitsItsOwnBounds) {
     };
     check(broker_settings());
     check(topic_settings());
-    const auto is_kafkas = [](const Setting& row) { return !row.name.starts_with("ottla."); };
+    const auto is_kafkas = [](const Setting& row) {
+        return !row.name.starts_with("ottla.") && !row.name.starts_with("confluent.");
+    };
     EXPECT_EQ(std::ranges::count_if(topic_settings(), is_kafkas), 37)
         << "Kafka 4.4 has 37 topic settings";
 }

@@ -29,6 +29,14 @@ TEST(MemoryPlan, LargeMachinesGetNoMoreThanIsOfUse) {
     EXPECT_EQ(unknown.replay_bytes, plan.replay_bytes);
 }
 
+TEST(MemoryPlan, TheReadCacheTakesASixteenthAndReadAheadComesFirst) {
+    for (const uint64_t machine : {64U, 1024U, 8192U}) {
+        const MemoryPlan plan = plan_memory(0, machine * kMebibyte, 2);
+        EXPECT_EQ(2 * (plan.read_ahead_bytes + plan.shared_read_bytes), machine * kMebibyte / 32);
+        EXPECT_EQ(plan.shared_read_bytes > 0, machine > 1024);
+    }
+}
+
 TEST(MemoryPlan, AGroupOf64MebibytesIsNotOverspent) {
     for (const uint32_t shards : {1U, 2U}) {
         const MemoryPlan plan = plan_memory(0, 64 * kMebibyte, shards);

@@ -65,6 +65,31 @@ TEST_F(HttpServerTest, EachRouteHasItsBodyLimit) {
         "HTTP/1.1 100 Continue\r\n\r\n");
 }
 
+TEST_F(HttpServerTest, ALargeBodyWaitsForMemoryAndASmallOneDoesNot) {
+    const Endpoint address{"machine", 81};
+    Server server(ports(), router_, {.transfer_timeout = 5s, .body_memory = 100'000});
+    ASSERT_TRUE(server.listen(address));
+    const auto head = [](size_t size) {
+        return fmt::format("PUT /large/a HTTP/1.1\r\nContent-Length: {}\r\n\r\n", size);
+    };
+    const auto put = [&](size_t size, Duration timeout) {
+        return bench_
+            .run(test::converse(ports(), address, head(size) + std::string(size, 'x'), timeout))
+            .answer.substr(0, 12);
+    };
+    const auto stall = [](Ports ports, Endpoint to, std::string bytes) -> Task<> {
+        (void)co_await test::converse(ports, std::move(to), std::move(bytes), 10s);
+    };
+    ports().runtime.spawn(stall(ports(), address, head(90'000)));
+    EXPECT_EQ(put(10'000, 500ms), "HTTP/1.1 200");
+    EXPECT_EQ(put(20'000, 500ms), "");
+    EXPECT_EQ(put(20'000, 500ms), "");
+    EXPECT_EQ(put(20'000, 500ms), "HTTP/1.1 503") << "too many wait";
+    EXPECT_EQ(put(10'000, 5s), "HTTP/1.1 200");
+    EXPECT_EQ(put(500'000, 1s), "HTTP/1.1 200") << "all memory was given back";
+    bench_.run(server.close());
+}
+
 TEST_F(HttpServerTest, AConnectionIsReusedUntilARequestIsMalformed) {
     const std::string one = "GET /echo/one HTTP/1.1\r\n\r\n";
     const Conversation both = say(one + "GET /echo/two HTTP/1.1\r\n\r\n");

@@ -121,6 +121,13 @@ which never ran. Without access to Kubernetes (`helm template`), `lookup` finds 
 {{- if $sasl -}}
   {{- $_ := set $all "sasl.enabled.mechanisms" "SCRAM-SHA-512,SCRAM-SHA-256" -}}
 {{- end -}}
+{{- if (.Values.schemaRegistry).enabled -}}
+  {{- $_ := set $all "schema.registry.listener" ($tls | ternary "https://0.0.0.0:8081" "0.0.0.0:8081") -}}
+  {{- /* The nodes' own client certificates would make it require a login that clients do not have. */ -}}
+  {{- if and $tls (not $sasl) (not (regexMatch "ssl[.]client[.]auth|sasl[.]" (toJson .Values.config))) -}}
+    {{- $_ := set $all "schema.registry.allow.anonymous" true -}}
+  {{- end -}}
+{{- end -}}
 {{- if .Values.auth.acls -}}
   {{- if not $sasl }}{{ fail "auth.acls needs auth.usersSecretName" }}{{ end -}}
   {{- $node := "ANONYMOUS" -}}

@@ -104,6 +104,9 @@ spec:
         {{- end }}
         - {name: internal, containerPort: 9095}
         - {name: admin, containerPort: 9644}
+        {{- if (.Values.schemaRegistry).enabled }}
+        - {name: registry, containerPort: 8081}
+        {{- end }}
       # Live also while the node recovers its logs or waits for the quorum.
       {{- if (.Values.remoteStorage).location }}
       # A restore runs before the node listens, and may take hours.

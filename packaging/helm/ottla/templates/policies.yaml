@@ -52,6 +52,9 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: 9092}, {port: 9094}, {port: 9644}]
+    {{- if (.Values.schemaRegistry).enabled }}
+    - ports: [{port: 8081}]
+    {{- end }}
     - ports: [{port: 9093}, {port: 9095}]
       from:
         - podSelector:

@@ -31,6 +31,9 @@ spec:
   selector: {{- include "ottla.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 9092, targetPort: client}
+    {{- if (.Values.schemaRegistry).enabled }}
+    - {name: registry, port: 8081, targetPort: registry}
+    {{- end }}
 {{- if .Values.external.enabled }}
 {{- $external := .Values.external }}
 {{- range $ordinal := until (int .Values.replicas) }}

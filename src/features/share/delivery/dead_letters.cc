@@ -8,7 +8,6 @@
 #include "config/node_facts.h"
 #include "features/share/state/dead_letter_batch.h"
 #include "protocol/create_topics.h"
-#include "protocol/produce.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 #include "shard/partition_table.h"
@@ -17,7 +16,6 @@ namespace ottla::share {
 
 namespace {
 
-constexpr std::chrono::milliseconds kProduceTimeout{5000};
 constexpr size_t kOriginalsBytes = 512UZ * 1024;
 constexpr TopicFlagKey kEnableSetting = topic_setting::kErrorsDeadletterqueueGroupEnable;
 
@@ -32,7 +30,7 @@ bool is_size_error(ErrorCode code) {
 }  // namespace
 
 DeadLetters::DeadLetters(const broker::Services& services)
-    : Sharded(services.router), services_(services), links_(services) {}
+    : services_(services), client_(services) {}
 
 Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
                                         GroupOptions options,
@@ -46,7 +44,7 @@ Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
     DeadLetterParams params{.group = source.group,
                             .topic = source_topic->name,
                             .partition = source.partition.index,
-                            .now = runtime().wall_time(),
+                            .now = services_.ports.runtime.wall_time(),
                             .max_bytes = static_cast<size_t>(
                                 topic_number(settings, own, topic_setting::kMaxMessageBytes)),
                             .max_decompressed_bytes = services_.node.memory.decompressed_bytes};
@@ -58,7 +56,7 @@ Task<Result<size_t>> DeadLetters::write(const ShareKey& source,
     while (true) {
         CO_TRY(const Buffer batch, dead_letter_batch(params, records, services_.codecs));
         const auto count = static_cast<size_t>(BatchView(batch.span()).record_count());
-        const Status appended = co_await append(topic, index, batch);
+        const Result<Offset> appended = co_await client_.append({topic->id, index}, batch);
         if (appended) co_return count;
         const Error& error = appended.error();
         if (!is_size_error(error.code) && error.code != ErrorCode::invalid_record)
@@ -125,41 +123,6 @@ Task<Result<Buffer>> DeadLetters::read_originals(PartitionKey source, Offset fro
         co_return fail(ErrorCode::offset_not_available, "the original record cannot be read now");
     }
     co_return read.records.flatten();
-}
-
-Task<Status> DeadLetters::append(metadata::TopicPtr topic, PartitionIndex index, Buffer batch) {
-    const BrokerId leader = topic->partition(index)->leader;
-    if (leader == services_.node.id) {
-        const PartitionKey key{topic->id, index};
-        auto work = [&](DeadLetters& there) { return there.append_here(key, batch); };
-        co_return co_await on(router().owner_of(key), work);
-    }
-    protocol::ProduceRequest request;
-    request.acks = -1;
-    request.timeout_ms = kProduceTimeout.count();
-    auto& data = request.topic_data.emplace_back();
-    data.name = topic->name;
-    data.topic_id = topic->id;
-    data.partition_data.push_back({index.value(), std::move(batch)});
-    const Instant deadline = runtime().now() + 2 * kProduceTimeout;
-    CO_TRY(client::Connection* const connection, co_await links_.to(leader, deadline));
-    CO_TRY(const auto response, co_await connection->call(std::move(request), deadline));
-    ErrorCode code = ErrorCode::malformed;
-    for (const auto& one : response.responses) {
-        for (const auto& result : one.partition_responses) code = ErrorCode{result.error_code};
-    }
-    if (code == ErrorCode::none) co_return Status();
-    co_return fail(code, fmt::format("broker {} responded with {}", leader.value(), name_of(code)));
-}
-
-Task<Status> DeadLetters::append_here(PartitionKey key, Buffer batch) {
-    replication::Partition* const partition = services_.partitions.find(key);
-    if (partition == nullptr) co_return std::unexpected(services_.partitions.why_missing(key));
-    const auto appended = partition->append_as_leader({.records = std::move(batch)},
-                                                      runtime().wall_time(), services_.codecs);
-    if (!appended) co_return std::unexpected(appended.error().error);
-    co_return co_await partition->wait_committed(appended->end, appended->epoch,
-                                                 runtime().now() + kProduceTimeout);
 }
 
 }  // namespace ottla::share

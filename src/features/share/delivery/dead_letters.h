@@ -5,12 +5,11 @@
 
 #include "features/share/state/group_options.h"
 #include "ottla/metrics.h"
-#include "shard/broker_links.h"
-#include "shard/shard_router.h"
+#include "shard/topic_client.h"
 
 namespace ottla::share {
 
-class DeadLetters final : public broker::Sharded {
+class DeadLetters {
 public:
     explicit DeadLetters(const broker::Services& services);
 
@@ -21,18 +20,16 @@ public:
                                GroupOptions options,
                                std::span<const DeadRecord> records);
 
-    [[nodiscard]] broker::BrokerLinks& links() { return links_; }
+    [[nodiscard]] broker::TopicClient& client() { return client_; }
 
 private:
     Task<Result<metadata::TopicPtr>> find_topic(std::string name);
     Task<Status> create_topic(std::string name);
     /// Whole batches from `from` on; empty if the record is deleted or damaged.
     Task<Result<Buffer>> read_originals(PartitionKey source, Offset from);
-    Task<Status> append(metadata::TopicPtr topic, PartitionIndex index, Buffer batch);
-    Task<Status> append_here(PartitionKey key, Buffer batch);
 
     const broker::Services& services_;
-    broker::BrokerLinks links_;
+    broker::TopicClient client_;
 };
 
 }  // namespace ottla::share

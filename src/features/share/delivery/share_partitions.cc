@@ -291,7 +291,7 @@ Task<> SharePartitions::resign() {
     for (const auto& [key, partition] : partitions_) {
         partition->close({ErrorCode::not_leader_or_follower, "the broker is stopping"});
     }
-    return dead_letters_.links().close();
+    return dead_letters_.client().close();
 }
 
 }  // namespace ottla::share

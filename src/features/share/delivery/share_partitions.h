@@ -30,7 +30,7 @@ public:
 
     void report(std::vector<broker::ShareDelivery>& deliveries) const override;
     void on_metadata(const metadata::MetadataImage& /*image*/) override {
-        dead_letters_.links().abort_fenced();
+        dead_letters_.client().abort_fenced();
     }
     /// Stops the delivery on all shards. Returns when the records in flight are acknowledged and the
     /// pending dead letters written, or after ottla.share.drain.timeout.ms.

@@ -1,0 +1,2 @@
+ottla_module(rest SERVER COLD
+    UNIT call.cc embedded.cc leaders.cc produce.cc read.cc rest.cc topics.cc)

@@ -1,0 +1,2 @@
+ottla_executable(ottla_schema_tool EXCLUDE_FROM_ALL schema_tool.cc)
+target_link_libraries(ottla_schema_tool PRIVATE ottla_base ottla_schemas)

@@ -1,0 +1,1 @@
+ottla_tests(snapshot_set_test.cc)
