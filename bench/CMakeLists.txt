@@ -7,7 +7,7 @@ target_link_libraries(ottla_bench PRIVATE benchmark::benchmark)
 ottla_link_all(ottla_bench)
 
 ottla_executable(ottla_load load/main.cc load/load.cc load/loops.cc load/sequences.cc load/latency.cc load/first.cc
-    load/share.cc load/transactions.cc)
+    load/backlog.cc load/share.cc load/transactions.cc)
 target_include_directories(ottla_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_SOURCE_DIR})
 ottla_link_all(ottla_load)
 target_link_libraries(ottla_load PRIVATE ottla_app ottla_app_commands ottla_app_libraries)

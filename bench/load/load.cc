@@ -15,12 +15,12 @@ namespace ottla::bench {
 namespace {
 
 constexpr std::string_view kUsage =
-    "usage: ottla_load produce|transact|fetch|share|latency|first|reread|topic TOPIC"
+    "usage: ottla_load produce|fill|transact|fetch|consume|share|latency|first|reread|topic TOPIC"
     " [--bootstrap-server HOST:PORT]"
     " [--partitions N] [--request-partitions N] [--batch-bytes N] [--record-bytes N] "
     "[--connections N]"
     " [--in-flight N] [--rate N] [--warmup N] [--seconds N] [--patience N] [--acks -1|0|1]"
-    " [--fetch-bytes N] [--once] [--behind RECORDS]"
+    " [--fetch-bytes N] [--once] [--behind RECORDS] [--records N] [--keys N] [--client-id ID]"
     " [--idempotent] [--replicas 1,2,3] [--config KEY=VALUE]... [--pid PID]... [--output "
     "table|json]";
 
@@ -30,8 +30,8 @@ int64_t percentile(const std::vector<int64_t>& sorted, double p) {
 }
 
 bool is_mode(std::string_view word) {
-    for (const std::string_view mode :
-         {"produce", "transact", "fetch", "share", "latency", "first", "reread", "topic"}) {
+    for (const std::string_view mode : {"produce", "fill", "transact", "fetch", "consume", "share",
+                                        "latency", "first", "reread", "topic"}) {
         if (word == mode) return true;
     }
     return false;
@@ -93,6 +93,7 @@ Result<Load> read_arguments(app::Arguments& arguments) {
     if (!is_mode(load.mode) || load.topic.empty()) {
         return fail(ErrorCode::invalid_argument, std::string(kUsage));
     }
+    TRY(load.client_id, arguments.option_or("--client-id", "ottla"));
     TRY(const auto options, app::take_session_options(arguments));
     load.bootstrap = options.bootstrap;
     load.json = options.format == app::OutputFormat::json;
@@ -113,11 +114,17 @@ Result<Load> read_arguments(app::Arguments& arguments) {
     TRY_STATUS(take("--patience", 1, load.patience));
     TRY_STATUS(take("--fetch-bytes", 1, load.fetch_bytes));
     TRY_STATUS(take("--behind", 1, load.behind));
+    TRY_STATUS(take("--records", 1, load.records));
+    TRY_STATUS(take("--keys", 1, load.keys));
     TRY_STATUS(take("--acks", -1, load.acks));
     TRY_STATUS(read_pids(arguments, load));
     TRY_STATUS(read_replicas(arguments, load));
     load.idempotent = arguments.flag("--idempotent");
-    load.once = arguments.flag("--once");
+    load.once = arguments.flag("--once") || load.mode == "fill";
+    if (load.mode == "fill" && (load.records == 0 || load.request_partitions != 1)) {
+        return fail(ErrorCode::invalid_argument,
+                    "fill needs --records, and takes no --request-partitions");
+    }
     TRY_STATUS(read_configs(arguments, load));
     TRY_STATUS(arguments.finish());
     return load;

@@ -16,6 +16,7 @@ namespace ottla::bench {
 struct Load {
     std::string mode;
     std::string topic;
+    std::string client_id;
     std::vector<Endpoint> bootstrap;
     int32_t partitions = 8;
     int32_t request_partitions = 1;  ///< batches in one produce request, each to another partition
@@ -28,8 +29,10 @@ struct Load {
     int64_t rate = 1000;  ///< requests a second of `latency`
     int64_t patience = 60;
     int64_t fetch_bytes = int64_t{1024} * 1024;  ///< of a partition in one answer
-    bool once = false;  ///< a loop of `fetch` ends where its partition does, the run with the last
+    bool once = false;   ///< a loop of `fetch` ends where its partition does, the run with the last
     int64_t behind = 0;  ///< records that `fetch` stays behind the log end; 0: from the beginning
+    int64_t records = 0;  ///< that `fill` writes
+    int64_t keys = 0;     ///< that `fill` goes through in a cycle; 0: records have no key
     int16_t acks = -1;
     bool idempotent = false;    ///< each loop of `produce` is a producer with sequences
     std::vector<int64_t> pids;  ///< of the brokers whose CPU time counts
@@ -70,7 +73,7 @@ struct Bench {
     const Load& load;
     Instant until;
     Score score;
-    int64_t loops_that_read = 0;  ///< of `fetch`, not at their end yet
+    int64_t loops_that_read = 0;  ///< of a run with `once`, not at their end yet
     ShareGroup share;
     /// Counts one request that took from `began` until now.
     void count(Instant began) {
@@ -107,6 +110,10 @@ Task<int> produce_loop(Bench& bench, client::Connection& connection, int32_t fir
 /// Counts a whole transaction as one request.
 Task<int> transact_loop(Bench& bench, client::Connection& connection, int32_t number);
 Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t partition);
+/// Reads all partitions from their beginning, with all of them in each request, as a consumer does.
+Task<int> consume_loop(Bench& bench, client::Connection& connection, int32_t number);
+/// Writes its share of --records.
+Task<int> fill_loop(Bench& bench, client::Connection& connection, int32_t number);
 Task<Status> create_share_group(Runtime& runtime,
                                 client::Connection& connection,
                                 const Load& load,

@@ -208,6 +208,7 @@ Task<int> produce_loop(Bench& bench, client::Connection& connection, int32_t fir
 Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t partition) {
     Runtime& runtime = bench.ports.runtime;
     int64_t offset = 0;
+    int64_t known_end = 0;
     for (bool is_first = true; bench.goes_on(connection); is_first = false) {
         if (bench.load.behind > 0) {
             const std::optional<int64_t> position = is_first ? std::nullopt : std::optional(offset);
@@ -218,8 +219,9 @@ Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t parti
             offset = *next;
         }
         protocol::FetchRequest request;
-        request.max_wait_ms = 0;  // At the end of a partition it starts again.
-        request.min_bytes = 0;
+        // It waits for remote records, but starts again at the end of a partition.
+        request.max_wait_ms = offset < known_end ? 500 : 0;
+        request.min_bytes = offset < known_end ? 1 : 0;
         request.max_bytes = kAnswerBytes;
         auto& topic = request.topics.emplace_back();
         topic.topic = bench.load.topic;
@@ -241,7 +243,9 @@ Task<int> fetch_loop(Bench& bench, client::Connection& connection, int32_t parti
             continue;
         }
         const auto& data = answer->responses[0].partitions[0];
+        known_end = data.high_watermark;
         if (!data.records || data.records->empty()) {
+            if (offset < known_end) continue;
             if (bench.load.once) break;
             offset = 0;  // From the beginning again: the loop measures reading, not waiting.
             continue;

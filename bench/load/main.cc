@@ -45,14 +45,17 @@ Task<Status> wait_for_leadership(Runtime& runtime,
 
 Task<Status> open_connections(Ports ports, const Load& load, int64_t count, Connections& into) {
     const Instant patience = ports.runtime.now() + std::chrono::seconds(load.patience);
+    const client::ConnectionOptions options{.client_id = load.client_id};
     for (int64_t i = 0; i < count; ++i) {
         CO_TRY(auto opened,
-               co_await client::Connection::open(ports, load.bootstrap[0], {}, patience));
+               co_await client::Connection::open(ports, load.bootstrap[0], options, patience));
         into.push_back(std::move(opened));
     }
     CO_TRY_STATUS(co_await create_topic(*into[0], load, patience));
     CO_TRY_STATUS(co_await wait_for_leadership(ports.runtime, *into[0], load, patience));
-    if (load.mode == "fetch" || load.mode == "share") co_return Status{};
+    if (load.mode == "fetch" || load.mode == "consume" || load.mode == "share" ||
+        load.mode == "fill")
+        co_return Status{};
     co_return co_await write_to_all(*into[0], load, ports.runtime.wall_time(), patience);
 }
 
@@ -67,6 +70,8 @@ std::vector<Task<int>> tasks_of(Bench& bench, const Connections& connections) {
     const auto loop = bench.load.mode == "produce"    ? produce_loop
                       : bench.load.mode == "transact" ? transact_loop
                       : bench.load.mode == "share"    ? share_loop
+                      : bench.load.mode == "consume"  ? consume_loop
+                      : bench.load.mode == "fill"     ? fill_loop
                                                       : fetch_loop;
     int32_t partition = 0;
     for (const auto& connection : connections) {

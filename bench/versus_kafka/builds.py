@@ -8,6 +8,7 @@ Each round starts every build afresh, in changing order. `machine CPU` is everyt
 kernel writes back in its own threads is in it, which the broker's own figure leaves out.
 """
 import argparse
+import functools
 import os
 import shutil
 import statistics
@@ -15,8 +16,11 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 
 import brokers
+import bulk
+import compaction
 import machine
 import measures
 
@@ -114,8 +118,21 @@ def replicated_large(bench, cluster):
             "p99 ms": max(load["p99_us"] for load in loads) / 1000}
 
 
+def on_nodes(load: bulk.Load) -> Callable[..., dict[str, float]]:
+    @functools.wraps(load)
+    def measure(bench: measures.Bench, started: brokers.Broker | brokers.Cluster) -> dict[str, float]:
+        if not isinstance(started, brokers.Cluster):
+            return load(bench, [started])
+        measures.on_all(bench, started, "first", "first", "--partitions", 1, "--patience", 120)
+        return load(bench, started.nodes)
+
+    return measure
+
+
 MEASURES = {one.__name__: one for one in (large, middle, small, single, latency, beside_produce, replicated,
                                           replicated_large)}
+MEASURES |= {name: on_nodes(load) for name, (load, _) in bulk.LOADS.items()} | {"compaction": compaction.one_round}
+ON_THREE_NODES = {"replicated", "replicated_large", *(name for name, (_, nodes) in bulk.LOADS.items() if nodes > 1)}
 
 
 def arguments():
@@ -136,7 +153,9 @@ def one(options, parent, build, measure):
     programs = {"ottla": os.path.abspath(program), "load": options.load, "jars": ""}
     bench = measures.Bench(programs, parent, False, options.touch_gib)
     bench.seconds = options.seconds
-    is_alone = MEASURES[measure] not in (replicated, replicated_large)
+    if measure == "compaction":
+        settings = [*compaction.OVERRIDES, *settings]
+    is_alone = measure not in ON_THREE_NODES
     broker = brokers.Ottla(parent, programs, settings) if is_alone else brokers.Cluster("ottla", parent, programs, settings)
     try:
         broker.start()

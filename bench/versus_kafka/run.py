@@ -12,6 +12,8 @@ import tempfile
 
 import baseline
 import brokers
+import bulk
+import compaction
 import machine
 import measures
 import report
@@ -21,12 +23,14 @@ import tmpfs
 sys.path.insert(0, str(machine.ROOT / "bench"))
 import plot
 
+MEASURES = measures.MEASURES | bulk.MEASURES | compaction.MEASURES
+
 
 def arguments():
     parser = argparse.ArgumentParser(prog="dev bench versus-kafka", description=__doc__)
     parser.add_argument("--rounds", type=int, help="rounds, default 5 (with --quick 2)")
-    parser.add_argument("--only", action="append", choices=list(measures.MEASURES), metavar="NAME",
-                        help="only this measure, repeatable: " + ", ".join(measures.MEASURES))
+    parser.add_argument("--only", action="append", choices=list(MEASURES), metavar="NAME",
+                        help="only this measure, repeatable: " + ", ".join(MEASURES))
     parser.add_argument("--quick", action="store_true", help="short rounds, to see that everything works")
     parser.add_argument("--system", choices=["ottla", "kafka", "disk"],
                         help="only this contestant, without ratios; disk is the synced writes alone")
@@ -67,9 +71,9 @@ def main():
     options = arguments()
     programs = programs_of(options)
     chosen = {}
-    for name in options.only or measures.MEASURES:
+    for name in options.only or MEASURES:
         wanted = options.system or ""
-        chosen[name] = [one for one in measures.MEASURES[name][1] if one.startswith(wanted)]
+        chosen[name] = [one for one in MEASURES[name][1] if one.startswith(wanted)]
         if tmpfs.NAME in chosen[name] and not tmpfs.is_available():
             schedule.say(f"{name} {tmpfs.NAME} is left out: {tmpfs.ROOT} needs {tmpfs.NEEDED_BYTES >> 30} GiB free")
             chosen[name].remove(tmpfs.NAME)
@@ -80,7 +84,7 @@ def main():
     failures = []
     try:
         for name, contestants in chosen.items():
-            measure = functools.partial(measures.MEASURES[name][0], bench)
+            measure = functools.partial(MEASURES[name][0], bench)
             schedule.run_measure(name, measure, contestants, rounds, failures)
     except KeyboardInterrupt:
         failures.append("interrupted: the figures are from the rounds so far")

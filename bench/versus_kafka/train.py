@@ -32,6 +32,7 @@ SMALL_BATCHES = ("--partitions", 100, "--batch-bytes", 4096, "--connections", 8,
 ONE_NODE_LOADS = [
     ("produce", "large"),
     ("fetch", "large"),
+    ("produce", "relaxed", "--config", f"flush.messages={2**63 - 1}"),
     ("produce", "middle", *SMALL_BATCHES),
     ("produce", "middle", *SMALL_BATCHES, "--idempotent"),
     ("produce", "small", *MANY_PARTITIONS, "--connections", 8, "--in-flight", 4),
