@@ -151,8 +151,12 @@ TEST(PendingFile, TakesNoDescriptorThatSegmentsNeed) {
     bench.run_for(100ms);
     bench.bench.disk().descriptors.limit = bench.bench.disk().descriptors.open;
     bench.config.durability = Durability::relaxed;
-    ASSERT_TRUE(bench.append(bench.create("relaxed"), "v"));
-    bench.run_for(100ms);
+    Log& log = bench.create("relaxed");
+    // The first commit only raises the journal's version.
+    for (int commit = 0; commit < 2; ++commit) {
+        ASSERT_TRUE(bench.append(log, "v"));
+        bench.run_for(100ms);
+    }
     EXPECT_TRUE(bench.bench.disk().exists(kDirectory + "/.ottla-pending-0"));
 }
 
