@@ -9,6 +9,7 @@ from librdkafka import kafka
 LEDGER, COMPACTED, EXPIRING, BACKLOG = "ledger", "compacted", "expiring", "backlog"
 # Like the backlog, but read from the remote store.
 ARCHIVE = "archive"
+VALIDATED = "validated"
 LEDGER_PARTITIONS, EXPIRING_PARTITIONS, BACKLOG_PARTITIONS = 6, 20, 500
 TIMEOUT_SECONDS = 120
 

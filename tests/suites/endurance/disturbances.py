@@ -9,14 +9,17 @@ import subprocess
 import threading
 import time
 
-from default_clients import ARCHIVE, BACKLOG, BACKLOG_PARTITIONS, COMPACTED, EXPIRING, LEDGER
+from default_clients import ARCHIVE, BACKLOG, BACKLOG_PARTITIONS, COMPACTED, EXPIRING, LEDGER, VALIDATED
 from harness import cli
 from limited_cluster import wait_for
 from messages import APIS, Connection
+from registry_client import avro
 from wire import batch
 
 TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 STORM_CLIENTS = 900
+RETRIABLE = 50003
+QUEUE = {"share.auto.offset.reset": "earliest", "ottla.share.ordering": "key", "ottla.share.retry.backoff.ms": 100}
 
 
 def skim(connection, api, fields):
@@ -26,6 +29,16 @@ def skim(connection, api, fields):
     with connection.socket.makefile("rb") as source:
         assert len(source.read(size)) == size, f"the response to {api} is cut off"
     return size
+
+
+def retried(call, *arguments):
+    """The registry's clients try again after a status of 5xx, which a change of leader can cause."""
+
+    def attempt():
+        result = call(*arguments)
+        return None if isinstance(result, int) and str(result).startswith("5") else [result]
+
+    return wait_for(attempt, arguments[0], 60)[0]
 
 
 class Disturbances:
@@ -180,9 +193,32 @@ class Disturbances:
         cluster.call("OffsetDelete", {"group_id": group, "topics": topics[::2]}, node)
         if self.chance.random() < 0.5:
             cluster.call("DeleteGroups", {"groups_names": [group]}, node)
-        cluster.configure(GROUP, ["queue"], {"share.auto.offset.reset": "earliest"})
-        cli(cluster, "consume", LEDGER, "--share", "--group", "queue", "--max-messages", "10", "--idle-ms", "30000")
+        cluster.configure(GROUP, ["queue"], QUEUE)
+        consume = ("consume", LEDGER, "--share", "--group", "queue", "--max-messages", "10", "--idle-ms", "30000")
+        cli(cluster, *consume, "--release")
+        cli(cluster, *consume)
         cli(cluster, "group", "describe", "readers-classic", "readers-consumer", "queue")
+
+    def use_schemas(self):
+        """Any node registers a schema, and any other knows its id. A validated topic takes only its own ids."""
+        for _ in range(20):
+            name = f"R{self.chance.getrandbits(64)}"
+            schema = {"schema": avro(name=name, total="int")}
+            registered = retried(self._node().registry, f"POST /subjects/{name}/versions", schema)["id"]
+            assert retried(self._node().registry, f"GET /schemas/ids/{registered}")["schema"] == schema["schema"]
+        schema = {"schema": avro(total="int")}
+        own = retried(self._node().registry, f"POST /subjects/{VALIDATED}-value/versions", schema)
+        record = {"value": {"total": self.chance.getrandbits(31)}}
+        refused = self._node().rest.produce(VALIDATED, "avro", record, value_schema_id=registered)["offsets"][0]
+        assert refused["error_code"], refused
+
+        def produce():
+            row = self._node().rest.produce(VALIDATED, "avro", record, value_schema_id=own["id"])["offsets"][0]
+            assert row["error_code"] in (None, RETRIABLE), row
+            return not row["error_code"] and row
+
+        offset = wait_for(produce, "a validated record is stored", 60)["offset"]
+        assert retried(self._node().rest.read, VALIDATED, "avro", offset, 0, "timeout=30000")[0] == record["value"]
 
     def look_around(self):
         for command in ("group list", "txn list", f"txn find-hanging {COMPACTED}", "quorum describe", "broker list"):

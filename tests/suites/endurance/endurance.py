@@ -21,6 +21,7 @@ from replica_check import INTERNAL, check_replicas
 
 QUICKLY_TIERED = {"remote.storage.enable": "true", "segment.ms": 5000, "local.retention.ms": 3000}
 QUICKLY_COMPACTED = {"cleanup.policy": "compact", "segment.ms": 2000, "min.cleanable.dirty.ratio": 0.01}
+RELAXED_AND_EXPIRING = {"flush.messages": 2**63 - 1, "retention.ms": 15_000, "segment.ms": 5000}
 # The first takes a replica away from a node, which then cannot move it.
 EXCLUSIVE = {"delete_records_and_add_replicas", "move_between_disks"}
 
@@ -65,7 +66,8 @@ class Run:
         cluster.create(self.topics)
         cluster.create([clients.LEDGER], clients.LEDGER_PARTITIONS, QUICKLY_TIERED)
         cluster.create([clients.COMPACTED], 3, QUICKLY_COMPACTED)
-        cluster.create([clients.EXPIRING], clients.EXPIRING_PARTITIONS, {"retention.ms": 15_000, "segment.ms": 5000})
+        cluster.create([clients.EXPIRING], clients.EXPIRING_PARTITIONS, RELAXED_AND_EXPIRING)
+        cluster.create([clients.VALIDATED], 1, {"confluent.value.schema.validation": "true"})
         cluster.create([clients.BACKLOG], clients.BACKLOG_PARTITIONS)
         cluster.create([clients.ARCHIVE], clients.BACKLOG_PARTITIONS, QUICKLY_TIERED)
         for kind in range(len(INTERNAL)):

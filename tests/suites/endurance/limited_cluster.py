@@ -13,11 +13,14 @@ from control_group import Group
 from harness import free_port, run
 from local_cluster import LocalCluster
 from messages import APIS, Connection
+from registry_client import with_listeners
 
 MEMORY_BYTES, DESCRIPTORS, THREADS = 1 << 30, 4096, 48
 EXPIRY_SECONDS = 8
 SETTINGS = {
     "ottla.shards": 2,
+    # By default, each HTTP listener would get a third of so few descriptors.
+    "ottla.http.max.connections": 100,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
     "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT",
@@ -84,6 +87,7 @@ class LimitedCluster(LocalCluster):
             listeners = ",".join(f"{name}://127.0.0.1:{port}" for name, port in ports.items())
             own = {"listeners": listeners, "log.dirs": ",".join(node.log_dirs)}
             node.overrides += [f"{name}={value}" for name, value in (settings | own).items()]
+            with_listeners(node)
             group = Group(self.memory_bytes, f"endurance-{node.number}")
             self.groups.callback(group.remove)
             group.limit_tasks(THREADS)
