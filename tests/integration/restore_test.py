@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The backup in a folder store, `ottla restore` and `ottla storage orphans`. tests/suites/tiering uses S3."""
 
+import os
 import pathlib
 import tempfile
 import unittest
@@ -66,7 +67,9 @@ class Restore(unittest.TestCase):
         self.assertIn(text, done.stderr.decode())
 
     def objects(self):
-        return {str(path.relative_to(self.store)) for path in self.store.rglob("*") if path.is_file()}
+        # Unlike rglob, os.walk allows the broker to remove a folder meanwhile.
+        paths = (pathlib.Path(folder, name) for folder, _, names in os.walk(self.store) for name in names)
+        return {str(path.relative_to(self.store)) for path in paths}
 
     def test_one_node_comes_back_twice_with_its_settings_users_and_positions(self):
         node = self.broker(
