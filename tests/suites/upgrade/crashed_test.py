@@ -8,6 +8,7 @@ import pathlib
 import unittest
 
 import load
+import old_release
 from harness import OTTLA, Broker, run
 from wire import Wire
 
@@ -57,8 +58,19 @@ class AfterACrash(unittest.TestCase):
             broker.start()
             self.assertEqual(stored(broker), sent)
 
-    def test_the_old_version_refuses_the_new_journal_and_changes_nothing(self):
+    @unittest.skipIf(old_release.RELEASE == "0.1.0", "it knows only journal format 1")
+    def test_the_old_version_replays_a_journal_without_new_features(self):
         with EitherVersion() as broker:
+            sent = write_and_kill(broker)
+            broker.program = OLD
+            broker.start()
+            self.assertEqual(stored(broker), sent)
+
+    def test_the_old_version_refuses_the_new_journal_and_changes_nothing(self):
+        broker = EitherVersion()
+        if old_release.RELEASE != "0.1.0":
+            broker.overrides.append("ottla.durability=relaxed")  # It takes journal format 3.
+        with broker:
             sent = write_and_kill(broker)
             before = files(broker.data)
             broker.program = OLD

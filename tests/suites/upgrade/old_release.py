@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The program of the previous release: OTTLA_OLD, or built from the git history and kept in the user's cache."""
+"""The program of an earlier release: OTTLA_OLD, or built from the git history and kept in the user's cache."""
 
 import fcntl
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 
-COMMIT = "78792b5"
+COMMITS = {"0.1.0": "78792b5", "0.2.0": "5a930e4"}
+RELEASE = os.environ.get("OTTLA_OLD_RELEASE", list(COMMITS)[-1])
+COMMIT = COMMITS[RELEASE]
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "ottla")
 
@@ -24,7 +27,7 @@ def build(program):
     with tempfile.TemporaryDirectory() as source:
         subprocess.run(["tar", "-x", "-C", source], input=archive.stdout, check=True)
         presets = pathlib.Path(source, "CMakePresets.json")
-        presets.write_text(presets.read_text().replace("-O2 -g1 -DNDEBUG", "-O0 -DNDEBUG"))
+        presets.write_text(re.sub("-O2( -g1)? -DNDEBUG", "-O0 -DNDEBUG", presets.read_text()))
         subprocess.run(
             [f"{source}/dev", "build", "release", "ottla"], env=os.environ | {"CCACHE_DISABLE": "1"}, check=True
         )
