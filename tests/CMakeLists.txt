@@ -29,6 +29,9 @@ foreach(folder ${units} sim sim/search fuzz tidy integration released suites/cli
     endif()
 endforeach()
 
+add_test(NAME run_all COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/support/run_all_test.py)
+set_tests_properties(run_all PROPERTIES LABELS unit)
+
 # In parts, so that they use every core. Under the sanitizers they take 11 CPU-minutes together.
 foreach(part RANGE 3)
     add_test(NAME unit_${part} COMMAND ottla_unit --gtest_brief=1)

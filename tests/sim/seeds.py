@@ -4,6 +4,7 @@
 
     ./dev test seeds                                  ten minutes over all scenarios, seeds from the commit's hash
     ./dev test seeds --minutes 2 storage              two minutes of one scenario
+    ./dev test seeds --hours 100                      100 simulated hours, and a minute of each scenario without a cluster
     ./dev test seeds --from 50000000 storage=100000 damage=30000
                                                       so many seeds of each, however long it takes
 
@@ -12,6 +13,7 @@ named like one that breaks an invariant, which is why this is not done within ot
 """
 import argparse
 import collections
+import math
 import os
 import pathlib
 import selectors
@@ -29,6 +31,8 @@ SHARES = {"cluster": 3, "groups": 1, "transactions": 1, "storage": 3, "damage": 
 BLOCK = {"points": 1, "quorum": 50, "quorum-groups": 50, "quorum-transactions": 50, "overload": 10,
          "quorum-balancer": 5, "quorum-queue": 10, "quorum-tiering": 10, "quorum-registry": 10,
          "quorum-streams": 20, "fencing": 50, "quorum-share": 20, "quorum-expiry": 10, "transaction-points": 1}
+# These have no cluster, so their simulated time does not count for --hours.
+WITHOUT_CLUSTER = {"echo", "storage", "damage", "points"}
 LINES_KEPT = 30
 
 
@@ -78,17 +82,18 @@ def reason(status):
 class Run:
     """One scenario: seeds from `first` on, until `count` of them or the time is used up."""
 
-    def __init__(self, options, scenario, count, seconds):
+    def __init__(self, options, scenario, count, seconds, hours=math.inf):
         self.options, self.scenario, self.began = options, scenario, time.monotonic()
         self.next = options.first
         self.end = None if count is None else options.first + count
         self.deadline = None if seconds is None else self.began + seconds
+        self.hours = hours
         self.held = self.failed = self.simulated = 0
         self.selector = selectors.DefaultSelector()
 
     def is_over(self):
         return ((self.end is not None and self.next >= self.end) or self.failed >= self.options.failures
-                or (self.deadline is not None and time.monotonic() >= self.deadline))
+                or self.is_late())
 
     def start(self, first, last):
         block = Block(self.options.program, self.scenario, first, last)
@@ -114,7 +119,8 @@ class Run:
             self.start(block.seed + 1, block.last)
 
     def is_late(self):
-        return self.deadline is not None and time.monotonic() >= self.deadline
+        simulated = self.simulated + sum(key.data.simulated for key in self.selector.get_map().values())
+        return simulated >= self.hours * 3600 or (self.deadline is not None and time.monotonic() >= self.deadline)
 
     def look_at(self, block, readable):
         seed = block.seed
@@ -162,6 +168,7 @@ def parse(arguments):
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO[=COUNT]", help=f"of {', '.join(SHARES)}")
     parser.add_argument("--minutes", type=float, default=10, help="for those without a COUNT together (10)")
+    parser.add_argument("--hours", type=float, help="of simulated time, in place of --minutes")
     parser.add_argument("--from", dest="first", type=int, metavar="SEED", help="else from the commit's hash")
     parser.add_argument("--processes", type=int, default=len(os.sched_getaffinity(0)), help="at a time")
     parser.add_argument("--failures", type=int, default=20, help="of one scenario that are enough (20)")
@@ -177,6 +184,18 @@ def parse(arguments):
     return options
 
 
+def run_of(options, name):
+    if options.counts[name] is not None:
+        return Run(options, name, options.counts[name], None)
+    sharing = {one for one, count in options.counts.items() if count is None}
+    if options.hours is None:
+        return Run(options, name, None, options.minutes * 60 * SHARES[name] / sum(map(SHARES.get, sharing)))
+    if name in WITHOUT_CLUSTER:
+        return Run(options, name, None, 60)
+    shares = sum(map(SHARES.get, sharing - WITHOUT_CLUSTER))
+    return Run(options, name, None, None, options.hours * SHARES[name] / shares)
+
+
 def main(arguments):
     options = parse(arguments)
     if options.first is None:
@@ -184,11 +203,9 @@ def main(arguments):
         options.first = first_seed_of(commit)
         print(f"seeds from {options.first}, of commit {commit}; again: ./dev test seeds --from {options.first}",
               flush=True)
-    shares = sum(SHARES[name] for name, count in options.counts.items() if count is None)
     failed = 0
-    for name, count in options.counts.items():
-        seconds = options.minutes * 60 * SHARES[name] / shares if count is None else None
-        run = Run(options, name, count, seconds)
+    for name in options.counts:
+        run = run_of(options, name)
         run.go()
         failed += run.failed
     return 1 if failed else 0

@@ -1,0 +1,124 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Runs every check of a release, which takes many hours, and ends with a table of the results.
+
+Results and logs are kept in build/all. The next call goes on with the steps that have not passed. After a fix, name the
+steps that it can affect to repeat them: the table shows which source each result is from.
+"""
+
+import argparse
+import hashlib
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import time
+from typing import NamedTuple
+
+PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
+# The exit code of a suite that lacks a program which it cannot install.
+LACKS_A_PROGRAM = 77
+SUITE_ARGUMENTS = {"endurance": ["--minutes", "60"], "fuzzers": ["300"]}
+
+Commands = list[list[str]]
+
+
+class Result(NamedTuple):
+    outcome: str = NOT_RUN
+    seconds: int = 0
+    source: str = ""
+
+
+def steps_of(root: pathlib.Path) -> dict[str, Commands]:
+    steps = {"core": [["./dev", "test"]], "lint": [["./dev", "lint"]], "asan": [["./dev", "test", "asan"]]}
+    steps["seeds"] = [["./dev", "test", "seeds", "--hours", "100"]]
+    suites = root / "tests/suites"
+    for script in sorted([*suites.glob("*/run"), *suites.glob("*/*/run")]):
+        name = str(script.parent.relative_to(suites))
+        if os.access(script, os.X_OK):
+            run = ["env", f"OTTLA={root}/build/release/ottla", str(script), *SUITE_ARGUMENTS.get(name, [])]
+            steps[name] = [["./dev", "build", "release", "ottla"], run]
+    return steps
+
+
+def source_of(root: pathlib.Path) -> str:
+    """The commit, and a hash of the uncommitted changes if there are any."""
+
+    def git(*words: str) -> bytes:
+        return subprocess.run(["git", "-C", root, *words], capture_output=True, check=False).stdout
+
+    commit, changes = git("rev-parse", "--short=8", "HEAD").decode().strip(), git("diff", "HEAD")
+    return commit + (f"+{hashlib.sha256(changes).hexdigest()[:4]}" if commit and changes else "")
+
+
+class Results:
+    """The last result of each step. The file is replaced as a whole, so an interruption does not damage it."""
+
+    def __init__(self, file: pathlib.Path) -> None:
+        self.file = file
+        rows = json.loads(file.read_text()) if file.exists() else {}
+        self.rows = {name: Result(*row) for name, row in rows.items()}
+
+    def __getitem__(self, name: str) -> Result:
+        return self.rows.get(name, Result())
+
+    def __setitem__(self, name: str, result: Result) -> None:
+        self.rows[name] = result
+        new = self.file.with_suffix(".new")
+        new.write_text(json.dumps(self.rows))
+        new.replace(self.file)
+
+
+def run_step(root: pathlib.Path, commands: Commands, log: pathlib.Path) -> Result:
+    began, source, status = time.monotonic(), source_of(root), 0
+    with log.open("wb") as output:
+        for command in commands:
+            status = subprocess.call(command, cwd=root, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+            if status != 0:
+                break
+    return Result({0: PASSED, LACKS_A_PROGRAM: NOT_RUN}.get(status, FAILED), round(time.monotonic() - began), source)
+
+
+def print_table(results: dict[str, Result], source: str) -> None:
+    width = max(map(len, results))
+    print(f"\n{'step':{width}}  result   minutes  source")
+    for name, result in results.items():
+        minutes = "" if result.outcome == NOT_RUN else f"{result.seconds / 60:.1f}"
+        remark = "" if result.source in ("", source) else " (changed since)"
+        print(f"{name:{width}}  {result.outcome:7}  {minutes:>7}  {result.source}{remark}".rstrip())
+    outcomes = [result.outcome for result in results.values()]
+    print(", ".join(f"{outcomes.count(outcome)} {outcome.lower()}" for outcome in (PASSED, FAILED, NOT_RUN)))
+
+
+def main(root: pathlib.Path, arguments: list[str]) -> int:
+    steps, folder = steps_of(root), root / "build/all"
+    parser = argparse.ArgumentParser(prog="./dev test all", description=__doc__)
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("steps", nargs="*", default=[], metavar="STEP", help="run these, even if they have passed")
+    choice.add_argument("--fresh", action="store_true", help="forget the earlier results")
+    choice.add_argument("--status", action="store_true", help="only print the table")
+    options = parser.parse_args(arguments)
+    if unknown := [name for name in options.steps if name not in steps]:
+        parser.error(f"no step named {unknown[0]}; there are {', '.join(steps)}")
+    folder.mkdir(parents=True, exist_ok=True)
+    if options.fresh:
+        (folder / "results.json").unlink(missing_ok=True)
+    results = Results(folder / "results.json")
+    wanted = options.steps or [name for name in steps if results[name].outcome != PASSED]
+    for name in options.steps:
+        results[name] = Result()
+    try:
+        for name in [] if options.status else wanted:
+            log = folder / f"{name.replace('/', '-')}.log"
+            print(f"{name} ({log.relative_to(root)}): ", end="", flush=True)
+            results[name] = run_step(root, steps[name], log)
+            print(results[name].outcome, flush=True)
+    except KeyboardInterrupt:
+        print("interrupted")
+    print_table({name: results[name] for name in steps}, source_of(root))
+    return 0 if all(results[name].outcome == PASSED for name in wanted) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(pathlib.Path(__file__).resolve().parents[2], sys.argv[1:]))

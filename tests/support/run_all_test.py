@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`./dev test all` in a project whose steps are one-line scripts."""
+
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+
+class RunAll(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.root / "tests/support").mkdir(parents=True)
+        self.runner = shutil.copy(pathlib.Path(__file__).with_name("run_all.py"), self.root / "tests/support")
+        self.script("dev", "true")
+        # A shell's background job inherits an ignored SIGINT, and would pass that on.
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+
+    def script(self, name, line):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(f"#!/bin/sh\n{line}\n")
+        path.chmod(0o755)
+
+    def suite(self, name, line="true"):
+        self.script(f"tests/suites/{name}/run", f'echo {name} "$@" >>calls; {line}')
+
+    def run_all(self, *arguments):
+        """The exit code, the suites that ran, and the last line."""
+        calls = self.root / "calls"
+        calls.write_text("")
+        done = subprocess.run([sys.executable, self.runner, *arguments], capture_output=True, text=True, check=False)
+        return done.returncode, calls.read_text().splitlines(), (done.stdout + done.stderr).splitlines()[-1]
+
+    def test_it_goes_on_after_a_failure_and_repeats_only_what_has_not_passed(self):
+        self.suite("a", "echo the reason; exit 1")
+        self.suite("b/c", "exit 77")
+        self.suite("fuzzers")
+        self.assertEqual(self.run_all(), (1, ["a", "b/c", "fuzzers 300"], "5 passed, 1 failed, 1 not run"))
+        self.assertEqual((self.root / "build/all/a.log").read_text(), "the reason\n")
+        self.assertEqual(self.run_all("--status"), (1, [], "5 passed, 1 failed, 1 not run"))
+        self.suite("a")
+        self.suite("b/c")
+        self.assertEqual(self.run_all(), (0, ["a", "b/c"], "7 passed, 0 failed, 0 not run"))
+        self.assertEqual(self.run_all("a")[:2], (0, ["a"]))
+        self.assertEqual(len(self.run_all("--fresh")[1]), 3)
+
+    def test_it_resumes_with_the_step_that_was_interrupted(self):
+        self.suite("a")
+        self.suite("b", "kill -INT $PPID")
+        self.suite("c")
+        self.assertEqual(self.run_all(), (1, ["a", "b"], "5 passed, 0 failed, 2 not run"))
+        self.suite("b")
+        self.assertEqual(self.run_all()[:2], (0, ["b", "c"]))
+
+    def test_a_suite_does_not_run_on_a_build_that_failed(self):
+        self.script("dev", 'test "$1" != build')
+        self.suite("a")
+        self.assertEqual(self.run_all(), (1, [], "4 passed, 1 failed, 0 not run"))
+
+    def test_an_unknown_step_runs_nothing(self):
+        self.suite("a")
+        status, calls, line = self.run_all("a", "b")
+        self.assertEqual((status, calls), (2, []))
+        self.assertIn("no step named b", line)
+
+
+if __name__ == "__main__":
+    unittest.main()
