@@ -172,11 +172,12 @@ class Restore(unittest.TestCase):
         self.assertEqual(self.objects(), before)
 
     def test_an_empty_mount_point_is_not_taken_for_a_new_store(self):
+        # It must outlast the broker, which writes to it.
+        empty = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         node = self.broker()
         self.fill(node)
         self.assertIn("no failure of its store", doctor(node))
         wait_until_remote(node, "events")
-        empty = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (empty / "NOT_MOUNTED").touch()
         node.overrides.append(f"ottla.remote.storage={empty}")
         node.restart("stop")
