@@ -67,9 +67,12 @@ def batches(tree, units):
     """(flags, units) for the given (flags, files), the largest first."""
     sources = {source.full: source for source in tree.files}
 
+    def has_main(files):
+        return any("\nint main(" in sources[path].text for path in files)
+
     def can_join(files, others):
         pairs = itertools.product(files, others)
-        return (len(files) + len(others) <= MAX_BATCH_FILES
+        return (len(files) + len(others) <= MAX_BATCH_FILES and not (has_main(files) and has_main(others))
                 and not any(conflicts(tree, sources[one], sources[other]) for one, other in pairs))
 
     found = []
