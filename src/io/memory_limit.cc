@@ -49,4 +49,6 @@ void return_large_blocks() {
     ::mallopt(M_MMAP_THRESHOLD, kLarge);
 }
 
+void disable_fast_bins() { ::mallopt(M_MXFAST, 0); }
+
 }  // namespace ottla::io

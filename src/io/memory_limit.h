@@ -22,4 +22,8 @@ uint64_t memory_limit(const MemorySources& sources = {});
 /// again when they are freed. Costs a page fault for each 4 KiB of each of them.
 void return_large_blocks();
 
+/// For the process. By default, glibc collects small freed blocks in its fast bins, and a later call
+/// merges them all at once: after a large metadata change, that stops any one thread for 100 ms.
+void disable_fast_bins();
+
 }  // namespace ottla::io

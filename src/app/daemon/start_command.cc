@@ -191,6 +191,7 @@ int start_command(Arguments arguments) {
     const int64_t asked = configured->settings.number(setting::kOttlaMemoryBytes);
     const broker::MemoryPlan plan = broker::plan_memory(asked, allowed, shards);
     if (plan.returns_large_blocks) io::return_large_blocks();
+    io::disable_fast_bins();
     configure_backend(options, configured->settings, plan);
     options.warn = [&log](const std::string& line) { log->write(LogLevel::warning, line); };
     options.web = java_web_options();
