@@ -11,10 +11,12 @@
 
 #include <coroutine>
 #include <optional>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 
 #include "ottla/runtime.h"
+#include "ottla/sync.h"
 
 namespace ottla {
 
@@ -48,6 +50,27 @@ private:
 template <class Function>
 WorkerCall<Function> run_on_worker(Runtime& runtime, Function& function, bool is_long = true) {
     return {runtime, function, is_long};
+}
+
+namespace detail {
+
+template <class Value>
+Task<> reset_on_worker(Runtime& runtime, Gate::Pass inside, std::optional<Value> value) {
+    auto reset = [&value] {
+        value.reset();
+        return true;
+    };
+    (void)co_await run_on_worker(runtime, reset, static_cast<bool>(inside));
+}
+
+}  // namespace detail
+
+/// For values that take long to free and belong to no shard. It returns at once, and closing `gate`
+/// waits for the worker. If the gate is closed, the values are destroyed in place.
+template <class... Values>
+void destroy_on_worker(Runtime& runtime, Gate& gate, Values... values) {
+    std::optional<std::tuple<Values...>> all(std::in_place, std::move(values)...);
+    runtime.spawn(detail::reset_on_worker(runtime, gate.enter(), std::move(all)));
 }
 
 }  // namespace ottla

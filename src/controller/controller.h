@@ -116,7 +116,7 @@ public:
                   LeaderEpoch epoch,
                   WallTime timestamp);
 
-    /// `replay` in two steps, of which the long one changes nothing.
+    /// `replay` in three steps. The first two take long, and use nothing that heartbeats change.
     struct Transition {
         metadata::ImagePtr image;
         metadata::MetadataChanges changes;
@@ -125,6 +125,7 @@ public:
                                              Offset end,
                                              LeaderEpoch epoch,
                                              WallTime timestamp) const;
+    void index_topic_names(const metadata::MetadataChanges& changes);
     void adopt(const Transition& transition);
 
 private:

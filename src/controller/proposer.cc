@@ -42,7 +42,7 @@ struct PreparedWrite {
     Controller::Transition transition;
 };
 
-Result<PreparedWrite> prepare_write(const Controller& controller,
+Result<PreparedWrite> prepare_write(Controller& controller,
                                     std::span<const protocol::MetadataRecord> records,
                                     const DecisionOptions& options) {
     TRY(std::vector<Buffer> batches, encode_decision(records, options));
@@ -50,6 +50,7 @@ Result<PreparedWrite> prepare_write(const Controller& controller,
     auto transition = controller.prepare(records, end, options.epoch, options.timestamp);
     DCHECK(transition, "what was decided can be replayed");
     if (!transition) return fail(ErrorCode::unknown_server_error, transition.error().detail);
+    controller.index_topic_names(transition->changes);
     return PreparedWrite{std::move(batches), *std::move(transition)};
 }
 
@@ -64,11 +65,13 @@ std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk
 }
 
 Proposer::Proposer(Runtime& runtime,
+                   Gate& gate,
                    Controller& controller,
                    raft::RaftDriver& raft,
                    const Settings& settings,
                    const TestFaults& faults)
     : runtime_(runtime),
+      gate_(gate),
       controller_(controller),
       raft_(raft),
       quotas_(quota_windows(settings)),
@@ -103,14 +106,18 @@ Task<Status> Proposer::load(metadata::ImagePtr committed, LeaderEpoch epoch) {
     (void)co_await lock_.take(1);
     if (check_leader(epoch)) {
         controller_.load_image(*committed);
-        auto index = [this] {
-            controller_.index_topic_names();
-            return true;
-        };
-        (void)co_await run_on_worker(runtime_, index, is_cluster_large());
+        co_await index_topic_names();
     }
     lock_.give_back(1);
     co_return check_leader(epoch);
+}
+
+Task<> Proposer::index_topic_names() {
+    auto index = [this] {
+        controller_.index_topic_names();
+        return true;
+    };
+    (void)co_await run_on_worker(runtime_, index, is_cluster_large());
 }
 
 Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
@@ -126,7 +133,8 @@ Task<Result<Buffer>> Proposer::serve(ControllerAsk request, LeaderEpoch epoch) {
     if (on_worker && uses_sessions(request.key)) copy.emplace(controller_.copy_for_elections());
     Controller& decider = copy ? *copy : controller_;
     Result<EncodedDecision> decision = co_await decide_request(decider, request, epoch, on_worker);
-    Status written;
+    copy.reset();  // Or it would be the last owner of the image, and free it on this thread.
+    Result<bool> written = false;
     if (decision) written = co_await write(*decision, epoch);
     lock_.give_back(1);
     if (is_administration) administration_lock_.give_back(1);
@@ -158,7 +166,7 @@ Task<Result<Buffer>> Proposer::serve_heartbeat(ControllerAsk request,
     Result<EncodedDecision> decision = co_await std::move(deciding);
     CHECK(has_lock || !decision || decision->records.empty(), "only the lock's holder writes");
     sessions.hold_response(broker, broker_epoch);
-    Status written;
+    Result<bool> written = false;
     if (decision) written = co_await write(*decision, epoch);
     if (has_lock) lock_.give_back(1);
     Result<Buffer> response = co_await wait_for_commit(std::move(decision), std::move(written));
@@ -204,18 +212,18 @@ Task<Result<bool>> Proposer::maintain(Upkeep& maintenance, LeaderEpoch epoch) {
         auto next = [&] { return maintenance.next(copy ? *copy : controller_, now); };
         step.records = co_await run_on_worker(runtime_, next, copy.has_value());
     }
-    const Status written = co_await write(step, epoch);
+    Result<bool> written = co_await write(step, epoch);
     lock_.give_back(1);
-    CO_TRY_STATUS(written);
-    co_return !step.records.empty();
+    co_return written;
 }
 
 Task<Status> Proposer::propose(std::vector<protocol::MetadataRecord> records, LeaderEpoch epoch) {
-    const EncodedDecision decision{.records = std::move(records), .atomic = false};
+    EncodedDecision decision{.records = std::move(records), .atomic = false};
     (void)co_await lock_.take(1);
-    const Status written = co_await write(decision, epoch);
+    const Result<bool> written = co_await write(decision, epoch);
     lock_.give_back(1);
-    co_return written;
+    if (!written) co_return std::unexpected(written.error());
+    co_return Status();
 }
 
 Task<Status> Proposer::propose_atomically(
@@ -223,9 +231,10 @@ Task<Status> Proposer::propose_atomically(
     (void)co_await lock_.take(1);
     EncodedDecision decision{.atomic = true};
     if (check_leader(epoch)) decision.records = decide();
-    const Status written = co_await write(decision, epoch);
+    const Result<bool> written = co_await write(decision, epoch);
     lock_.give_back(1);
-    co_return written;
+    if (!written) co_return std::unexpected(written.error());
+    co_return Status();
 }
 
 Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
@@ -243,28 +252,39 @@ Task<Result<EncodedDecision>> Proposer::decide_request(Controller& on,
     co_return co_await run_on_worker(runtime_, run, on_worker);
 }
 
-Task<Status> Proposer::write(const EncodedDecision& decision, LeaderEpoch epoch) {
+Task<Result<bool>> Proposer::write(EncodedDecision& decision, LeaderEpoch epoch) {
     CO_TRY_STATUS(check_leader(epoch));
-    if (decision.records.empty()) co_return Status();
+    std::vector<protocol::MetadataRecord> records = std::exchange(decision.records, {});
+    if (records.empty()) co_return false;
     const DecisionOptions options{.base = raft_.raft().log_end(),
                                   .epoch = epoch,
                                   .timestamp = runtime_.wall_time(),
                                   .metadata_version = controller_.image().metadata_version(),
                                   .is_atomic = decision.atomic,
                                   .limits = limits_};
-    auto prepare = [&] { return prepare_write(controller_, decision.records, options); };
-    const bool is_long = decision.records.size() > max_inline_records_;
+    auto prepare = [&] { return prepare_write(controller_, records, options); };
+    const bool is_long = records.size() > max_inline_records_;
     CO_TRY(PreparedWrite prepared, co_await run_on_worker(runtime_, prepare, is_long));
     // The first batch is refused if the epoch has ended or the voters have changed meanwhile.
-    for (Buffer& batch : prepared.batches) CO_TRY_STATUS(raft_.propose(std::move(batch)));
+    for (Buffer& batch : prepared.batches) {
+        const auto proposed = raft_.propose(std::move(batch));
+        if (proposed) continue;
+        co_await index_topic_names();  // Undoes what prepare_write has indexed.
+        co_return std::unexpected(proposed.error());
+    }
+    metadata::MetadataImage replaced = controller_.image();
     controller_.adopt(prepared.transition);
-    co_return Status();
+    if (is_long) {
+        destroy_on_worker(runtime_, gate_, std::move(replaced), std::move(prepared.transition),
+                          std::move(records));
+    }
+    co_return true;
 }
 
-Task<Result<Buffer>> Proposer::wait_for_commit(Result<EncodedDecision> decision, Status written) {
+Task<Result<Buffer>> Proposer::wait_for_commit(Result<EncodedDecision> decision,
+                                               Result<bool> written) {
     if (!decision) co_return std::unexpected(decision.error());
-    CO_TRY_STATUS(written);
-    const bool has_proposed = !std::exchange(decision->records, {}).empty();
+    CO_TRY(const bool has_proposed, std::move(written));
     const Status committed = co_await raft_.wait_committed(raft_.proposed());
     if (committed) co_return std::move(decision->answer);
     // The next leader may still commit the records.

@@ -30,7 +30,9 @@ std::optional<protocol::BrokerHeartbeatRequest> heartbeat_in(const ControllerAsk
 /// Every call fails with not_controller, and has proposed nothing, unless this node leads `epoch`.
 class Proposer {
 public:
+    /// Background work runs inside `gate`.
     Proposer(Runtime& runtime,
+             Gate& gate,
              Controller& controller,
              raft::RaftDriver& raft,
              const Settings& settings,
@@ -66,15 +68,19 @@ private:
         const protocol::BrokerHeartbeatRequest& heartbeat,
         LeaderEpoch epoch);
     /// Under the lock.
-    Task<Status> write(const EncodedDecision& decision, LeaderEpoch epoch);
-    Task<Result<Buffer>> wait_for_commit(Result<EncodedDecision> decision, Status written);
+    Task<> index_topic_names();
+    /// Under the lock. It takes the decision's records, and does not suspend after it has proposed them.
+    /// False: there were none.
+    Task<Result<bool>> write(EncodedDecision& decision, LeaderEpoch epoch);
+    Task<Result<Buffer>> wait_for_commit(Result<EncodedDecision> decision, Result<bool> written);
 
     Runtime& runtime_;
+    Gate& gate_;
     Controller& controller_;
     raft::RaftDriver& raft_;
     MutationQuotas quotas_;
     raft::BatchLimits limits_;
-    /// A decision with more records is encoded and replayed by a worker.
+    /// A decision with more records is encoded, replayed and freed by a worker.
     size_t max_inline_records_ = 256;
     size_t max_inline_partitions_ = 1000;
     Budget lock_;

@@ -326,6 +326,7 @@ Status Controller::replay(std::span<const protocol::MetadataRecord> records,
                           LeaderEpoch epoch,
                           WallTime timestamp) {
     TRY(const Transition transition, prepare(records, end, epoch, timestamp));
+    index_topic_names(transition.changes);
     adopt(transition);
     return {};
 }
@@ -340,8 +341,8 @@ Result<Controller::Transition> Controller::prepare(
     return Transition{delta.finish(end, epoch, timestamp), delta.changes()};
 }
 
-void Controller::adopt(const Transition& transition) {
-    for (const metadata::TopicChange& change : transition.changes.topics) {
+void Controller::index_topic_names(const metadata::MetadataChanges& changes) {
+    for (const metadata::TopicChange& change : changes.topics) {
         if (change.before && change.after) continue;
         const std::string metric = metric_name((change.after ? change.after : change.before)->name);
         std::set<std::string>& names = collisions_[metric];
@@ -349,6 +350,9 @@ void Controller::adopt(const Transition& transition) {
         if (change.after != nullptr) names.insert(change.after->name);
         if (names.empty()) collisions_.erase(metric);
     }
+}
+
+void Controller::adopt(const Transition& transition) {
     for (const BrokerId id : transition.changes.brokers) {
         const metadata::Broker* const known = image_.broker(id);
         const metadata::Broker* const fresh = transition.image->broker(id);

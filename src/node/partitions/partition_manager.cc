@@ -16,6 +16,7 @@
 #include "metadata/directory_ids.h"
 #include "node/partitions/overridden_settings.h"
 #include "node/partitions/tiered_topics.h"
+#include "ottla/workers.h"
 #include "replication/partition_metadata.h"
 #include "storage/disk/offset_checkpoint.h"
 
@@ -26,6 +27,8 @@ namespace {
 constexpr size_t kPartitionsInPiece = 4096;
 /// Batches of file work that wait for a disk; more make the metadata wait too.
 constexpr size_t kMostBatches = 1000;
+/// After a larger change, a worker frees the old image.
+constexpr size_t kMaxInlineChanges = 256;
 constexpr size_t kNamesInLine = 10;
 /// Between two attempts to open a log that lacks space.
 constexpr Duration kSpacePause = std::chrono::seconds(1);
@@ -34,6 +37,12 @@ std::string some_of(const std::vector<std::string_view>& topics) {
     const auto shown = std::span(topics).first(std::min(topics.size(), kNamesInLine));
     const char* const more = shown.size() < topics.size() ? ", ..." : "";
     return fmt::format("{} topic(s): {}{}", topics.size(), fmt::join(shown, ", "), more);
+}
+
+size_t count_of(const metadata::MetadataChanges& changes) {
+    size_t count = changes.configs.size();
+    for (const metadata::TopicChange& change : changes.topics) count += change.partitions.size();
+    return count;
 }
 
 /// Apache Kafka looks for no topics there.
@@ -131,8 +140,11 @@ Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::Metadat
     work_behind(std::move(plan.openings));
     // Before anybody can commit to the new topic of a name, after the last commit to an old one.
     co_await forget_topics(std::move(made_anew));
+    metadata::ImagePtr replaced = image_;
     co_await publish(std::move(image));
     co_await forget_topics(std::move(deleted));
+    if (count_of(changes) > kMaxInlineChanges || facts_.faults.small_metadata_batches)
+        destroy_on_worker(control_.runtime(), behind_, std::move(replaced), std::move(changes));
     co_return Status();
 }
 
@@ -262,7 +274,9 @@ void PartitionManager::plan_partition(const metadata::MetadataImage& image,
     role.name = {topic.name, index};
     role.leadership = replication::leadership_of(*partition, active_);
     const TopicOverrides& overrides = image.config(metadata::ResourceType::topic, topic.name);
-    role.config = broker::partition_config(effective_->settings(), overrides);
+    if (std::exchange(plan.last_overrides, &overrides) != &overrides)
+        plan.last_config = broker::partition_config(effective_->settings(), overrides);
+    role.config = plan.last_config;
     // Kafka's controller accepts the setting for them, and its brokers ignore it.
     if (find_system_topic(topic.name) != nullptr) role.config.log.tiering = {};
     broker::set_throttles(role.config, overrides, index, facts_.id);

@@ -83,6 +83,10 @@ private:
         /// Of `removals`, which come first.
         std::set<TopicPartition> names_in_use;
         size_t planned = 0;
+        /// Parsing a config is most of the planning. The partitions of a topic share one, and so do
+        /// all topics without overrides.
+        const TopicOverrides* last_overrides = nullptr;
+        replication::PartitionConfig last_config;
     };
 
     /// The settings that act at this image; says which of its values do not.

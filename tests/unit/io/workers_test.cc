@@ -5,6 +5,8 @@
 
 #include <ctime>
 #include <latch>
+#include <memory>
+#include <thread>
 
 #include "base/process_stats.h"
 #include "io/backend.h"
@@ -45,6 +47,30 @@ Task<int> block_workers_until_control_releases(Runtime& runtime) {
 TEST(Workers, BusyOnesDelayNeitherTheirShardNorTheWorkOfTheControlShard) {
     Backend backend({.shards = 1, .is_broker = true});
     backend.run(block_workers_until_control_releases(backend.ports(ShardIndex{0}).runtime));
+}
+
+Task<int> destroy_before_and_after_closing(Runtime& runtime) {
+    std::latch has_returned(1);
+    std::thread::id destroyer;
+    const auto note_thread = [&has_returned](std::thread::id* id) {
+        has_returned.wait();
+        *id = std::this_thread::get_id();
+    };
+    Gate gate(runtime);
+    destroy_on_worker(runtime, gate, std::shared_ptr<std::thread::id>(&destroyer, note_thread));
+    has_returned.count_down();
+    co_await gate.close();
+    EXPECT_NE(destroyer, std::thread::id());
+    EXPECT_NE(destroyer, std::this_thread::get_id());
+
+    destroy_on_worker(runtime, gate, std::shared_ptr<std::thread::id>(&destroyer, note_thread));
+    EXPECT_EQ(destroyer, std::this_thread::get_id());
+    co_return 0;
+}
+
+TEST(Workers, DestroyValuesUntilTheGateIsClosed) {
+    Backend backend({.shards = 1, .is_broker = true});
+    backend.run(destroy_before_and_after_closing(backend.ports(ShardIndex{0}).runtime));
 }
 
 Duration thread_cpu_time() {

@@ -7,6 +7,7 @@
 #include "base/time_slice.h"
 #include "config/node_facts.h"
 #include "ottla/fan_out.h"
+#include "ottla/workers.h"
 #include "protocol/describe_quorum.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
@@ -22,8 +23,7 @@ bool DeletedTopics::is_responsible(const PartitionKey& key) const {
 }
 
 Task<std::vector<PartitionKey>> DeletedTopics::find_missing() {
-    const metadata::ImagePtr before =
-        std::exchange(image_, context_.services.metadata.image_pointer());
+    metadata::ImagePtr before = std::exchange(image_, context_.services.metadata.image_pointer());
     const std::map<Uuid, Missing> known = std::exchange(missing_, {});
     const auto& logs = context_.metadata.all();
     std::vector<PartitionKey> keys;
@@ -39,6 +39,9 @@ Task<std::vector<PartitionKey>> DeletedTopics::find_missing() {
         if (slice.is_over()) co_await slice.yield();
         at = logs.upper_bound(key);
     }
+    // This may be the last owner of many topics.
+    auto release = [&before] { return std::exchange(before, nullptr) != nullptr; };
+    (void)co_await run_on_worker(context_.runtime, release, before && before != image_);
     co_return keys;
 }
 
