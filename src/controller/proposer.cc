@@ -5,6 +5,7 @@
 #include "base/uuid.h"
 #include "controller/decision_batches.h"
 #include "controller/delegation_tokens.h"
+#include "metadata/changes.h"
 #include "ottla/workers.h"
 #include "security/crypto.h"
 
@@ -105,7 +106,10 @@ bool Proposer::is_for_worker(const ControllerAsk& request) const {
 Task<Status> Proposer::load(metadata::ImagePtr committed, LeaderEpoch epoch) {
     (void)co_await lock_.take(1);
     if (check_leader(epoch)) {
+        const bool was_large = is_cluster_large();
+        metadata::MetadataImage replaced = controller_.image();
         controller_.load_image(*committed);
+        if (was_large) destroy_on_worker(runtime_, gate_, std::move(replaced));
         co_await index_topic_names();
     }
     lock_.give_back(1);
@@ -274,7 +278,9 @@ Task<Result<bool>> Proposer::write(EncodedDecision& decision, LeaderEpoch epoch)
     }
     metadata::MetadataImage replaced = controller_.image();
     controller_.adopt(prepared.transition);
-    if (is_long) {
+    const size_t freed =
+        metadata::replaced_entries(replaced, controller_.image(), prepared.transition.changes);
+    if (is_long || freed > max_inline_records_) {
         destroy_on_worker(runtime_, gate_, std::move(replaced), std::move(prepared.transition),
                           std::move(records));
     }

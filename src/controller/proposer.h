@@ -5,6 +5,7 @@
 //
 // Invariants:
 //   - The image changes only under the lock, so a worker may read it while its caller holds the lock.
+//     That worker may also change the index of topic names, which is only used under the lock.
 //     The broker sessions change at any time, so a worker gets a copy of them.
 //   - Records are replayed before they are proposed, so the log gets none that a node could not apply.
 //   - All batches of a decision are proposed in one step.

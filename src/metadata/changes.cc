@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "metadata/changes.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace ottla::metadata {
@@ -50,6 +51,21 @@ MetadataChanges changes_between(const MetadataImage& before, const MetadataImage
     changes.features = before.features != after.features;
     changes.producer_ids = before.next_producer_id != after.next_producer_id;
     return changes;
+}
+
+size_t replaced_entries(const MetadataImage& before,
+                        const MetadataImage& after,
+                        const MetadataChanges& changes) {
+    const auto removed = [](const auto& old_map, const auto& new_map) {
+        return old_map.size() - std::min(old_map.size(), new_map.size());
+    };
+    size_t count = changes.configs.size() + removed(before.acls, after.acls) +
+                   removed(before.scram_credentials, after.scram_credentials) +
+                   removed(before.client_quotas, after.client_quotas);
+    // A new topic replaces the nodes on its path through the maps.
+    for (const TopicChange& change : changes.topics)
+        count += change.before ? change.partitions.size() : 1;
+    return count;
 }
 
 }  // namespace ottla::metadata

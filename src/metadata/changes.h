@@ -15,4 +15,9 @@ namespace ottla::metadata {
 
 MetadataChanges changes_between(const MetadataImage& before, const MetadataImage& after);
 
+/// About how many entries of `before` are not shared with `after`, and so are freed with it.
+size_t replaced_entries(const MetadataImage& before,
+                        const MetadataImage& after,
+                        const MetadataChanges& changes);
+
 }  // namespace ottla::metadata

@@ -2,6 +2,7 @@
 #include "features/observability/health_monitor.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/settings/logs.h"
 #include "base/settings/topic.h"
@@ -9,6 +10,7 @@
 #include "config/node_facts.h"
 #include "metadata/extensions.h"
 #include "ottla/metrics.h"
+#include "ottla/workers.h"
 #include "shard/controller_client.h"
 #include "shard/metadata_view.h"
 #include "storage/directory/log_store.h"
@@ -18,6 +20,7 @@ namespace ottla::admin {
 namespace {
 
 constexpr Duration kViewTimeout = std::chrono::seconds(2);
+constexpr size_t kMaxTopicsFreedInPlace = 256;
 constexpr std::string_view kCorruptionCounters[] = {
     "ottla_storage_damaged_batches_total", "ottla_storage_damaged_indexes_total",
     "ottla_storage_damaged_states_total", "ottla_storage_unreadable_files_total"};
@@ -48,7 +51,13 @@ HealthMonitor::HealthMonitor(const broker::Services& services,
       peers_(services.ports,
              {.client_id = "ottla-health",
               .tls = services.node.to_brokers.tls,
-              .sasl = services.node.to_brokers.sasl}) {}
+              .sasl = services.node.to_brokers.sasl}),
+      freeing_(services.ports.runtime) {}
+
+Task<> HealthMonitor::close() {
+    co_await peers_.close();
+    co_await freeing_.close();
+}
 
 Task<ClusterView> HealthMonitor::count_partitions(std::set<int32_t> unreachable) {
     const metadata::ImagePtr image = services_.metadata.image_pointer();
@@ -69,9 +78,12 @@ Task<ClusterView> HealthMonitor::count_partitions(std::set<int32_t> unreachable)
         if (slice.is_over()) co_await slice.yield();
     }
     if (unreachable.empty()) {
-        counted_topics_ = image->topics;
-        counted_configs_ = image->configs;
+        auto replaced = std::pair(std::exchange(counted_topics_, image->topics),
+                                  std::exchange(counted_configs_, image->configs));
         counts_ = view;
+        // This may be their last owner.
+        if (replaced.first.size() > kMaxTopicsFreedInPlace)
+            destroy_on_worker(services_.ports.runtime, freeing_, std::move(replaced));
     }
     co_return view;
 }

@@ -13,6 +13,7 @@
 #include "features/observability/cluster_view.h"
 #include "features/observability/shard_view.h"
 #include "health/cluster.h"
+#include "ottla/sync.h"
 
 namespace ottla::admin {
 
@@ -30,7 +31,7 @@ public:
     Task<health::ClusterState> local_view(health::NodeState node);
     /// The same with the view of every broker, and with the voters if there is a user to ask for them.
     Task<health::ClusterState> survey_cluster(std::optional<controller::Asker> user);
-    Task<> close() { return peers_.close(); }
+    Task<> close();
 
 private:
     Task<std::vector<health::Disk>> disks();
@@ -46,6 +47,7 @@ private:
     decltype(metadata::MetadataImage::topics) counted_topics_;
     decltype(metadata::MetadataImage::configs) counted_configs_;
     ClusterView counts_;
+    Gate freeing_;
 };
 
 }  // namespace ottla::admin

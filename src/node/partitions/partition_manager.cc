@@ -13,6 +13,7 @@
 #include "config/node_facts.h"
 #include "config/topic_config.h"
 #include "metadata/balancer_state.h"
+#include "metadata/changes.h"
 #include "metadata/directory_ids.h"
 #include "node/partitions/overridden_settings.h"
 #include "node/partitions/tiered_topics.h"
@@ -37,12 +38,6 @@ std::string some_of(const std::vector<std::string_view>& topics) {
     const auto shown = std::span(topics).first(std::min(topics.size(), kNamesInLine));
     const char* const more = shown.size() < topics.size() ? ", ..." : "";
     return fmt::format("{} topic(s): {}{}", topics.size(), fmt::join(shown, ", "), more);
-}
-
-size_t count_of(const metadata::MetadataChanges& changes) {
-    size_t count = changes.configs.size();
-    for (const metadata::TopicChange& change : changes.topics) count += change.partitions.size();
-    return count;
 }
 
 /// Apache Kafka looks for no topics there.
@@ -143,7 +138,8 @@ Task<Status> PartitionManager::apply(metadata::ImagePtr image, metadata::Metadat
     metadata::ImagePtr replaced = image_;
     co_await publish(std::move(image));
     co_await forget_topics(std::move(deleted));
-    if (count_of(changes) > kMaxInlineChanges || facts_.faults.small_metadata_batches)
+    const size_t max_inline = facts_.faults.small_metadata_batches ? 0 : kMaxInlineChanges;
+    if (replaced && metadata::replaced_entries(*replaced, *image_, changes) > max_inline)
         destroy_on_worker(control_.runtime(), behind_, std::move(replaced), std::move(changes));
     co_return Status();
 }

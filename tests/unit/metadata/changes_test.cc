@@ -121,5 +121,18 @@ TEST(MetadataChanges, ToTheFirstImageAreEverything) {
     expect_same(changes_between({}, *image), delta.changes());
 }
 
+TEST(ReplacedEntries, OneRecordCanFreeManyPartitions) {
+    MetadataDelta creation{MetadataImage{}};
+    replay(creation, {protocol::TopicRecord{"gone", kGone}});
+    for (int32_t index = 0; index < 300; ++index) replay(creation, {partition(kGone, index)});
+    const ImagePtr full = creation.finish(Offset{301}, LeaderEpoch{1}, WallTime{});
+    EXPECT_EQ(replaced_entries({}, *full, creation.changes()), 1U);
+
+    MetadataDelta deletion(*full);
+    replay(deletion, {protocol::RemoveTopicRecord{kGone}});
+    const ImagePtr empty = deletion.finish(Offset{302}, LeaderEpoch{1}, WallTime{});
+    EXPECT_EQ(replaced_entries(*full, *empty, deletion.changes()), 300U);
+}
+
 }  // namespace
 }  // namespace ottla::metadata

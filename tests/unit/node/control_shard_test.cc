@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "protocol/delete_topics.h"
 #include "protocol/describe_configs.h"
 #include "tests/unit/node/cluster_world.h"
 
@@ -42,6 +43,23 @@ TEST_F(ControlShard, AHungDataShardCostsTheBrokerItsLeadershipsUntilItRunsAgain)
     process(node).runtime(0).set_hung(false);
     world_.run_for(10s);
     EXPECT_EQ(state("t", node).isr_nodes.size(), 3U);
+}
+
+TEST_F(ControlShard, TopicNamesCollideAcrossDecisionsThatAWorkerReplays) {
+    protocol::CreateTopicsRequest creation;
+    protocol::DeleteTopicsRequest deletion;
+    for (int i = 0; i < 300; ++i) {
+        creation.topics.push_back({fmt::format("orders.{}", i), 1, 1});
+        deletion.topic_names.push_back(creation.topics.back().name);
+    }
+    protocol::CreateTopicsRequest colliding;
+    colliding.topics.push_back({"orders_7", 1, 1});
+
+    ASSERT_EQ(ask_node(1, 4, creation).topics.at(7).error_code, 0);
+    EXPECT_EQ(ask_node(1, 4, colliding).topics.at(0).error_code,
+              wire_code(ErrorCode::invalid_topic_exception));
+    ASSERT_EQ(ask_node(1, 5, deletion).responses.at(7).error_code, 0);
+    EXPECT_EQ(ask_node(1, 4, colliding).topics.at(0).error_code, 0);
 }
 
 TEST_F(ControlShard, AResponseThatIsBuiltInSlicesHasEveryEntryInOrder) {
