@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "app/cli/schema_file.h"
-#include "base/json_string.h"
+#include "base/json_writer.h"
 #include "base/uri.h"
 
 namespace ottla::app {
@@ -142,8 +142,9 @@ Task<Status> SchemaPlan::plan_item(client::SchemaClient& registry,
 Task<Status> SchemaPlan::apply(client::SchemaClient& registry) {
     for (Item& item : items_) {
         if (item.sets_level) {
-            const std::string body =
-                fmt::format(R"({{"compatibility":{}}})", json_string(*item.desired.compatibility));
+            JsonWriter json;
+            json.open('{').key("compatibility").text(*item.desired.compatibility).close('}');
+            const std::string body = json.take();
             const auto set =
                 co_await registry.call("PUT", "/config/" + uri_encoded(item.entry.subject), body);
             if (!set) co_return subject_error(item.desired, set.error().detail);

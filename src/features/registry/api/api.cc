@@ -29,9 +29,11 @@ Body get_types(Call& /*call*/) { return R"(["JSON","PROTOBUF","AVRO"])"; }
 Body get_associations(Call& /*call*/) { return "[]"; }
 
 Body get_cluster_id(Call& call) {
-    return fmt::format(R"({{"scope":{{"path":[],"clusters":{{"kafka-cluster":{},)"
-                       R"("schema-registry-cluster":"schema-registry"}}}},"id":""}})",
-                       json_string(call.options.cluster_id));
+    JsonWriter json;
+    json.open('{').key("scope").open('{').key("path").open('[').close(']');
+    json.key("clusters").open('{').key("kafka-cluster").text(call.options.cluster_id);
+    json.key("schema-registry-cluster").text("schema-registry").close('}').close('}');
+    return json.key("id").text("").close('}').take();
 }
 
 Body get_server_version(Call& /*call*/) {
