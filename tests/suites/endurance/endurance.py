@@ -17,7 +17,7 @@ import load
 from disturbances import ACTIONS, TOPIC, Disturbances
 from limited_cluster import EXPIRY_SECONDS, LimitedCluster, metric, wait_for
 from node_watch import NodeWatch
-from replica_check import INTERNAL, check_replicas
+from replica_check import COORDINATED, check_replicas
 
 QUICKLY_TIERED = {"remote.storage.enable": "true", "segment.ms": 5000, "local.retention.ms": 3000}
 QUICKLY_COMPACTED = {"cleanup.policy": "compact", "segment.ms": 2000, "min.cleanable.dirty.ratio": 0.01}
@@ -70,9 +70,9 @@ class Run:
         cluster.create([clients.VALIDATED], 1, {"confluent.value.schema.validation": "true"})
         cluster.create([clients.BACKLOG], clients.BACKLOG_PARTITIONS)
         cluster.create([clients.ARCHIVE], clients.BACKLOG_PARTITIONS, QUICKLY_TIERED)
-        for kind in range(len(INTERNAL)):
+        for kind in range(len(COORDINATED)):
             cluster.coordinator("any:4L6g3nShT-eMCtK--X86sw:0", kind)
-        cluster.configure(TOPIC, INTERNAL[:2], QUICKLY_COMPACTED)
+        cluster.configure(TOPIC, COORDINATED[:2], QUICKLY_COMPACTED)
         self.backlog_records = clients.fill_backlog(cluster)
 
     def act(self, name, chance):

@@ -9,7 +9,8 @@ from default_clients import BACKLOG, COMPACTED, EXPIRING, TIMEOUT_SECONDS, setti
 from librdkafka import kafka
 from limited_cluster import wait_for
 
-INTERNAL = ["__consumer_offsets", "__transaction_state", "__share_group_state"]
+COORDINATED = ["__consumer_offsets", "__transaction_state", "__share_group_state"]
+INTERNAL = [*COORDINATED, "_schemas", "__remote_log_metadata"]
 
 
 def make_leader(cluster, topics, number):
